@@ -27,10 +27,10 @@ pub struct Board {
     /// The number of steps that are shown.
     shown: usize,
     /// The names of the fields of the servers' state to show.
-    card: Vec<String>,
+    card_fields: Vec<String>,
     /// The names of the nodes and of the kinds of messages to leave out.
     hidden: Vec<String>,
-    /// Marks the step where the run goes wrong, or where a rule prevents that.
+    /// The circle that the figure draws around the decisive step. See [`Self::with_culprit`].
     circle: Option<Circle>,
     /// How to draw a run that consists of a puzzle's moves. None for a run in real time.
     moves: Option<MoveOptions>,
@@ -45,14 +45,14 @@ impl Board {
             figure: Figure::Time,
             instants,
             shown,
-            card: Vec::new(),
+            card_fields: Vec::new(),
             hidden: Vec::new(),
             circle,
             moves: None,
         }
     }
 
-    /// Creates a board that shows the first `shown` moves of a run that consists of moves.
+    /// Creates a board that shows the first `shown` moves of a puzzle. Each move, such as a delivery, is one step.
     pub fn from_moves(recording: Recording, moves: MoveOptions, shown: usize) -> Self {
         Self {
             moves: Some(moves.clone()),
@@ -82,14 +82,16 @@ impl Board {
     pub fn with_header(self, header: &SceneHeader, figure: Figure) -> Self {
         Self {
             figure,
-            card: header.card.clone(),
+            card_fields: header.card.clone(),
             hidden: header.hidden.clone(),
             ..self
         }
     }
 
-    /// Circles the step where the run goes wrong. If a rule now prevents the failure, the circle marks a success
-    /// instead.
+    /// Circles the step where the run goes wrong.
+    ///
+    /// `is_prevented` means that the same moves no longer cause a failure, because a rule of the store stops them. The
+    /// circle is then drawn as a success, without a label.
     #[must_use]
     pub fn with_culprit(self, culprit: Option<Culprit>, is_prevented: bool) -> Self {
         let mut circle = culprit.and_then(|culprit| failure_circle(culprit, &self.instants));
@@ -155,7 +157,7 @@ impl Board {
         player.finish_seek();
 
         let options = FigureOptions {
-            card: &self.card,
+            card: &self.card_fields,
             hidden: &self.hidden,
             circle: self.circle.as_ref(),
             moves: self.moves.as_ref(),

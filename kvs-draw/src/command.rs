@@ -48,10 +48,11 @@ pub enum Command {
     },
     /// Repeat the run with another configuration. If the store itself changes, keep the seed but drop the inputs.
     Compose(Box<ClusterConfig>),
-    /// Return to the run that a restart, a change of the configuration or [`Command::Open`] has replaced, at the
-    /// instant where it was left.
+    /// Return to the previous run, at the instant where it was left. That is the run from before the last restart,
+    /// change of the configuration or [`Command::Open`].
     RestoreReplaced,
-    /// Replace the recording by one that shares its beginning, and go to an instant in it. Can be undone.
+    /// Switch to another recording of the same store and seed, which differs in its later inputs, and go to an instant
+    /// in it. Can be undone.
     Continue(Box<Recording>, Time),
     /// Open another run at an instant. Can be undone.
     Open(Box<Recording>, Time),

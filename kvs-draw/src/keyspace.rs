@@ -1,7 +1,8 @@
 //! Works out which shard owns each key, and which keys the last change of the shard map has moved.
 //!
 //! A [`Keyspace`] is plain data, computed from the current moment of a run. The ring figure draws it, and the
-//! playground summarizes it in words. Shards are identified by their index in the shard map.
+//! playground summarizes it in words. Shards are identified by their index in the shard map. The simulator calls each
+//! version of that map a *view*.
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::Key;
@@ -9,7 +10,7 @@ use kvs_process::process::NodeId;
 use kvs_process::routing::hash::{HashInput, position_of};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::ring::{RingRouter, VirtualNode};
-use kvs_process::routing::view::ShardName;
+use kvs_process::routing::view::{ShardName, ShardView};
 use kvs_sim::Input;
 
 use crate::player::Player;
@@ -69,6 +70,21 @@ pub struct RingKey {
     pub owner_before: Option<usize>,
 }
 
+impl RingKey {
+    fn new(key: Key, map: &ShardMap, previous_map: Option<&ShardMap>) -> Self {
+        let shard = map.owner(&key);
+        // Compare shards by name, because the same shard can have different indices in the two maps.
+        let name = &map.view().shards[shard].name;
+        Self {
+            at: ring_position(position_of(&key, HashInput::Bytes)),
+            shard,
+            has_moved: previous_map.is_some_and(|previous| previous.shard_of(&key).name != *name),
+            owner_before: previous_map.map(|previous| previous.owner(&key)),
+            key,
+        }
+    }
+}
+
 impl Keyspace {
     /// Computes the keyspace at the player's current moment. Returns None if the store is not sharded.
     pub fn new(player: &Player) -> Option<Self> {
@@ -82,45 +98,17 @@ impl Keyspace {
         };
         let previous_map = previous.map(|view| map.with_view(view.clone()));
 
-        let keys = stored_keys(player);
-        let mut shards: Vec<ShardShare> = newest
-            .shards
-            .iter()
-            .map(|shard| ShardShare {
-                name: shard.name.clone(),
-                keys: 0,
-                gained: 0,
-            })
+        let keys: Vec<RingKey> = stored_keys(player)
+            .into_iter()
+            .map(|key| RingKey::new(key, &map, previous_map.as_ref()))
             .collect();
-        let mut dots = Vec::with_capacity(keys.len());
-        for key in keys {
-            let shard = map.owner(&key);
-            let share = &mut shards[shard];
-            let has_moved = previous_map
-                .as_ref()
-                .is_some_and(|previous| previous.shard_of(&key).name != share.name);
-            share.keys += 1;
-            if has_moved {
-                share.gained += 1;
-            }
-            let owner_before = previous_map.as_ref().map(|previous| previous.owner(&key));
-            let at = ring_position(position_of(&key, HashInput::Bytes));
-            dots.push(RingKey {
-                at,
-                key,
-                shard,
-                has_moved,
-                owner_before,
-            });
-        }
-
-        let arcs = ring_arcs(&map);
+        let shards = count_shares(newest, &keys);
         let moved = shards.iter().map(|share| share.gained).sum();
         Some(Self {
             epoch: newest.epoch,
             shards,
-            arcs,
-            keys: dots,
+            arcs: ring_arcs(&map),
+            keys,
             moved,
             is_compared: previous_map.is_some(),
         })
@@ -159,21 +147,41 @@ pub fn spare_servers(player: &Player) -> SortedMap<ShardName, Vec<NodeId>> {
     let Some(view) = player.sim().newest_view() else {
         return spares;
     };
-    for server in player
-        .config()
-        .server_ids()
-        .filter(|server| view.shard_of(*server).is_none())
-    {
-        if let Some(home) = player.config().home_shard(server) {
+    for server in player.config().server_ids() {
+        if view.shard_of(server).is_none()
+            && let Some(home) = player.config().home_shard(server)
+        {
             spares.entry(home).or_default().push(server);
         }
     }
     spares
 }
 
+/// Counts the keys that each shard of a view owns and has gained.
+fn count_shares(view: &ShardView, keys: &[RingKey]) -> Vec<ShardShare> {
+    let mut shares: Vec<ShardShare> = view
+        .shards
+        .iter()
+        .map(|shard| ShardShare {
+            name: shard.name.clone(),
+            keys: 0,
+            gained: 0,
+        })
+        .collect();
+    for key in keys {
+        let share = &mut shares[key.shard];
+        share.keys += 1;
+        if key.has_moved {
+            share.gained += 1;
+        }
+    }
+    shares
+}
+
 /// Whether keys were added in bulk since the shard map last changed.
 fn is_filled_since_last_view(player: &Player) -> bool {
-    player.recording().inputs()[..player.inputs_done()]
+    player
+        .past_inputs()
         .iter()
         .rev()
         .map(|(_, input)| input)
@@ -211,13 +219,10 @@ fn ring_arcs(map: &ShardMap) -> Vec<RingArc> {
 
     let mut arcs: Vec<RingArc> = Vec::new();
     let mut from = 0.0;
-    for VirtualNode {
-        position: hash,
-        member: shard,
-    } in points.iter().copied().chain([end_of_ring])
-    {
+    for point in points.iter().copied().chain([end_of_ring]) {
+        let hash = point.position;
         let to = if hash == u64::MAX { 1.0 } else { ring_position(hash) };
-        let shard = shard as usize;
+        let shard = point.member as usize;
         match arcs.last_mut() {
             Some(arc) if arc.shard == shard => arc.to = to,
             _ => arcs.push(RingArc { from, to, shard }),

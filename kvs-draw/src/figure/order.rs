@@ -278,7 +278,7 @@ impl<'a> OrderFigure<'a> {
 
     fn point_of(&self, bar: usize) -> Point {
         point(
-            self.x_of(self.game.arrangement().places[bar]),
+            self.x_of(self.game.arrangement().point_xs[bar]),
             lane_y(self.puzzle.bars[bar].lane),
         )
     }

@@ -1,10 +1,12 @@
 //! One order of a puzzle's operations, and the ways in which the reader can change it.
 //!
-//! Each operation (a *bar*) has a point at which it takes effect. The point's *place* is its coordinate on the axis,
-//! and its *position* is its index in the order. Dragging changes the places, and derives the order from them. All
-//! other moves change the order, and adjust the places to match.
+//! Each operation is drawn as a *bar*, and has a *point* at which it takes effect. An order *explains* a read if the
+//! read returned the value of the last write to its key in that order.
+//!
+//! Dragging changes the x coordinates of the points, and derives the order from them. All other moves change the order,
+//! and adjust the coordinates to match.
 
-use super::puzzle::{OrderBar, OrderPuzzle, sort_by_place};
+use super::puzzle::{OrderBar, OrderPuzzle, sort_by_x};
 
 /// An order of all operations. It always satisfies the puzzle's constraints, but it may fail to explain some reads.
 #[derive(Clone, Debug, PartialEq)]
@@ -13,23 +15,25 @@ pub(crate) struct Arrangement {
     pub(super) owner: Option<usize>,
     /// The indices of the bars, from left to right.
     pub(crate) order: Vec<usize>,
-    /// The place of each bar's point, indexed by bar.
-    pub(crate) places: Vec<i32>,
+    /// The x coordinate of each bar's point, indexed by bar.
+    pub(crate) point_xs: Vec<i32>,
 }
 
 impl Arrangement {
     /// Puts each point near the middle of its bar, regardless of what the reads returned.
     pub(super) fn new(puzzle: &OrderPuzzle, owner: Option<usize>) -> Self {
-        let mut order = Vec::new();
-        let is_complete = puzzle.complete_order(&mut order, &|_| false);
-        debug_assert!(is_complete, "no operation comes before itself");
+        let must_explain = |_: &OrderBar| false;
+        let order = puzzle.find_order(&must_explain);
+        debug_assert!(order.is_some(), "no operation comes before itself");
+        let order = order.unwrap_or_default();
 
-        let places = puzzle.bars.iter().map(OrderBar::middle).collect();
-        let mut arrangement = Self { owner, order, places };
-        arrangement.fit_places_to_order(puzzle);
+        let point_xs = puzzle.bars.iter().map(OrderBar::middle).collect();
+        let mut arrangement = Self { owner, order, point_xs };
+        arrangement.fit_points_to_order(puzzle);
         arrangement
     }
 
+    /// Returns the index of a bar in the order.
     pub(crate) fn position(&self, bar: usize) -> usize {
         self.order.iter().take_while(|other| **other != bar).count()
     }
@@ -55,13 +59,12 @@ impl Arrangement {
 
     /// Switches to a valid order. Returns false, and changes nothing, if there is none.
     pub(super) fn solve(&mut self, puzzle: &OrderPuzzle) -> bool {
-        let mut order = Vec::new();
-        let is_found = puzzle.complete_order(&mut order, &|bar| self.must_explain(bar));
-        if is_found {
-            self.order = order;
-            self.fit_places_to_order(puzzle);
-        }
-        is_found
+        let Some(order) = puzzle.find_order(&|bar| self.must_explain(bar)) else {
+            return false;
+        };
+        self.order = order;
+        self.fit_points_to_order(puzzle);
+        true
     }
 
     /// Moves a bar's point to the left, past the nearest point that it may pass. The points in between move along.
@@ -74,7 +77,7 @@ impl Arrangement {
             for position in start..end {
                 self.swap_with_next(position);
             }
-            self.fit_places_to_order(puzzle);
+            self.fit_points_to_order(puzzle);
         }
     }
 
@@ -88,54 +91,58 @@ impl Arrangement {
             for position in (start..=start + between).rev() {
                 self.swap_with_next(position);
             }
-            self.fit_places_to_order(puzzle);
+            self.fit_points_to_order(puzzle);
         }
     }
 
     /// Moves a bar's point to a fraction of the axis, or as close to it as the constraints allow.
     pub(super) fn drag(&mut self, bar: usize, fraction: f64, puzzle: &OrderPuzzle) {
         #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
-        let place = (fraction * f64::from(puzzle.width)) as i32;
-        self.places[bar] = place.max(puzzle.earliest_place(bar)).min(puzzle.latest_place(bar));
+        let x = (fraction * f64::from(puzzle.width)) as i32;
+        self.point_xs[bar] = x.max(puzzle.x_min(bar)).min(puzzle.x_max(bar));
 
-        // Push aside the points that it may not pass. Work outward, so that each pushed point can push the next one.
+        self.push_aside(bar, puzzle);
+        sort_by_x(&mut self.order, &self.point_xs);
+    }
+
+    /// Restores the constraints after a bar's point was dragged, by pushing along the points that it may not pass.
+    fn push_aside(&mut self, bar: usize, puzzle: &OrderPuzzle) {
+        // Work outward from the dragged point, so that each pushed point can push the next one.
         let (before, after) = self.order.split_at(self.position(bar));
         for (index, &first) in after.iter().enumerate() {
             for &second in after[index..]
                 .iter()
                 .filter(|second| puzzle.must_precede(first, **second))
             {
-                self.places[second] = self.places[second].max(self.places[first] + puzzle.gap());
+                self.point_xs[second] = self.point_xs[second].max(self.point_xs[first] + puzzle.point_spacing());
             }
         }
         for &second in before.iter().chain([&bar]).rev() {
             for &first in before.iter().filter(|first| puzzle.must_precede(**first, second)) {
-                self.places[first] = self.places[first].min(self.places[second] - puzzle.gap());
+                self.point_xs[first] = self.point_xs[first].min(self.point_xs[second] - puzzle.point_spacing());
             }
         }
-
-        sort_by_place(&mut self.order, &self.places);
     }
 
     fn swap_with_next(&mut self, position: usize) {
-        self.places.swap(self.order[position], self.order[position + 1]);
+        self.point_xs.swap(self.order[position], self.order[position + 1]);
         self.order.swap(position, position + 1);
     }
 
     /// Moves the points so that they appear in order, each within its allowed range and clear of its neighbors.
-    fn fit_places_to_order(&mut self, puzzle: &OrderPuzzle) {
+    fn fit_points_to_order(&mut self, puzzle: &OrderPuzzle) {
         // Push each point to the right of its predecessor.
         let mut earliest = 0;
         for &bar in &self.order {
-            self.places[bar] = self.places[bar].max(earliest).max(puzzle.earliest_place(bar));
-            earliest = self.places[bar] + puzzle.gap();
+            self.point_xs[bar] = self.point_xs[bar].max(earliest).max(puzzle.x_min(bar));
+            earliest = self.point_xs[bar] + puzzle.point_spacing();
         }
 
         // Some points may now be too far right, so push back from the other end.
         let mut latest = puzzle.width;
         for &bar in self.order.iter().rev() {
-            self.places[bar] = self.places[bar].min(latest).min(puzzle.latest_place(bar));
-            latest = self.places[bar] - puzzle.gap();
+            self.point_xs[bar] = self.point_xs[bar].min(latest).min(puzzle.x_max(bar));
+            latest = self.point_xs[bar] - puzzle.point_spacing();
         }
     }
 }

@@ -174,6 +174,7 @@ impl OrderGame {
             OrderMove::ClaimNoOrder => self.claim_no_order(),
             OrderMove::ShowSolution => self.show_solution(),
         }
+        // A wrong claim must not count as a solution, even if the points happen to be in a valid order.
         if !self.is_over() && action != OrderMove::ClaimNoOrder && self.is_valid() {
             self.status = OrderStatus::Solved;
         }

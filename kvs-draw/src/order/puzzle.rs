@@ -1,8 +1,9 @@
 //! A history of reads and writes, and the constraints that a consistency guarantee puts on their order.
 //!
 //! Each client has a *lane*, on which each of its operations is a *bar* from call to reply. The reader orders the
-//! operations by moving a *point* for each along the axis. Coordinates on that axis are called *places*. They preserve
-//! the order of calls and replies, but are not proportional to time.
+//! operations by moving a *point* for each along the x axis. The x coordinates preserve the order of calls and replies,
+//! but are not proportional to time. An order *explains* a read if the read returned the value of the last write to its
+//! key in that order.
 
 use kvs_check::{Budget, Verdict};
 use kvs_process::model::{KVSOperation, Outcome};
@@ -17,8 +18,8 @@ use crate::player::Player;
 
 /// The maximum number of operations. More wouldn't fit on a phone, or into [`OrderBar::predecessors`].
 const BARS_MAX: usize = 8;
-/// The room that one point needs on a bar, in places.
-const GAP: i32 = 100;
+/// The room that one point needs on a bar, along the x axis.
+const POINT_WIDTH: i32 = 100;
 
 /// A history, the guarantee to check it against, and the checker's verdict.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,7 +29,7 @@ pub struct OrderPuzzle {
     pub(crate) keys: Vec<String>,
     /// The operations, in the order of their calls.
     pub(crate) bars: Vec<OrderBar>,
-    /// The place of the right edge.
+    /// The x coordinate of the right edge.
     pub(crate) width: i32,
     /// The operations that the checker names as proof that no order exists. Empty if one exists.
     pub(crate) proof: Vec<usize>,
@@ -51,9 +52,9 @@ pub(crate) struct OrderBar {
     pub(crate) is_write: bool,
     /// The value that was written or read. None if a read found no value.
     value: Option<String>,
-    /// The place of the call.
+    /// The x coordinate of the call.
     pub(crate) from: i32,
-    /// The place of the reply, or the right edge if there was no reply.
+    /// The x coordinate of the reply, or the right edge if there was no reply.
     pub(crate) to: i32,
     pub(crate) is_answered: bool,
     /// A bit set of the bars that must come before this one.
@@ -82,10 +83,8 @@ impl OrderPuzzle {
         if !(2..=BARS_MAX).contains(&operations.len()) {
             return None;
         }
-        let proof = match Judge::new(run.config)
-            .judge_only(task.guarantee, &run, Budget::LIVE)?
-            .verdict
-        {
+        let judgment = Judge::new(run.config).judge_only(task.guarantee, &run, Budget::LIVE)?;
+        let proof = match judgment.verdict {
             Verdict::Holds => Vec::new(),
             Verdict::Broken(proof) => proof.operations,
             Verdict::Undecided(_) => return None,
@@ -93,21 +92,12 @@ impl OrderPuzzle {
 
         let mut puzzle = Self {
             task: task.clone(),
-            lanes: Vec::new(),
+            lanes: client_lanes(player, operations),
             keys: Vec::new(),
             bars: Vec::new(),
             width: 0,
             proof,
         };
-        for client in run.config.client_ids() {
-            if operations.iter().any(|operation| operation.client() == client) {
-                let name = player.names().name(client).into();
-                puzzle.lanes.push(ClientLane {
-                    name,
-                    hue: hue_of_client(run.config, client),
-                });
-            }
-        }
         for operation in operations {
             puzzle.add_bar(operation, player.names().name(operation.client()))?;
         }
@@ -120,7 +110,8 @@ impl OrderPuzzle {
         (game.is_valid() == game.has_order()).then_some(game.puzzle)
     }
 
-    /// Adds a bar that has no place yet. Returns None if the game can't show this kind of operation.
+    /// Adds a bar, and leaves its coordinates to [`Self::lay_out`]. Returns None if the game can't show this kind of
+    /// operation.
     fn add_bar(&mut self, operation: &Operation, client: &str) -> Option<()> {
         let outcome = operation.ended.as_ref().map(|ended| &ended.outcome);
         let (key, value) = match (operation.op(), outcome) {
@@ -157,7 +148,7 @@ impl OrderPuzzle {
             match *event {
                 HistoryEvent::Called(index) => {
                     if index > 0 {
-                        self.width += GAP;
+                        self.width += POINT_WIDTH;
                     }
                     self.bars[index].from = self.width;
                     pending += 1;
@@ -166,7 +157,11 @@ impl OrderPuzzle {
                 HistoryEvent::Returned(index) if self.bars[index].is_answered => {
                     // All pending operations overlap between a call and the next reply, so leave room for all their
                     // points there, plus a margin on either side.
-                    self.width += if follows_call { (pending + 2) * GAP } else { GAP };
+                    self.width += if follows_call {
+                        (pending + 2) * POINT_WIDTH
+                    } else {
+                        POINT_WIDTH
+                    };
                     self.bars[index].to = self.width;
                     pending -= 1;
                     follows_call = false;
@@ -177,14 +172,15 @@ impl OrderPuzzle {
 
         // An operation without a reply may take effect after all others.
         if pending > 0 {
-            self.width += (pending + 1) * GAP;
+            self.width += (pending + 1) * POINT_WIDTH;
         }
         for bar in self.bars.iter_mut().filter(|bar| !bar.is_answered) {
             bar.to = self.width;
         }
     }
 
-    /// Computes the predecessors of each bar.
+    /// Computes the predecessors of each bar. The bars must already be laid out, because their coordinates tell which
+    /// operations overlap in time.
     fn add_constraints(&mut self) {
         let count = self.bars.len();
         for first in 0..count {
@@ -217,7 +213,7 @@ impl OrderPuzzle {
         }
     }
 
-    /// Whether each point must stay on its bar.
+    /// Whether the guarantee respects real time, so that each point must stay between its call and its reply.
     pub(crate) fn is_in_real_time(&self) -> bool {
         self.task.guarantee == Guarantee::Linearizability
     }
@@ -241,9 +237,9 @@ impl OrderPuzzle {
     }
 
     /// Returns the distance that neighboring points keep from each other.
-    pub(super) fn gap(&self) -> i32 {
+    pub(super) fn point_spacing(&self) -> i32 {
         if self.is_in_real_time() {
-            return GAP;
+            return POINT_WIDTH;
         }
         // Points that can leave their bars take their labels with them, so they need more room.
         #[expect(clippy::cast_possible_truncation, reason = "there are at most `BARS_MAX` bars")]
@@ -251,26 +247,27 @@ impl OrderPuzzle {
         self.width / (count + 1)
     }
 
-    /// Returns the leftmost place for a bar's point. If the point can leave its bar, this allows for its predecessors.
-    pub(super) fn earliest_place(&self, bar: usize) -> i32 {
-        let gap = self.gap();
+    /// Returns the smallest x that a bar's point can have. Under linearizability, that is near the start of the bar.
+    /// Otherwise, the point can go anywhere that leaves room for the points that must precede it.
+    pub(super) fn x_min(&self, bar: usize) -> i32 {
+        let spacing = self.point_spacing();
         if self.is_in_real_time() {
-            return self.bars[bar].from + gap / 2;
+            return self.bars[bar].from + spacing / 2;
         }
         let predecessors = (0..self.bars.len()).filter(|other| self.must_precede(*other, bar));
-        let reserved: i32 = predecessors.map(|_| gap).sum();
-        gap / 2 + reserved
+        let reserved: i32 = predecessors.map(|_| spacing).sum();
+        spacing / 2 + reserved
     }
 
-    /// Returns the rightmost place for a bar's point. If the point can leave its bar, this allows for its successors.
-    pub(super) fn latest_place(&self, bar: usize) -> i32 {
-        let gap = self.gap();
+    /// Returns the largest x that a bar's point can have. This mirrors [`Self::x_min`].
+    pub(super) fn x_max(&self, bar: usize) -> i32 {
+        let spacing = self.point_spacing();
         if self.is_in_real_time() {
-            return self.bars[bar].to - gap / 2;
+            return self.bars[bar].to - spacing / 2;
         }
         let successors = (0..self.bars.len()).filter(|other| self.must_precede(bar, *other));
-        let reserved: i32 = successors.map(|_| gap).sum();
-        self.width - gap / 2 - reserved
+        let reserved: i32 = successors.map(|_| spacing).sum();
+        self.width - spacing / 2 - reserved
     }
 
     /// Returns the value of a key after the operations in `order`.
@@ -287,13 +284,19 @@ impl OrderPuzzle {
         self.value_after(order, read.key) == read.value.as_deref()
     }
 
-    /// Extends `order` to all operations by backtracking, so that it explains the reads that `must_explain` selects.
-    /// Returns false if that is impossible.
-    pub(super) fn complete_order(&self, order: &mut Vec<usize>, must_explain: &dyn Fn(&OrderBar) -> bool) -> bool {
+    /// Searches for an order that satisfies the constraints, and explains the reads that `must_explain` selects.
+    pub(super) fn find_order(&self, must_explain: &dyn Fn(&OrderBar) -> bool) -> Option<Vec<usize>> {
+        let mut order = Vec::new();
+        let is_complete = self.complete_order(&mut order, must_explain);
+        is_complete.then_some(order)
+    }
+
+    /// Extends `order` to all operations by backtracking. If that is impossible, leaves it unchanged and returns false.
+    fn complete_order(&self, order: &mut Vec<usize>, must_explain: &dyn Fn(&OrderBar) -> bool) -> bool {
         // Try the bars from left to right, so that the result stays close to the order in real time.
         let middles: Vec<i32> = self.bars.iter().map(OrderBar::middle).collect();
         let mut remaining: Vec<usize> = (0..self.bars.len()).filter(|bar| !order.contains(bar)).collect();
-        sort_by_place(&mut remaining, &middles);
+        sort_by_x(&mut remaining, &middles);
 
         for &next in &remaining {
             if remaining.iter().any(|other| self.must_precede(*other, next)) {
@@ -312,11 +315,24 @@ impl OrderPuzzle {
     }
 }
 
-/// Sorts the indices of bars by their places. This is a stable insertion sort, because the standard library's sort
+/// Returns a lane for each client that has called one of the operations.
+fn client_lanes(player: &Player, operations: &[Operation]) -> Vec<ClientLane> {
+    let config = player.config();
+    config
+        .client_ids()
+        .filter(|client| operations.iter().any(|operation| operation.client() == *client))
+        .map(|client| ClientLane {
+            name: player.names().name(client).into(),
+            hue: hue_of_client(config, client),
+        })
+        .collect()
+}
+
+/// Sorts the indices of bars by their `xs`. This is a stable insertion sort, because the standard library's sort
 /// would add kilobytes to the WebAssembly download for just a few items.
-pub(super) fn sort_by_place(order: &mut [usize], places: &[i32]) {
+pub(super) fn sort_by_x(order: &mut [usize], xs: &[i32]) {
     for end in 1..order.len() {
-        let start = order[..end].partition_point(|bar| places[*bar] <= places[order[end]]);
+        let start = order[..end].partition_point(|bar| xs[*bar] <= xs[order[end]]);
         for position in (start..end).rev() {
             order.swap(position, position + 1);
         }

@@ -1,4 +1,4 @@
-//! Decides which anomalies count as violations, and pauses the run at them.
+//! The methods of [`Player`] that decide which anomalies count as violations, and pause the run at them.
 //!
 //! An *anomaly* is behavior that a single copy of the data would never show, such as a stale read. Some stores allow
 //! certain anomalies, so a [`Criterion`] decides which are *violations*. Pictures show violations in red. If the reader
@@ -96,7 +96,8 @@ impl Player {
             return Changes::default();
         };
 
-        // Seeking straight to the step might restore a keyframe without executing the step, and so miss the anomaly.
+        // The timeline only reports an anomaly right after executing the step that caused it. Seeking straight to that
+        // step might restore a keyframe instead, so stop one step short and execute the last one here.
         self.seek(SeekTarget::Step(found.step - 1));
         self.finish_seek();
         self.timeline.step();
@@ -169,7 +170,8 @@ impl Player {
         breaks_claim
     }
 
-    /// Whether the anomaly breaks a guarantee that the store still claims, given the faults so far.
+    /// Whether the anomaly breaks one of the store's guarantees. A guarantee doesn't count once the run has had faults
+    /// that it doesn't cover.
     fn breaks_claim(&self, anomaly: &Anomaly) -> bool {
         let config = self.config();
         let mut judge = Judge::new(config);
@@ -197,7 +199,11 @@ impl Player {
 pub fn violations(recording: &Recording, until: Time) -> Vec<Anomaly> {
     let mut timeline = Timeline::new(recording.clone());
     let mut found = Vec::new();
-    while timeline.sim().world().now() <= until && timeline.step() {
+    while timeline.sim().world().now() <= until {
+        let has_stepped = timeline.step();
+        if !has_stepped {
+            break;
+        }
         if let Some(anomaly) = timeline.last_step_anomaly()
             && anomaly.at <= until
         {

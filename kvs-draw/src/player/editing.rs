@@ -1,4 +1,4 @@
-//! Changes the player's run, with undo and redo.
+//! The methods of [`Player`] that change its run, with undo and redo.
 //!
 //! There are two kinds of changes, each with its own [`UndoStacks`]. An input *branches* the run: it replaces the end
 //! of the recording, and the old end is saved as a [`RecordingTail`]. A restart or a new configuration *replaces* the
@@ -95,6 +95,7 @@ impl Player {
         }
 
         self.violation_stop = None;
+        // Forget the dismissed violations that belong to the discarded inputs.
         self.dismissed.retain(|violation| violation.inputs <= index);
         let hit_violation = self.pause_at_violation();
         Ok(Changes {
@@ -207,6 +208,7 @@ impl Player {
         self.return_to(next)
     }
 
+    /// Saves the current run for later, and takes its undo history out of the player.
     fn leave_run(&mut self) -> ReplacedRun {
         let branches = mem::take(&mut self.branches);
         ReplacedRun {

@@ -1,4 +1,4 @@
-//! Follows one request through the cluster, and plays it step by step.
+//! The methods of [`Player`] that follow one request through the cluster, and play it step by step.
 //!
 //! A request's *path* is the chain of messages that leads from its call to its reply. Each *step* of the path is one
 //! message with a caption, and a conclusion follows the last step. The path is found by simulating ahead, so it must be
@@ -13,7 +13,8 @@ use super::timeline::SeekTarget;
 use super::{Changes, LOSS_SHOWN, Player};
 use crate::command::Speed;
 
-// Each part of a step takes a fixed real time at the default speed, however much simulated time it covers.
+// A step has three phases: the sender waits, its disk syncs, and the message flies. At the default speed, each phase
+// takes a fixed real time, however much simulated time it covers.
 
 /// The real time until the sender creates the message.
 const WAIT_MS: f64 = 900.0;
@@ -32,9 +33,22 @@ pub(super) struct FollowState {
     input: usize,
     path: RequestPath,
     /// The step that the reader has asked for. The run pauses at its end.
-    chosen: Option<usize>,
+    chosen_step: Option<usize>,
     /// The real time for which the run has stood at the end of a step, in milliseconds.
     reading_ms: f64,
+}
+
+impl FollowState {
+    /// Adds `elapsed_ms` to the time that the reader has had for a caption, and returns how far the run should advance:
+    /// not at all until [`READING_MS`] have passed, and then just enough to enter the next step.
+    fn wait_for_reader(&mut self, elapsed_ms: f64) -> Span {
+        self.reading_ms += elapsed_ms;
+        if self.reading_ms < READING_MS {
+            return Span::ZERO;
+        }
+        self.reading_ms = 0.0;
+        TICK
+    }
 }
 
 /// The request that the player follows, as of the current moment.
@@ -64,11 +78,6 @@ impl<'a> FollowedRequest<'a> {
             None => self.path.conclusion.clone(),
         }
     }
-
-    /// Returns the last instant at which a step is shown.
-    pub(crate) fn end_of(self, index: usize) -> Time {
-        end_of(self.path, index)
-    }
 }
 
 /// Returns the last instant at which a step is shown.
@@ -78,8 +87,8 @@ fn end_of(path: &RequestPath, index: usize) -> Time {
         return step.end;
     }
 
-    // A message that is lost or held as it leaves its sender has no flight time. To be visible, its step borrows some
-    // time from the wait at the beginning of the next step.
+    // A message that is lost or held as it leaves its sender has no flight time, so its step would be over before
+    // anyone saw it. Show the step a little longer, but only until the next step's message is created.
     let extended = step.end + LOSS_SHOWN;
     path.steps
         .get(index + 1)
@@ -148,7 +157,7 @@ impl Player {
         self.following = path.map(|path| FollowState {
             input,
             path,
-            chosen: None,
+            chosen_step: None,
             reading_ms: 0.0,
         });
     }
@@ -167,7 +176,7 @@ impl Player {
         // If the request is already answered and fully played, the reader has moved on to something else.
         let now = self.destination().unwrap_or(self.now());
         if let Some(FollowState { path, .. }) = &self.following
-            && path.latency().is_some()
+            && is_answered(path)
             && beginning_of(path, path.steps.len()) <= now
         {
             self.following = None;
@@ -180,9 +189,9 @@ impl Player {
             return Changes::default();
         };
         let position = position.min(following.path.steps.len());
-        following.chosen = (position < following.path.steps.len()).then_some(position);
+        following.chosen_step = (position < following.path.steps.len()).then_some(position);
         following.reading_ms = 0.0;
-        self.is_playing = following.chosen.is_some();
+        self.is_playing = following.chosen_step.is_some();
 
         let beginning = beginning_of(&following.path, position);
         self.seek(SeekTarget::Time(beginning));
@@ -192,15 +201,15 @@ impl Player {
     /// Lets the run play on after the step that the reader has asked for.
     pub(super) fn forget_chosen_step(&mut self) {
         if let Some(following) = &mut self.following {
-            following.chosen = None;
+            following.chosen_step = None;
         }
     }
 
     /// Returns when the chosen step ends or, if none is chosen, the whole path. Returns None if no step is being shown.
     pub(super) fn end_of_path_playback(&self) -> Option<Time> {
         self.followed()?.step()?;
-        let FollowState { path, chosen, .. } = self.following.as_ref()?;
-        Some(match *chosen {
+        let FollowState { path, chosen_step, .. } = self.following.as_ref()?;
+        Some(match *chosen_step {
             Some(index) => end_of(path, index),
             None => beginning_of(path, path.steps.len()),
         })
@@ -209,13 +218,16 @@ impl Player {
     /// Whether the run should pause at [`end_of_path_playback`](Self::end_of_path_playback).
     pub(super) fn pauses_on_path(&self) -> bool {
         let Some(following) = &self.following else { return false };
-        // Pausing where a request gets stuck gives the reader a chance to help it along.
-        let gets_stuck = following.path.latency().is_none();
-        following.chosen.is_some() || (gets_stuck && self.speed() < Speed::REAL_TIME)
+        // If the request never gets a reply, pause at the end of its path, so that the reader can step in, for example
+        // by healing a link.
+        let gets_stuck = !is_answered(&following.path);
+        following.chosen_step.is_some() || (gets_stuck && self.speed() < Speed::REAL_TIME)
     }
 
     /// Returns the simulated time that should pass in `elapsed_ms` of real time, if the path sets the pace. That is the
     /// case while one of its steps is shown, and the run plays slower than real time.
+    ///
+    /// Call this once per frame, because it also counts how long the current caption has been shown.
     pub(super) fn simulated_time_on_path(&mut self, elapsed_ms: f64) -> Option<Span> {
         let followed = self.followed()?;
         let step = followed.step()?;
@@ -223,36 +235,37 @@ impl Player {
             return None;
         }
 
-        // The durations of a step's parts are meant for the default speed, so convert the elapsed time to that speed.
+        // The durations of a step's phases are meant for the default speed, so convert the elapsed time to that speed.
         let simulated_ms = self.speed().simulated_time(elapsed_ms).as_us() as f64 / 1_000.0;
         let scaled_ms = simulated_ms / Speed::default().factor();
 
-        let now = self.now();
-        let parts = [
-            (step.start..step.ready, WAIT_MS),
-            (step.ready..step.sent, DISK_MS),
-            (step.sent..followed.end_of(followed.position), FLIGHT_MS),
-        ];
-        for (part, duration_ms) in parts {
-            if now < part.end {
-                let advance_us = part.end.since(part.start).as_us() as f64 * scaled_ms / duration_ms;
-                #[expect(
-                    clippy::cast_possible_truncation,
-                    clippy::cast_sign_loss,
-                    reason = "a few minutes at most"
-                )]
-                let advance = Span::from_us(advance_us.ceil() as u64);
-                return Some(advance.min(part.end.since(now)));
-            }
+        let end = end_of(followed.path, followed.position);
+        match advance_within_step(step, end, self.now(), scaled_ms) {
+            Some(span) => Some(span),
+            None => Some(self.following.as_mut()?.wait_for_reader(scaled_ms)),
         }
-
-        // The message has arrived. Stand still while the caption is read, and then enter the next step.
-        let following = self.following.as_mut()?;
-        following.reading_ms += scaled_ms;
-        if following.reading_ms < READING_MS {
-            return Some(Span::ZERO);
-        }
-        following.reading_ms = 0.0;
-        Some(TICK)
     }
+}
+
+/// Returns how far the run should advance in `elapsed_ms` of real time, without leaving the current phase of a step.
+/// Returns None once all phases are over. The last one lasts until `end`.
+fn advance_within_step(step: &PathStep, end: Time, now: Time, elapsed_ms: f64) -> Option<Span> {
+    let phases = [
+        (step.start..step.ready, WAIT_MS),
+        (step.ready..step.sent, DISK_MS),
+        (step.sent..end, FLIGHT_MS),
+    ];
+    let (phase, duration_ms) = phases.into_iter().find(|(phase, _)| now < phase.end)?;
+    let advance_us = phase.end.since(phase.start).as_us() as f64 * elapsed_ms / duration_ms;
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "a few minutes at most"
+    )]
+    let advance = Span::from_us(advance_us.ceil() as u64);
+    Some(advance.min(phase.end.since(now)))
+}
+
+fn is_answered(path: &RequestPath) -> bool {
+    path.latency().is_some()
 }

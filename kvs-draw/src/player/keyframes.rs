@@ -7,16 +7,18 @@ use super::replay_state::ReplayState;
 
 /// The minimum distance between two keyframes. Replaying that many steps takes well under 5 ms.
 const SPACING_MIN: u64 = 512;
-/// In a long run, the spacing grows by [`SPACING_MIN`] per this many steps, because each keyframe costs a copy of the
-/// state that changes after it.
+/// In a long run, the spacing grows by [`SPACING_MIN`] per this many steps. Keyframes are not free: they share their
+/// state with the replay, which must then copy whatever it changes.
 const STEPS_PER_SPACING_INCREASE: u64 = 5_000_000;
 const INITIAL_CAPACITY: usize = 160;
 /// The number of keyframes that are kept even when memory is short.
 const CAPACITY_MIN: usize = 10;
 
-/// Added to each keyframe's distance from the current step, so that the nearest keyframes count about equally.
+/// Eviction prefers keyframes that are far from the current step. This offset is added to each distance, so that small
+/// differences among the nearest keyframes hardly matter.
 const DISTANCE_OFFSET: u64 = 4 * SPACING_MIN;
-/// Distances are capped at about the length of the run divided by this number.
+/// For eviction, all keyframes beyond a certain distance count as equally far away. That distance is about the length
+/// of the run divided by this number.
 const DISTANCE_CAP_DIVISOR: u64 = 48;
 /// The cost of evicting a keyframe is a fixed-point number with this many fractional bits.
 const COST_FRACTION_BITS: u32 = 20;
@@ -56,11 +58,8 @@ impl Keyframes {
         if step < previous.progress() + spacing {
             return;
         }
-        if self
-            .frames
-            .get(index)
-            .is_some_and(|next| next.progress().saturating_sub(step) < spacing)
-        {
+        let next = self.frames.get(index);
+        if next.is_some_and(|next| next.progress().saturating_sub(step) < spacing) {
             return;
         }
 

@@ -2,7 +2,8 @@
 //!
 //! A [`Player`] holds a recording, and a replay of it that stands at the *current moment*. The replay advances in
 //! *steps*, each of which is an event of the simulation or a recorded input. Seeking backward replays from the nearest
-//! keyframe. An input in the past starts a new branch, and discards the inputs after it.
+//! keyframe, a saved copy of an earlier state. An input in the past starts a new *branch*, and discards the inputs
+//! after it.
 //!
 //! A run can be long, but a frame must be short. So a command executes only a [limited](Player::set_step_limit) number
 //! of steps, and leaves the rest of its seek to later frames.
@@ -11,7 +12,7 @@
 //!
 //! - `timeline` owns the replay, along with its keyframes, trace and statistics.
 //! - `playback` sets the pace, which depends on whether the messages in flight are `routine`.
-//! - `follow` plays a single request step by step.
+//! - `follow` plays a single request, one message at a time.
 //! - `anomalies` pauses the run when it violates a guarantee.
 //! - `editing` applies inputs and replaces runs, with undo and redo.
 //! - [`statements`] turns text into commands.
@@ -22,7 +23,9 @@ mod editing;
 mod follow;
 mod keyframes;
 mod playback;
+mod recent_writes;
 mod replay_state;
+mod routed_message;
 mod routine;
 mod server_states;
 mod stamp;
@@ -48,8 +51,10 @@ pub use self::changes::Changes;
 use self::editing::{RecordingTail, ReplacedRun, UndoStacks};
 use self::follow::FollowState;
 pub use self::follow::FollowedRequest;
+pub(crate) use self::recent_writes::{ClientWrite, RecentWrites, is_open_traffic};
+pub(crate) use self::routed_message::{LOSS_SHOWN, LostMessage, RoutedMessage, recent_losses};
 use self::routine::DeliveryPreviews;
-pub(crate) use self::routine::{LOSS_SHOWN, RecentWrites, RoutedMessage, is_open_traffic};
+pub(crate) use self::routine::MessageClassifier;
 pub(crate) use self::server_states::{RecordedState, term_or_activity};
 pub(crate) use self::stamp::Stamp;
 pub(crate) use self::stats::{LoadSample, SAMPLE_INTERVAL_US, ServerLoad, queue_length};
@@ -68,15 +73,19 @@ pub struct Player {
     names: Names,
     settings: PlayerSettings,
     is_playing: bool,
-    /// The other ends of this run's recording, for undo and redo.
+    /// The inputs that each new branch has replaced, so that undo and redo can put them back.
     branches: UndoStacks<RecordingTail>,
     /// The runs before and after this one, for undo and redo.
     replaced_runs: UndoStacks<ReplacedRun>,
+    /// The violation at which the run is paused, if any.
     violation_stop: Option<ViolationStop>,
+    /// The violations that the reader has played past, which don't pause the run again.
     dismissed: Vec<DismissedViolation>,
     /// Caches whether the latest anomaly breaks one of the store's guarantees, which pictures ask in every frame.
     last_claim_check: RefCell<Option<ClaimCheck>>,
+    /// The request that is played one message at a time, if any.
     following: Option<FollowState>,
+    /// Caches which messages in flight would change their receivers. Periodic messages that wouldn't are played faster.
     previews: RefCell<DeliveryPreviews>,
 }
 
@@ -133,13 +142,24 @@ impl Player {
             self.forget_chosen_step();
         }
 
-        let stays_at_violation = matches!(command, Command::Pause | Command::SetSpeed(_));
-        let changes = match command {
-            // These three return early, because they may stop at a new violation, which must not be cleared below.
-            Command::Input(input) => return self.apply_input(input),
-            Command::Skip => return Ok(self.skip()),
-            Command::StepForward => return Ok(self.step_forward()),
+        // Most commands move away from the violation at which the run is paused. Pausing and setting the speed don't.
+        // Inputs, skips and forward steps update the stop themselves, because they can run into a new violation.
+        let clears_violation_stop = !matches!(
+            command,
+            Command::Pause | Command::SetSpeed(_) | Command::Input(_) | Command::Skip | Command::StepForward
+        );
+        let changes = self.dispatch(command)?;
+        if clears_violation_stop {
+            self.violation_stop = None;
+        }
+        Ok(changes)
+    }
 
+    fn dispatch(&mut self, command: Command) -> Result<Changes, CommandError> {
+        let changes = match command {
+            Command::Input(input) => self.apply_input(input)?,
+            Command::Skip => self.skip(),
+            Command::StepForward => self.step_forward(),
             Command::Play => self.set_playing(true),
             Command::Pause => self.set_playing(false),
             Command::TogglePlay => self.set_playing(!self.is_playing),
@@ -173,10 +193,6 @@ impl Player {
             Command::Open(recording, time) => self.open(*recording, time),
             Command::Load(recording, time) => self.load(*recording, time),
         };
-
-        if !stays_at_violation {
-            self.violation_stop = None;
-        }
         Ok(changes)
     }
 
@@ -266,7 +282,7 @@ impl Player {
 
     /// The number of trace entries that were dropped from the beginning. It is 0 unless the run is very long.
     pub fn first_entry(&self) -> usize {
-        self.timeline.first_entry()
+        self.timeline.dropped_entries()
     }
 
     /// The number of trace entries up to the current moment, including those no longer kept.
@@ -283,7 +299,7 @@ impl Player {
 
     /// The trace entries of the last event or input.
     pub fn last_step(&self) -> &[TraceEntry] {
-        self.timeline.last_step()
+        self.timeline.last_step_entries()
     }
 
     /// The clients' recent operations. If the run was rewound, some may lie after the current moment.
@@ -350,7 +366,7 @@ pub enum CommandError {
     /// The option is invalid.
     #[error(transparent)]
     Option(#[from] OptionError),
-    /// The schedule statements that should have become the command are invalid. Holds the error message.
+    /// The command was given as text, such as `crash R1; run 1s`, and that text is invalid. Holds the error message.
     #[error("{0}")]
     Statements(String),
 }

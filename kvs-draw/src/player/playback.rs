@@ -1,14 +1,17 @@
-//! Moves the player through time, by playing, stepping and seeking.
+//! The methods of [`Player`] that move it through time, by playing, stepping and seeking.
 //!
 //! In each frame, the playground asks how much simulated time should pass, and then advances the player by that much.
 //! The answer depends on what there is to see: the run slows down to the chosen speed for interesting messages, and
 //! speeds up in between. A seek that is too long for one frame continues in the following frames.
+//!
+//! While the player [follows a request](super::follow), the *path* of that request's messages sets the pace instead.
 
 use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 
-use super::routine::{NetworkActivity, RecentWrites};
+use super::recent_writes::RecentWrites;
+use super::routine::{MessageClassifier, NetworkActivity};
 use super::timeline::SeekTarget;
 use super::{Changes, Player};
 use crate::command::Speed;
@@ -21,6 +24,7 @@ const MINOR_SPEEDUP: u64 = 2;
 const ROUTINE_SPEEDUP: u64 = 6;
 /// How many steps are executed between two checks of whether the frame's time is used up.
 const STEPS_PER_TIME_CHECK: u64 = 64;
+const NO_STEP_LIMIT: u64 = u64::MAX;
 
 /// What a seek does when one of its steps causes a violation.
 #[derive(Clone, Copy, PartialEq)]
@@ -107,20 +111,20 @@ impl Player {
     }
 
     fn network_activity(&self) -> NetworkActivity {
-        RecentWrites::new(self).network_activity()
+        MessageClassifier::new(self, &RecentWrites::new(self)).network_activity()
     }
 
     /// Finishes the current seek. If there is none and the run is playing, advances it at exactly the chosen speed.
     /// `elapsed_ms` is the real time since the last frame.
     pub fn advance(&mut self, elapsed_ms: f64) -> Changes {
-        self.advance_by(self.speed().simulated_time(elapsed_ms), || true)
+        self.advance_by(self.speed().simulated_time(elapsed_ms), no_deadline)
     }
 
     /// Continues the current seek. If there is none and the run is playing, advances it by `span` of simulated time.
     /// Stops early when `has_time` returns false.
     pub fn advance_by(&mut self, span: Span, has_time: impl FnMut() -> bool) -> Changes {
         if self.is_seeking() {
-            self.run_seek(u64::MAX, OnViolation::Continue, has_time);
+            self.run_seek(NO_STEP_LIMIT, OnViolation::Continue, has_time);
             return Changes::TIME;
         }
         if !self.is_playing || span == Span::ZERO {
@@ -134,7 +138,7 @@ impl Player {
         };
         let span = pause_at.map_or(span, |pause_at| span.min(pause_at.since(self.now())));
         self.timeline.start_advancing(span);
-        let hit_violation = self.run_seek(u64::MAX, OnViolation::Pause, has_time);
+        let hit_violation = self.run_seek(NO_STEP_LIMIT, OnViolation::Pause, has_time);
         // If the frame ran out of time, drop the rest of the span instead of catching up later.
         self.timeline.stop_seek();
 
@@ -178,31 +182,36 @@ impl Player {
         self.dismiss_violation();
         self.is_playing = false;
 
-        if let Some(end) = self.end_of_path_playback() {
-            self.timeline.start_seek(SeekTarget::Time(end));
-            let hit_violation = self.run_seek(u64::MAX, OnViolation::Pause, || true);
-            return Changes {
-                violation: hit_violation,
-                ..Changes::TIME_AND_PLAYBACK
-            };
+        let hit_violation = match self.end_of_path_playback() {
+            Some(end) => {
+                self.timeline.start_seek(SeekTarget::Time(end));
+                self.run_seek(NO_STEP_LIMIT, OnViolation::Pause, no_deadline)
+            }
+            None => self.run_until_quiet(),
+        };
+        Changes {
+            violation: hit_violation,
+            ..Changes::TIME_AND_PLAYBACK
         }
+    }
 
-        let deadline = self.now() + SKIP_MAX;
+    /// Executes steps until the run is quiet, but at most for [`SKIP_MAX`]. Returns true if it paused at a violation.
+    fn run_until_quiet(&mut self) -> bool {
+        let end = self.now() + SKIP_MAX;
         for _ in 0..self.settings.step_limit {
-            if self.is_quiet() || self.next_instant().is_none_or(|next| next > deadline) {
+            if self.is_quiet() || self.next_instant().is_none_or(|next| next > end) {
                 break;
             }
-            if !self.timeline.step() {
+            let has_stepped = self.timeline.step();
+            if !has_stepped {
                 break;
             }
-            if self.pause_at_violation() {
-                return Changes {
-                    violation: true,
-                    ..Changes::TIME_AND_PLAYBACK
-                };
+            let has_paused = self.pause_at_violation();
+            if has_paused {
+                return true;
             }
         }
-        Changes::TIME_AND_PLAYBACK
+        false
     }
 
     /// Starts a seek, and executes as many steps as [the step limit](Self::set_step_limit) allows.
@@ -213,21 +222,26 @@ impl Player {
 
     /// Continues the current seek by as many steps as [the step limit](Self::set_step_limit) allows.
     pub(super) fn continue_seek(&mut self) {
-        self.run_seek(self.settings.step_limit, OnViolation::Continue, || true);
+        self.run_seek(self.settings.step_limit, OnViolation::Continue, no_deadline);
     }
 
     /// Finishes the current seek, however long it takes.
     pub fn finish_seek(&mut self) {
-        self.run_seek(u64::MAX, OnViolation::Continue, || true);
+        self.run_seek(NO_STEP_LIMIT, OnViolation::Continue, no_deadline);
     }
 
     /// Continues the current seek by at most `steps_max` steps. Returns true if it paused at a violation.
     fn run_seek(&mut self, steps_max: u64, on_violation: OnViolation, mut has_time: impl FnMut() -> bool) -> bool {
         for step in 1..=steps_max {
-            if !self.timeline.seek_step() {
+            let is_seeking = self.timeline.seek_step();
+            if !is_seeking {
                 return false;
             }
-            if on_violation == OnViolation::Pause && self.pause_at_violation() {
+            let has_paused = match on_violation {
+                OnViolation::Pause => self.pause_at_violation(),
+                OnViolation::Continue => false,
+            };
+            if has_paused {
                 return true;
             }
             if step % STEPS_PER_TIME_CHECK == 0 && !has_time() {
@@ -236,4 +250,9 @@ impl Player {
         }
         false
     }
+}
+
+/// The `has_time` callback for a seek that doesn't have to fit into a frame.
+fn no_deadline() -> bool {
+    true
 }

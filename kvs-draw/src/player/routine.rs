@@ -11,32 +11,24 @@ use std::sync::{Arc, Weak};
 
 use kvs_process::data::SortedMap;
 use kvs_process::message::{Color, Message, Routine};
-use kvs_process::model::{ClientId, Key, RequestId, Value, Write};
+use kvs_process::model::RequestId;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::Node;
 use kvs_process::store::invariant::Sequence;
-use kvs_process::time::{Span, Time};
-use kvs_sim::world::{Envelope, MessageStatus};
+use kvs_process::time::Time;
+use kvs_sim::world::MessageStatus;
 use kvs_sim::{TraceEntry, TraceEvent};
 
 use super::Player;
+use super::recent_writes::{RecentWrites, is_open_traffic};
+use super::routed_message::{LostMessage, RoutedMessage, recent_losses};
 
-/// How many of the latest operations are searched for writes.
-const OPERATIONS_MAX: usize = 60;
-/// How far back that search goes, counting the operations of open traffic that it skips.
-const SCANNED_OPERATIONS_MAX: usize = 3_000;
-/// How many of the latest writes are looked for in a message.
-const CARRIED_WRITES_MAX: usize = 8;
 /// How many of the latest trace entries are searched for earlier messages on a link.
 const ENTRIES_MAX: usize = 300;
-/// How many servers are checked for whether they still have a value.
-const SERVERS_MAX: usize = 5;
 /// With more messages in flight than this, the network counts as busy, whatever the messages are.
 const IN_FLIGHT_MAX: usize = 100;
 /// The cache of previews is cleared when it grows beyond this size.
 const PREVIEWS_MAX: usize = 2 * IN_FLIGHT_MAX;
-/// How long a lost message stays visible, in simulated time.
-pub(crate) const LOSS_SHOWN: Span = Span::from_ms(45);
 
 /// How much there is to see on the network, from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,6 +46,7 @@ pub(super) enum NetworkActivity {
 /// Caches whether delivering a message would change its receiver, because many frames are drawn between two events.
 pub(super) type DeliveryPreviews = SortedMap<Sequence, DeliveryPreview>;
 
+/// The result of delivering a message to a copy of its receiver.
 #[derive(Clone)]
 pub(super) struct DeliveryPreview {
     /// The state of the receiver for which the answer is valid.
@@ -61,127 +54,15 @@ pub(super) struct DeliveryPreview {
     changes_receiver: bool,
 }
 
-/// A message that is in flight or was just lost, with its sender and receiver.
-#[derive(Clone, Copy)]
-pub(crate) struct RoutedMessage<'a> {
-    pub(crate) id: Sequence,
-    pub(crate) from: NodeId,
-    pub(crate) to: NodeId,
-    pub(crate) message: &'a Message,
-    /// When the message was sent or, for a lost message, when it was lost.
-    pub(crate) at: Time,
-}
-
-impl<'a> RoutedMessage<'a> {
-    pub(crate) fn from_envelope(id: Sequence, envelope: &'a Envelope) -> Self {
-        Self {
-            id,
-            from: envelope.from,
-            to: envelope.to,
-            message: &envelope.message,
-            at: envelope.sent,
-        }
-    }
-}
-
-/// The latest writes of a run, against which messages are classified.
-pub(crate) struct RecentWrites<'a> {
+/// Classifies the messages that are visible at a player's current moment.
+pub(crate) struct MessageClassifier<'a> {
     player: &'a Player,
-    /// Each write with its client, newest first. Refused writes and open traffic are left out.
-    writes: Vec<(Write, NodeId)>,
-    has_open_traffic: bool,
+    recent_writes: &'a RecentWrites<'a>,
 }
 
-impl<'a> RecentWrites<'a> {
-    pub(crate) fn new(player: &'a Player) -> Self {
-        let now = player.now();
-        let history = player.history();
-        let has_open_traffic = history
-            .latest(now)
-            .take(OPERATIONS_MAX)
-            .any(|operation| is_open_traffic(operation.id));
-        let operations = history
-            .latest(now)
-            .take(SCANNED_OPERATIONS_MAX)
-            .filter(|operation| !is_open_traffic(operation.id))
-            .take(OPERATIONS_MAX);
-
-        let mut writes = Vec::new();
-        for operation in operations {
-            if operation
-                .ended
-                .as_ref()
-                .is_some_and(|ended| ended.at <= now && ended.outcome.is_refused())
-            {
-                continue;
-            }
-            let op = operation.op();
-            let puts = op.puts();
-            // An operation without puts can still write, as a deletion does.
-            if puts.is_empty()
-                && let Some(key) = op.written()
-                && let Some(write) = Write::from_op(op, key)
-            {
-                writes.push((write, operation.client()));
-            }
-            for (key, value) in puts {
-                writes.push((
-                    Write {
-                        key: key.clone(),
-                        value: Some(value.clone()),
-                    },
-                    operation.client(),
-                ));
-            }
-        }
-        Self {
-            player,
-            writes,
-            has_open_traffic,
-        }
-    }
-
-    /// Returns the client that wrote this value, unless the same client has overwritten it since.
-    pub(crate) fn writer_of(&self, key: &Key, value: &Value) -> Option<NodeId> {
-        let writes_to_key = || self.writes.iter().filter(|(write, _)| write.key == *key);
-        let (write, writer) = writes_to_key().find(|(write, _)| write.value.as_ref() == Some(value))?;
-        let (latest_by_writer, _) = writes_to_key().find(|(_, client)| client == writer)?;
-        let is_current = latest_by_writer == write || self.is_one_of_several(key, value);
-        is_current.then_some(*writer)
-    }
-
-    /// Whether some server keeps this value beside others, as a set does, so that a later write hasn't replaced it.
-    fn is_one_of_several(&self, key: &Key, value: &Value) -> bool {
-        self.player
-            .config()
-            .server_ids()
-            .take(SERVERS_MAX)
-            .filter_map(|node| self.player.world().node(node).as_server())
-            .any(|server| {
-                server
-                    .read(key)
-                    .values()
-                    .is_some_and(|values| values.len() > 1 && values.contains(value))
-            })
-    }
-
-    /// Returns the newest write that a message carries, with its client. Prefers writes that the receiver still lacks.
-    pub(crate) fn write_in(&self, message: &Message, receiver: NodeId) -> Option<&(Write, NodeId)> {
-        let label = message.label();
-        let carried = || {
-            self.writes
-                .iter()
-                .take(CARRIED_WRITES_MAX)
-                .filter(|(write, _)| label.carries(write))
-        };
-        carried()
-            .find(|(write, _)| !self.has_write(receiver, write))
-            .or_else(|| carried().next())
-    }
-
-    fn has_write(&self, node: NodeId, write: &Write) -> bool {
-        let server = self.player.world().node(node).as_server();
-        server.is_some_and(|server| write.is_reflected_in(server.read(&write.key).values().unwrap_or_default()))
+impl<'a> MessageClassifier<'a> {
+    pub(crate) fn new(player: &'a Player, recent_writes: &'a RecentWrites<'a>) -> Self {
+        Self { player, recent_writes }
     }
 
     /// Whether a message only says that its sender is up, repeats what its receiver already has, or is yet another
@@ -190,10 +71,10 @@ impl<'a> RecentWrites<'a> {
         let RoutedMessage {
             from, to, message, at, ..
         } = routed;
-        if self.has_open_traffic {
+        if self.recent_writes.has_open_traffic() {
             return match request_id(message) {
                 Some(id) => is_open_traffic(id),
-                None => self.write_in(message, to).is_none(),
+                None => self.recent_writes.write_in(message, to).is_none(),
             };
         }
 
@@ -217,8 +98,8 @@ impl<'a> RecentWrites<'a> {
             return false;
         }
 
-        // Nodes are copied on write, and even a weak reference makes a node move to a new address in its next step. So
-        // a cached answer is valid as long as the address is the same.
+        // A cached answer is valid until the receiver takes a step, which comparing pointers detects: nodes are copied
+        // on write, and while the cache holds a weak reference to a node, any write moves it to a new allocation.
         let before = world.node(routed.to);
         let receiver = Arc::downgrade(before);
         let mut previews = self.player.previews.borrow_mut();
@@ -250,22 +131,10 @@ impl<'a> RecentWrites<'a> {
     fn repeats_lost_message(&self, routed: RoutedMessage<'_>) -> bool {
         self.recent_entries()
             .take_while(|entry| !matches!(entry.event, TraceEvent::Input(_)))
-            .any(|entry| {
-                let TraceEvent::Lost {
-                    from,
-                    to,
-                    message: lost,
-                    ..
-                } = &entry.event
-                else {
-                    return false;
-                };
-                let is_same_link = *from == routed.from && *to == routed.to;
-                is_same_link
-                    && entry.time < routed.at
-                    && lost.kind() == routed.message.kind()
-                    && lost.label().is_idle == routed.message.label().is_idle
-            })
+            .filter_map(LostMessage::from_entry)
+            .map(|lost| lost.routed)
+            .filter(|lost| lost.from == routed.from && lost.to == routed.to && lost.at < routed.at)
+            .any(|lost| is_same_kind(lost.message, routed.message))
     }
 
     /// Whether a message is a retry of the request that was last delivered on its link.
@@ -293,7 +162,8 @@ impl<'a> RecentWrites<'a> {
         self.player.trace().iter().rev().take(ENTRIES_MAX)
     }
 
-    /// Rates the network by its most interesting message.
+    /// Rates the network by its most interesting message. Stops at the first one that makes it busy, because
+    /// classifying a message can be expensive.
     pub(super) fn network_activity(&self) -> NetworkActivity {
         let in_flight = self.player.world().in_flight();
         if in_flight.len() > IN_FLIGHT_MAX {
@@ -314,31 +184,11 @@ impl<'a> RecentWrites<'a> {
         }
 
         // Lost messages count for as long as they stay visible.
-        let now = self.player.now();
-        for entry in self
-            .player
-            .trace()
-            .iter()
-            .rev()
-            .take_while(|entry| now.since(entry.time) < LOSS_SHOWN)
-        {
-            if let TraceEvent::Lost {
-                id,
-                from,
-                to,
-                ref message,
-                ..
-            } = entry.event
-                && highest < NetworkActivity::Busy
-            {
-                highest = highest.max(self.activity_of(RoutedMessage {
-                    id,
-                    from,
-                    to,
-                    message,
-                    at: entry.time,
-                }));
+        for lost in recent_losses(self.player) {
+            if highest == NetworkActivity::Busy {
+                break;
             }
+            highest = highest.max(self.activity_of(lost.routed));
         }
         highest
     }
@@ -362,7 +212,7 @@ fn request_id(message: &Message) -> Option<RequestId> {
     }
 }
 
-/// Whether a request is generated load. It then stands for an anonymous user, not for the client that sends it.
-pub(crate) fn is_open_traffic(id: RequestId) -> bool {
-    id.client.session >= ClientId::FIRST_OPEN_SESSION
+/// Whether two messages are of the same kind. A heartbeat only matches another heartbeat.
+fn is_same_kind(one: &Message, other: &Message) -> bool {
+    one.kind() == other.kind() && one.label().is_idle == other.label().is_idle
 }

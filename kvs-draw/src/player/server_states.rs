@@ -17,7 +17,8 @@ use super::stored_value::StoredValue;
 
 /// How many steps before the current one a new replay aims to start.
 const LOOK_BACK_STEPS: u64 = 2_000;
-/// How many steps past the current one the replay goes, if the run was rewound and they are known.
+/// How many steps the recorder looks past the current one. It only does so after a rewind, through steps that the
+/// player has already simulated.
 const LOOK_AHEAD_STEPS: u64 = 1_000;
 /// The most steps that are replayed to reach the current one. A replay that is further behind is abandoned.
 const CATCH_UP_STEPS_MAX: u64 = 3_000;
@@ -104,29 +105,13 @@ impl StateRecorder {
         last_step: u64,
         is_playing: bool,
     ) {
+        let mut replay = self.resume_or_start_over(recording, keyframes, current, is_playing);
         let now = current.progress();
-        let has_fallen_behind = self
-            .replay
-            .as_ref()
-            .is_some_and(|replay| replay.progress() + CATCH_UP_STEPS_MAX < now);
-        if has_fallen_behind || now < self.first_step || self.states.len() > STATES_MAX {
-            self.replay = None;
-        }
-
-        let mut replay = self.replay.take().unwrap_or_else(|| {
-            let keyframe = keyframes.at_or_before(now.saturating_sub(LOOK_BACK_STEPS));
-            // A run that outpaces the recorder while playing would make it look back in every frame, which is too slow.
-            let is_outpaced = is_playing && has_fallen_behind;
-            let can_look_back = !is_outpaced && now - keyframe.progress() <= CATCH_UP_STEPS_MAX;
-            let start = if can_look_back { &keyframe.replay } else { current };
-            self.start_over(recording, start);
-            start.clone()
-        });
-
         let end = last_step.clamp(now, now + LOOK_AHEAD_STEPS);
         while replay.progress() < end {
             let mut actor = StepActor::default();
-            if !replay.step(recording, &mut actor) {
+            let has_stepped = replay.step(recording, &mut actor);
+            if !has_stepped {
                 break;
             }
             if let Some(node) = actor.node
@@ -136,6 +121,36 @@ impl StateRecorder {
             }
         }
         self.replay = Some(replay);
+    }
+
+    /// Takes out the replay from the last catch-up if it is still useful. Otherwise, discards the recorded states, and
+    /// returns a new replay that starts at or before `current`.
+    fn resume_or_start_over(
+        &mut self,
+        recording: &Recording,
+        keyframes: &Keyframes,
+        current: &Replay,
+        is_playing: bool,
+    ) -> Replay {
+        let now = current.progress();
+        let has_fallen_behind = self
+            .replay
+            .as_ref()
+            .is_some_and(|replay| replay.progress() + CATCH_UP_STEPS_MAX < now);
+        let must_start_over = has_fallen_behind || now < self.first_step || self.states.len() > STATES_MAX;
+        let previous = self.replay.take();
+        if !must_start_over && let Some(replay) = previous {
+            return replay;
+        }
+
+        let keyframe = keyframes.at_or_before(now.saturating_sub(LOOK_BACK_STEPS));
+        // Starting at an earlier keyframe gives the figures some history. But a run that plays too fast for the
+        // recorder makes it start over in every frame, and replaying that history each time would be too slow.
+        let is_outpaced = is_playing && has_fallen_behind;
+        let can_look_back = !is_outpaced && now - keyframe.progress() <= CATCH_UP_STEPS_MAX;
+        let start = if can_look_back { &keyframe.replay } else { current };
+        self.start_over(recording, start);
+        start.clone()
     }
 
     /// Abandons the replay if it has gone past `step`, after which the run has changed.

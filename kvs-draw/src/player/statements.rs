@@ -1,8 +1,10 @@
 //! Applies statements of the schedule language, such as `crash R1; run 1s`, to a run at its current moment.
 //!
-//! The parser and the interpreter only work on whole schedules. So the statements are parsed behind a generated
-//! preamble, and executed behind the run's past inputs. Line numbers in errors are then shifted back, so that they
-//! refer to the caller's text.
+//! The parser and the interpreter only work on whole schedules. So for parsing, the statements are appended to a
+//! generated preamble, and for executing, to the run's past inputs. Line numbers in errors are then shifted back, so
+//! that they refer to the caller's text.
+//!
+//! [`parse_highlight`] resolves the name of a node, a link or a kind of message, and uses the same parser for the last.
 
 use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
@@ -106,12 +108,8 @@ fn parse(player: &Player, text: &str) -> Result<ParsedStatements, StatementError
 
     // The parser refuses `txn` inside a transaction, so it has to know which clients are in one.
     for client in config.client_ids() {
-        if player
-            .world()
-            .node(client)
-            .as_client()
-            .is_some_and(ClientNode::is_in_transaction)
-        {
+        let node = player.world().node(client);
+        if node.as_client().is_some_and(ClientNode::is_in_transaction) {
             preamble.push_str(&format!("{}: begin\n", player.names().name(client)));
             preamble_statements += 1;
         }

@@ -26,18 +26,21 @@ const STEPS_PER_INSTANT_MAX: u32 = 1_000;
 /// The most steps that are replayed to look at another moment without seeking to it.
 const PEEK_STEPS_MAX: u64 = 20_000;
 
+/// A replay that can move backward as well as forward.
 pub(super) struct Timeline {
     recording: Recording,
     current: ReplayState,
     keyframes: Keyframes,
     window: TraceWindow,
     stats: RunStats,
+    /// Catches up only when a figure asks for the states of the servers, which it does through a shared reference.
     state_recorder: RefCell<StateRecorder>,
     /// The latest time that has been simulated.
     horizon: Time,
     seek_target: Option<SeekTarget>,
     /// How many steps to go back once the current seek has reached its target.
-    steps_back: u32,
+    queued_steps_back: u32,
+    /// The anomaly, such as a stale read, that the step just executed has caused. None after a jump to a keyframe.
     last_step_anomaly: Option<Anomaly>,
 }
 
@@ -51,7 +54,7 @@ pub(super) enum SeekTarget {
 
 impl Timeline {
     pub(super) fn new(recording: Recording) -> Self {
-        let mut window = TraceWindow::starting_after(0, 0, 0);
+        let mut window = TraceWindow::new();
         let current = ReplayState::new(&recording, &mut window);
         Self {
             recording,
@@ -62,7 +65,7 @@ impl Timeline {
             state_recorder: RefCell::default(),
             horizon: Time::ZERO,
             seek_target: None,
-            steps_back: 0,
+            queued_steps_back: 0,
             last_step_anomaly: None,
         }
     }
@@ -83,8 +86,11 @@ impl Timeline {
         &self.stats
     }
 
+    /// Returns the states that the servers go through around the current moment, and first records any that are
+    /// missing.
     pub(super) fn server_states(&self, is_playing: bool) -> Ref<'_, [RecordedState]> {
-        // If the result of an earlier call is still borrowed, the timeline can't have moved since, so it is up to date.
+        // Borrowing fails if the caller still holds the result of an earlier call. In that case, the timeline can't
+        // have moved since that call, so the recorder is already up to date.
         if let Ok(mut recorder) = self.state_recorder.try_borrow_mut() {
             let last_step = self.window.last_step();
             recorder.catch_up(
@@ -118,7 +124,7 @@ impl Timeline {
 
     /// The trace up to the current moment. In a long run, its oldest entries are dropped.
     pub(super) fn trace(&self) -> &[TraceEntry] {
-        let entries = self.current.totals.entries.saturating_sub(self.window.first_entry());
+        let entries = self.current.totals.entries.saturating_sub(self.dropped_entries());
         self.window.trace().get(..entries).unwrap_or_default()
     }
 
@@ -127,8 +133,8 @@ impl Timeline {
         self.window.trace()
     }
 
-    pub(super) fn first_entry(&self) -> usize {
-        self.window.first_entry()
+    pub(super) fn dropped_entries(&self) -> usize {
+        self.window.dropped_entries()
     }
 
     /// The number of calls and returns in the history up to the current moment.
@@ -139,12 +145,12 @@ impl Timeline {
     }
 
     /// The trace entries that the last step added.
-    pub(super) fn last_step(&self) -> &[TraceEntry] {
+    pub(super) fn last_step_entries(&self) -> &[TraceEntry] {
         let lengths_before = self
             .progress()
             .checked_sub(1)
             .and_then(|previous| self.window.lengths_at(previous));
-        let start = lengths_before.map_or(0, |lengths| lengths.entries - self.window.first_entry());
+        let start = lengths_before.map_or(0, |lengths| lengths.entries - self.window.dropped_entries());
         self.trace().get(start..).unwrap_or_default()
     }
 
@@ -162,7 +168,8 @@ impl Timeline {
             return None;
         }
         while state.progress() < step {
-            if !state.step(&self.recording, None) {
+            let has_stepped = state.step(&self.recording, None);
+            if !has_stepped {
                 break;
             }
         }
@@ -187,7 +194,11 @@ impl Timeline {
         let mut replay = keyframe.replay.clone();
         let step_limit = replay.progress() + PEEK_STEPS_MAX;
         while replay.inputs_done() < index || replay.next_input(&self.recording).is_none() {
-            if replay.progress() >= step_limit || !replay.step(&self.recording, &mut ()) {
+            if replay.progress() >= step_limit {
+                return None;
+            }
+            let has_stepped = replay.step(&self.recording, &mut ());
+            if !has_stepped {
                 return None;
             }
         }
@@ -206,7 +217,11 @@ impl Timeline {
             let is_due = replay
                 .next_moment(&self.recording)
                 .is_some_and(|next| next.time <= self.now());
-            if !is_due || !replay.step(&self.recording, &mut ()) {
+            if !is_due {
+                return steps;
+            }
+            let has_stepped = replay.step(&self.recording, &mut ());
+            if !has_stepped {
                 return steps;
             }
         }
@@ -257,7 +272,7 @@ impl Timeline {
             self.restore(keyframe.clone());
         }
         self.seek_target = Some(target);
-        self.steps_back = 0;
+        self.queued_steps_back = 0;
     }
 
     /// Starts a seek forward by `span` that executes every step on the way, instead of jumping to a keyframe.
@@ -268,7 +283,7 @@ impl Timeline {
     /// Starts a seek back by this many steps. If another seek is in progress, that one finishes first.
     pub(super) fn seek_back(&mut self, steps: u32) {
         if self.seek_target.is_some() {
-            self.steps_back = steps;
+            self.queued_steps_back = steps;
         } else {
             self.start_seek(SeekTarget::Step(self.progress().saturating_sub(steps.into())));
         }
@@ -286,6 +301,7 @@ impl Timeline {
                 .clone();
             let totals = &self.current.totals;
             self.window = TraceWindow::starting_after(self.progress(), totals.entries, totals.operations);
+            // Record the keyframe's own step as the first one in the window.
             self.window.finish_step();
         }
         self.last_step_anomaly = None;
@@ -293,37 +309,34 @@ impl Timeline {
 
     /// Executes one step of the current seek. Returns false when the seek has ended.
     pub(super) fn seek_step(&mut self) -> bool {
-        let has_arrived = match self.seek_target {
+        let has_stepped = match self.seek_target {
             None => return false,
-            Some(SeekTarget::Step(step)) => self.progress() >= step,
-            Some(SeekTarget::Time(time)) => self.try_idle_until(time),
+            Some(SeekTarget::Step(step)) if self.progress() >= step => false,
+            Some(SeekTarget::Step(_)) => self.step(),
+            Some(SeekTarget::Time(time)) => self.step_toward(time),
         };
-        let has_stepped = !has_arrived && self.step();
         if !has_stepped {
             self.seek_target = None;
-            if self.steps_back > 0 {
-                self.seek_back(self.steps_back);
+            if self.queued_steps_back > 0 {
+                self.seek_back(self.queued_steps_back);
             }
         }
         self.seek_target.is_some()
     }
 
-    /// Moves the clock forward to `time` if no step is due by then. Returns whether it did.
-    fn try_idle_until(&mut self, time: Time) -> bool {
+    /// Executes the next step if it is due by `time`, and otherwise moves the clock to `time`. Returns whether it
+    /// executed a step.
+    fn step_toward(&mut self, time: Time) -> bool {
         let end_of_instant = Moment { time, events: u32::MAX };
-        if self
-            .current
-            .replay
-            .next_moment(&self.recording)
-            .is_some_and(|next| next <= end_of_instant)
-        {
-            return false;
+        let next = self.current.replay.next_moment(&self.recording);
+        if next.is_some_and(|next| next <= end_of_instant) {
+            return self.step();
         }
         self.current
             .replay
             .advance_to_moment(end_of_instant, &self.recording, &mut ());
         self.horizon = self.horizon.max(time);
-        true
+        false
     }
 
     pub(super) fn stop_seek(&mut self) {
@@ -338,6 +351,7 @@ impl Timeline {
         self.sim().clone().apply(&input, &mut ())?;
 
         self.discard_future();
+        self.horizon = self.now();
         self.current.apply_input(&mut self.recording, input, &mut self.window)?;
         self.seek_target = None;
         self.finish_step();
@@ -348,7 +362,6 @@ impl Timeline {
     /// the current time.
     pub(super) fn replace_recording(&mut self, recording: Recording) {
         let now = self.now();
-        let horizon = self.horizon;
 
         let common = common_inputs(&self.recording, &recording);
         let first_difference = [&self.recording, &recording]
@@ -362,7 +375,6 @@ impl Timeline {
         }
 
         self.recording = recording;
-        self.horizon = horizon;
         self.seek_target = Some(SeekTarget::Time(now));
     }
 
@@ -372,7 +384,6 @@ impl Timeline {
         self.stats.discard_after(step);
         self.state_recorder.get_mut().invalidate_after(step);
         self.keyframes.discard_after(step);
-        self.horizon = self.now();
     }
 
     /// Halves the limits on trace entries and keyframes. Returns false if the latter was already at its minimum.

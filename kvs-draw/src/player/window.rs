@@ -23,7 +23,7 @@ pub(super) struct TraceWindow {
     steps: Vec<TraceLengths>,
     first_step: u64,
     /// The number of trace entries that precede the window.
-    first_entry: usize,
+    dropped_entries: usize,
     capacity: usize,
 }
 
@@ -37,6 +37,11 @@ pub(super) struct TraceLengths {
 }
 
 impl TraceWindow {
+    /// Creates an empty window at the beginning of a run.
+    pub(super) fn new() -> Self {
+        Self::starting_after(0, 0, 0)
+    }
+
     /// Creates an empty window that starts after the given numbers of steps, trace entries and client operations.
     pub(super) fn starting_after(step: u64, entries: usize, operations: usize) -> Self {
         Self {
@@ -44,7 +49,7 @@ impl TraceWindow {
             history: RecentHistory::after(operations),
             steps: Vec::new(),
             first_step: step,
-            first_entry: entries,
+            dropped_entries: entries,
             capacity: INITIAL_CAPACITY,
         }
     }
@@ -57,8 +62,8 @@ impl TraceWindow {
         self.trace.entries()
     }
 
-    pub(super) fn first_entry(&self) -> usize {
-        self.first_entry
+    pub(super) fn dropped_entries(&self) -> usize {
+        self.dropped_entries
     }
 
     pub(super) fn first_step(&self) -> u64 {
@@ -81,7 +86,7 @@ impl TraceWindow {
 
     /// Records the lengths at the end of a step, and drops old entries if there are too many.
     pub(super) fn finish_step(&mut self) {
-        let entries = self.first_entry + self.trace.entries().len();
+        let entries = self.dropped_entries + self.trace.entries().len();
         self.steps.push(TraceLengths {
             entries,
             events: self.history.event_count(),
@@ -99,7 +104,7 @@ impl TraceWindow {
 
     /// Drops the oldest `count` entries, rounded up to whole steps.
     fn drop_oldest(&mut self, count: usize) {
-        let first_kept_entry = self.first_entry + count;
+        let first_kept_entry = self.dropped_entries + count;
         let last_index = self.steps.len().saturating_sub(1);
         let dropped_steps = self
             .steps
@@ -107,11 +112,11 @@ impl TraceWindow {
             .min(last_index);
 
         let TraceLengths { entries, events } = self.steps[dropped_steps];
-        self.trace.forget(entries - self.first_entry);
+        self.trace.forget(entries - self.dropped_entries);
         self.history.forget(events);
         self.steps.drain(..dropped_steps);
         self.first_step += dropped_steps as u64;
-        self.first_entry = entries;
+        self.dropped_entries = entries;
     }
 
     /// Discards everything after a step. Does nothing if the step lies outside the window.
@@ -119,7 +124,7 @@ impl TraceWindow {
         let Some(TraceLengths { entries, events }) = self.lengths_at(step) else {
             return;
         };
-        self.trace.truncate(entries - self.first_entry);
+        self.trace.truncate(entries - self.dropped_entries);
         self.history.rewind(events);
 
         let index = usize::try_from(step - self.first_step).unwrap_or(usize::MAX);

@@ -1,4 +1,4 @@
-//! Draws the status of a server around its circle. All lengths are in pixels.
+//! The methods of [`Stage`] that draw the status of a server around its circle. All lengths are in pixels.
 //!
 //! - The *heading* above the server shows its part in the protocol: a leader's crown, a candidate's votes, or a role.
 //! - A ring around the server counts down its election timer.
@@ -45,18 +45,15 @@ impl Stage<'_> {
     /// Draws a ring for the time that is left until the server suspects its leader, if that timer is running.
     pub(super) fn draw_timer(&self, server: NodeId, status: &StatusSnapshot, drawing: &mut NodeDrawing<'_>) {
         let Some((name, longest)) = status.timer else { return };
-        let Some((_, due)) = self
-            .world
-            .timers(server)
-            .into_iter()
-            .find(|(timer, _)| timer.name() == name)
-        else {
+        let timers = self.world.timers(server);
+        let Some((_, due)) = timers.into_iter().find(|(timer, _)| timer.name() == name) else {
             return;
         };
         let fraction_left = due.since(self.player.now()).as_us() as f64 / longest.as_us().max(1) as f64;
-        drawing
-            .elements
-            .push(timer_ring(self.layout.radius + TIMER_OFFSET, fraction_left.min(1.0)));
+        drawing.elements.push(timer_ring(
+            self.layout.server_radius + TIMER_OFFSET,
+            fraction_left.min(1.0),
+        ));
     }
 
     pub(super) fn draw_heading(&self, status: &StatusSnapshot, drawing: &mut NodeDrawing<'_>) {
@@ -66,7 +63,7 @@ impl Stage<'_> {
                 self.draw_crown(status, drawing);
             }
         } else if let Some(StatusText { class, words }) = self.heading(status) {
-            let radius = self.layout.radius;
+            let radius = self.layout.server_radius;
             let size = fitting_size(&words, radius * HEADING_WIDTH_RADII, FONT_SIZE_MIN..=NOTE_SIZE);
             drawing.add_text(class, point(0.0, -radius - text_offset(status)), size, &words);
         }
@@ -74,23 +71,13 @@ impl Stage<'_> {
 
     /// Draws a crown and, if there is room, the leader's term beside it.
     fn draw_crown(&self, status: &StatusSnapshot, drawing: &mut NodeDrawing<'_>) {
-        let term = match status.term {
-            Some(Term::Ballot(ballot)) => format!("ballot {ballot}"),
-            Some(term) => term.to_string(),
-            None => String::new(),
-        };
-        let term = if self.layout.radius < TERM_RADIUS_MIN {
-            ""
-        } else {
-            &term
-        };
-        let term_width = if term.is_empty() {
-            0.0
-        } else {
-            text_width(term, NOTE_SIZE) + TEXT_PADDING
-        };
+        let has_room = self.layout.server_radius >= TERM_RADIUS_MIN;
+        let term = if has_room { status.term.map(describe_term) } else { None };
+        let term_width = term
+            .as_ref()
+            .map_or(0.0, |term| text_width(term, NOTE_SIZE) + TEXT_PADDING);
 
-        let y = -self.layout.radius - TEXT_OFFSET;
+        let y = -self.layout.server_radius - TEXT_OFFSET;
         let crown_at = point(-term_width / 2.0, y);
         drawing
             .taken
@@ -98,7 +85,9 @@ impl Stage<'_> {
         drawing
             .elements
             .push(group("", crown_at).key("crown").child(path("crown", CROWN_PATH)));
-        drawing.add_text("heading", point(0.0, y) + TERM_SHIFT, NOTE_SIZE, term);
+        if let Some(term) = &term {
+            drawing.add_text("heading", point(0.0, y) + TERM_SHIFT, NOTE_SIZE, term);
+        }
     }
 
     /// Returns the heading of a server that doesn't lead: its votes, or its role if that is worth showing.
@@ -118,9 +107,10 @@ impl Stage<'_> {
         }
 
         let is_ordinary = matches!(status.role, ServerRole::Follower | ServerRole::Replica);
-        // The card of fields above a server leaves a gap for the heading only if the server has a term.
+        // A scene can show a card with the server's state above it. The card leaves a gap for the heading only if the
+        // server has a term, and would otherwise cover the role.
         let is_covered_by_card = status.term.is_none() && !self.options.card.is_empty();
-        let is_in_box_title = !self.layout.layers.is_empty();
+        let is_in_box_title = self.layout.has_role_columns();
         if is_ordinary || is_covered_by_card || is_in_box_title {
             return None;
         }
@@ -143,7 +133,7 @@ impl Stage<'_> {
         };
         let words = shortened(&words, ems_in(self.layout.cluster.width(), NOTE_SIZE));
         let width = text_width(&words, NOTE_SIZE) + TEXT_PADDING;
-        let below = point(0.0, self.layout.radius + status.map_or(TEXT_OFFSET, text_offset));
+        let below = point(0.0, self.layout.server_radius + status.map_or(TEXT_OFFSET, text_offset));
         let middle = self.layout.whole.keep_inside(drawing.origin + below, width, NOTE_SIZE);
         drawing.add_text(class, middle - drawing.origin, NOTE_SIZE, &words);
     }
@@ -204,6 +194,13 @@ impl Stage<'_> {
             1 => Some("1 hot rumor".into()),
             count => Some(format!("{count} hot rumors")),
         }
+    }
+}
+
+fn describe_term(term: Term) -> String {
+    match term {
+        Term::Ballot(ballot) => format!("ballot {ballot}"),
+        _ => term.to_string(),
     }
 }
 

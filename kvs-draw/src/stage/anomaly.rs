@@ -1,4 +1,5 @@
-//! Draws the few messages that explain an anomaly, such as a stale read, as numbered arrows.
+//! The methods of [`Stage`] that draw the few messages that explain an anomaly, such as a stale read, as numbered
+//! arrows.
 //!
 //! A message that should have arrived but didn't gets a cross instead of an arrowhead. The style sheet dims the nodes
 //! and links that are not involved. All lengths are in pixels.

@@ -1,4 +1,5 @@
-//! Draws the card above a server, which shows the parts of its state that a scene is about, such as `voted for: S2`.
+//! The methods of [`Stage`] that draw the card above a server, which shows the parts of its state that a scene is
+//! about, such as `voted for: S2`.
 //!
 //! The scene's author chooses the fields in [`StageOptions::card`]. Each field is a column, with its name above its
 //! value. All lengths are in pixels.
@@ -61,7 +62,7 @@ impl Stage<'_> {
         }
 
         let width = total_width(&columns, size);
-        let above = drawing.origin - point(0.0, self.layout.radius + gap(self.world, server) + HEIGHT / 2.0);
+        let above = drawing.origin - point(0.0, self.layout.server_radius + gap(self.world, server) + HEIGHT / 2.0);
         let middle = self.layout.whole.keep_inside(above, width + PADDING, HEIGHT);
         drawing.taken.push(Area::around(middle, width, HEIGHT));
 
@@ -128,10 +129,8 @@ fn gap(world: &World, server: NodeId) -> f64 {
 
 /// Returns the extra room that the cards of these servers need at the top of the stage.
 pub(super) fn headroom(world: &World, options: &StageOptions, servers: &[NodeId]) -> f64 {
-    match servers
-        .iter()
-        .find(|server| !chosen_fields(world, options, **server).is_empty())
-    {
+    let has_card = |server: &&NodeId| !chosen_fields(world, options, **server).is_empty();
+    match servers.iter().find(has_card) {
         Some(server) => HEIGHT + gap(world, *server) - CROWN_HEIGHT - PADDING,
         None => 0.0,
     }

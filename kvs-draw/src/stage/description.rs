@@ -31,7 +31,8 @@ fn describe_resharding(config: &ClusterConfig, server: NodeId, shards: ShardStat
     }
 
     let view = shards.map.view();
-    // For a consensus group, the map lists only the servers that clients talk to, so look the shard up by name.
+    // If each shard is a consensus group, the map lists only the servers that clients talk to. The others would wrongly
+    // count as spares, so check whether the map has their shard instead.
     let shard = if config.has_groups() {
         view.shard(&config.home_shard(server)?)
     } else {
@@ -106,14 +107,13 @@ fn describe_protocol(status: &StatusSnapshot) -> String {
     words
 }
 
-fn describe_entry(
-    LogEntry {
+fn describe_entry(entry: &LogEntry) -> String {
+    let LogEntry {
         index,
         command,
         term,
         state,
-    }: &LogEntry,
-) -> String {
+    } = entry;
     let Some(command) = command else {
         return format!("slot {index} is not known");
     };

@@ -1,8 +1,8 @@
-//! Decides which messages are on the stage, where they are, and how much they stand out.
+//! The methods of [`Stage`] that decide which messages are shown, where they are, and how much they stand out.
 //!
 //! The result is a [`MessageFlight`] for each message that is in transit or was just lost, which
 //! [`messages`](super::messages) draws. A message's *progress* is its position along its curve, from 0 at the sender to
-//! 1 at the receiver.
+//! 1 at the receiver. A lost message ends in a *burst*, which is drawn as a small star.
 
 use std::borrow::Cow;
 
@@ -17,7 +17,7 @@ use kvs_sim::world::MessageStatus;
 use super::Stage;
 use crate::Selection;
 use crate::geometry::{Curve, Point};
-use crate::player::{FollowedRequest, LOSS_SHOWN, RoutedMessage};
+use crate::player::{FollowedRequest, LOSS_SHOWN, LostMessage, MessageClassifier, RoutedMessage, recent_losses};
 
 /// With more messages in flight than this, only a sample of about this size is drawn.
 pub const MESSAGES_MAX: usize = 400;
@@ -29,12 +29,14 @@ const LOSSES_MAX: usize = 24;
 const ENTRIES_MAX: usize = 2_000;
 /// How many pixels messages keep to the right of their link, so that the two directions don't collide.
 const LANE_OFFSET: f64 = 7.0;
-/// The progress at which the first held message on a link waits.
+/// Messages that the reader holds back line up on their link. This is the progress of the first one in the line.
 const FIRST_HELD_PROGRESS: f64 = 0.62;
 /// Each further held message waits at this fraction of the previous message's progress.
 const HELD_PROGRESS_RATIO: f64 = 0.6;
 /// A message that is lost as it is sent still flies for this fraction of [`LOSS_SHOWN`] before it bursts.
 const FLIGHT_BEFORE_BURST: f64 = 0.5;
+/// The progress at which a lost message bursts if nothing says where it was lost.
+const DEFAULT_BURST_PROGRESS: f64 = 0.5;
 
 /// A message on the stage.
 #[derive(Clone, Copy)]
@@ -43,12 +45,9 @@ pub(super) struct MessageFlight<'a> {
     pub(super) from: NodeId,
     pub(super) to: NodeId,
     pub(super) message: &'a Message,
-    /// None if the message is lost.
-    pub(super) status: Option<MessageStatus>,
+    pub(super) state: FlightState,
     pub(super) curve: Curve,
     pub(super) progress: f64,
-    /// Whether the message has reached the place where it is lost.
-    pub(super) bursts: bool,
     pub(super) emphasis: MessageEmphasis,
 }
 
@@ -56,6 +55,24 @@ impl MessageFlight<'_> {
     pub(super) fn position(&self) -> Point {
         self.curve.at(self.progress)
     }
+}
+
+/// Whether a message can still arrive.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FlightState {
+    /// The message is on its link, or waits for its sender's disk.
+    InTransit(MessageStatus),
+    /// The message is lost, but is still shown flying to the place where it bursts.
+    BeforeBurst,
+    /// The message is lost, and is shown as a burst.
+    Burst,
+}
+
+/// Whether there are few enough messages to draw each in detail. See [`DETAILED_MAX`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Detail {
+    Full,
+    Specks,
 }
 
 /// How much a message stands out.
@@ -74,19 +91,22 @@ pub(super) enum MessageEmphasis {
 impl<'a> Stage<'a> {
     /// Returns the messages to draw: those in flight, oldest first, and then those that have just been lost.
     pub(super) fn flights(&self, selection: Selection) -> Vec<MessageFlight<'a>> {
-        let now = self.player.now();
         let mut in_flight = self.world.in_flight();
         let total = in_flight.len();
-        let are_specks = total > DETAILED_MAX;
+        let detail = if total > DETAILED_MAX {
+            Detail::Specks
+        } else {
+            Detail::Full
+        };
         in_flight.retain(|(id, ..)| is_in_sample(*id, total, MESSAGES_MAX) || selection == Selection::Message(*id));
 
+        let now = self.player.now();
         let mut held_per_link: SortedMap<(NodeId, NodeId), u32> = SortedMap::new();
         let mut flights = Vec::with_capacity(in_flight.len());
         for (id, status, envelope) in in_flight {
-            let Some(flight) = self.start_flight(RoutedMessage::from_envelope(id, envelope), are_specks) else {
-                continue;
-            };
-            let MessageFlight { from, to, curve, .. } = flight;
+            let routed = RoutedMessage::from_envelope(id, envelope);
+            let Some(curve) = self.curve_of(routed) else { continue };
+            let RoutedMessage { from, to, message, .. } = routed;
             let progress = match status {
                 MessageStatus::Traveling(due) => fraction(now.since(envelope.sent), due.since(envelope.sent)),
                 MessageStatus::Parked => 0.0,
@@ -104,112 +124,105 @@ impl<'a> Stage<'a> {
                 1.0
             };
             flights.push(MessageFlight {
-                status: Some(status),
-                progress: progress.min(limit),
-                ..flight
-            });
-        }
-
-        let recent = self
-            .player
-            .trace()
-            .iter()
-            .rev()
-            .take_while(|entry| now.since(entry.time) < LOSS_SHOWN);
-        let lost = recent.filter_map(|entry| {
-            let TraceEvent::Lost {
                 id,
                 from,
                 to,
-                ref message,
-                why,
-            } = entry.event
-            else {
-                return None;
-            };
-            let flight = self.start_flight(
-                RoutedMessage {
-                    id,
-                    from,
-                    to,
-                    message,
-                    at: entry.time,
-                },
-                are_specks,
-            )?;
-            Some(self.place_lost(flight, why, entry.time))
-        });
+                message,
+                state: FlightState::InTransit(status),
+                curve,
+                progress: progress.min(limit),
+                emphasis: self.emphasis_of(routed, detail),
+            });
+        }
+
+        let lost = recent_losses(self.player).filter_map(|lost| self.lost_flight(lost, detail));
         flights.extend(lost.take(LOSSES_MAX));
         flights
     }
 
-    /// Places a message at the start of its curve. Returns None if the message, its sender or its receiver is hidden,
-    /// and for a server's message to itself, which would cover the server.
-    fn start_flight(&self, routed: RoutedMessage<'a>, is_speck: bool) -> Option<MessageFlight<'a>> {
-        let RoutedMessage {
-            id, from, to, message, ..
-        } = routed;
+    /// Places a lost message at the point where it bursts, or on its way there. Returns None if it isn't shown.
+    fn lost_flight(
+        &self,
+        LostMessage { routed, reason }: LostMessage<'a>,
+        detail: Detail,
+    ) -> Option<MessageFlight<'a>> {
+        let curve = self.curve_of(routed)?;
+        let progress_at_loss = self
+            .progress_at(routed.id, routed.at)
+            .filter(|progress| *progress > 0.0);
+        let burst_progress = if reason == LossReason::Cut {
+            self.cut_position(routed.from, routed.to, curve)
+        } else {
+            progress_at_loss.unwrap_or(DEFAULT_BURST_PROGRESS)
+        };
+
+        // A message that was lost on its way bursts at once. One that the simulator dropped as it was sent first flies
+        // briefly, to show where it was going.
+        let flown = match progress_at_loss {
+            Some(_) => 1.0,
+            None => fraction(self.player.now().since(routed.at), LOSS_SHOWN) / FLIGHT_BEFORE_BURST,
+        };
+        Some(MessageFlight {
+            id: routed.id,
+            from: routed.from,
+            to: routed.to,
+            message: routed.message,
+            state: if flown >= 1.0 {
+                FlightState::Burst
+            } else {
+                FlightState::BeforeBurst
+            },
+            curve,
+            progress: burst_progress * flown.min(1.0),
+            emphasis: self.emphasis_of(routed, detail),
+        })
+    }
+
+    /// Returns the curve along which a message flies. Returns None if the message, its sender or its receiver is
+    /// hidden, and for a server's message to itself, which would cover the server.
+    fn curve_of(&self, routed: RoutedMessage<'_>) -> Option<Curve> {
+        let RoutedMessage { from, to, message, .. } = routed;
         let names_message = |name: &String| *name == message.kind() || *name == alias(message);
         if from == to || self.options.hidden.iter().any(names_message) {
             return None;
         }
 
-        let offset = if self.layout.has_dots() { 0.0 } else { LANE_OFFSET };
-        let mut curve = self.link_curve(from, to, offset)?;
-        let emphasis;
-        if let Some(step) = self.followed.and_then(FollowedRequest::step)
-            && let Some(arrow) = self.arrow_of(id)
+        let offset = if self.layout.servers_are_dots() {
+            0.0
+        } else {
+            LANE_OFFSET
+        };
+        let link = self.link_curve(from, to, offset)?;
+        // The steps of a followed request fly along their numbered arrows instead of their links.
+        if self.shows_step()
+            && let Some(arrow) = self.arrow_of(routed.id)
         {
-            // The steps of a followed request fly along their numbered arrows instead of their links.
-            curve = arrow;
-            emphasis = if step.id == id {
+            return Some(arrow);
+        }
+        Some(link)
+    }
+
+    fn emphasis_of(&self, routed: RoutedMessage<'_>, detail: Detail) -> MessageEmphasis {
+        let id = routed.id;
+        if let Some(step) = self.followed.and_then(FollowedRequest::step)
+            && self.arrow_of(id).is_some()
+        {
+            return if step.id == id {
                 MessageEmphasis::CurrentStep
             } else {
                 MessageEmphasis::Related
             };
-        } else if self.followed.is_some_and(|followed| followed.path.has_caused(id)) {
-            emphasis = MessageEmphasis::Related;
-        } else if is_speck || self.recent_writes.is_routine(routed) {
-            // Specks all look alike, so they skip the costly test for routine messages.
-            emphasis = MessageEmphasis::Routine;
-        } else {
-            emphasis = MessageEmphasis::Normal;
         }
-        Some(MessageFlight {
-            id,
-            from,
-            to,
-            message,
-            status: None,
-            curve,
-            progress: 0.0,
-            bursts: false,
-            emphasis,
-        })
-    }
-
-    /// Moves a lost message toward the place where it bursts.
-    fn place_lost(&self, flight: MessageFlight<'a>, loss: LossReason, lost_at: Time) -> MessageFlight<'a> {
-        let progress_at_loss = self.progress_at(flight.id, lost_at).filter(|progress| *progress > 0.0);
-        let burst_position = if loss == LossReason::Cut {
-            self.cut_position(flight.from, flight.to, flight.curve)
-        } else {
-            progress_at_loss.unwrap_or(0.5)
-        };
-        if progress_at_loss.is_some() {
-            return MessageFlight {
-                progress: burst_position,
-                bursts: true,
-                ..flight
-            };
+        if self.followed.is_some_and(|followed| followed.path.has_caused(id)) {
+            return MessageEmphasis::Related;
         }
 
-        // The simulator dropped the message as it was sent. Let it fly briefly anyway, to show where it was going.
-        let flown = fraction(self.player.now().since(lost_at), LOSS_SHOWN) / FLIGHT_BEFORE_BURST;
-        MessageFlight {
-            progress: burst_position * flown.min(1.0),
-            bursts: flown >= 1.0,
-            ..flight
+        // Specks all look alike, so they skip the costly test for routine messages.
+        let classifier = MessageClassifier::new(self.player, &self.recent_writes);
+        if detail == Detail::Specks || classifier.is_routine(routed) {
+            MessageEmphasis::Routine
+        } else {
+            MessageEmphasis::Normal
         }
     }
 

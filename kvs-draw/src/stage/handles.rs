@@ -1,4 +1,5 @@
-//! Draws the two small controls at the edge of a server: the button for its menu of faults, and its clock.
+//! The methods of [`Stage`] that draw the two small controls at the edge of a server: the button for its menu of
+//! faults, and its clock.
 //!
 //! A clock shows how wrong the server's time is, rather than the time itself. Its hand points up if the time is
 //! correct, and turns clockwise as the server gets ahead. Lengths are in pixels, and angles in radians, clockwise from
@@ -36,7 +37,7 @@ const SNAP_US: i64 = 100_000;
 impl Stage<'_> {
     /// Draws the button that opens a server's menu. Returns None if the stage is locked or the servers are too small.
     pub(super) fn draw_menu_handle(&self, server: NodeId) -> Option<Element> {
-        if self.options.is_locked || self.layout.has_dots() {
+        if self.options.is_locked || self.layout.servers_are_dots() {
             return None;
         }
         let handle = group("handle menu-handle", self.handle_position(server, MENU_ANGLE)?)
@@ -56,7 +57,7 @@ impl Stage<'_> {
 
     /// Draws the clocks that are wrong, or all clocks if the options ask for them.
     pub(super) fn draw_clocks(&self) -> Vec<Element> {
-        if self.layout.has_dots() {
+        if self.layout.servers_are_dots() {
             return Vec::new();
         }
         self.servers
@@ -106,6 +107,6 @@ impl Stage<'_> {
     }
 
     fn handle_position(&self, server: NodeId, angle: f64) -> Option<Point> {
-        Some(self.layout.position_of(server)? + Point::at_angle(angle) * (self.layout.radius + EDGE_OFFSET))
+        Some(self.layout.position_of(server)? + Point::at_angle(angle) * (self.layout.server_radius + EDGE_OFFSET))
     }
 }

@@ -1,7 +1,8 @@
-//! Chooses the text and the color of a message's token, the rounded label that travels along a link.
+//! The methods of [`Stage`] that choose the text and the color of a message's token, the rounded label that travels
+//! along a link.
 //!
 //! Room on the stage is scarce, so a message offers several wordings, such as `put x=1` and just `x=1`. The caller
-//! draws the first one that fits.
+//! draws the first one that fits. A token is solid if it carries a value, and hollow otherwise.
 
 use kvs_process::message::{Color, Message};
 use kvs_process::model::{KVSOperation, KVSResponse, Key};
@@ -11,6 +12,7 @@ use super::Stage;
 use super::shapes::text_width;
 use super::tokens::StageToken;
 use crate::colors::{ELECTION_HUE, GOOD_HUE, MUTED_HUE};
+use crate::player::ClientWrite;
 
 /// The greatest width of a token, in pixels. Longer texts are shortened.
 const WIDTH_MAX: f64 = 200.0;
@@ -98,7 +100,7 @@ impl Stage<'_> {
     fn peer_tokens(&self, message: &Message, receiver: NodeId) -> Vec<StageToken> {
         let summary = self.message_summary(message);
         let kind = message.kind();
-        if let Some((write, client)) = self.recent_writes.write_in(message, receiver) {
+        if let Some(ClientWrite { write, client }) = self.recent_writes.write_in(message, receiver) {
             let value = self.write_token(write, *client);
             let words = if fits(&summary) {
                 summary
@@ -121,7 +123,7 @@ impl Stage<'_> {
         tokens
     }
 
-    /// Returns a message's own brief description, without the key that the scene is about.
+    /// Returns a message's own brief description. If the scene is about a single key `x`, shortens `x=1` to `1`.
     fn message_summary(&self, message: &Message) -> String {
         let summary = self.player.names().replace_debug_ids(&message.label().brief());
         match &self.options.key {

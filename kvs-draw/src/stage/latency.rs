@@ -1,6 +1,7 @@
-//! Draws the bar above the cluster that breaks down the latency of the request that the reader follows.
+//! The methods of [`Stage`] that draw the bar above the cluster that breaks down the latency of the request that the
+//! reader follows.
 //!
-//! Each step of the request adds up to three spans, as in a distributed trace: the sender's wait before it creates the
+//! Each step of the request has at most three spans, as in a distributed trace: the sender's wait before it creates the
 //! message, the wait for its disk, and the flight of the message. All lengths are in pixels.
 
 use kvs_process::time::Time;
@@ -51,21 +52,11 @@ impl Stage<'_> {
 
         let total = describe_total(path);
         let y = bar.top + FONT_SIZE / 2.0;
+        let title_at = point(bar.left + text_width(TITLE, FONT_SIZE) / 2.0, y);
+        let total_at = point(bar.right - text_width(&total, FONT_SIZE) / 2.0, y);
         let mut elements = vec![
-            text(
-                "title",
-                point(bar.left + text_width(TITLE, FONT_SIZE) / 2.0, y),
-                FONT_SIZE,
-                TITLE,
-            )
-            .key("title"),
-            text(
-                "total",
-                point(bar.right - text_width(&total, FONT_SIZE) / 2.0, y),
-                FONT_SIZE,
-                &total,
-            )
-            .key("total"),
+            text("title", title_at, FONT_SIZE, TITLE).key("title"),
+            text("total", total_at, FONT_SIZE, &total).key("total"),
         ];
 
         let top = bar.top + FONT_SIZE + TITLE_GAP;

@@ -1,8 +1,8 @@
-//! Draws the links between nodes, and computes the lines along which messages travel.
+//! The methods of [`Stage`] that choose and draw the links between nodes.
 //!
-//! Any node can send to any other, but drawing every link would clutter the stage. A person gets a link to the server
-//! that they currently use, and servers get links to the peers that they regularly talk to. Links are straight, except
-//! that a person's link bends around servers in its way. All lengths are in pixels.
+//! Any node can send to any other, but drawing every link would clutter the stage. A person (a client) gets a link to
+//! the server that they currently use, and servers get links to the peers that they regularly talk to.
+//! [`link_geometry`](super::link_geometry) computes the shape of each link. All lengths are in pixels.
 
 use kvs_process::data::SortedSet;
 use kvs_process::process::NodeId;
@@ -10,23 +10,17 @@ use kvs_process::store::Role;
 use kvs_sim::TraceEvent;
 
 use super::layout::is_chain;
+use super::link_geometry::CUT_POSITION;
 use super::shapes::{button, circle, curve, group, path, rotated};
 use super::{Interaction, Stage};
-use crate::geometry::{Curve, Point, Segment};
+use crate::geometry::Curve;
 use crate::markup::{Element, element};
 use crate::player::statements::Highlight;
 
 /// How many of the latest trace entries are searched for the server that answered a person.
 const ENTRIES_MAX: usize = 1_000;
-/// Where a cut is marked, as a fraction of the link's length. It is off center, because links often cross in the
-/// middle.
-const CUT_POSITION: f64 = 0.41;
 /// The radius of the dot at the server's end of a person's link.
 const PLUG_RADIUS: f64 = 4.0;
-/// How far the middle of a person's link may bend downward, in server radii and in order of preference.
-const DETOURS: [f64; 8] = [0.5, -0.5, 1.0, -1.0, 1.5, -1.5, 2.0, -2.0];
-/// The room between a detour and the server that it avoids.
-const CLEARANCE: f64 = 10.0;
 /// The distance from a person's center at which the link ends.
 const PERSON_RADIUS: f64 = 27.0;
 /// The mark for a cut: a bar across a horizontal link.
@@ -99,7 +93,7 @@ impl Stage<'_> {
                 links.insert((server, seat.client));
             }
         }
-        if self.layout.has_dots() {
+        if self.layout.servers_are_dots() {
             return links;
         }
 
@@ -119,18 +113,21 @@ impl Stage<'_> {
     /// Whether two servers talk to each other regularly enough to get a link. `one` must have the lower ID.
     fn are_peers(&self, one: NodeId, other: NodeId) -> bool {
         if self.config.proxy() == Some(other) {
-            // The proxy forwards each request to its client's site, so it only talks to sites that have a client.
-            return one.0 % self.config.sites() < self.config.clients;
+            // The proxy forwards each request to a server at the same site as its client. The nth client is at the nth
+            // site, so the sites beyond the number of clients get no requests.
+            let site = one.0 % self.config.sites();
+            return site < self.config.clients;
         }
 
-        // Shards only talk to each other when keys move, so link them only if they would otherwise have no links.
-        let has_other_links = !self.layout.shards.is_empty() || self.config.proxy().is_some();
+        // Servers of different shards only talk when keys move. Link them only if each shard is a single server and
+        // there is no proxy, because the servers would otherwise have no links to each other at all.
+        let has_other_links = self.layout.has_shard_boxes() || self.config.proxy().is_some();
         if self.config.shard_index(one) != self.config.shard_index(other) && has_other_links {
             return false;
         }
 
         let roles = (self.config.role(one), self.config.role(other));
-        if !self.layout.layers.is_empty() {
+        if self.layout.has_role_columns() {
             // Each role has a column. Leave out the replicas' links, which would cross other columns and steal the
             // clicks that are meant for the links there.
             return matches!(
@@ -143,7 +140,8 @@ impl Stage<'_> {
             (Role::Proposer, role) | (role, Role::Proposer) => role != Role::Proposer,
             (Role::Proxy, role) | (role, Role::Proxy) => role == Role::Replica,
             (Role::ViewService, _) | (_, Role::ViewService) => true,
-            // A chain stands in a row, where a longer link would cover the links between neighbors.
+            // Other servers are all linked, except in chain replication. A chain is drawn in a straight row, where any
+            // longer link would cover those between neighbors.
             _ => !is_chain(self.config) || self.are_neighbors(one, other),
         }
     }
@@ -152,85 +150,7 @@ impl Stage<'_> {
         !self.servers.iter().any(|server| lower < *server && *server < higher)
     }
 
-    /// Returns the straight line from the edge of one node to the edge of another, shifted to its right by `offset`.
-    /// Returns None if either node is hidden.
-    pub(super) fn lane(&self, from: NodeId, to: NodeId, offset: f64) -> Option<Segment> {
-        let start = self.layout.position_of(from)?;
-        let end = self.layout.position_of(to)?;
-        let direction = start.direction_to(end);
-        let shift = direction.turned() * offset;
-        // Without this limit, the line between two close nodes would point backward.
-        let inset_max = start.distance(end) / 2.0;
-        Some(Segment {
-            from: start + shift + direction * self.layout.radius_of(from).min(inset_max),
-            to: end + shift - direction * self.layout.radius_of(to).min(inset_max),
-        })
-    }
-
-    /// Like [`Self::lane`], but bends a person's link around the servers in its way.
-    pub(super) fn link_curve(&self, from: NodeId, to: NodeId, offset: f64) -> Option<Curve> {
-        let lane = self.lane(from, to, offset)?;
-        let Some(control) = self.detour(from.min(to), from.max(to)) else {
-            return Some(Curve::straight(lane));
-        };
-        let shift = lane.direction().turned() * offset;
-        let edge_of = |node: NodeId| {
-            let center = self.layout.position_of(node)?;
-            Some(center + shift + center.direction_to(control) * self.layout.radius_of(node))
-        };
-        Some(Curve {
-            from: edge_of(from)?,
-            control: control + shift,
-            to: edge_of(to)?,
-        })
-    }
-
-    /// Returns where a message on a cut link hits the partition's wall or the cut's mark, as a fraction of `curve`.
-    pub(super) fn cut_position(&self, from: NodeId, to: NodeId, curve: Curve) -> f64 {
-        let mark_position = if from < to { CUT_POSITION } else { 1.0 - CUT_POSITION };
-        self.wall.first_crossing(curve.chord()).unwrap_or(mark_position)
-    }
-
-    /// Returns the control point that bends a person's link around other servers, which the link would otherwise seem
-    /// to lead to. Returns None if the straight line is clear, or if no detour is.
-    fn detour(&self, server: NodeId, person: NodeId) -> Option<Point> {
-        if self.config.is_server(person) || self.layout.has_dots() {
-            return None;
-        }
-        let from = self.layout.position_of(server)?;
-        let to = self.layout.position_of(person)?;
-        let radius = self.layout.radius;
-        let obstacles: Vec<Point> = self
-            .servers
-            .iter()
-            .filter(|other| **other != server)
-            .filter_map(|other| self.layout.position_of(*other))
-            .collect();
-
-        // Prefer bending downward, because a link that arrives from above would end at the server's menu button.
-        let across = from.direction_to(to).turned();
-        let down = across * across.y.signum();
-        let bent = |radii: f64| {
-            let control = from.towards(to, 0.5) + down * (2.0 * radii * radius);
-            Curve { from, control, to }
-        };
-        let is_free = |curve: Curve, distance: f64| {
-            curve.pieces().map(|piece| piece.to).all(|at| {
-                let is_on_stage = self.layout.whole.keep_inside(at, CLEARANCE, CLEARANCE) == at;
-                is_on_stage && obstacles.iter().all(|obstacle| obstacle.distance(at) > distance)
-            })
-        };
-
-        if is_free(bent(0.0), radius) {
-            return None;
-        }
-        DETOURS
-            .into_iter()
-            .map(bent)
-            .find(|curve| is_free(*curve, radius + CLEARANCE))
-            .map(|curve| curve.control)
-    }
-
+    /// Draws the link between two nodes. `a` has the lower ID, so if the link has a person at one end, that is `b`.
     fn draw_link(&self, (a, b): (NodeId, NodeId), is_tab_stop: bool, interaction: &Interaction) -> Option<Element> {
         let mut wire = self.link_curve(a, b, 0.0)?;
         let ends_at_person = !self.config.is_server(b);
@@ -253,7 +173,7 @@ impl Stage<'_> {
             .child(curve("reach", wire))
             .child(curve("wire", wire));
 
-        if ends_at_person && !self.layout.has_dots() {
+        if ends_at_person && !self.layout.servers_are_dots() {
             // The link may pass behind another server, so a dot shows where it really ends.
             let plug = wire.from + wire.from.direction_to(wire.control) * PLUG_RADIUS;
             link = link.child(group("", plug).child(circle("plug", PLUG_RADIUS)));

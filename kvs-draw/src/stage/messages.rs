@@ -1,4 +1,5 @@
-//! Draws the messages that [`flights`](super::flights) has placed. All lengths are in pixels.
+//! The methods of [`Stage`] that draw the messages that [`flights`](super::flights) has placed. All lengths are in
+//! pixels.
 //!
 //! A message is normally a token: a rounded label that says what it is. If the token would cover another text, it steps
 //! aside, then tries a shorter wording, and finally shrinks to a dot. Routine messages, such as heartbeats, are always
@@ -7,7 +8,7 @@
 use kvs_process::data::SortedMap;
 use kvs_sim::world::MessageStatus;
 
-use super::flights::{DETAILED_MAX, MessageEmphasis, MessageFlight};
+use super::flights::{DETAILED_MAX, FlightState, MessageEmphasis, MessageFlight};
 use super::shapes::{button, circle, group, hit_circle, hit_rect, line, path, path_dot};
 use super::tokens::StageToken;
 use super::{Interaction, Stage};
@@ -20,6 +21,8 @@ use crate::player::statements::Highlight;
 /// On a stage that is narrower than this, a message that replicates a write shows only the written value.
 const PHONE_WIDTH_MAX: f64 = 440.0;
 const TRAIL_LENGTH: f64 = 70.0;
+/// When there are too many messages, each is only a speck. This is the color of those that carry no recent write.
+const PLAIN_SPECK_HUE: &str = "rule";
 
 const DOT_RADIUS: f64 = 5.0;
 const ROUTINE_RADIUS: f64 = 3.0;
@@ -27,7 +30,8 @@ const CURRENT_STEP_RADIUS: f64 = 8.0;
 const HIT_RADIUS: f64 = 16.0;
 /// How far the clickable area extends beyond a token.
 const TOKEN_HIT_MARGIN: f64 = 8.0;
-/// The largest fraction of its curve that a token skips at each end. It is below one half, so tokens always move.
+/// A token starts and stops short of the ends of its curve, so that it doesn't cover the nodes. This is the largest
+/// fraction that it skips at each end. At one half, a long token wouldn't move at all.
 const TOKEN_INSET_MAX: f64 = 0.42;
 /// How far a token may step to the right to avoid a text or an oncoming token, in order of preference.
 const SIDESTEPS: [f64; 5] = [0.0, 8.0, 16.0, 26.0, -22.0];
@@ -43,26 +47,21 @@ impl Stage<'_> {
         if flights.len() > DETAILED_MAX {
             return Vec::new();
         }
-        let mut trails = Vec::new();
-        for flight in flights
+        flights
             .iter()
             .filter(|flight| flight.emphasis == MessageEmphasis::Normal)
-        {
-            let trail_fraction = TRAIL_LENGTH / flight.curve.chord().length().max(1.0);
-            let start = flight.curve.at((flight.progress - trail_fraction).max(0.0));
-            let class = format!("trail f-{}", self.hue_of_message(flight.message, flight.to));
-            trails.push(
-                line(
-                    &class,
-                    Segment {
-                        from: start,
-                        to: flight.position(),
-                    },
-                )
-                .key(flight.id.0.to_string()),
-            );
-        }
-        trails
+            .map(|flight| self.draw_trail(flight))
+            .collect()
+    }
+
+    fn draw_trail(&self, flight: &MessageFlight<'_>) -> Element {
+        let trail_fraction = TRAIL_LENGTH / flight.curve.chord().length().max(1.0);
+        let trail = Segment {
+            from: flight.curve.at((flight.progress - trail_fraction).max(0.0)),
+            to: flight.position(),
+        };
+        let class = format!("trail f-{}", self.hue_of_message(flight.message, flight.to));
+        line(&class, trail).key(flight.id.0.to_string())
     }
 
     /// Draws the messages. Each token avoids the areas in `taken`, and adds its own.
@@ -89,7 +88,7 @@ impl Stage<'_> {
                 continue;
             }
             let write = self.recent_writes.write_in(flight.message, flight.to);
-            let hue = write.map_or("rule", |(_, client)| self.hue_of(*client));
+            let hue = write.map_or(PLAIN_SPECK_HUE, |write| self.hue_of(write.client));
             *specks_by_hue.entry(hue).or_default() += &path_dot(flight.position());
         }
         specks_by_hue
@@ -100,7 +99,7 @@ impl Stage<'_> {
     }
 
     fn draw_message(&self, flight: &MessageFlight<'_>, interaction: &Interaction, taken: &mut Vec<Area>) -> Element {
-        if flight.bursts {
+        if flight.state == FlightState::Burst {
             return self.draw_burst(flight);
         }
 
@@ -117,7 +116,20 @@ impl Stage<'_> {
         let element = element.key(flight.id.0.to_string());
 
         // A lost message can't be selected.
-        let Some(status) = flight.status else { return element };
+        let FlightState::InTransit(status) = flight.state else {
+            return element;
+        };
+        let label = self.describe_message(flight, status);
+        let is_tab_stop = status == MessageStatus::Held;
+        button(
+            element.with("data-message", flight.id.0.to_string()),
+            is_tab_stop.into(),
+            label,
+        )
+    }
+
+    /// Describes a message for screen readers.
+    fn describe_message(&self, flight: &MessageFlight<'_>, status: MessageStatus) -> String {
         let state = match status {
             MessageStatus::Traveling(_) => "on its way",
             MessageStatus::Held => "held",
@@ -129,19 +141,13 @@ impl Stage<'_> {
             self.name(flight.from),
             self.name(flight.to)
         );
-        let label = format!("{}; {state}.", flight.message.label().after(&route));
-        let is_tab_stop = status == MessageStatus::Held;
-        button(
-            element.with("data-message", flight.id.0.to_string()),
-            is_tab_stop.into(),
-            label,
-        )
+        format!("{}; {state}.", flight.message.label().after(&route))
     }
 
     fn draw_burst(&self, flight: &MessageFlight<'_>) -> Element {
         let is_routine = flight.emphasis == MessageEmphasis::Routine;
         let class = if is_routine { "lost routine" } else { "lost" };
-        let scale = if self.layout.has_dots() || is_routine {
+        let scale = if self.layout.servers_are_dots() || is_routine {
             SMALL_BURST_SCALE
         } else {
             1.0
@@ -156,10 +162,12 @@ impl Stage<'_> {
         let MessageFlight {
             id, from, to, message, ..
         } = *flight;
-        let state = match flight.status {
-            Some(MessageStatus::Traveling(_)) | None => "flying",
-            Some(MessageStatus::Held) => "held",
-            Some(MessageStatus::Parked) => "parked",
+        let state = match flight.state {
+            FlightState::InTransit(MessageStatus::Traveling(_)) | FlightState::BeforeBurst | FlightState::Burst => {
+                "flying"
+            }
+            FlightState::InTransit(MessageStatus::Held) => "held",
+            FlightState::InTransit(MessageStatus::Parked) => "parked",
         };
         let emphasis = match flight.emphasis {
             MessageEmphasis::Routine => " routine",
@@ -189,7 +197,10 @@ impl Stage<'_> {
     /// Returns the most detailed token that there is room for, and its position. Returns None to draw a dot instead.
     fn choose_token(&self, flight: &MessageFlight<'_>, taken: &[Area]) -> Option<(StageToken, Point)> {
         let stands_out = flight.emphasis == MessageEmphasis::Normal && !self.shows_step();
-        if !stands_out || self.layout.has_dots() || flight.status == Some(MessageStatus::Parked) {
+        if !stands_out
+            || self.layout.servers_are_dots()
+            || flight.state == FlightState::InTransit(MessageStatus::Parked)
+        {
             return None;
         }
 

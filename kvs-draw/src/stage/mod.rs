@@ -5,7 +5,7 @@
 //! - `layout` decides where the nodes stand, and `boxes` frames the shards.
 //! - `servers` and `people` draw the nodes.
 //! - `links` connects the nodes, and `wall` separates the sides of a partition.
-//! - `flights` places the messages, `labels` words them, and `messages` draws them.
+//! - `flights` places the messages, `labels` chooses their texts, and `messages` draws them.
 //! - `path` and `latency` explain a request that the reader follows step by step.
 //! - `quorums` and `anomaly` add optional overlays.
 //!
@@ -25,12 +25,15 @@ mod handles;
 mod labels;
 mod latency;
 mod layout;
+mod link_geometry;
 mod links;
 mod messages;
 mod node;
 mod options;
 mod part;
 mod path;
+mod path_labels;
+mod path_layout;
 mod people;
 mod quorums;
 mod servers;
@@ -125,23 +128,14 @@ impl<'a> Stage<'a> {
             })
             .collect();
 
-        // Nodes stay clear of the servers' cards at the top and of the quorum labels at the bottom. Everything else
-        // may use the whole stage.
         let whole = Area::from_corner(Point::ORIGIN, width.max(SIZE_MIN), height.max(SIZE_MIN));
-        let mut node_area = Area {
-            top: card::headroom(world, options, &servers),
-            ..whole
-        };
-        if options.shows_quorums {
-            node_area.bottom -= quorums::LABELS_HEIGHT;
-        }
-        let mut layout = StageLayout::new(config, options, &servers, &people, node_area);
-        layout.whole = whole;
+        let node_area = node_area(whole, world, options, &servers);
+        let layout = StageLayout::new(config, options, &servers, &people, whole, node_area);
 
         let wall = Wall::new(world, &layout, &servers);
         let followed = player.followed();
         let arrows = followed
-            .map(|followed| path::lay_out(followed.path, &layout, &servers))
+            .map(|followed| path_layout::lay_out(followed.path, &layout, &servers))
             .unwrap_or_default();
         let recent_writes = RecentWrites::new(player);
         Self {
@@ -165,7 +159,8 @@ impl<'a> Stage<'a> {
 
     /// Draws the stage as an `svg` element.
     pub fn draw(&self, interaction: &Interaction) -> Element {
-        // Parts with a fixed position go first, and record the areas of their texts in `taken`.
+        // Texts shouldn't cover each other, so each part adds the areas of its texts to `taken`. That makes the order
+        // of these calls matter: the parts with a fixed position must go first.
         let mut taken = Vec::new();
         let quorums = self.draw_quorums(&mut taken);
         let mut nodes = self.draw_servers(interaction, &mut taken);
@@ -190,6 +185,7 @@ impl<'a> Stage<'a> {
             class.push_str(" locked");
         }
 
+        // Later layers are painted over earlier ones. Their names are the classes that the style sheet uses.
         let whole = self.layout.whole;
         element("svg")
             .with("class", class)
@@ -262,6 +258,21 @@ impl<'a> Stage<'a> {
                 .with("class", format!("request {name} f-{hue}"))
                 .children(children),
         )
+    }
+}
+
+/// Returns the part of the stage in which nodes can stand. It leaves room for the cards that show the servers' state at
+/// the top, and for the labels of quorums at the bottom.
+fn node_area(whole: Area, world: &World, options: &StageOptions, servers: &[NodeId]) -> Area {
+    let labels_height = if options.shows_quorums {
+        quorums::LABELS_HEIGHT
+    } else {
+        0.0
+    };
+    Area {
+        top: card::headroom(world, options, servers),
+        bottom: whole.bottom - labels_height,
+        ..whole
     }
 }
 

@@ -1,4 +1,5 @@
-//! What servers and people have in common: the SVG group that represents a node, and a builder for its contents.
+//! What servers and people (the clients) have in common on the [`Stage`]: the SVG group that represents a node, and a
+//! builder for its contents.
 
 use kvs_process::process::NodeId;
 

@@ -1,4 +1,4 @@
-//! Options for what the stage shows, and for the requests that its people can send.
+//! Options for what the stage shows, and for the requests that its people (the clients) can send.
 //!
 //! A scene's author sets the options in the scene. Without a scene, the playground derives them from the store.
 
@@ -141,7 +141,8 @@ impl RequestButton {
         }
     }
 
-    /// Returns the operation for the next click. An unlabeled put skips the numbers that the run has already written.
+    /// Returns the operation for the next click. If the button has no fixed label and puts a number, that number counts
+    /// up, so that each click writes a new value.
     pub(super) fn next_op(&self, player: &Player) -> KVSOperation {
         let (key, first) = match &self.call.op {
             KVSOperation::Put(key, value) if self.label.is_none() => (key, value),
@@ -150,7 +151,7 @@ impl RequestButton {
 
         // Earlier clicks wrote their numbers in ascending order, so a single pass finds the first unused number.
         let mut value = first.clone();
-        for (_, input) in &player.recording().inputs()[..player.inputs_done()] {
+        for (_, input) in player.past_inputs() {
             if let Input::Call { call, .. } = input
                 && call.op.puts().contains(&(key, &value))
             {

@@ -1,4 +1,5 @@
-//! Draws clients as people: an icon in the client's color, a name, a speech bubble, and buttons that send requests.
+//! The methods of [`Stage`] that draw clients as people: an icon in the client's color, a name, a speech bubble, and
+//! buttons that send requests.
 //!
 //! The layout gives each person a [`Seat`], and [`speech`](super::speech) decides what the bubble says. All lengths are
 //! in pixels.
@@ -168,7 +169,7 @@ impl Stage<'_> {
                 let size = fitting_size(&label, area.width() - 2.0 * BUTTON_PADDING, BUTTON_TEXT_SIZES);
                 let visible_label = shortened(&label, ems_in(area.width() - 2.0 * BUTTON_PADDING_MIN, size));
 
-                // If a person can write, their other buttons are drawn as secondary.
+                // Writes stand out: a person's other buttons are hollow, unless the person has no button that writes.
                 let fill = if can_write && !op.is_write() { "hollow" } else { "solid" };
                 let action = element("g")
                     .key(index.to_string())

@@ -1,9 +1,11 @@
-//! Outlines the quorums of the last write and the last read, so that the reader can see whether they overlap.
+//! The methods of [`Stage`] that outline the quorums of the last write and the last read, so that the reader can see
+//! whether they overlap.
 //!
 //! The quorums are reconstructed from the trace. Each consists of the coordinator, which received the client's request,
 //! and the first servers that answered the coordinator. All lengths are in pixels.
 
 use kvs_process::message::Color;
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_sim::{Operation, TraceEvent};
 
@@ -18,11 +20,29 @@ const LABEL_SIZE: f64 = 13.0;
 const LABEL_BOTTOM_MARGIN: f64 = 4.0;
 /// The greatest horizontal distance of a label from the middle of the stage.
 const LABEL_OFFSET_MAX: f64 = 130.0;
-/// The distance between an outline and its servers. It differs for writes and reads, so both outlines stay visible.
-const WRITE_PADDING: f64 = 13.0;
-const READ_PADDING: f64 = 7.0;
 /// How many trace entries after the start of an operation are searched for answers.
 const ENTRIES_MAX: usize = 4_000;
+
+const WRITE_STYLE: QuorumStyle = QuorumStyle {
+    verb: "stored",
+    padding: 13.0,
+    label_side: -1.0,
+};
+const READ_STYLE: QuorumStyle = QuorumStyle {
+    verb: "answered",
+    padding: 7.0,
+    label_side: 1.0,
+};
+
+/// What sets the quorum of a write apart from that of a read.
+struct QuorumStyle {
+    /// What the label says that the servers did.
+    verb: &'static str,
+    /// The distance between the outline and its servers. It differs, so that neither outline covers the other.
+    padding: f64,
+    /// -1 puts the label to the left of the middle, and 1 to the right.
+    label_side: f64,
+}
 
 impl Stage<'_> {
     /// Draws both quorums, and adds the areas of their labels to `taken`, so that messages don't cover them.
@@ -51,33 +71,25 @@ impl Stage<'_> {
             return None;
         }
 
-        let is_write = operation.op().is_write();
-        let verb = if is_write { "stored" } else { "answered" };
-        let object = if is_write {
-            self.request_words(operation.op())
+        let op = operation.op();
+        let style = if op.is_write() { WRITE_STYLE } else { READ_STYLE };
+        let object = if op.is_write() {
+            self.request_words(op)
         } else {
             self.name(operation.client()).into()
         };
-        let label = format!("{} {verb} {object}", members.len());
+        let label = format!("{} {} {object}", members.len(), style.verb);
 
         let whole = self.layout.whole;
-        let offset = (whole.width() / 4.0).min(LABEL_OFFSET_MAX);
-        let x = if is_write {
-            whole.middle().x - offset
-        } else {
-            whole.middle().x + offset
-        };
+        let x = whole.middle().x + style.label_side * (whole.width() / 4.0).min(LABEL_OFFSET_MAX);
         let label_at = point(x, whole.bottom - LABELS_HEIGHT / 2.0 - LABEL_BOTTOM_MARGIN);
         taken.push(text_area(label_at, LABEL_SIZE, &label));
 
-        let padding = if is_write { WRITE_PADDING } else { READ_PADDING };
+        let outline = outline(&convex_hull(centers), self.layout.server_radius + style.padding);
         let quorum = element("g")
-            .key(verb)
+            .key(style.verb)
             .with("class", format!("quorum f-{}", self.hue_of(operation.client())))
-            .child(path(
-                "outline",
-                outline(&convex_hull(centers), self.layout.radius + padding),
-            ))
+            .child(path("outline", outline))
             .child(text("", label_at, LABEL_SIZE, &label));
         Some(quorum)
     }
@@ -90,11 +102,7 @@ impl Stage<'_> {
         if let Some(&coordinator) = members.first()
             && self.world.is_up(coordinator)
             && let Some(key) = operation.op().written()
-            && !self
-                .world
-                .node(coordinator)
-                .as_server()
-                .is_some_and(|server| server.storage().contains_key(key))
+            && !self.stores_key(coordinator, key)
         {
             members.remove(0);
         }
@@ -109,9 +117,15 @@ impl Stage<'_> {
         members
     }
 
+    fn stores_key(&self, node: NodeId, key: &Key) -> bool {
+        let server = self.world.node(node).as_server();
+        server.is_some_and(|server| server.storage().contains_key(key))
+    }
+
     /// Returns an operation's coordinator, followed by the servers that answered it before it replied to the client.
     fn participants(&self, operation: &Operation) -> Vec<NodeId> {
-        let answer = if operation.op().is_write() {
+        // Each protocol has its own messages, so answers are recognized by the color category of their labels.
+        let answer_color = if operation.op().is_write() {
             Color::Ack
         } else {
             Color::Answer
@@ -132,7 +146,7 @@ impl Stage<'_> {
                 }
                 TraceEvent::Delivered { from, to, message, .. } if members.first() == Some(to) => {
                     let label = message.label();
-                    if label.look().color == answer && !label.is_idle && !members.contains(from) {
+                    if label.look().color == answer_color && !label.is_idle && !members.contains(from) {
                         members.push(*from);
                     }
                 }

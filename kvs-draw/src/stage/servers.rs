@@ -1,4 +1,4 @@
-//! Draws servers. All lengths are in pixels, unless their names say otherwise.
+//! The methods of [`Stage`] that draw servers. Lengths are in pixels, or in server radii if their names end in `RADII`.
 //!
 //! A server is a circle with its name, up to two tokens (rounded labels such as `x=1`), and a pile of queued requests.
 //! [`values`](super::values) chooses the tokens, and [`annotations`](super::annotations) draws the status around the
@@ -41,6 +41,26 @@ const QUEUE_LENGTH_MIN: usize = 2;
 /// The distance between the requests in a queue's pile.
 const PILE_SPACING: f64 = 9.0;
 
+/// The color of a server that has no term to take its color from.
+const DEFAULT_HUE: &str = "hue0";
+
+/// The proportions of the texts in a server that shows at most one token.
+const ROOMY: TextProportions = TextProportions {
+    font_size: 0.34,
+    name_width: 1.65,
+};
+/// Two tokens need a smaller font, and push the name up to where the circle is narrower.
+const CROWDED: TextProportions = TextProportions {
+    font_size: 0.29,
+    name_width: 1.3,
+};
+
+/// The sizes of the texts inside a server, as multiples of its radius.
+struct TextProportions {
+    font_size: f64,
+    name_width: f64,
+}
+
 impl Stage<'_> {
     /// Draws all visible servers, and adds the areas of their texts to `taken`, so that messages don't cover them.
     pub(super) fn draw_servers(&self, interaction: &Interaction, taken: &mut Vec<Area>) -> Vec<Element> {
@@ -59,7 +79,7 @@ impl Stage<'_> {
                 elements.push(handle);
             }
         }
-        if self.layout.has_dots() {
+        if self.layout.servers_are_dots() {
             // The texts come last, so that no dot covers them.
             elements.push(self.draw_dot_texts(latest_key, taken));
         }
@@ -74,20 +94,19 @@ impl Stage<'_> {
         interaction: &Interaction,
         taken: &mut Vec<Area>,
     ) -> Element {
-        let is_up = self.world.is_up(server);
-        let snapshot = if is_up {
+        let snapshot = if self.world.is_up(server) {
             self.world.node(server).status().snapshot()
         } else {
             None
         };
         let status = snapshot.as_ref();
 
-        let hue = status.and_then(|status| status.term).map_or("hue0", hue_of_term);
+        let hue = status.and_then(|status| status.term).map_or(DEFAULT_HUE, hue_of_term);
         let class = format!("server {} f-{hue}", self.state_class(server, status));
         let node = self.node_button(server, at, &class, self.server_label(server, interaction), interaction);
 
-        let radius = self.layout.radius;
-        if self.layout.has_dots() {
+        let radius = self.layout.server_radius;
+        if self.layout.servers_are_dots() {
             let fill = self
                 .hue_of_dot(server, latest_key)
                 .map_or_else(String::new, |hue| format!(" filled f-{hue}"));
@@ -101,6 +120,19 @@ impl Stage<'_> {
             taken,
             elements: vec![circle("body", radius)],
         };
+        self.draw_details(server, status, latest_key, &mut drawing);
+        node.children(drawing.elements)
+    }
+
+    /// Draws everything in and around the circle of a server that is larger than a dot.
+    fn draw_details(
+        &self,
+        server: NodeId,
+        status: Option<&StatusSnapshot>,
+        latest_key: Option<&Key>,
+        drawing: &mut NodeDrawing<'_>,
+    ) {
+        let is_up = self.world.is_up(server);
         let mut tokens = if is_up {
             self.server_tokens(server, status, latest_key)
         } else {
@@ -109,7 +141,7 @@ impl Stage<'_> {
         let mut activity = description::describe_activity(self.player, server);
         let queued = queue_length(self.world, server);
         if queued >= QUEUE_LENGTH_MIN {
-            drawing.elements.push(draw_queue(queued, radius));
+            drawing.elements.push(draw_queue(queued, self.layout.server_radius));
             // The queue's length goes inside the circle if a row is free, and below the circle otherwise.
             let words = format!("{queued} waiting");
             if tokens.len() < self.token_rows() && self.layout.has_large_servers() {
@@ -120,16 +152,15 @@ impl Stage<'_> {
             }
         }
 
-        self.draw_contents(server, tokens, &mut drawing);
+        self.draw_name_and_tokens(server, tokens, drawing);
         if is_up {
-            self.draw_card(server, &mut drawing);
+            self.draw_card(server, drawing);
         }
         if let Some(status) = status {
-            self.draw_timer(server, status, &mut drawing);
-            self.draw_heading(status, &mut drawing);
+            self.draw_timer(server, status, drawing);
+            self.draw_heading(status, drawing);
         }
-        self.draw_footnote(server, status, activity, &mut drawing);
-        node.children(drawing.elements)
+        self.draw_footnote(server, status, activity, drawing);
     }
 
     fn state_class(&self, server: NodeId, status: Option<&StatusSnapshot>) -> &'static str {
@@ -163,15 +194,13 @@ impl Stage<'_> {
     }
 
     /// Draws the inside of the circle: the name, followed by the tokens or by the word `crashed`.
-    fn draw_contents(&self, server: NodeId, tokens: Vec<StageToken>, drawing: &mut NodeDrawing<'_>) {
-        let radius = self.layout.radius;
+    fn draw_name_and_tokens(&self, server: NodeId, tokens: Vec<StageToken>, drawing: &mut NodeDrawing<'_>) {
+        let radius = self.layout.server_radius;
         let is_up = self.world.is_up(server);
         let rows_below_name = if is_up { tokens.len() } else { tokens.len().max(1) };
 
-        // Two tokens need a smaller font, and push the name up to where the circle is narrower.
-        let size_radii = if rows_below_name > 1 { 0.29 } else { 0.34 };
-        let name_width_radii = if rows_below_name > 1 { 1.3 } else { 1.65 };
-        let size = (radius * size_radii).clamp(BASE_SIZE_MIN, BASE_SIZE_MAX);
+        let proportions = if rows_below_name > 1 { CROWDED } else { ROOMY };
+        let size = (radius * proportions.font_size).clamp(BASE_SIZE_MIN, BASE_SIZE_MAX);
         let row_height = size + ROW_GAP;
 
         let name = self.name(server);
@@ -180,7 +209,11 @@ impl Stage<'_> {
         } else {
             -row_height * rows_below_name as f64 / 2.0 + NAME_NUDGE
         };
-        let name_size = fitting_size(name, radius * name_width_radii, NAME_SIZE_MIN..=size.min(NAME_SIZE_MAX));
+        let name_size = fitting_size(
+            name,
+            radius * proportions.name_width,
+            NAME_SIZE_MIN..=size.min(NAME_SIZE_MAX),
+        );
         drawing.add_text("name", point(0.0, name_y), name_size, name);
 
         if !is_up {
@@ -221,7 +254,7 @@ impl Stage<'_> {
             .iter()
             .filter(|server| self.hue_of_dot(**server, latest_key).is_some())
             .count();
-        if colored > 0 && self.layout.shards.is_empty() {
+        if colored > 0 && !self.layout.has_shard_boxes() {
             let words = format!("{colored} of {} have it", self.servers.len());
             let area = self.layout.cluster;
             let corner = area.keep_inside(point(area.right, area.top), text_width(&words, NOTE_SIZE), NOTE_SIZE);
@@ -232,7 +265,7 @@ impl Stage<'_> {
             if let Some(note) = self.options.note_at(server)
                 && let Some(center) = self.layout.position_of(server)
             {
-                let below = center + point(0.0, self.layout.radius + NOTE_OFFSET);
+                let below = center + point(0.0, self.layout.server_radius + NOTE_OFFSET);
                 let at = self
                     .layout
                     .whole

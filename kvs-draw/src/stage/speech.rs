@@ -1,4 +1,5 @@
-//! Decides what a person's speech bubble says about their latest request, such as `x=1 waits…` or `x is 2, was 1`.
+//! The methods of [`Stage`] that decide what a person's speech bubble says about their latest request, such as
+//! `x=1 waits…` or `x is 2, was 1`.
 //!
 //! The bubble normally shows only what the client knows. If the request is the subject of an anomaly, such as a lost
 //! write, the bubble shows that too.
@@ -81,6 +82,7 @@ impl Stage<'_> {
             // A reply with several values counts as an anomaly, because a single server would never give it. Don't mark
             // it as bad, though: stores that keep concurrent values do so on purpose.
             Some(AnomalyKind::WrongAnswer) if !has_siblings(&ended.outcome) => {
+                // A check mark would suggest that all is well.
                 Speech::bad(speech.words.replace(" ✓", " went through"))
             }
             _ => speech,

@@ -1,4 +1,5 @@
-//! Turns a line that the reader drags across the stage into a network partition.
+//! The methods of [`Stage`] that turn a *stroke*, a line that the reader drags across the stage, into a network
+//! partition. Clients are drawn as people, and are called that here.
 
 use kvs_process::process::NodeId;
 use kvs_sim::{Input, Links};

@@ -1,7 +1,8 @@
 //! Tokens: the rounded labels, such as `x=1`, that sit inside servers and travel along links.
 //!
 //! A value's token has the color of the client who wrote it, so the reader can watch a write spread through the
-//! cluster. All lengths are in pixels.
+//! cluster. Besides [`StageToken`], this file has the methods of [`Stage`] that put values and requests into words for
+//! it. All lengths are in pixels.
 
 use kvs_process::model::{KVSOperation, KVSResponse, Key, OperationKind, Value, Version, Write};
 use kvs_process::process::NodeId;

@@ -1,4 +1,4 @@
-//! Chooses which values a server shows.
+//! The methods of [`Stage`] that choose which values a server shows.
 //!
 //! A server's circle has room for only one or two tokens, each a rounded label such as `x=1`. Values that don't fit are
 //! summarized, as in `3 more`. A server that is only a dot shows no text, and takes the color of its value instead.
@@ -48,61 +48,43 @@ impl Stage<'_> {
     }
 
     /// Returns the color of the client who wrote the server's value of `latest_key`. Returns None if the server is
-    /// down, or if its value is missing or outdated.
-    pub(super) fn hue_of_dot(&self, server: NodeId, latest_key: Option<&Key>) -> Option<&'static str> {
-        if !self.world.is_up(server) {
+    /// down, has no value, or has one that its writer has since replaced.
+    pub(super) fn hue_of_dot(&self, node: NodeId, latest_key: Option<&Key>) -> Option<&'static str> {
+        if !self.world.is_up(node) {
             return None;
         }
-        self.stored_tokens(server, latest_key)
+        let server = self.server_with_visible_values(node)?;
+        let mut keys = server.storage().keys();
+        keys.retain(|key| Some(key) == latest_key);
+        self.tokens_by_key(server, &keys)
             .iter()
+            .flat_map(|entry| &entry.tokens)
             .map(|token| token.hue)
             .find(|hue| *hue != MUTED_HUE)
     }
 
-    /// Returns tokens for the values that a server stores. For a dot, these are all values of `latest_key`.
+    fn server_with_visible_values(&self, node: NodeId) -> Option<&Server> {
+        let server = self.world.node(node).as_server();
+        server.filter(|server| !server.hides_values())
+    }
+
+    /// Returns tokens for the values that a server stores, at most one per row.
     fn stored_tokens(&self, node: NodeId, latest_key: Option<&Key>) -> Vec<StageToken> {
-        let Some(server) = self
-            .world
-            .node(node)
-            .as_server()
-            .filter(|server| !server.hides_values())
-        else {
+        let Some(server) = self.server_with_visible_values(node) else {
             return Vec::new();
         };
-        let mut keys = server.storage().keys();
-        if self.layout.has_dots() {
-            keys.retain(|key| Some(key) == latest_key);
-        }
+        let keys = server.storage().keys();
         if keys.len() > KEYS_MAX {
             return vec![StageToken::solid(format!("{} keys", keys.len()), MUTED_HUE)];
         }
 
         // If the key that the scene is about has siblings, they matter more than any other key.
         let mut entries = self.tokens_by_key(server, &keys);
-        if entries
-            .iter()
-            .any(|entry| self.options.is_main_key(entry.key) && entry.tokens.len() > 1)
-        {
-            entries.retain(|entry| self.options.is_main_key(entry.key));
+        let is_main = |entry: &KeyTokens<'_>| self.options.is_main_key(entry.key);
+        if entries.iter().any(|entry| is_main(entry) && entry.tokens.len() > 1) {
+            entries.retain(is_main);
         }
-
-        let rows = self.token_rows();
-        let count: usize = entries.iter().map(|entry| entry.tokens.len()).sum();
-        if count > rows {
-            // Move the latest key to the front, so that it is cut off last.
-            entries.sort_by_key(|entry| Some(entry.key) != latest_key);
-        }
-        let mut tokens: Vec<StageToken> = entries.into_iter().flat_map(|entry| entry.tokens).collect();
-        if count > rows && !self.layout.has_dots() {
-            tokens.truncate(rows - 1);
-            let summary = if rows == 1 {
-                format!("{count} values")
-            } else {
-                format!("{} more", count - tokens.len())
-            };
-            tokens.push(StageToken::hollow(summary, MUTED_HUE));
-        }
-        tokens
+        fit_into_rows(entries, self.token_rows(), latest_key)
     }
 
     fn tokens_by_key<'k>(&self, server: &Server, keys: &'k [Key]) -> Vec<KeyTokens<'k>> {
@@ -138,4 +120,24 @@ impl Stage<'_> {
             self.hue_of(request.id.client.node),
         ))
     }
+}
+
+/// Returns all tokens if they fit. Otherwise, uses the last row to say how many are left out.
+fn fit_into_rows(mut entries: Vec<KeyTokens<'_>>, rows: usize, latest_key: Option<&Key>) -> Vec<StageToken> {
+    let count: usize = entries.iter().map(|entry| entry.tokens.len()).sum();
+    if count <= rows {
+        return entries.into_iter().flat_map(|entry| entry.tokens).collect();
+    }
+
+    // Move the latest key to the front, so that it is cut off last.
+    entries.sort_by_key(|entry| Some(entry.key) != latest_key);
+    let mut tokens: Vec<StageToken> = entries.into_iter().flat_map(|entry| entry.tokens).collect();
+    tokens.truncate(rows - 1);
+    let summary = if rows == 1 {
+        format!("{count} values")
+    } else {
+        format!("{} more", count - tokens.len())
+    };
+    tokens.push(StageToken::hollow(summary, MUTED_HUE));
+    tokens
 }

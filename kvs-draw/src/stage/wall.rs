@@ -1,8 +1,9 @@
 //! Draws a network partition as a wall between its sides, instead of a mark on every cut link.
 //!
 //! The simulator only knows which links are cut, so [`Wall::new`] first groups the nodes into sides. Two sides get a
-//! straight wall if one fits between them. Otherwise, a curved wall goes around each of the smaller sides. A person who
-//! can't reach any server gets a short wall of their own. All lengths are in pixels.
+//! straight wall if one fits between them. Otherwise, a curved wall goes around each of the smaller sides. A person (a
+//! client) who can't reach any server gets a short wall of their own. [`Stage::draw_wall`] draws the result. All
+//! lengths are in pixels.
 
 use std::f64::consts::TAU;
 
@@ -185,6 +186,8 @@ fn connected_components(world: &World, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
 /// or if there aren't exactly two sides.
 fn straight_wall(sides: &[Vec<Point>], layout: &StageLayout) -> Option<Segment> {
     let [first, second] = sides else { return None };
+    // Project the servers onto an axis, and measure the gap from the end of the first side to the start of the second.
+    // The wall will stand at a right angle to the axis with the widest gap.
     let gap_along = |axis: Point| -extent(second, -axis) - extent(first, axis);
     let across = (0..DIRECTIONS)
         .map(|index| Point::at_angle(TAU * f64::from(index) / f64::from(DIRECTIONS)))
@@ -192,19 +195,19 @@ fn straight_wall(sides: &[Vec<Point>], layout: &StageLayout) -> Option<Segment> 
     let gap = gap_along(across);
 
     // A crowded layout has no room for a curved wall, so there the straight wall may touch servers.
-    let is_crowded = layout.has_dots() || layout.has_rows;
+    let is_crowded = layout.servers_are_dots() || layout.has_shard_rows();
     let gap_min = if is_crowded {
         0.0
     } else {
-        2.0 * (layout.radius + STRAIGHT_CLEARANCE)
+        2.0 * (layout.server_radius + STRAIGHT_CLEARANCE)
     };
     if gap < gap_min {
         return None;
     }
 
-    // The wall has to cross all links between the sides. It stands halfway between them, where the outermost link
-    // passes at about the average of their extents.
-    let reach = |axis: Point| (extent(first, axis) + extent(second, axis)) / 2.0 + layout.radius + OVERHANG;
+    // The wall must be long enough to cross all links between the sides. The outermost link joins the outermost server
+    // of each side. The wall is about halfway between those two, so it meets that link at their average extent.
+    let reach = |axis: Point| (extent(first, axis) + extent(second, axis)) / 2.0 + layout.server_radius + OVERHANG;
     let base = across * (extent(first, across) + gap / 2.0);
     let along = across.turned();
     let wall = Segment {
@@ -228,29 +231,36 @@ fn curved_walls(sides: &[Vec<Point>], layout: &StageLayout) -> Vec<Segment> {
         if Some(side_index) == largest {
             continue;
         }
-        // The wall is open toward the outside of the cluster, where the people are. A side in the middle of the cluster
-        // has no outside, so it gets a closed loop.
-        let inward = middle - centroid(side);
-        let angle = if inward.distance(Point::ORIGIN) < layout.radius {
-            TAU
-        } else {
-            OPEN_CURVE_ANGLE
-        };
-        let corner = |index: u32| {
-            let from_middle = f64::from(index) / f64::from(CURVE_PIECES) - 0.5;
-            let direction = Point::at_angle(inward.angle() + angle * from_middle);
-            let farthest = side
-                .iter()
-                .max_by(|one, other| one.dot(direction).total_cmp(&other.dot(direction)));
-            farthest.copied().unwrap_or(middle) + direction * (layout.radius + CURVE_CLEARANCE)
-        };
-        let curve = (0..CURVE_PIECES).map(|index| Segment {
-            from: corner(index),
-            to: corner(index + 1),
-        });
+        let curve = curve_around(side, middle, layout.server_radius);
         pieces.extend(curve.filter_map(|piece| piece.clipped_to(bounds(layout))));
     }
     pieces
+}
+
+/// Returns the pieces of a curve around the servers of one side. `middle` is the middle of the whole cluster.
+fn curve_around(side: &[Point], middle: Point, server_radius: f64) -> impl Iterator<Item = Segment> {
+    // The wall is open toward the outside of the cluster, where the people are. A side in the middle of the cluster
+    // has no outside, so it gets a closed loop.
+    let inward = middle - centroid(side);
+    let angle = if inward.distance(Point::ORIGIN) < server_radius {
+        TAU
+    } else {
+        OPEN_CURVE_ANGLE
+    };
+
+    // Sweep through that angle. In each direction, pass just beyond the server that sticks out the farthest.
+    let corner = move |index: u32| {
+        let from_middle = f64::from(index) / f64::from(CURVE_PIECES) - 0.5;
+        let direction = Point::at_angle(inward.angle() + angle * from_middle);
+        let farthest = side
+            .iter()
+            .max_by(|one, other| one.dot(direction).total_cmp(&other.dot(direction)));
+        farthest.copied().unwrap_or(middle) + direction * (server_radius + CURVE_CLEARANCE)
+    };
+    (0..CURVE_PIECES).map(move |index| Segment {
+        from: corner(index),
+        to: corner(index + 1),
+    })
 }
 
 /// Returns the wall between a person and the servers.

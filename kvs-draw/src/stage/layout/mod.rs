@@ -1,4 +1,4 @@
-//! Decides where people and servers stand. All lengths are in pixels.
+//! Decides where servers and people (the clients) stand. All lengths are in pixels.
 //!
 //! The layout depends only on the cluster's configuration, the stage options and the available area, so nothing jumps
 //! while a run plays. It is computed from the outside in:
@@ -15,7 +15,10 @@ mod seats;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Role};
 pub(super) use patterns::is_chain;
+use placement::Placement;
+pub(super) use placement::{RoleBox, ServerBoxes, ShardBox};
 pub(super) use seats::{BUBBLE_HEIGHT, Seat};
+use seats::{Seating, Sides};
 
 use super::StageOptions;
 use crate::geometry::{Area, Point};
@@ -35,14 +38,8 @@ pub(super) struct StageLayout {
     pub(super) whole: Area,
     /// The area that is left for the servers.
     pub(super) cluster: Area,
-    /// The radius of a server.
-    pub(super) radius: f64,
-    /// The first server and the box of each shard. Empty unless shards have several servers.
-    pub(super) shards: Vec<(NodeId, Area)>,
-    /// Whether each shard's box is a row, with the replicas of each site in a column.
-    pub(super) has_rows: bool,
-    /// The title and the box of each role, such as the acceptors. Empty unless each role has a column of its own.
-    pub(super) layers: Vec<(&'static str, Area)>,
+    pub(super) server_radius: f64,
+    pub(super) boxes: ServerBoxes,
     pub(super) latency_bar: Option<Area>,
     pub(super) seats: Vec<Seat>,
     /// The center of each node, indexed by its ID. None if the node is hidden.
@@ -59,60 +56,55 @@ pub(super) struct SeatRequest {
 }
 
 impl StageLayout {
-    /// Places `servers` and `people` within `whole`. All other nodes are hidden.
+    /// Places `servers` and `people` within `node_area`, a part of the `whole` stage. All other nodes are hidden.
     pub(super) fn new(
         config: &ClusterConfig,
         options: &StageOptions,
         servers: &[NodeId],
         people: &[SeatRequest],
         whole: Area,
+        node_area: Area,
     ) -> Self {
-        let mut layout = Self {
-            whole,
-            cluster: whole.shrunk(MARGIN),
-            radius: 0.0,
-            shards: Vec::new(),
-            has_rows: false,
-            layers: Vec::new(),
-            latency_bar: None,
-            seats: Vec::new(),
-            positions: vec![None; (config.servers + config.clients) as usize],
-            server_count: config.servers as usize,
+        let wants_role_columns = options.shows_sites && config.sharding.is_none() && config.has_role(Role::Acceptor);
+        // With a column for each role, requests enter at the leftmost one, so the people should sit on that side.
+        let sides = if wants_role_columns { Sides::Left } else { Sides::Both };
+        let Seating { seats, remaining } = Seating::new(people, sides, node_area.shrunk(MARGIN), whole.width());
+
+        let latency_bar = options.shows_latency.then_some(Area {
+            bottom: remaining.top + LATENCY_BAR_HEIGHT,
+            ..remaining
+        });
+        let cluster = Area {
+            top: latency_bar.map_or(remaining.top, |bar| bar.bottom),
+            ..remaining
         };
 
-        let has_layers = options.shows_sites && config.sharding.is_none() && config.has_role(Role::Acceptor);
-        if has_layers && layout.has_room_beside(people, 1) {
-            // Requests enter at the leftmost layer, so everyone sits on that side.
-            layout.seat_beside(people, 1);
-        } else if layout.has_room_beside(people, 2) {
-            layout.seat_beside(people, 2);
-        } else {
-            layout.seat_below(people);
-        }
-        for seat in &layout.seats {
-            layout.positions[seat.client.index()] = Some(seat.at);
-        }
-
-        if options.shows_latency {
-            let bar = Area {
-                bottom: layout.cluster.top + LATENCY_BAR_HEIGHT,
-                ..layout.cluster
-            };
-            layout.cluster.top = bar.bottom;
-            layout.latency_bar = Some(bar);
-        }
-
-        let is_placed = if has_layers {
-            layout.try_place_in_layers(config, servers)
+        let preferred = if wants_role_columns {
+            Placement::role_columns(config, servers, cluster)
         } else if options.shows_sites {
-            layout.try_place_in_rows(config, servers)
+            Placement::shard_rows(config, servers, cluster)
         } else {
-            false
+            None
         };
-        if !is_placed {
-            layout.place_in_grid(config, servers);
+        let placement = preferred.unwrap_or_else(|| Placement::shard_grid(config, servers, cluster));
+
+        let mut positions = vec![None; (config.servers + config.clients) as usize];
+        for seat in &seats {
+            positions[seat.client.index()] = Some(seat.at);
         }
-        layout
+        for (server, at) in placement.positions {
+            positions[server.index()] = Some(at);
+        }
+        Self {
+            whole,
+            cluster,
+            server_radius: placement.radius,
+            boxes: placement.boxes,
+            latency_bar,
+            seats,
+            positions,
+            server_count: config.servers as usize,
+        }
     }
 
     /// Returns the center of a node; None if it is hidden.
@@ -123,7 +115,7 @@ impl StageLayout {
     /// Returns the distance from a node's center at which its messages start and end.
     pub(super) fn radius_of(&self, node: NodeId) -> f64 {
         if node.index() < self.server_count {
-            self.radius
+            self.server_radius
         } else if self.seats.first().is_some_and(|seat| seat.is_below_servers) {
             PERSON_WITH_BUBBLE_RADIUS
         } else {
@@ -139,13 +131,25 @@ impl StageLayout {
         }
     }
 
+    pub(super) fn has_role_columns(&self) -> bool {
+        matches!(self.boxes, ServerBoxes::RoleColumns(_))
+    }
+
+    pub(super) fn has_shard_rows(&self) -> bool {
+        matches!(self.boxes, ServerBoxes::ShardRows(_))
+    }
+
+    pub(super) fn has_shard_boxes(&self) -> bool {
+        matches!(self.boxes, ServerBoxes::ShardRows(_) | ServerBoxes::ShardGrid(_))
+    }
+
     /// Whether servers are drawn as plain dots, because they are too small to show their names.
-    pub(super) fn has_dots(&self) -> bool {
-        self.radius < placement::NAMED_RADIUS_MIN
+    pub(super) fn servers_are_dots(&self) -> bool {
+        self.server_radius < placement::NAMED_RADIUS_MIN
     }
 
     /// Whether servers have room for two values, and for longer texts.
     pub(super) fn has_large_servers(&self) -> bool {
-        self.radius >= LARGE_SERVER_RADIUS_MIN
+        self.server_radius >= LARGE_SERVER_RADIUS_MIN
     }
 }

@@ -21,7 +21,7 @@ const SMALL_RING_WIDTH: f64 = 260.0;
 const RING_HEIGHT_RATIO_MAX: f64 = 1.15;
 /// The greatest distance between a pair of servers that stand side by side, in pixels.
 const PAIR_WIDTH_MAX: f64 = 320.0;
-/// The ratio of width to height from which the box of a shard counts as flat.
+/// The two servers of a shard stand side by side only if their room is at least this many times as wide as it is high.
 const FLAT_BOX_RATIO: f64 = 1.5;
 /// The greatest distance between neighbors in a tier, in pixels.
 const TIER_SPACING_MAX: f64 = 240.0;
@@ -48,8 +48,8 @@ pub(super) fn arrange(config: &ClusterConfig, servers: &[NodeId], room: Area) ->
         return arrange_tiers(&tiers, room);
     }
 
-    // Stack a pair of servers if its room is narrow. Shards do so sooner: unless their boxes are flat, the boxes stand
-    // side by side, and a horizontal pair would touch the pair in the next box.
+    // Two servers stand one above the other if their room is higher than it is wide. In a shard, they do so even in a
+    // somewhat wider room: such boxes stand side by side, so a horizontal pair would touch the next box's pair.
     let stacked_width_max = if config.sharding.is_some() {
         FLAT_BOX_RATIO * room.height()
     } else {
@@ -61,6 +61,11 @@ pub(super) fn arrange(config: &ClusterConfig, servers: &[NodeId], room: Area) ->
         return vec![(upper, room.at(point(0.0, -1.0))), (lower, room.at(point(0.0, 1.0)))];
     }
 
+    arrange_ring(servers, room)
+}
+
+/// Places servers on a ring or, if they are too many, all over a disc.
+fn arrange_ring(servers: &[NodeId], room: Area) -> ServerPositions {
     // Limit how far the ring is stretched, so that the servers still look like one group.
     let width_max = if servers.len() == 2 {
         PAIR_WIDTH_MAX
@@ -95,6 +100,7 @@ pub(super) fn arrange_by_site(config: &ClusterConfig, servers: &[NodeId], room: 
             .iter()
             .filter(|other| **other < server && config.role(**other) == role)
             .count();
+        // With four sites, the order from left to right is 0, 3, 2, 1.
         let rank = if site == 0 { 0 } else { servers.len() - site };
         (rank, server)
     };
@@ -107,6 +113,7 @@ pub(super) fn arrange_by_site(config: &ClusterConfig, servers: &[NodeId], room: 
             .filter(|other| sort_key(**other) < sort_key(server))
             .count();
         let x = (2.0 * column as f64 - last_column as f64) / last_column.max(1) as f64;
+        // A long row zigzags between the bottom and the top. A short row forms a U, with its ends at the top.
         let height = if servers.len() > ARC_SERVERS_MAX {
             (column % 2) as f64
         } else {
@@ -157,7 +164,7 @@ fn disc(count: usize) -> Vec<Point> {
         .collect()
 }
 
-/// Divides servers into rows by their roles, from top to bottom.
+/// Divides servers into tiers, from top to bottom. A tier is a row of servers with similar roles.
 fn split_into_tiers(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
     let mut services = Vec::new();
     let mut acceptors = Vec::new();

@@ -1,14 +1,14 @@
 //! Chooses the size and the positions of the servers. All lengths are in pixels.
 //!
-//! There are three arrangements: a column ("layer") for each role, a row for each shard, and a grid with a cell for
-//! each shard, which is the default. Each tries radii from large to small until the servers fit. Servers that end up
-//! too small to show their names are called dots.
+//! There are three arrangements: a column for each role, a row for each shard, and a grid with a cell for each shard,
+//! which is the default. Each tries radii from large to small until the servers fit. Servers that end up too small to
+//! show their names are called dots.
 
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Role};
 
+use super::MARGIN;
 use super::patterns::{self, ARC_SERVERS_MAX, ServerPositions};
-use super::{MARGIN, StageLayout};
 use crate::geometry::{Area, Point, point};
 
 /// The smallest radius at which a server shows its name.
@@ -21,7 +21,12 @@ const LARGE_RADII: [f64; 2] = [62.0, 54.0];
 const DOT_RADII: [f64; 2] = [DOT_RADIUS_MAX, 7.0];
 const DOT_RADIUS_MIN: f64 = 1.5;
 const DOT_RADIUS_MAX: f64 = 12.0;
-/// Up to this radius, the arc that a shard's servers form in their row may be flattened to make it fit.
+/// The radius of a dot, as a fraction of the distance that evenly spread servers would have from each other.
+const DOT_SHARE: f64 = 0.17;
+/// Replaces [`DOT_SHARE`] if the dots are inside the boxes of shards.
+const BOXED_DOT_SHARE: f64 = 0.11;
+/// The servers in a row form an arc. If the row is too low for it, servers up to this radius get a flatter arc, and
+/// larger ones shrink instead.
 const FLATTENED_RADIUS_MAX: f64 = 22.0;
 
 /// The most servers that a shard's row can hold.
@@ -33,7 +38,7 @@ const NAMED_SERVERS_MAX: usize = 20;
 const CROWN_ROOM: f64 = 26.0;
 /// The room below a server for a note.
 const NOTE_ROOM: f64 = 20.0;
-/// The room for the title of a layer or a shard.
+/// The room for the title of a box.
 const TITLE_ROOM: f64 = 20.0;
 /// The horizontal padding of a grid cell that is not drawn as a box.
 const UNBOXED_PADDING: f64 = 6.0;
@@ -41,12 +46,12 @@ const UNBOXED_PADDING: f64 = 6.0;
 const PROXY_SHARE: f64 = 0.2;
 /// The fraction of a row's width over which its servers are spread.
 const ROW_FILL: f64 = 0.92;
-/// The fraction of a column's width that a layer's box takes. In a narrow column, it takes all but the margin.
-const LAYER_FILL: f64 = 0.7;
+/// The fraction of a column's width that a role's box takes. In a narrow column, it takes all but the margin.
+const COLUMN_FILL: f64 = 0.7;
 const NARROW_COLUMN_WIDTH: f64 = 100.0;
 
-/// The role and the title of each layer, in the order in which a request passes through them.
-const LAYERS: [(Role, &str); 4] = [
+/// The role and the title of each column, in the order in which a request passes through them.
+const ROLE_COLUMNS: [(Role, &str); 4] = [
     (Role::Proxy, "Proxy"),
     (Role::Proposer, "Proposers"),
     (Role::Acceptor, "Acceptors"),
@@ -61,17 +66,44 @@ struct ServerSize {
     below: f64,
 }
 
-impl StageLayout {
-    /// Gives each role a column. Returns false and changes nothing if the servers don't fit.
-    pub(super) fn try_place_in_layers(&mut self, config: &ClusterConfig, servers: &[NodeId]) -> bool {
-        let area = self.cluster;
-        let column_width = area.width() / LAYERS.len() as f64;
-        let box_width = (column_width * LAYER_FILL).max(column_width.min(NARROW_COLUMN_WIDTH) - MARGIN);
+/// The size and the positions of the visible servers.
+pub(super) struct Placement {
+    pub(super) radius: f64,
+    pub(super) positions: ServerPositions,
+    pub(super) boxes: ServerBoxes,
+}
 
-        let mut layers = Vec::new();
+/// The boxes that are drawn around groups of servers.
+pub(crate) enum ServerBoxes {
+    /// All servers form one group, which needs no box.
+    None,
+    RoleColumns(Vec<RoleBox>),
+    ShardRows(Vec<ShardBox>),
+    ShardGrid(Vec<ShardBox>),
+}
+
+/// The box around all servers with the same role, such as the acceptors.
+pub(crate) struct RoleBox {
+    pub(crate) title: &'static str,
+    pub(crate) area: Area,
+}
+
+/// The box around the servers of a shard.
+pub(crate) struct ShardBox {
+    pub(crate) first_server: NodeId,
+    pub(crate) area: Area,
+}
+
+impl Placement {
+    /// Gives each role a column. Returns None if the servers don't fit.
+    pub(super) fn role_columns(config: &ClusterConfig, servers: &[NodeId], area: Area) -> Option<Self> {
+        let column_width = area.width() / ROLE_COLUMNS.len() as f64;
+        let box_width = (column_width * COLUMN_FILL).max(column_width.min(NARROW_COLUMN_WIDTH) - MARGIN);
+
+        let mut boxes = Vec::new();
         let mut positions = Vec::new();
         let mut row_height_min = area.height();
-        for (column, (role, title)) in LAYERS.into_iter().enumerate() {
+        for (column, (role, title)) in ROLE_COLUMNS.into_iter().enumerate() {
             let x = area.left + column_width * (column as f64 + 0.5);
             let members: Vec<NodeId> = servers
                 .iter()
@@ -81,130 +113,127 @@ impl StageLayout {
             let row_height = (area.height() - TITLE_ROOM) / members.len().max(1) as f64;
             for (row, server) in members.into_iter().enumerate() {
                 // The server sits a little below the middle of its row, to leave room for a crown.
-                positions.push((
-                    server,
-                    point(x, area.top + row_height * (row as f64 + 0.5) + CROWN_ROOM / 3.0),
-                ));
+                let y = area.top + row_height * (row as f64 + 0.5) + CROWN_ROOM / 3.0;
+                positions.push((server, point(x, y)));
             }
             row_height_min = row_height_min.min(row_height);
-            layers.push((title, Area::around(point(x, area.middle().y), box_width, area.height())));
+            boxes.push(RoleBox {
+                title,
+                area: Area::around(point(x, area.middle().y), box_width, area.height()),
+            });
         }
 
         // Servers in neighboring columns need a gap of at least one radius.
         let fits = |radius: &f64| 2.0 * radius + CROWN_ROOM <= row_height_min && 3.0 * radius <= column_width;
-        let Some(radius) = RADII.into_iter().find(fits) else {
-            return false;
-        };
-        self.layers = layers;
-        self.set_servers(radius, positions);
-        true
+        Some(Self {
+            radius: RADII.into_iter().find(fits)?,
+            positions,
+            boxes: ServerBoxes::RoleColumns(boxes),
+        })
     }
 
-    /// Gives each shard a row. Returns false and changes nothing unless there are several replicated shards that fit.
-    pub(super) fn try_place_in_rows(&mut self, config: &ClusterConfig, servers: &[NodeId]) -> bool {
+    /// Gives each shard a row. Returns None unless there are several replicated shards, and they fit.
+    pub(super) fn shard_rows(config: &ClusterConfig, servers: &[NodeId], cluster: Area) -> Option<Self> {
         let mut groups = group_by_shard(config, servers);
-        let mut area = self.cluster;
+
+        // A proxy belongs to no shard, so it stands to the left of the rows instead of getting its own.
+        let mut area = cluster;
         let mut placed_proxy = None;
         if let Some(proxy) = config.proxy()
             && groups.last().is_some_and(|group| group[0] == proxy)
         {
             groups.pop();
             area.left += area.width() * PROXY_SHARE;
-            placed_proxy = Some((proxy, point(self.cluster.left.midpoint(area.left), area.middle().y)));
+            placed_proxy = Some((proxy, point(cluster.left.midpoint(area.left), area.middle().y)));
         }
+
         if groups.len() < 2 || groups[0].len() > ROW_SERVERS_MAX {
-            return false;
+            return None;
         }
-
-        let row_height = area.height() / groups.len() as f64;
-        let row_box = |index: usize| {
-            let middle = point(area.middle().x, area.top + row_height * (index as f64 + 0.5));
-            Area::around(middle, area.width(), row_height - MARGIN)
-        };
         for radius in RADII.into_iter().chain(DOT_RADII) {
-            let is_dot = DOT_RADII.contains(&radius);
-            let above = if config.is_ordered() && !is_dot {
-                CROWN_ROOM
-            } else {
-                MARGIN
+            let Some(mut positions) = arrange_in_rows(config, &groups, area, radius) else {
+                continue;
             };
-            let below = if is_dot { 0.0 } else { NOTE_ROOM };
-            let spare_height = row_height - MARGIN - above - 2.0 * radius - below;
-            let depth = row_depth(groups[0].len(), radius, spare_height);
-            let width = area.width() * ROW_FILL - 2.0 * (radius + MARGIN);
-
-            let mut positions = Vec::from_iter(placed_proxy);
-            for (index, group) in groups.iter().enumerate() {
-                let middle = row_box(index).middle() + point(0.0, (above - below) / 2.0);
-                positions.extend(patterns::arrange_by_site(
-                    config,
-                    group,
-                    Area::around(middle, width, depth),
-                ));
-            }
-            if depth <= spare_height && are_all_apart(&positions, radius) {
-                self.shards = groups
-                    .iter()
-                    .enumerate()
-                    .map(|(index, group)| (group[0], row_box(index)))
-                    .collect();
-                self.has_rows = true;
-                self.set_servers(radius, positions);
-                return true;
+            positions.extend(placed_proxy);
+            if are_all_apart(&positions, radius) {
+                let boxes = shard_boxes(&groups, rows(area, groups.len()));
+                return Some(Self {
+                    radius,
+                    positions,
+                    boxes: ServerBoxes::ShardRows(boxes),
+                });
             }
         }
-        false
+        None
     }
 
     /// Gives each shard a cell of a grid. Without replicated shards, all servers share a single cell.
-    pub(super) fn place_in_grid(&mut self, config: &ClusterConfig, servers: &[NodeId]) {
+    pub(super) fn shard_grid(config: &ClusterConfig, servers: &[NodeId], area: Area) -> Self {
         let groups = group_by_shard(config, servers);
-        let cells = grid(self.cluster, groups.len());
-        if groups.len() > 1 {
-            self.shards = groups.iter().map(|group| group[0]).zip(cells.iter().copied()).collect();
-        }
+        let cells = grid(area, groups.len());
+        let boxes = if groups.len() > 1 {
+            ServerBoxes::ShardGrid(shard_boxes(&groups, cells.iter().copied()))
+        } else {
+            ServerBoxes::None
+        };
 
         let arrange = |size| arrange_in_cells(config, &groups, &cells, size);
         if servers.len() <= NAMED_SERVERS_MAX {
             let large_radii: &[f64] = if servers.len() <= 2 { &LARGE_RADII } else { &[] };
             for &radius in large_radii.iter().chain(&RADII) {
-                if let Some(positions) = arrange(ServerSize {
+                let size = ServerSize {
                     radius,
                     above: CROWN_ROOM,
                     below: NOTE_ROOM,
-                }) && are_all_apart(&positions, radius)
+                };
+                if let Some(positions) = arrange(size)
+                    && are_all_apart(&positions, radius)
                 {
-                    self.set_servers(radius, positions);
-                    return;
+                    return Self {
+                        radius,
+                        positions,
+                        boxes,
+                    };
                 }
             }
         }
 
-        // Fall back to dots. If even those don't fit, let them stick out of their cells.
-        let radius = self.dot_radius(servers.len());
-        let positions = arrange(ServerSize {
+        // Fall back to dots. If even those don't fit, place them as if they had no size, and let them stick out.
+        let radius = dot_radius(area, servers.len(), &boxes);
+        let size = ServerSize {
             radius,
             above: MARGIN / 2.0,
             below: MARGIN,
-        })
-        .or_else(|| arrange(ServerSize::default()))
-        .unwrap_or_default();
-        self.set_servers(radius, positions);
-    }
-
-    /// Returns a radius in proportion to the spacing that the servers would have if they were spread evenly.
-    fn dot_radius(&self, server_count: usize) -> f64 {
-        let spacing = (self.cluster.width() * self.cluster.height() / server_count.max(1) as f64).sqrt();
-        let share_of_spacing = if self.shards.is_empty() { 0.17 } else { 0.11 };
-        (spacing * share_of_spacing).clamp(DOT_RADIUS_MIN, DOT_RADIUS_MAX)
-    }
-
-    fn set_servers(&mut self, radius: f64, positions: ServerPositions) {
-        self.radius = radius;
-        for (server, at) in positions {
-            self.positions[server.index()] = Some(at);
+        };
+        let positions = arrange(size)
+            .or_else(|| arrange(ServerSize::default()))
+            .unwrap_or_default();
+        Self {
+            radius,
+            positions,
+            boxes,
         }
     }
+}
+
+fn dot_radius(area: Area, server_count: usize, boxes: &ServerBoxes) -> f64 {
+    let even_spacing = (area.width() * area.height() / server_count.max(1) as f64).sqrt();
+    let share = match boxes {
+        ServerBoxes::None => DOT_SHARE,
+        _ => BOXED_DOT_SHARE,
+    };
+    (even_spacing * share).clamp(DOT_RADIUS_MIN, DOT_RADIUS_MAX)
+}
+
+fn shard_boxes(groups: &[Vec<NodeId>], areas: impl Iterator<Item = Area>) -> Vec<ShardBox> {
+    groups
+        .iter()
+        .zip(areas)
+        .map(|(group, area)| ShardBox {
+            first_server: group[0],
+            area,
+        })
+        .collect()
 }
 
 /// Groups the servers by shard, or returns a single group unless shards have several servers. Servers that belong to
@@ -217,7 +246,41 @@ fn group_by_shard(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeId>
         .collect()
 }
 
-/// Returns how far the inner servers of a row sit below the outer ones, whose link has to pass above them.
+/// Divides an area into rows of equal height, with a margin between them.
+fn rows(area: Area, count: usize) -> impl Iterator<Item = Area> {
+    let height = area.height() / count as f64;
+    (0..count).map(move |index| {
+        let middle = point(area.middle().x, area.top + height * (index as f64 + 0.5));
+        Area::around(middle, area.width(), height - MARGIN)
+    })
+}
+
+/// Arranges each group in its own row of `area`. Returns None if the rows are too low for servers of this radius.
+fn arrange_in_rows(config: &ClusterConfig, groups: &[Vec<NodeId>], area: Area, radius: f64) -> Option<ServerPositions> {
+    let is_dot = radius < NAMED_RADIUS_MIN;
+    let shows_crowns = config.is_ordered() && !is_dot;
+    let above = if shows_crowns { CROWN_ROOM } else { MARGIN };
+    let below = if is_dot { 0.0 } else { NOTE_ROOM };
+
+    let row_height = area.height() / groups.len() as f64;
+    let spare_height = row_height - MARGIN - above - 2.0 * radius - below;
+    let depth = row_depth(groups[0].len(), radius, spare_height);
+    if depth > spare_height {
+        return None;
+    }
+
+    let width = area.width() * ROW_FILL - 2.0 * (radius + MARGIN);
+    let mut positions = Vec::new();
+    for (group, row) in groups.iter().zip(rows(area, groups.len())) {
+        let middle = row.middle() + point(0.0, (above - below) / 2.0);
+        let room = Area::around(middle, width, depth);
+        positions.extend(patterns::arrange_by_site(config, group, room));
+    }
+    Some(positions)
+}
+
+/// Returns how far the inner servers of a row sit below the two outer ones. In a straight row, the link between the
+/// outer servers would pass behind the inner ones.
 fn row_depth(server_count: usize, radius: f64, spare_height: f64) -> f64 {
     if server_count <= 2 {
         0.0

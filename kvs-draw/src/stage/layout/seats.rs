@@ -1,12 +1,11 @@
 //! Places the people who stand for the clients. All lengths are in pixels.
 //!
 //! From top to bottom, a person's seat has room for a speech bubble, an icon with a name, and request buttons. A wide
-//! stage has its seats beside the servers, and a narrow stage has them below. Either way, their room is taken out of
-//! [`StageLayout::cluster`].
+//! stage has its seats beside the servers, and a narrow stage has them below.
 
 use kvs_process::process::NodeId;
 
-use super::{SeatRequest, StageLayout};
+use super::SeatRequest;
 use crate::geometry::{Area, Point, point};
 
 /// The height of a two-line speech bubble, including its tail.
@@ -57,41 +56,75 @@ pub(crate) struct Seat {
     pub(crate) buttons: Vec<Area>,
 }
 
-impl StageLayout {
-    /// Whether the people fit beside the servers, on one or two `sides`.
-    pub(super) fn has_room_beside(&self, people: &[SeatRequest], sides: usize) -> bool {
-        let rows = people.len().div_ceil(sides);
-        let height = rows as f64 * side_seat_height(people);
-        self.whole.width() >= beside::STAGE_WIDTH_MIN && height <= self.cluster.height()
+/// The sides of the servers on which people sit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Sides {
+    Left,
+    /// People alternate between left and right.
+    Both,
+}
+
+impl Sides {
+    fn count(self) -> usize {
+        match self {
+            Self::Left => 1,
+            Self::Both => 2,
+        }
+    }
+}
+
+/// The seats of all people.
+pub(super) struct Seating {
+    pub(super) seats: Vec<Seat>,
+    /// The area that the seats leave free.
+    pub(super) remaining: Area,
+}
+
+impl Seating {
+    /// Seats the people along the edges of `area`: on the `preferred` sides if they fit there, else on both sides, and
+    /// as a last resort along the bottom.
+    pub(super) fn new(people: &[SeatRequest], preferred: Sides, area: Area, stage_width: f64) -> Self {
+        if people.is_empty() {
+            return Self {
+                seats: Vec::new(),
+                remaining: area,
+            };
+        }
+        let has_room = |sides: &Sides| {
+            let rows = people.len().div_ceil(sides.count());
+            stage_width >= beside::STAGE_WIDTH_MIN && rows as f64 * side_seat_height(people) <= area.height()
+        };
+        match [preferred, Sides::Both].into_iter().find(has_room) {
+            Some(sides) => Self::beside(people, sides, area, stage_width),
+            None => Self::below(people, area),
+        }
     }
 
-    /// Seats the people to the left of the servers. With two `sides`, they alternate between left and right.
-    pub(super) fn seat_beside(&mut self, people: &[SeatRequest], sides: usize) {
-        if people.is_empty() {
-            return;
-        }
-        let width = (self.whole.width() * beside::WIDTH_SHARE).clamp(beside::WIDTH_MIN, beside::WIDTH_MAX);
+    fn beside(people: &[SeatRequest], sides: Sides, area: Area, stage_width: f64) -> Self {
+        let columns = sides.count();
+        let width = (stage_width * beside::WIDTH_SHARE).clamp(beside::WIDTH_MIN, beside::WIDTH_MAX);
         let button_width = width.min(beside::BUTTON_WIDTH_MAX) - 2.0 * beside::BUTTON_MARGIN;
-        let row_height = self.cluster.height() / people.len().div_ceil(sides) as f64;
+        let row_height = area.height() / people.len().div_ceil(columns) as f64;
 
         // Center each person vertically in their row, unless that would push the buttons out of it.
         let centered_offset = row_height / 2.0 - BUBBLE_HEIGHT - beside::CHIN_Y;
         let offset = centered_offset.min(row_height - side_seat_height(people)).max(0.0);
 
+        let mut seats = Vec::new();
         for (index, &SeatRequest { client, button_count }) in people.iter().enumerate() {
-            let x = if index % sides == 0 {
-                self.cluster.left + width / 2.0
+            let x = if index % columns == 0 {
+                area.left + width / 2.0
             } else {
-                self.cluster.right - width / 2.0
+                area.right - width / 2.0
             };
-            let top = self.cluster.top + row_height * (index / sides) as f64 + offset;
+            let top = area.top + row_height * (index / columns) as f64 + offset;
             let first_button_y = top + BUBBLE_HEIGHT + beside::PERSON_HEIGHT + BUTTON_GAP + BUTTON_HEIGHT / 2.0;
             let buttons = (0..button_count)
                 .map(|row| point(x, first_button_y + row as f64 * BUTTON_ROW_HEIGHT))
                 .map(|middle| Area::around(middle, button_width, BUTTON_HEIGHT))
                 .collect();
             let at = point(x, top + BUBBLE_HEIGHT + beside::CENTER_Y);
-            self.seats.push(Seat {
+            seats.push(Seat {
                 client,
                 at,
                 width,
@@ -100,30 +133,29 @@ impl StageLayout {
             });
         }
 
-        self.cluster.left += width;
-        if sides > 1 && people.len() > 1 {
-            self.cluster.right -= width;
+        let mut remaining = area;
+        remaining.left += width;
+        if sides == Sides::Both && people.len() > 1 {
+            remaining.right -= width;
         }
+        Self { seats, remaining }
     }
 
-    /// Seats the people in a row below the servers.
-    pub(super) fn seat_below(&mut self, people: &[SeatRequest]) {
-        if people.is_empty() {
-            return;
-        }
-        let width = self.cluster.width() / people.len() as f64;
+    fn below(people: &[SeatRequest], area: Area) -> Self {
+        let width = area.width() / people.len() as f64;
         let button_rows = people
             .iter()
             .map(|person| person.button_count.div_ceil(button_columns(person.button_count, width)))
             .max()
             .unwrap_or(0);
-        let buttons_top = self.cluster.bottom - button_rows as f64 * BUTTON_ROW_HEIGHT;
+        let buttons_top = area.bottom - button_rows as f64 * BUTTON_ROW_HEIGHT;
 
+        let mut seats = Vec::new();
         for (index, &SeatRequest { client, button_count }) in people.iter().enumerate() {
-            let x = self.cluster.left + width * (index as f64 + 0.5);
+            let x = area.left + width * (index as f64 + 0.5);
             let at = point(x, buttons_top - below::PERSON_HEIGHT / 2.0);
             let buttons = button_grid(point(x, buttons_top), button_count, width);
-            self.seats.push(Seat {
+            seats.push(Seat {
                 client,
                 at,
                 width,
@@ -132,7 +164,11 @@ impl StageLayout {
             });
         }
 
-        self.cluster.bottom = buttons_top - below::PERSON_HEIGHT - BUBBLE_HEIGHT + below::BUBBLE_OVERLAP;
+        let bottom = buttons_top - below::PERSON_HEIGHT - BUBBLE_HEIGHT + below::BUBBLE_OVERLAP;
+        Self {
+            seats,
+            remaining: Area { bottom, ..area },
+        }
     }
 }
 

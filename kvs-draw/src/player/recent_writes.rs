@@ -1,0 +1,132 @@
+//! Traces values and messages back to the clients that wrote them, so that pictures can color them by client.
+//!
+//! This works for any protocol, because it only compares keys and values with the latest writes in the run's history.
+//! It ignores [open traffic](is_open_traffic), the stream of generated requests that puts load on a store.
+
+use kvs_process::message::Message;
+use kvs_process::model::{ClientId, Key, RequestId, Value, Write};
+use kvs_process::process::NodeId;
+
+use super::Player;
+
+/// How many of the latest operations are searched for writes.
+const OPERATIONS_MAX: usize = 60;
+/// How far back that search goes, counting the operations of open traffic that it skips.
+const SCANNED_OPERATIONS_MAX: usize = 3_000;
+/// How many of the latest writes are looked for in a message.
+const CARRIED_WRITES_MAX: usize = 8;
+/// How many servers are checked for whether they still have a value.
+const SERVERS_MAX: usize = 5;
+
+/// A write, and the client that requested it.
+pub(crate) struct ClientWrite {
+    pub(crate) write: Write,
+    pub(crate) client: NodeId,
+}
+
+/// The latest writes before a player's current moment.
+pub(crate) struct RecentWrites<'a> {
+    player: &'a Player,
+    /// Newest first. Refused writes and open traffic are left out.
+    writes: Vec<ClientWrite>,
+    has_open_traffic: bool,
+}
+
+impl<'a> RecentWrites<'a> {
+    pub(crate) fn new(player: &'a Player) -> Self {
+        let now = player.now();
+        let history = player.history();
+        let has_open_traffic = history
+            .latest(now)
+            .take(OPERATIONS_MAX)
+            .any(|operation| is_open_traffic(operation.id));
+        let operations = history
+            .latest(now)
+            .take(SCANNED_OPERATIONS_MAX)
+            .filter(|operation| !is_open_traffic(operation.id))
+            .take(OPERATIONS_MAX);
+
+        let mut writes = Vec::new();
+        for operation in operations {
+            let ended = operation.ended.as_ref();
+            if ended.is_some_and(|ended| ended.at <= now && ended.outcome.is_refused()) {
+                continue;
+            }
+            let client = operation.client();
+            let op = operation.op();
+            let puts = op.puts();
+            // An operation without puts can still write, as a deletion does.
+            if puts.is_empty()
+                && let Some(key) = op.written()
+                && let Some(write) = Write::from_op(op, key)
+            {
+                writes.push(ClientWrite { write, client });
+            }
+            for (key, value) in puts {
+                let write = Write {
+                    key: key.clone(),
+                    value: Some(value.clone()),
+                };
+                writes.push(ClientWrite { write, client });
+            }
+        }
+        Self {
+            player,
+            writes,
+            has_open_traffic,
+        }
+    }
+
+    /// Whether any of the latest operations is [generated load](is_open_traffic).
+    pub(super) fn has_open_traffic(&self) -> bool {
+        self.has_open_traffic
+    }
+
+    /// Returns the client that wrote this value, unless the same client has overwritten it since.
+    pub(crate) fn writer_of(&self, key: &Key, value: &Value) -> Option<NodeId> {
+        let writes_to_key = || self.writes.iter().filter(|recent| recent.write.key == *key);
+        let origin = writes_to_key().find(|recent| recent.write.value.as_ref() == Some(value))?;
+        let latest_by_writer = writes_to_key().find(|recent| recent.client == origin.client)?;
+        let is_current = latest_by_writer.write == origin.write || self.is_one_of_several(key, value);
+        is_current.then_some(origin.client)
+    }
+
+    /// Whether some server keeps this value beside others, as a set does, so that a later write hasn't replaced it.
+    fn is_one_of_several(&self, key: &Key, value: &Value) -> bool {
+        self.player
+            .config()
+            .server_ids()
+            .take(SERVERS_MAX)
+            .filter_map(|node| self.player.world().node(node).as_server())
+            .any(|server| {
+                server
+                    .read(key)
+                    .values()
+                    .is_some_and(|values| values.len() > 1 && values.contains(value))
+            })
+    }
+
+    /// Returns the newest write that a message carries, with its client. Prefers writes that the receiver still lacks.
+    pub(crate) fn write_in(&self, message: &Message, receiver: NodeId) -> Option<&ClientWrite> {
+        let label = message.label();
+        let carried = || {
+            self.writes
+                .iter()
+                .take(CARRIED_WRITES_MAX)
+                .filter(|recent| label.carries(&recent.write))
+        };
+        carried()
+            .find(|recent| !self.has_write(receiver, &recent.write))
+            .or_else(|| carried().next())
+    }
+
+    fn has_write(&self, node: NodeId, write: &Write) -> bool {
+        let server = self.player.world().node(node).as_server();
+        server.is_some_and(|server| write.is_reflected_in(server.read(&write.key).values().unwrap_or_default()))
+    }
+}
+
+/// Whether a request is *open traffic*: generated load, which a client sends on behalf of anonymous users.
+pub(crate) fn is_open_traffic(id: RequestId) -> bool {
+    id.client.session >= ClientId::FIRST_OPEN_SESSION
+}
