@@ -8,7 +8,7 @@ use std::str::FromStr;
 
 use kvs_draw::board::Board;
 use kvs_draw::command::Command;
-use kvs_draw::figure::{DisplayMode, self, FigureNote, FigureOptions};
+use kvs_draw::figure::{self, DisplayMode, FigureNote, FigureOptions};
 use kvs_draw::markup::{Element, element, number};
 use kvs_draw::player::Player;
 use kvs_draw::stage::{self, Interaction, Stage, StageOptions};

@@ -5,7 +5,9 @@
 
 use std::iter;
 
-use kvs_draw::figure::{DisplayMode, self, Circle, CircleTone, CursorStop, Drawing, FigureOptions, MoveOptions, StepCursor};
+use kvs_draw::figure::{
+    self, Circle, CircleTone, CursorStop, DisplayMode, Drawing, FigureOptions, MoveOptions, StepCursor,
+};
 use kvs_draw::player::Player;
 use kvs_process::store::{Catalog, EncodedConfig, Figure};
 use kvs_process::time::Time;

@@ -5,7 +5,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::data::quotes::outside_of_quotes;
-use kvs_process::store::{Names};
+use kvs_process::store::Names;
 
 use crate::{Input, Recording};
 

@@ -30,8 +30,8 @@ mod message;
 mod options;
 mod proposer;
 mod proxy;
-mod slot_order;
 mod replica;
+mod slot_order;
 mod store;
 
 use alloc::sync::Arc;
@@ -45,8 +45,8 @@ pub use message::{LogValue, Message, P2a, Timer};
 pub use options::{Adopts, GapBuffer, PaxosConfig, PaxosNodes, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
 pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
-pub use slot_order::SlotOrderEnforcer;
 pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
+pub use slot_order::SlotOrderEnforcer;
 
 pub use self::store::store;
 

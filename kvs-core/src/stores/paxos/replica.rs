@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use super::message::SLOTS_AT_ONCE;
 use super::options::LOST_ORDER;
-use super::{Ballot, GapBuffer, Message, PaxosConfig, PaxosGroup, PaxosNodes, SlotOrderEnforcer, Rule, Timer};
+use super::{Ballot, GapBuffer, Message, PaxosConfig, PaxosGroup, PaxosNodes, Rule, SlotOrderEnforcer, Timer};
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, ReplyRoute};
 use crate::storage::MachineSnapshot;
 

@@ -167,9 +167,8 @@ impl<'a> RequestForm<'a> {
         if let Some(version) = self.version_text() {
             return Some(KVSOperation::PutIf(key, value, Version::parse(version)?));
         }
-        if self.supports(OperationKind::CompareAndSet)
-            && !self.fields.only_if.is_empty() {
-let expected = Value::new(&self.fields.only_if).ok()?;
+        if self.supports(OperationKind::CompareAndSet) && !self.fields.only_if.is_empty() {
+            let expected = Value::new(&self.fields.only_if).ok()?;
             return Some(KVSOperation::Cas(key, expected, value));
         }
         Some(KVSOperation::Put(key, value))
