@@ -271,7 +271,7 @@ impl NodeHost {
                 } => self.send_or_park(to, message, leaves),
                 Effect::SetTimer { timer, after } => self.set_timer(timer, Duration::from_micros(after.as_us())),
                 // The node wants this timer to fire once its writes are durable, which they may be already.
-                Effect::Sync(timer) if self.disk.admits(self.disk.last_write()) => {
+                Effect::Sync(timer) if self.disk.reports_durable(self.disk.last_write()) => {
                     self.set_timer(timer, Duration::ZERO);
                 }
                 Effect::Sync(timer) => self.after_sync.push(timer),
@@ -305,7 +305,7 @@ impl NodeHost {
             SendWhen::WhenWritten => self.disk.last_write(),
             SendWhen::WhenSynced(write) => write,
         };
-        if self.disk.admits(required_write) {
+        if self.disk.reports_durable(required_write) {
             self.transport.send(self.me, to, message);
         } else {
             self.parked.push((to, message));

@@ -3,7 +3,7 @@
 //! Connect the clients with [`Load::history_hook`], and then run one of three workloads:
 //!
 //! - [`Load::send`]: puts and gets, whose history can be checked for linearizability.
-//! - [`Load::transfer`]: bank transfers, which must keep the total balance constant.
+//! - [`Load::start_transfers`]: bank transfers, which must keep the total balance constant.
 //! - [`Load::measure`]: requests at a fixed rate, to measure throughput and latency.
 
 use std::collections::BTreeMap;
@@ -144,12 +144,12 @@ impl Load {
     }
 
     /// Lets a client move money between accounts until the result is dropped.
-    pub fn transfer(client: BlockingClient) -> TrafficGuard {
+    pub fn start_transfers(client: BlockingClient) -> TrafficGuard {
         client.start_traffic(Message::Traffic(Some(BANK)), Message::Traffic(None))
     }
 
     /// Returns the total balance seen by each committed transaction that read all accounts.
-    pub fn sums(&self) -> Vec<u32> {
+    pub fn total_balances(&self) -> Vec<u32> {
         let history = self.history();
         // The balances that each client has read in its current transaction.
         let mut reads_by_client = BTreeMap::<NodeId, Vec<u32>>::new();

@@ -52,7 +52,7 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
     let (seconds, kills) = (setting("KVS_NODE_SECONDS", 12)?, setting("KVS_NODE_KILLS", 1)?);
     let (folder, load) = (tempfile::tempdir()?, Load::default());
     let (mut cluster, clients, probe) = start(&["transactions", "replicas=3"], folder.path(), &load)?;
-    let transfers: Vec<_> = clients.into_iter().map(Load::transfer).collect();
+    let transfers: Vec<_> = clients.into_iter().map(Load::start_transfers).collect();
     let faults = inflict(
         &mut cluster,
         &probe,
@@ -60,8 +60,8 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
         kills,
     )?;
     // Reads that begin after the last fault see whether it has lost anything.
-    let (healed, before) = (Instant::now(), load.sums().len());
-    while load.sums().len() < before + 2 * CLIENTS {
+    let (healed, before) = (Instant::now(), load.total_balances().len());
+    while load.total_balances().len() < before + 2 * CLIENTS {
         assert!(
             healed.elapsed() < RECOVERY,
             "no transaction could read all accounts after {faults:?}"
@@ -69,7 +69,7 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
         thread::sleep(Duration::from_millis(100));
     }
     drop(transfers);
-    let sums = load.sums();
+    let sums = load.total_balances();
     assert!(sums.iter().all(|sum| *sum == sums[0]), "{faults:?}: {sums:?}");
     let isolation = load.judge_isolation(cluster.config());
     assert_eq!(isolation, Some(Verdict::Holds), "{faults:?}");

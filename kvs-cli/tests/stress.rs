@@ -2,7 +2,7 @@
 
 use kvs_check::foreign::{CheckOptions, ModelName, Reader};
 use kvs_check::{Budget, Verdict};
-use kvs_cli::stress::{ServerRunner, StressConfig};
+use kvs_cli::stress::{StressConfig, StressRunner};
 use kvs_process::model::Key;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::play;
@@ -17,7 +17,7 @@ fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
     let mut config = StressConfig::parse(CONFIG).expect("it is right");
     config.duration = Span::from_secs(5);
     for engine in ["memory", "flat-file", "embedded"] {
-        let run = || ServerRunner::new(&config, engine, 7).expect("an engine").run(|_| {});
+        let run = || StressRunner::new(&config, engine, 7).expect("an engine").run(|_| {});
         let report = run();
         assert_eq!(report.linearizable, Verdict::Holds, "{engine}");
         assert!(report.final_values.iter().all(|(_, kept)| kept.is_some()));
@@ -46,7 +46,7 @@ fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
 fn stress_run_with_false_recovery_is_not_linearizable() {
     let text = CONFIG.replace("\"server_packet_loss_rate\": 2.0", "\"server_packet_loss_rate\": 20.0");
     let config = StressConfig::parse(&text).expect("it is right");
-    let report = ServerRunner::new(&config, "memory", 1)
+    let report = StressRunner::new(&config, "memory", 1)
         .expect("an engine")
         .with_option("recovery", "false-recovery");
     let found = report

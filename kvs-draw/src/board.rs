@@ -157,7 +157,7 @@ impl Board {
         player.finish_seek();
 
         let options = FigureOptions {
-            card: &self.card_fields,
+            card_fields: &self.card_fields,
             hidden: &self.hidden,
             circle: self.circle.as_ref(),
             moves: self.moves.as_ref(),

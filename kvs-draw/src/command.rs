@@ -24,7 +24,7 @@ pub enum Command {
     StepBack,
     /// Play one step of the request that the reader follows, and pause at its end. An index past the last step shows
     /// the conclusion.
-    ShowStep(usize),
+    ShowPathStep(usize),
     /// Go back by this many events and inputs. If a seek is in progress, it finishes first.
     StepsBack(u32),
     /// Go to an instant, at most 10 minutes after the latest one simulated so far.
@@ -47,7 +47,7 @@ pub enum Command {
         value: String,
     },
     /// Repeat the run with another configuration. If the store itself changes, keep the seed but drop the inputs.
-    Compose(Box<ClusterConfig>),
+    Reconfigure(Box<ClusterConfig>),
     /// Return to the previous run, at the instant where it was left. That is the run from before the last restart,
     /// change of the configuration or [`Command::Open`].
     RestoreReplaced,
@@ -63,8 +63,8 @@ pub enum Command {
 impl Command {
     /// Whether the command acts on the cluster, as opposed to controlling playback or switching between runs.
     pub fn is_action(&self) -> bool {
-        use Command::{Compose, Input, Reseed, Restart, SetOption};
-        matches!(self, Input(_) | Restart | Reseed(_) | SetOption { .. } | Compose(_))
+        use Command::{Input, Reconfigure, Reseed, Restart, SetOption};
+        matches!(self, Input(_) | Restart | Reseed(_) | SetOption { .. } | Reconfigure(_))
     }
 }
 

@@ -15,12 +15,12 @@ pub fn describe_unsynced(disk: &Disk) -> Option<String> {
         (0, _) => None,
         (1, 0) => Some("1 change unsynced".into()),
         (changes, 0) => Some(format!("{changes} changes unsynced")),
-        (_, bytes) => Some(format!("{} unsynced", size(bytes))),
+        (_, bytes) => Some(format!("{} unsynced", format_size(bytes))),
     }
 }
 
 /// Formats a size as `41 B` or `1.2 kB`, rounding down.
-pub(crate) fn size(bytes: usize) -> String {
+pub(crate) fn format_size(bytes: usize) -> String {
     if bytes < 1_000 {
         return format!("{bytes} B");
     }

@@ -47,7 +47,7 @@ impl Point {
     }
 
     /// Returns this direction, turned clockwise by a right angle.
-    pub(crate) fn turned(self) -> Self {
+    pub(crate) fn perpendicular(self) -> Self {
         point(-self.y, self.x)
     }
 
@@ -115,7 +115,7 @@ impl Segment {
     /// Returns the signed distance of a point from the line through this segment, positive to the right of its
     /// direction.
     pub(crate) fn side_of(self, point: Point) -> f64 {
-        (point - self.from).dot(self.direction().turned())
+        (point - self.from).dot(self.direction().perpendicular())
     }
 
     /// Whether any part of this segment lies in a rectangle.
@@ -310,7 +310,7 @@ impl Area {
     }
 
     /// Returns the size of the part that two rectangles share, in square pixels.
-    pub(crate) fn shared_with(self, other: Self) -> f64 {
+    pub(crate) fn overlap_area(self, other: Self) -> f64 {
         let width = self.right.min(other.right) - self.left.max(other.left);
         let height = self.bottom.min(other.bottom) - self.top.max(other.top);
         width.max(0.0) * height.max(0.0)

@@ -62,7 +62,7 @@ fn list_item(step: &StoryStep) -> String {
     }
 
     let mut class = "";
-    if let Some((file, line)) = step.rule.and_then(SourceLine::location) {
+    if let Some((file, line)) = step.missed_rule_line.and_then(SourceLine::location) {
         text += &format!(" <small>{}:{line}</small>", escape(file));
         class = " class=\"rule\"";
     }

@@ -246,7 +246,7 @@ fn replaced_runs_are_restored_one_by_one() {
     let first = (player.recording().clone(), player.now());
     let mut larger = player.config().clone();
     larger.servers = 5;
-    apply(&mut player, Command::Compose(Box::new(larger.clone())));
+    apply(&mut player, Command::Reconfigure(Box::new(larger.clone())));
     assert_eq!(
         (player.config(), player.recording().seed, player.now()),
         (&larger, 7, first.1)
@@ -267,7 +267,7 @@ fn replaced_runs_are_restored_one_by_one() {
     );
     let mut refused = larger.clone();
     refused.links.latency_min = Span::from_secs(9);
-    assert!(player.apply(Command::Compose(Box::new(refused))).is_err());
+    assert!(player.apply(Command::Reconfigure(Box::new(refused))).is_err());
     apply(&mut player, put(5, "y"));
     let lossy = player.recording().clone();
     apply(&mut player, Command::Restart);
@@ -301,7 +301,7 @@ fn replaced_runs_are_restored_one_by_one() {
     apply(&mut player, put(5, "z"));
     assert!(!player.can_redo(), "an input starts another future");
     // Opening another run discards the replaced runs.
-    apply(&mut player, Command::Compose(Box::new(larger)));
+    apply(&mut player, Command::Reconfigure(Box::new(larger)));
     apply(&mut player, Command::Load(Box::new(first.0), first.1));
     assert!(!player.can_restore_replaced());
 }

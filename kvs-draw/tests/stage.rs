@@ -162,7 +162,7 @@ fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
     assert_eq!(texts(&drawn(&player, &StageOptions::default()), "server-card"), [""; 0]);
     let notes = vec![(NodeId(0), "follows".into())];
     let options = StageOptions {
-        card: vec!["voted-for".into()],
+        card_fields: vec!["voted-for".into()],
         notes,
         ..StageOptions::default()
     };

@@ -43,7 +43,7 @@ pub(crate) fn with_advice(files: &[File], text: &str, mut error: Error) -> Error
 fn advice(files: &[File], text: &str, error: &Error) -> Option<String> {
     let file = File::parse(text, SourceOrigin::Reader).ok()?;
     let function = file.function_at(error.position())?;
-    let analysis = TypeChecker::analyze(files, &file, function, CheckMode::Advise)?;
+    let analysis = TypeChecker::analyze(files, &file, function, CheckMode::SuggestFixes)?;
     // The checker's fixes are for the error that it has just found, and are of no use for a different one.
     if analysis.error.as_ref() != Some(error) {
         return None;
@@ -67,7 +67,7 @@ fn try_fix(files: &[File], text: &str, function: usize, error: &Error, fix: &Qui
     let replacement = fix.template.replace('…', kept);
     let fixed_text = [&text[..replaced.start], &replacement, &text[replaced.end..]].concat();
     let fixed_file = File::parse(&fixed_text, SourceOrigin::Reader).ok()?;
-    let analysis = TypeChecker::analyze(files, &fixed_file, function, CheckMode::Advise)?;
+    let analysis = TypeChecker::analyze(files, &fixed_file, function, CheckMode::SuggestFixes)?;
 
     // The fix works if the checker now gets past both the edit and the old error. The edit has shifted the text after
     // it, so we find that point in the fixed text by its distance from the end, which hasn't changed.

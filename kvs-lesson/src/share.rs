@@ -126,7 +126,7 @@ pub fn encode_presented(recording: &Recording, at: Time, presentation: &Presenta
         let _infallible = write!(text, "&{name}={}", value.replace('%', "%25"));
     };
 
-    for (option, value) in config.changes_since(&config.with_defaults()) {
+    for (option, value) in config.changes_since(&config.store_defaults()) {
         add(option.name, &value.to_string());
     }
     if !config.names.is_empty() {

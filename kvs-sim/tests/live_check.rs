@@ -135,7 +135,7 @@ fn finds_the_same_first_wrong_reply_as_a_full_search() {
         };
         for seed in 1..=RUNS {
             let mut both = Both::new(&config);
-            let _finding = hunt.run_seen_by(seed, &mut both);
+            let _finding = hunt.run_with_observer(seed, &mut both);
             assert_eq!(both.found_live, both.found_whole, "{store} {options:?}, seed {seed}");
             broken += usize::from(both.found_live.is_some());
         }

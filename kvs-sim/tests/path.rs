@@ -209,7 +209,7 @@ fn a_server_waits_for_its_quorum() {
             .steps
             .iter()
             .filter_map(|step| step.answers)
-            .map(|count| (count.got, count.total))
+            .map(|count| (count.received, count.total))
             .collect();
         assert_eq!(counts, expected, "{store}");
     }

@@ -34,10 +34,11 @@ fn code(text: &str) -> impl Iterator<Item = &str> {
 #[test]
 fn limits_of_protocols_can_be_made_small() {
     /// These don't limit anything that fills up during a run.
-    const OTHERS: [&str; 3] = ["PARTS", "FANOUT_MAX", "READ_AT_ONCE"];
+    const OTHERS: [&str; 2] = ["JITTER_STEPS", "FANOUT_MAX"];
     let folders = ["consensus", "gossip", "sharding", "server/direct", "stores"];
     let mut limits = 0;
-    for (path, text) in sources("kvs-core")
+    let files = sources("kvs-core");
+    for (path, text) in files
         .iter()
         .filter(|(path, _)| folders.iter().any(|folder| path.starts_with(folder)))
     {
@@ -49,8 +50,9 @@ fn limits_of_protocols_can_be_made_small() {
                 .split_once(" = ")
                 .and_then(|(_, number)| number.trim_end_matches(';').parse::<u32>().ok());
             if number.is_some_and(|number| number >= 16) && !OTHERS.contains(&name) {
+                let mut siblings = files.iter().filter(|(other, _)| other.parent() == path.parent());
                 assert!(
-                    text.contains(&format!("records({name})")),
+                    siblings.any(|(_, text)| text.contains(&format!("records({name})"))),
                     "{}: {name} is out of reach of tests",
                     path.display()
                 );

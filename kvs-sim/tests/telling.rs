@@ -34,7 +34,11 @@ const TWO_VOTES: &str = "zoo raft vote-once=off pre-vote=off\ncut S1 | S2\nfire 
 #[test]
 fn a_story_tells_elections_and_the_rule_that_is_missing() {
     let story = Story::new(&two_leaders());
-    let with_rule: Vec<_> = story.steps.iter().filter(|step| step.rule.is_some()).collect();
+    let with_rule: Vec<_> = story
+        .steps
+        .iter()
+        .filter(|step| step.missed_rule_line.is_some())
+        .collect();
     let told = "without the rule `vote-once`, S3 ignored that it had voted";
     assert!(matches!(with_rule[..], [step] if step.text.contains(told)), "{story}");
     let text = story.to_string();

@@ -143,7 +143,7 @@ fn rows_show_the_figures_of_a_run() {
 fn a_comparison_and_the_survey_agree_on_who_is_served() {
     let comparison = computed("compare?scenario=partition&seed=1&store=replicated&store=raft");
     for lane in comparison.lanes() {
-        let store = lane.player().config().with_defaults();
+        let store = lane.player().config().store_defaults();
         let surveyed = survey::run_scenario(&store, FaultScenario::Cut, 1).served;
         let compared = &lane.measurements().expect("it is computed").served;
         assert_eq!((surveyed.len(), compared.len()), (2, 2), "a partition has two sides");

@@ -78,7 +78,7 @@ fn a_long_run_uses_little_memory_and_can_seek_anywhere() {
     apply(&mut player, Command::Pause);
     assert!(player.progress() > 150_000, "{}", player.progress());
     assert!(
-        player.first_entry() > 0 && player.trace().len() <= 80_000,
+        player.dropped_entries() > 0 && player.trace().len() <= 80_000,
         "{}",
         player.trace().len()
     );
@@ -93,7 +93,9 @@ fn a_long_run_uses_little_memory_and_can_seek_anywhere() {
     ] {
         apply(&mut player, Command::Seek(time));
         assert_eq!((player.now(), player.is_seeking()), (time, false));
-        assert!(player.last_step().iter().all(|entry| entry.time <= time) && !player.last_step().is_empty());
+        assert!(
+            player.last_step_entries().iter().all(|entry| entry.time <= time) && !player.last_step_entries().is_empty()
+        );
         check(&player);
         let here = player.progress();
         apply(&mut player, Command::StepBack);
@@ -271,7 +273,7 @@ fn a_run_with_random_traffic_links_to_a_small_run_that_is_explained() {
         "{long:?}"
     );
     let (recording, at) =
-        kvs_lesson::share::decode(&long.small_run.expect("it shrinks"), crate::library().catalog()).expect("a link");
+        kvs_lesson::share::decode(&long.shrunk_run.expect("it shrinks"), crate::library().catalog()).expect("a link");
     let anomaly = kvs_draw::player::violations(&recording, at)
         .pop()
         .expect("the page stops there");
@@ -279,7 +281,7 @@ fn a_run_with_random_traffic_links_to_a_small_run_that_is_explained() {
     small.finish_seek();
     let explained = explained_by_worker(&small, &anomaly);
     assert!(
-        explained.steps.len() > 1 && explained.small_run.is_none(),
+        explained.steps.len() > 1 && explained.shrunk_run.is_none(),
         "{explained:?}"
     );
 }

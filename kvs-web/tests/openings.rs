@@ -6,7 +6,7 @@ use kvs_process::time::Span;
 use kvs_sim::Input;
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::Schedule;
-use kvs_web::model::guide::{GuideStep, GuidedPlayer};
+use kvs_web::model::guide::{GuideEvent, GuidedPlayer};
 use kvs_web::model::route::PageRoute;
 
 fn open(fragment: &str) -> GuidedPlayer {
@@ -89,7 +89,7 @@ fn each_experiment_of_an_opening_adds_to_the_run() {
             let mut run = open(store.name);
             let inputs = run.player.recording().inputs().len();
             tried.push(experiment.label.clone());
-            let _changes = run.handle_event(GuideStep::RunExperiment(experiment)).unwrap();
+            let _changes = run.handle_event(GuideEvent::RunExperiment(experiment)).unwrap();
             assert!(run.player.recording().inputs().len() > inputs, "{tried:?}");
         }
     }

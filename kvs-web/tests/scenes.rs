@@ -1,7 +1,7 @@
 //! Plays small scenes as a reader does, frame by frame.
 
 use kvs_lesson::author::{FRAME_MS, Review, SimulatedReader};
-use kvs_lesson::playthrough::{Pane, PassageState, SceneStep, Success, reserved_texts_above};
+use kvs_lesson::playthrough::{Pane, PassageState, SceneAction, Success, reserved_texts_above};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
@@ -76,8 +76,8 @@ fn the_stage_is_in_front_until_its_task_is_done_unless_the_reader_chooses() {
         [front(&reader, None), front(&reader, Some(figure))],
         [Pane::Stage, figure]
     );
-    reader.step(SceneStep::ShowMe).unwrap();
-    reader.step(SceneStep::Next).unwrap();
+    reader.perform(SceneAction::ShowMe).unwrap();
+    reader.perform(SceneAction::Next).unwrap();
     assert_eq!(
         [front(&reader, None), front(&reader, Some(Pane::Stage))],
         [figure, Pane::Stage]
@@ -122,7 +122,7 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
         (reader.watch_passages().unwrap(), reader.player.inputs_done()),
         (PassageState::Waiting, 2)
     );
-    reader.step(SceneStep::Next).unwrap();
+    reader.perform(SceneAction::Next).unwrap();
     assert_eq!(
         (
             reader.watch_passages().unwrap(),
@@ -135,20 +135,23 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
         (head.caption, head.question),
         (Some("Two."), Some("What does C2 read?"))
     );
-    reader.step(SceneStep::Next).unwrap();
-    reader.step(SceneStep::Answer(0)).unwrap();
-    reader.step(SceneStep::Answer(1)).unwrap();
+    reader.perform(SceneAction::Next).unwrap();
+    reader.perform(SceneAction::Answer(0)).unwrap();
+    reader.perform(SceneAction::Answer(1)).unwrap();
     assert!(
-        !reader.playthrough().text_below().has_reasons,
+        !reader.playthrough().text_below().shows_explanations,
         "the outcome plays first"
     );
     assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
     let foot = reader.playthrough().text_below();
-    assert_eq!((foot.chosen, foot.has_reasons, foot.conclusion), (Some(0), true, None));
+    assert_eq!(
+        (foot.chosen, foot.shows_explanations, foot.conclusion),
+        (Some(0), true, None)
+    );
     assert!(reserved_texts_above(&reader.scene()).contains(&reader.playthrough().text_above()));
     reader.act(Input::HealAll).unwrap();
     assert!(reader.player.is_playing(), "an action starts the clock");
-    reader.step(SceneStep::Next).unwrap();
+    reader.perform(SceneAction::Next).unwrap();
     assert_eq!(
         (reader.watch_passages().unwrap(), reader.player.config().servers),
         (PassageState::End, 4)
@@ -167,16 +170,18 @@ fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
         ])))
         .unwrap();
     for button in [0, 1] {
-        reader.step(SceneStep::Press(button)).unwrap();
+        reader.perform(SceneAction::Press(button)).unwrap();
         reader.wait(5_000).unwrap();
     }
     assert!(reader.has_won() && reader.player.is_playing() && reader.playthrough().text_below().question.is_some());
     for (position, has_won) in [(1, false), (0, true), (1, false)] {
-        reader.step(SceneStep::SetControl { control: 0, position }).unwrap();
+        reader
+            .perform(SceneAction::SetControl { control: 0, position })
+            .unwrap();
         reader.wait(FRAME_MS).unwrap();
         assert_eq!(reader.has_won(), has_won);
     }
-    reader.step(SceneStep::Again).unwrap();
+    reader.perform(SceneAction::Again).unwrap();
     assert_eq!(
         (
             reader.playthrough().control_position(0, &reader.player),
@@ -184,7 +189,7 @@ fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
         ),
         (Some(1), 1)
     );
-    reader.step(SceneStep::ShowMe).unwrap();
+    reader.perform(SceneAction::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     reader.wait(1_000).unwrap();
     assert_eq!(reader.playthrough().success(), Some(Success::Author));
@@ -212,7 +217,7 @@ expect C2 1"#;
     assert_eq!(check_scene(text), Ok(()));
     let mut reader = open(text);
     assert_eq!(reader.playthrough().control_position(1, &reader.player), Some(0));
-    reader.step(SceneStep::ShowMe).unwrap();
+    reader.perform(SceneAction::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     assert_eq!(
         [0, 1].map(|control| reader.playthrough().control_position(control, &reader.player)),
@@ -228,7 +233,7 @@ fn in_the_dare_time_stands_still_and_only_the_cut_wins() {
         reader.wait(5_000).unwrap();
         assert!(reader.playthrough().waits_for_action(&reader.player));
         reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(other)))).unwrap();
-        reader.step(SceneStep::Press(0)).unwrap();
+        reader.perform(SceneAction::Press(0)).unwrap();
         assert_eq!(reader.watch(10_000, &mut SimulatedReader::has_won).unwrap(), wins);
     }
 }
@@ -241,7 +246,7 @@ fn with_reduced_motion_each_action_takes_one_frame() {
     assert_eq!(reader.playthrough().state(), PassageState::ReadersTurn);
     reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(1)))).unwrap();
     reader.wait(FRAME_MS).unwrap();
-    reader.step(SceneStep::Press(0)).unwrap();
+    reader.perform(SceneAction::Press(0)).unwrap();
     reader.wait(FRAME_MS).unwrap();
     assert!(reader.has_won() && !reader.player.is_playing());
 }
@@ -277,10 +282,10 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
             None,
             "the reader hasn't tried yet"
         );
-        reader.step(SceneStep::Press(1)).unwrap();
+        reader.perform(SceneAction::Press(1)).unwrap();
         reader.wait(5_000).unwrap();
         assert_eq!(reader.playthrough().text_below().miss, Some(words));
-        reader.step(SceneStep::ShowMe).unwrap();
+        reader.perform(SceneAction::ShowMe).unwrap();
         assert_eq!(reader.playthrough().text_below().miss, None);
     }
 }
@@ -294,10 +299,10 @@ fn a_setting_that_undoes_a_win_is_not_told_as_a_failure() {
             vec![NodeId(2)],
         ])))
         .unwrap();
-    reader.step(SceneStep::Press(1)).unwrap();
+    reader.perform(SceneAction::Press(1)).unwrap();
     assert!(reader.watch(5_000, &mut SimulatedReader::has_won).unwrap());
     reader
-        .step(SceneStep::SetControl {
+        .perform(SceneAction::SetControl {
             control: 0,
             position: 1,
         })
@@ -323,12 +328,12 @@ fn the_caption_fits_only_the_first_run_of_the_author() {
     assert!(
         reader.watch(1_000, &mut SimulatedReader::has_won).unwrap() && !reader.playthrough().may_show_book_caption()
     );
-    reader.step(SceneStep::ShowMe).unwrap();
+    reader.perform(SceneAction::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     assert!(reader.playthrough().may_show_book_caption());
     reader.act(Input::Restart(NodeId(0))).unwrap();
     assert!(!reader.playthrough().may_show_book_caption());
-    reader.step(SceneStep::Next).unwrap();
+    reader.perform(SceneAction::Next).unwrap();
     assert_eq!(
         (
             reader.watch_passages().unwrap(),
@@ -381,7 +386,7 @@ fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
         let mut reader = open(text);
         for step in steps {
             assert_eq!(reader.playthrough().solved_by(), None, "before {step:?} in {text}");
-            reader.step(step).unwrap();
+            reader.perform(step).unwrap();
             if reader.playthrough().game().is_none() {
                 reader.watch_passages().unwrap();
             }
@@ -397,11 +402,11 @@ fn show_path_follows_the_authors_request_and_not_that_of_the_setup() {
     let positions_in_solution = |text: &str| {
         let mut reader = open(text);
         assert!(reader.player.followed().is_none());
-        reader.step(SceneStep::ShowMe).unwrap();
+        reader.perform(SceneAction::ShowMe).unwrap();
         let mut positions = Vec::new();
         while reader.playthrough().state() == PassageState::Playing {
             reader.wait(FRAME_MS).unwrap();
-            positions.extend(reader.player.followed().map(|followed| followed.position));
+            positions.extend(reader.player.followed().map(|followed| followed.step_index));
         }
         positions.dedup();
         positions

@@ -16,7 +16,7 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::check::Judge;
 use kvs_sim::search::{Search, SearchVerdict};
-use kvs_web::model::guide::{GuideStep, GuidedPlayer};
+use kvs_web::model::guide::{GuideEvent, GuidedPlayer};
 use kvs_web::model::route::PageRoute;
 use kvs_web::model::start::Start;
 use kvs_web::model::work::CheckResults;
@@ -82,7 +82,7 @@ impl Page {
 
     fn choose(&mut self, part: &str) {
         let store = offered(self.0.player.config(), part).unwrap();
-        self.apply(Command::Compose(Box::new(store)));
+        self.apply(Command::Reconfigure(Box::new(store)));
     }
 
     /// Applies an input, and lets five seconds pass, unless the run pauses.
@@ -182,7 +182,7 @@ fn each_type_takes_over_the_story_answers_its_buttons_and_has_a_link() {
     );
     for (name, store) in all {
         let mut page = Page::open("zoo");
-        page.apply(Command::Compose(Box::new(store)));
+        page.apply(Command::Reconfigure(Box::new(store)));
         assert_eq!(page.numbers().requests, 2, "{name}");
         assert!(
             page.0.player.world().cuts().next().is_some(),
@@ -352,7 +352,7 @@ fn only_a_broken_guarantee_of_the_store_is_red_and_pauses_the_run() {
             (is_wrong, is_wrong),
             "{store}: {story}"
         );
-        let _changes = page.0.handle_event(GuideStep::ReturnToAnomaly).unwrap();
+        let _changes = page.0.handle_event(GuideEvent::ReturnToAnomaly).unwrap();
         assert!(page.0.explanation.is_some(), "{store}: {story}");
     }
 }
@@ -376,7 +376,7 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
         let Some(JobReport::Found(found)) = last else {
             panic!("{guarantee:?}: {last:?}")
         };
-        let _changes = page.0.handle_event(GuideStep::ShowExample(found)).unwrap();
+        let _changes = page.0.handle_event(GuideEvent::ShowExample(found)).unwrap();
         assert!(page.0.player.config().servers > 1, "{guarantee:?}");
         assert_ne!(page.holds(guarantee), Some(false));
         while page.0.player.is_playing() {
@@ -414,7 +414,7 @@ fn each_lack_of_a_preset_has_a_written_run_in_the_same_store() {
             };
             let speaks_of_replicas = found.steps.iter().any(|step| step.text.contains("replica"));
             assert_eq!(speaks_of_replicas, config.sites() > 1, "{store}: {guarantee:?}");
-            let _changes = page.0.handle_event(GuideStep::ShowExample(found)).unwrap();
+            let _changes = page.0.handle_event(GuideEvent::ShowExample(found)).unwrap();
             while page.0.player.is_playing() {
                 let _changes = page.0.advance(250.0, || true).unwrap();
             }
@@ -481,7 +481,7 @@ fn next_and_back_go_one_hop_and_pause_at_its_end() {
         }
         let followed = page.0.player.followed().unwrap();
         assert_eq!(page.0.player.now(), followed.step().unwrap().end);
-        followed.position
+        followed.step_index
     };
     let commands = [
         Command::StepForward,

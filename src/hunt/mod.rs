@@ -304,7 +304,7 @@ impl Hunt {
         settings.checks_progress = self.checks_progress;
         settings.checks_invariants = self.checks_invariants;
         if !self.varies_options {
-            settings.varied.clear();
+            settings.varied_options.clear();
         }
         Ok(search)
     }

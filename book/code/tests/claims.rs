@@ -3,7 +3,7 @@
 
 use std::fs;
 
-use kvs_lesson::playthrough::{ExperimentStep, SceneStep, SearchState};
+use kvs_lesson::playthrough::{ExperimentAction, SceneAction, SearchState};
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
 
 use crate::scenes::{ROOT, open, search, text_of};
@@ -21,7 +21,7 @@ pub(crate) fn assert_says(page: &str, words: &str) {
 pub(crate) fn failing_run(scene: &str, rules_off: &[&'static str]) -> Option<u32> {
     let mut reader = open(&text_of(scene));
     for rule in rules_off {
-        reader.step(SceneStep::Experiment(ExperimentStep::Switch(rule, false))).unwrap();
+        reader.perform(SceneAction::Experiment(ExperimentAction::Switch(rule, false))).unwrap();
     }
     match search(&mut reader, SCENE_SEARCH_RUNS) {
         SearchState::Found(run) => Some(run),

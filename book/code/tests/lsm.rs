@@ -36,7 +36,7 @@ fn the_search_finds_each_missing_rule() {
     for rule in Rule::OPTIONS {
         let text = format!("zoo small-lsm crash-fate=reordered sync-latency=200ms {}=off", rule.name);
         let search = explore::RandomRuns::new(parse(&text).config);
-        assert!((1..=1_000).any(|seed| search.run_seen_by(seed, &mut ()).is_some()), "{}", rule.name);
+        assert!((1..=1_000).any(|seed| search.run_with_observer(seed, &mut ()).is_some()), "{}", rule.name);
     }
 }
 

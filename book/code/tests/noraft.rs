@@ -65,7 +65,7 @@ fn invariants_see_more_than_clients() {
     let [inside, outside] = [true, false].map(|watches_inside| {
         let search =
             explore::RandomRuns { checks_invariants: watches_inside, ..explore::RandomRuns::new(store.config()) };
-        (1..=RUNS).filter_map(|seed| search.run_seen_by(seed, &mut ())).count()
+        (1..=RUNS).filter_map(|seed| search.run_with_observer(seed, &mut ())).count()
     });
     assert!(inside > 10 * outside && outside > 0, "{inside}, {outside}");
     assert_says("libraries.md", "about 5 in 1,000 show the bug in 0.4.0 to clients, and 1 in 5 breaks an invariant");

@@ -85,7 +85,7 @@ fn only_a_store_that_takes_compare_and_set_gets_it_from_the_search() {
         let is_cas = |operation: &Operation| matches!(operation.op(), KVSOperation::Cas(..)) && operation.is_answered();
         let has_cas = |seed| {
             let mut history = History::default();
-            assert!(search.run_seen_by(seed, &mut history).is_none());
+            assert!(search.run_with_observer(seed, &mut history).is_none());
             history.operations().iter().any(is_cas)
         };
         assert_eq!((1..=5).any(has_cas), takes_it);

@@ -1,7 +1,7 @@
 //! Scenes with the line `show path`. Their sentences are generated, so read a changed one against the store's code.
 
 use kvs_lesson::author::SimulatedReader;
-use kvs_lesson::playthrough::SceneStep;
+use kvs_lesson::playthrough::SceneAction;
 
 use crate::scenes::{open, scenes_with};
 
@@ -13,7 +13,7 @@ fn scenes() -> impl Iterator<Item = (String, String)> {
 
 fn after_show_me(text: &str) -> SimulatedReader {
     let mut reader = open(text);
-    reader.step(SceneStep::ShowMe).unwrap();
+    reader.perform(SceneAction::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     reader
 }
@@ -40,7 +40,7 @@ fn steps_and_conclusions() {
 fn stepping_to_the_conclusion_completes_the_task() {
     for (name, text) in scenes() {
         let mut reader = open(&text);
-        reader.step(SceneStep::Press(0)).unwrap();
+        reader.perform(SceneAction::Press(0)).unwrap();
         assert!(!reader.has_won(), "{name}");
         let steps = reader.player.followed().unwrap().path.steps.len();
         for position in 1..=steps {

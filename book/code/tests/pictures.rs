@@ -51,6 +51,6 @@ fn a_question_that_a_proposer_sends_to_itself_is_not_counted_as_an_answer() {
     player.set_follows_requests(true);
     let path = player.follow_last_call(player.now()).unwrap();
     assert!(path.steps.iter().any(|step| step.from == step.to));
-    let counts: Vec<usize> = path.steps.iter().filter_map(|step| Some(step.answers?.got)).collect();
+    let counts: Vec<usize> = path.steps.iter().filter_map(|step| Some(step.answers?.received)).collect();
     assert_eq!(counts, [2, 2], "each phase needs two of three");
 }

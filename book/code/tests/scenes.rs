@@ -11,7 +11,7 @@ use std::path::Path;
 use std::{env, fs};
 
 use kvs_lesson::author::{Review, SearchEffort, SimulatedReader, link};
-use kvs_lesson::playthrough::{ExperimentStep, RuleExperiment, SceneStep, SearchState};
+use kvs_lesson::playthrough::{ExperimentAction, RuleExperiment, SceneAction, SearchState};
 use kvs_lesson::puzzle::Turn;
 use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
 use kvs_lesson::work::{SCENE_SEARCH_RUNS, SearchJob};
@@ -138,7 +138,7 @@ pub(crate) fn trial_of(reader: &SimulatedReader) -> &RuleExperiment {
 
 /// Returns the outcome of a search with at most this many runs.
 pub(crate) fn search(reader: &mut SimulatedReader, runs: u32) -> SearchState {
-    reader.step(SceneStep::Experiment(ExperimentStep::Search)).unwrap();
+    reader.perform(SceneAction::Experiment(ExperimentAction::Search)).unwrap();
     let job = SearchJob { runs, ..SearchJob::clone(trial_of(reader).job().expect("a search")) };
     job.execute(crate::library(), &mut |report| reader.report(report));
     trial_of(reader).search_state().expect("a search").clone()
@@ -262,8 +262,8 @@ fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
     assert!(failure.status().contains("voted for a candidate whose log was behind"), "{}", failure.status());
     assert!(failure.missing_rule().is_some_and(|line| line.contains("raft.rs:")));
 
-    reader.step(SceneStep::Experiment(ExperimentStep::Switch("compare-logs", true))).unwrap();
-    reader.step(SceneStep::Experiment(ExperimentStep::Switch("vote-once", false))).unwrap();
+    reader.perform(SceneAction::Experiment(ExperimentAction::Switch("compare-logs", true))).unwrap();
+    reader.perform(SceneAction::Experiment(ExperimentAction::Switch("vote-once", false))).unwrap();
     assert_eq!(trial_of(&reader).search_state(), None);
     assert_eq!(reader.attempt().unwrap().play().runner().config().option("vote-once").unwrap().to_string(), "off");
     assert!(matches!(search(&mut reader, RUNS_TO_FAIL), SearchState::Found(_)));
@@ -272,7 +272,7 @@ fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
 #[test]
 fn the_vote_that_elects_the_old_log_is_blamed_and_no_vote_of_the_set_up() {
     let mut reader = open(&text_of("raft/long_log"));
-    reader.step(SceneStep::Turn(Turn::ShowMe)).unwrap();
+    reader.perform(SceneAction::Turn(Turn::ShowMe)).unwrap();
     let attempt = reader.attempt().unwrap();
     // Berlin times out, and then Lima gets its request.
     assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.setup_len() + 1, 1)));
@@ -281,7 +281,7 @@ fn the_vote_that_elects_the_old_log_is_blamed_and_no_vote_of_the_set_up() {
 #[test]
 fn the_write_that_drops_the_milk_is_blamed_and_not_the_one_that_adds_it() {
     let mut reader = open(&text_of("time/who_has_seen"));
-    reader.step(SceneStep::Turn(Turn::ShowMe)).unwrap();
+    reader.perform(SceneAction::Turn(Turn::ShowMe)).unwrap();
     let attempt = reader.attempt().unwrap();
     // Alice adds the milk, it reaches Tokyo, and then Bob writes there.
     assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.setup_len() + 2, 1)));

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use kvs_lesson::author::first_different_run;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::work::{Job, JobReport, SCENE_SEARCH_RUNS, SearchJob};
-use kvs_lesson::workbench::live::{Click, FrameRequest, LiveMode};
+use kvs_lesson::workbench::live::{FrameRequest, LiveAction, LiveMode};
 use kvs_lesson::workbench::{
     Answer, AnswerLink, Chapter, Draft, TaskReply, TestPhase, TestVerdict, TextOrigin, TracedRun, TracedStep,
     Workbench, WorkerTask, scene_slug,
@@ -441,11 +441,16 @@ fn the_cluster_of_an_ending_runs_the_readers_rules() {
     for (code, fails) in [(VOTE_ONCE, false), ("", true)] {
         let code = with_rules("raft/your_raft", &[(2, typed(code))]).bench.submission();
         let attack = "cut Berlin | Lima; fire Election Berlin; fire Election Lima";
-        let (mut clicks, mut failure) = (vec![Click::Statements(attack.into())], None);
+        let (mut clicks, mut failure) = (vec![LiveAction::Statements(attack.into())], None);
         for _ in 0..20 {
             let clicks = std::mem::take(&mut clicks);
-            let order =
-                FrameRequest { code: code.clone(), mode: LiveMode::Stage, clicks, elapsed_ms: None, size: (600, 400) };
+            let order = FrameRequest {
+                code: code.clone(),
+                mode: LiveMode::Stage,
+                actions: clicks,
+                elapsed_ms: None,
+                size: (600, 400),
+            };
             let mut replies = Vec::new();
             WorkerTask::Play(order).execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
             let Some(TaskReply::Played(frame)) = replies.pop() else { panic!("no picture") };

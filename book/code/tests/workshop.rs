@@ -19,7 +19,7 @@ use std::rc::Rc;
 
 use kvs_draw::stage::StagePart;
 use kvs_lesson::work::{Dispatcher, Job, JobReport};
-use kvs_lesson::workbench::live::{Click, FrameRequest, LiveFrame, LiveMode};
+use kvs_lesson::workbench::live::{FrameRequest, LiveAction, LiveFrame, LiveMode};
 use kvs_lesson::workbench::{Bench, LabTest, TaskReply, TestPhase, TestVerdict, WorkerTask};
 use kvs_lesson::workshop::{self, BrowserStorage, LabProgress, OpenFile, SavedFiles, Template, WorkshopFile};
 use kvs_zoo::backend::Gossip;
@@ -54,7 +54,7 @@ fn ask(task: WorkerTask) -> TaskReply {
 /// Tests a text as the page does. The error says what a search without a failure has tested.
 fn test(text: &str, lab: Option<LabTest>) -> Result<Bench, String> {
     let mut bench = Bench::from_file(text);
-    let mut dispatcher = match ask(WorkerTask::Begin(bench.begin_test(), lab.clone())) {
+    let mut dispatcher = match ask(WorkerTask::BeginFileTest(bench.begin_test(), lab.clone())) {
         TaskReply::SearchStarted(driver, _) => Dispatcher::for_file(bench.submission(), lab, *driver),
         reply => {
             bench.receive(reply);
@@ -75,9 +75,9 @@ fn test(text: &str, lab: Option<LabTest>) -> Result<Bench, String> {
     Ok(bench)
 }
 
-fn play(text: &str, mode: LiveMode, clicks: &[Click]) -> LiveFrame {
+fn play(text: &str, mode: LiveMode, clicks: &[LiveAction]) -> LiveFrame {
     let code = Bench::from_file(text).submission();
-    match ask(WorkerTask::Play(FrameRequest { code, mode, clicks: clicks.into(), elapsed_ms: None, size: ROOM })) {
+    match ask(WorkerTask::Play(FrameRequest { code, mode, actions: clicks.into(), elapsed_ms: None, size: ROOM })) {
         TaskReply::Played(frame) => *frame,
         other => panic!("{other:?}"),
     }
@@ -147,11 +147,14 @@ fn the_lattice_breaks_a_law_until_it_is_mended() {
 fn a_cut_link_leads_to_a_stale_read_on_the_stage() {
     let text = template("store").text;
     assert_eq!(
-        play(&text, LiveMode::Stage, &[Click::Stage(StagePart::Link(NodeId(0), NodeId(1)))]).status.failure,
+        play(&text, LiveMode::Stage, &[LiveAction::Stage(StagePart::Link(NodeId(0), NodeId(1)))]).status.failure,
         None
     );
-    assert!(play(&text, LiveMode::Stage, &[Click::Statements("crash Rome!".into())]).status.caption.contains("Line 1"));
-    let frame = play(&text, LiveMode::Stage, &[Click::Statements("Bob: get x -> Tokyo".into()), Click::Explain]);
+    assert!(
+        play(&text, LiveMode::Stage, &[LiveAction::Statements("crash Rome!".into())]).status.caption.contains("Line 1")
+    );
+    let frame =
+        play(&text, LiveMode::Stage, &[LiveAction::Statements("Bob: get x -> Tokyo".into()), LiveAction::Explain]);
     assert!(frame.status.failure.unwrap().contains("Bob"));
     assert!(matches!(frame.verdict, Some(TestVerdict::Fails(_))));
 }
@@ -168,7 +171,8 @@ fn the_moves_of_the_network_are_repeated_after_an_edit() {
     let text = template("store").text;
     let mut status = play(&text, LiveMode::Puzzle, &[]).status;
     for (person, button) in [(0, 0), (1, 1)] {
-        status = play(&text, LiveMode::Puzzle, &[Click::Move(status.clients[person].buttons[button].1.clone())]).status;
+        status =
+            play(&text, LiveMode::Puzzle, &[LiveAction::Move(status.clients[person].buttons[button].1.clone())]).status;
     }
     assert!(status.failure.is_some());
     let status = play(&text.replace("Linearizability", "MonotonicReads"), LiveMode::Puzzle, &[]).status;

@@ -18,7 +18,7 @@ pub struct IsolationAnomaly {
     /// the cycle relies on an order of writes that only the stronger level enforces.
     pub level: IsolationLevel,
     /// The dependencies. In a cycle, each begins at the transaction at which the previous one ends.
-    pub steps: Vec<CycleStep>,
+    pub steps: Vec<Dependency>,
     /// The transactions outside the cycle whose results rule out every other order of the writes. Empty if the cycle
     /// follows directly from the history, without a search through such orders.
     pub witnesses: Vec<u32>,
@@ -26,21 +26,21 @@ pub struct IsolationAnomaly {
 
 /// A dependency between two transactions, as indices: in a serial execution, `from` comes before `to`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct CycleStep {
+pub struct Dependency {
     /// The transaction that comes first.
     pub from: u32,
     /// The transaction that depends on it.
     pub to: u32,
     /// The reason for this order.
-    pub why: Dependency,
+    pub why: DependencyKind,
 }
 
-impl CycleStep {
+impl Dependency {
     pub(super) fn changed(from: u32, to: u32, key: u32) -> Self {
         Self {
             from,
             to,
-            why: Dependency::Changed(key),
+            why: DependencyKind::Changed(key),
         }
     }
 
@@ -48,7 +48,7 @@ impl CycleStep {
         Self {
             from,
             to,
-            why: Dependency::Read(key),
+            why: DependencyKind::Read(key),
         }
     }
 
@@ -56,7 +56,7 @@ impl CycleStep {
         Self {
             from,
             to,
-            why: Dependency::Missed(key),
+            why: DependencyKind::Missed(key),
         }
     }
 
@@ -64,18 +64,18 @@ impl CycleStep {
         Self {
             from,
             to,
-            why: Dependency::Time,
+            why: DependencyKind::Time,
         }
     }
 
     fn is_anti_dependency(&self) -> bool {
-        matches!(self.why, Dependency::Missed(_))
+        matches!(self.why, DependencyKind::Missed(_))
     }
 }
 
 /// Why one transaction comes before another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Dependency {
+pub enum DependencyKind {
     /// The second transaction changed this key after the first one had (ww).
     Changed(u32),
     /// The second transaction read what the first one had written to this key (wr).
@@ -172,20 +172,20 @@ impl IsolationLevel {
 /// Adds an anomaly that a single read shows, unless `anomalies` already has one of this kind. If no other
 /// transaction is involved, `writer` is the reader itself.
 pub(super) fn report_read(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomenon, writer: u32, reader: u32, key: u32) {
-    report_cycle(anomalies, kind, &[CycleStep::read(writer, reader, key)]);
+    report_cycle(anomalies, kind, &[Dependency::read(writer, reader, key)]);
 }
 
 /// Adds a lost update in which two transactions missed each other's change of `key`, unless one is already known.
 pub(super) fn report_lost_update(anomalies: &mut Vec<IsolationAnomaly>, first: u32, second: u32, key: u32) {
     let steps = [
-        CycleStep::missed(first, second, key),
-        CycleStep::missed(second, first, key),
+        Dependency::missed(first, second, key),
+        Dependency::missed(second, first, key),
     ];
     report_cycle(anomalies, Phenomenon::LostUpdate, &steps);
 }
 
 /// Adds an anomaly, unless `anomalies` already has one of this kind.
-pub(super) fn report_cycle(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomenon, steps: &[CycleStep]) {
+pub(super) fn report_cycle(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomenon, steps: &[Dependency]) {
     if anomalies.iter().all(|known| known.kind != kind) {
         anomalies.push(IsolationAnomaly {
             kind,
@@ -201,7 +201,7 @@ impl IsolationAnomaly {
     pub(crate) const NAMED_WITNESSES_MAX: usize = 12;
 
     /// Creates the anomaly that a cycle shows.
-    pub(super) fn from_cycle(steps: Vec<CycleStep>, level: IsolationLevel) -> Self {
+    pub(super) fn from_cycle(steps: Vec<Dependency>, level: IsolationLevel) -> Self {
         let mut steps = without_repetitions(steps);
         // Begin at an anti-dependency if there is one. `is_lost_update` and `non_repeatable_read` rely on this.
         let first = (0..steps.len()).min_by_key(|index| (!steps[*index].is_anti_dependency(), steps[*index].from));
@@ -229,10 +229,10 @@ impl IsolationAnomaly {
     /// contradict each other in any order.
     fn non_repeatable_read(&self) -> Option<(u32, u32)> {
         let [missed, read] = self.steps[..] else { return None };
-        let Dependency::Missed(key) = missed.why else {
+        let DependencyKind::Missed(key) = missed.why else {
             return None;
         };
-        (read.why == Dependency::Read(key) && !self.witnesses.is_empty()).then_some((missed.from, key))
+        (read.why == DependencyKind::Read(key) && !self.witnesses.is_empty()).then_some((missed.from, key))
     }
 
     /// Describes each dependency in a sentence.
@@ -271,66 +271,66 @@ impl IsolationAnomaly {
 
     fn describe_step(
         &self,
-        step: &CycleStep,
+        step: &Dependency,
         transaction_name: impl Fn(u32) -> String,
         key_name: impl Fn(u32) -> String,
     ) -> String {
         let from = transaction_name(step.from);
         let to = transaction_name(step.to);
         match (self.kind, step.why) {
-            (Phenomenon::Invented, Dependency::Read(key)) => {
+            (Phenomenon::Invented, DependencyKind::Read(key)) => {
                 format!(
                     "{to} read a value of {} that no transaction had written.",
                     key_name(key)
                 )
             }
-            (Phenomenon::OwnWriteMissed, Dependency::Read(key)) => {
+            (Phenomenon::OwnWriteMissed, DependencyKind::Read(key)) => {
                 format!("{to} read {} without its own change.", key_name(key))
             }
-            (Phenomenon::Garbled, Dependency::Read(key)) => {
+            (Phenomenon::Garbled, DependencyKind::Read(key)) => {
                 format!(
                     "{to} read {}, and the values of {from} in it are not as they were appended.",
                     key_name(key)
                 )
             }
-            (Phenomenon::Disordered, Dependency::Read(key)) => {
+            (Phenomenon::Disordered, DependencyKind::Read(key)) => {
                 format!(
                     "{from} and {to} read the values of {} in different orders.",
                     key_name(key)
                 )
             }
-            (Phenomenon::AbortedRead, Dependency::Read(key)) => {
+            (Phenomenon::AbortedRead, DependencyKind::Read(key)) => {
                 format!(
                     "{to} read what {from} had written to {}, but {from} was rolled back.",
                     key_name(key)
                 )
             }
-            (Phenomenon::IntermediateRead, Dependency::Read(key)) => {
+            (Phenomenon::IntermediateRead, DependencyKind::Read(key)) => {
                 format!(
                     "{to} read what {from} had written to {}, but {from} then changed it again.",
                     key_name(key)
                 )
             }
-            (_, Dependency::Changed(key)) => format!("{to} changed {} after {from}.", key_name(key)),
-            (_, Dependency::Read(key)) => format!("{to} read what {from} had written to {}.", key_name(key)),
-            (_, Dependency::Missed(key)) => format!("{from} read {} before {to} changed it.", key_name(key)),
-            (_, Dependency::Time) => format!("{from} had ended when {to} began."),
+            (_, DependencyKind::Changed(key)) => format!("{to} changed {} after {from}.", key_name(key)),
+            (_, DependencyKind::Read(key)) => format!("{to} read what {from} had written to {}.", key_name(key)),
+            (_, DependencyKind::Missed(key)) => format!("{from} read {} before {to} changed it.", key_name(key)),
+            (_, DependencyKind::Time) => format!("{from} had ended when {to} began."),
         }
     }
 }
 
 /// Returns the kind of anomaly that a cycle shows.
-fn classify(steps: &[CycleStep]) -> Phenomenon {
+fn classify(steps: &[Dependency]) -> Phenomenon {
     let anti_dependencies = steps.iter().filter(|step| step.is_anti_dependency()).count();
     if steps.is_empty() {
         Phenomenon::NoOrder
-    } else if steps.iter().any(|step| step.why == Dependency::Time) {
+    } else if steps.iter().any(|step| step.why == DependencyKind::Time) {
         if anti_dependencies == 1 {
             Phenomenon::StaleRead
         } else {
             Phenomenon::WrongOrder
         }
-    } else if steps.iter().all(|step| matches!(step.why, Dependency::Changed(_))) {
+    } else if steps.iter().all(|step| matches!(step.why, DependencyKind::Changed(_))) {
         Phenomenon::DirtyWrite
     } else if anti_dependencies == 0 {
         Phenomenon::CircularFlow
@@ -345,7 +345,7 @@ fn classify(steps: &[CycleStep]) -> Phenomenon {
     }
 }
 
-fn has_adjacent_anti_dependencies(cycle: &[CycleStep]) -> bool {
+fn has_adjacent_anti_dependencies(cycle: &[Dependency]) -> bool {
     cycle
         .iter()
         .zip(cycle.iter().cycle().skip(1))
@@ -356,9 +356,9 @@ fn has_adjacent_anti_dependencies(cycle: &[CycleStep]) -> bool {
 ///
 /// With snapshots, a cycle can visit a transaction twice: at its start and at its commit. It then splits into two
 /// shorter cycles. At least one of them has no adjacent anti-dependencies, so it still violates snapshot isolation.
-fn without_repetitions(mut steps: Vec<CycleStep>) -> Vec<CycleStep> {
+fn without_repetitions(mut steps: Vec<Dependency>) -> Vec<Dependency> {
     while let Some(detour) = find_detour(&steps) {
-        let inner: Vec<CycleStep> = steps.drain(detour).collect();
+        let inner: Vec<Dependency> = steps.drain(detour).collect();
         if !has_adjacent_anti_dependencies(&inner) {
             steps = inner;
         }
@@ -367,7 +367,7 @@ fn without_repetitions(mut steps: Vec<CycleStep>) -> Vec<CycleStep> {
 }
 
 /// Returns a part of a cycle that leads from one visit of a transaction to the next, if any is visited twice.
-fn find_detour(steps: &[CycleStep]) -> Option<Range<usize>> {
+fn find_detour(steps: &[Dependency]) -> Option<Range<usize>> {
     let mut visits: Vec<(u64, u32)> = steps.iter().map(|step| u64::from(step.from)).zip(0..).collect();
     visits.sort_unstable();
     visits.windows(2).find_map(|pair| {
@@ -378,14 +378,14 @@ fn find_detour(steps: &[CycleStep]) -> Option<Range<usize>> {
 }
 
 /// Whether transactions changed the same key, and one of them had read it before the changes of the others.
-fn is_lost_update(steps: &[CycleStep]) -> bool {
+fn is_lost_update(steps: &[Dependency]) -> bool {
     use Dependency::{Changed, Missed};
     match steps {
         [one, other] => match (one.why, other.why) {
             (Missed(key), Missed(same) | Changed(same)) | (Changed(key), Missed(same)) => key == same,
             _ => false,
         },
-        [CycleStep { why: Missed(key), .. }, rest @ ..] => rest.iter().all(|step| step.why == Changed(*key)),
+        [Dependency { why: Missed(key), .. }, rest @ ..] => rest.iter().all(|step| step.why == Changed(*key)),
         _ => false,
     }
 }

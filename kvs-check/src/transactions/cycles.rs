@@ -5,7 +5,7 @@
 
 use alloc::vec::Vec;
 
-use super::anomaly::{Dependency, IsolationAnomaly};
+use super::anomaly::{DependencyKind, IsolationAnomaly};
 use super::cycle_finder::{CycleFinder, EdgePriority};
 use super::graph::{Edge, Edges, Graph};
 use super::{IsolationLevel, NONE, to_u32};
@@ -69,9 +69,9 @@ pub(super) fn find(graph: &Graph, level: IsolationLevel, reported_level: Isolati
 /// them, so that stronger levels don't find the same cycles again.
 fn is_starting_edge(graph: &Graph, edge: &Edge, level: IsolationLevel) -> bool {
     match edge.why {
-        Some(Dependency::Changed(_)) => level == IsolationLevel::ReadUncommitted,
-        Some(Dependency::Read(_)) => level == IsolationLevel::ReadCommitted,
-        Some(Dependency::Missed(_) | Dependency::Time) => graph.transaction(edge.from).is_some(),
+        Some(DependencyKind::Changed(_)) => level == IsolationLevel::ReadUncommitted,
+        Some(DependencyKind::Read(_)) => level == IsolationLevel::ReadCommitted,
+        Some(DependencyKind::Missed(_) | DependencyKind::Time) => graph.transaction(edge.from).is_some(),
         None => false,
     }
 }

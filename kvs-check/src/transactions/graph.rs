@@ -12,7 +12,7 @@ use alloc::collections::BinaryHeap;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
-use super::anomaly::{CycleStep, Dependency};
+use super::anomaly::{Dependency, DependencyKind};
 use super::dependencies::KnownDependencies;
 use super::versions::{CommitEvidence, VersionTable};
 use super::{IsolationLevel, NONE, to_u32};
@@ -22,7 +22,7 @@ pub(super) struct Edge {
     pub(super) from: u32,
     pub(super) to: u32,
     /// The dependency that the edge stands for. None for the edge from a start to its commit, and at the horizon.
-    pub(super) why: Option<Dependency>,
+    pub(super) why: Option<DependencyKind>,
     /// The previous edge from the same node.
     previous: u32,
 }
@@ -72,8 +72,8 @@ impl Graph {
         }
         for dependency in from_data.iter().chain(from_real_time) {
             let applies = match (level, dependency.why) {
-                (IsolationLevel::ReadUncommitted, why) => matches!(why, Dependency::Changed(_)),
-                (IsolationLevel::ReadCommitted, why) => !matches!(why, Dependency::Missed(_)),
+                (IsolationLevel::ReadUncommitted, why) => matches!(why, DependencyKind::Changed(_)),
+                (IsolationLevel::ReadCommitted, why) => !matches!(why, DependencyKind::Missed(_)),
                 _ => true,
             };
             if applies {
@@ -109,15 +109,15 @@ impl Graph {
     }
 
     /// Returns the nodes that a dependency connects.
-    pub(super) fn endpoints(&self, CycleStep { from, to, why }: CycleStep) -> (u32, u32) {
-        if matches!(why, Dependency::Missed(_)) {
+    pub(super) fn endpoints(&self, Dependency { from, to, why }: Dependency) -> (u32, u32) {
+        if matches!(why, DependencyKind::Missed(_)) {
             (from, self.commit(to))
         } else {
             (self.commit(from), to)
         }
     }
 
-    pub(super) fn push(&mut self, from: u32, to: u32, why: Option<Dependency>) {
+    pub(super) fn push(&mut self, from: u32, to: u32, why: Option<DependencyKind>) {
         let previous = core::mem::replace(&mut self.last_edge[from as usize], to_u32(self.edges.len()));
         self.edges.push(Edge {
             from,
@@ -184,7 +184,7 @@ impl Graph {
     }
 
     /// Returns the dependencies between transactions along a cycle of edges.
-    pub(super) fn dependencies_along(&self, cycle: &[Edge]) -> Vec<CycleStep> {
+    pub(super) fn dependencies_along(&self, cycle: &[Edge]) -> Vec<Dependency> {
         // A dependency may span several edges. It begins at an edge that leaves a transaction, and ends where the next
         // dependency begins.
         let leaving = cycle
@@ -193,7 +193,7 @@ impl Graph {
         let next = leaving.clone().cycle().skip(1);
         leaving
             .zip(next)
-            .map(|((from, why), (to, _))| CycleStep { from, to, why })
+            .map(|((from, why), (to, _))| Dependency { from, to, why })
             .collect()
     }
 }

@@ -48,7 +48,7 @@ mod versions;
 
 use alloc::vec::Vec;
 
-pub use anomaly::{CycleStep, Dependency, IsolationAnomaly, Phenomenon};
+pub use anomaly::{Dependency, DependencyKind, IsolationAnomaly, Phenomenon};
 pub use checker::{IsolationFindings, analyze, check};
 pub use level::{IsolationLevel, ParseLevelError};
 

@@ -12,7 +12,7 @@
 
 use alloc::vec::Vec;
 
-use super::anomaly::{CycleStep, Dependency, IsolationAnomaly};
+use super::anomaly::{Dependency, DependencyKind, IsolationAnomaly};
 use super::cycle_finder::{CycleFinder, EdgePriority};
 use super::graph::{Edge, Graph};
 use super::replay::{Mismatch, Replay};
@@ -37,7 +37,7 @@ enum Constraint {
         key: u32,
     },
     /// One transaction precedes another.
-    Order(CycleStep),
+    Order(Dependency),
 }
 
 /// A mismatch at which the search has to choose a constraint.
@@ -167,8 +167,8 @@ impl<'a> ExecutionSearch<'a> {
             } => self.constraints_for_read(reader, read, latest_writer),
             Mismatch::Overlap { first, second, key } => {
                 vec![
-                    Constraint::Order(CycleStep::changed(second, first, key)),
-                    Constraint::Order(CycleStep::changed(first, second, key)),
+                    Constraint::Order(Dependency::changed(second, first, key)),
+                    Constraint::Order(Dependency::changed(first, second, key)),
                 ]
             }
         };
@@ -200,7 +200,7 @@ impl<'a> ExecutionSearch<'a> {
             // Try this constraint last. If it fails too, the reported cycle then includes the change that the read
             // missed, which is needed to classify the anomaly.
             if let Some(to) = latest_writer {
-                constraints.push(Constraint::Order(CycleStep::missed(reader, to, key)));
+                constraints.push(Constraint::Order(Dependency::missed(reader, to, key)));
             }
 
             // Among the writers of the right value, try the closest in the current order first.
@@ -251,10 +251,10 @@ impl<'a> ExecutionSearch<'a> {
                 key,
             } => {
                 let can_overwrite = match latest_writer {
-                    Some(from) => self.try_add_dependency(CycleStep::changed(from, writer, key)),
+                    Some(from) => self.try_add_dependency(Dependency::changed(from, writer, key)),
                     None => true,
                 };
-                can_overwrite && self.try_add_dependency(CycleStep::read(writer, reader, key))
+                can_overwrite && self.try_add_dependency(Dependency::read(writer, reader, key))
             }
         };
         if !is_possible && let Some(choice) = self.choices.last() {
@@ -263,13 +263,13 @@ impl<'a> ExecutionSearch<'a> {
         is_possible
     }
 
-    fn try_add_dependency(&mut self, dependency: CycleStep) -> bool {
+    fn try_add_dependency(&mut self, dependency: Dependency) -> bool {
         let (from, to) = self.graph.endpoints(dependency);
         self.try_add_edge(from, to, Some(dependency.why))
     }
 
     /// Adds an edge, and repairs the order if the edge leads backward. Returns false if the edge closes a cycle.
-    fn try_add_edge(&mut self, from: u32, to: u32, why: Option<Dependency>) -> bool {
+    fn try_add_edge(&mut self, from: u32, to: u32, why: Option<DependencyKind>) -> bool {
         let edge = to_u32(self.graph.edges.len());
         self.graph.push(from, to, why);
         let first = self.replay.position(to);

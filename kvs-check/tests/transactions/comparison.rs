@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use kvs_check::transactions::{
-    CommitStatus, Dependency, IsolationAnomaly, IsolationLevel, MicroOp, Transaction, analyze, check,
+    CommitStatus, DependencyKind, IsolationAnomaly, IsolationLevel, MicroOp, Transaction, analyze, check,
 };
 use kvs_check::{Budget, Undecided, Verdict};
 
@@ -146,12 +146,12 @@ fn assert_is_plausible(anomaly: &IsolationAnomaly, all: &[Transaction]) {
     };
     for (step, next) in anomaly.steps.iter().zip(anomaly.steps.iter().cycle().skip(1)) {
         let is_true = match step.why {
-            Dependency::Read(key) if anomaly.steps.len() == 1 => has(step.to, key, false),
+            DependencyKind::Read(key) if anomaly.steps.len() == 1 => has(step.to, key, false),
             _ if step.to != next.from || step.from == step.to => false,
-            Dependency::Changed(key) => has(step.from, key, true) && has(step.to, key, true),
-            Dependency::Read(key) => has(step.from, key, true) && has(step.to, key, false),
-            Dependency::Missed(key) => has(step.from, key, false) && has(step.to, key, true),
-            Dependency::Time => {
+            DependencyKind::Changed(key) => has(step.from, key, true) && has(step.to, key, true),
+            DependencyKind::Read(key) => has(step.from, key, true) && has(step.to, key, false),
+            DependencyKind::Missed(key) => has(step.from, key, false) && has(step.to, key, true),
+            DependencyKind::Time => {
                 let began = all[step.to as usize].began;
                 matches!(all[step.from as usize].outcome, CommitStatus::Committed { ended } if ended < began)
             }

@@ -112,11 +112,11 @@ fn measure(
 
 /// Runs bank transfers. Succeeds if every transaction that read all accounts saw the same total.
 fn transfer(load: &Load, clients: Vec<BlockingClient>, duration: Duration, format: OutputFormat) -> Result<Status> {
-    let transfers: Vec<_> = clients.into_iter().map(Load::transfer).collect();
+    let transfers: Vec<_> = clients.into_iter().map(Load::start_transfers).collect();
     wait(duration);
     drop(transfers);
 
-    let sums = load.sums();
+    let sums = load.total_balances();
     let distinct_sums: BTreeSet<u32> = sums.iter().copied().collect();
     if distinct_sums.is_empty() {
         return Err(error("no transaction could read all accounts"));

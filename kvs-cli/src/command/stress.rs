@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::input;
 use super::output::{BAD, BOLD, DIM, GOOD, OutputFormat, Status, UNSURE, paint, print_error, progress, say};
-use crate::stress::{ClientReport, ServerRunner, StressConfig, StressReport};
+use crate::stress::{ClientReport, StressConfig, StressReport, StressRunner};
 use crate::{Result, error, print};
 
 const DEFAULT_CONFIG: &str = include_str!("../../stress.json");
@@ -113,7 +113,7 @@ impl Arguments {
     }
 
     fn simulate(&self, config: &StressConfig, engine: &str) -> Result<StressReport> {
-        let runner = ServerRunner::new(config, engine, self.seed).map_err(|why| error(why.to_string()))?;
+        let runner = StressRunner::new(config, engine, self.seed).map_err(|why| error(why.to_string()))?;
         let bar = progress(
             config.duration.as_us() / MICROS_PER_MILLI,
             "{wide_bar} {human_pos} of {human_len} ms",

@@ -95,7 +95,7 @@ impl StressReport {
 }
 
 /// Runs clients against a server of versioned values.
-pub struct ServerRunner<'a> {
+pub struct StressRunner<'a> {
     stress: &'a StressConfig,
     random: Stream,
     runner: Runner,
@@ -113,7 +113,7 @@ struct ClientState {
     report: ClientReport,
 }
 
-impl<'a> ServerRunner<'a> {
+impl<'a> StressRunner<'a> {
     /// Creates the clients and a server with the named storage engine, such as `memory`.
     pub fn new(stress: &'a StressConfig, engine: &str, seed: u64) -> Result<Self, OptionError> {
         Ok(Self::from_config(stress, cluster_for(stress, engine)?, seed))
@@ -319,13 +319,13 @@ fn cluster_for(stress: &StressConfig, engine: &str) -> Result<ClusterConfig, Opt
             reply_loss: stress.server_packet_loss,
             ..VersionedOptions::default()
         },
-        own_request_loss: stress.clients.iter().map(|client| client.packet_loss).collect(),
+        request_loss_by_client: stress.clients.iter().map(|client| client.packet_loss).collect(),
         ..ConditionalPuts::default()
     };
 
     let mut config = ClusterConfig {
         clients: u32::try_from(stress.clients.len()).unwrap_or(u32::MAX),
-        own_clients: stress.clients.iter().map(client_options).collect(),
+        client_overrides: stress.clients.iter().map(client_options).collect(),
         protocol: AnyProtocol::new(protocol),
         links: LinkOptions {
             latency_min: Span::from_ms(1),

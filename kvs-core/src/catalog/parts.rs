@@ -70,7 +70,7 @@ impl BackendKind {
     }
 
     /// Whether the backend can store this kind of values.
-    pub fn takes(self, values: ValueKind) -> bool {
+    pub fn supports(self, values: ValueKind) -> bool {
         let config = self.config();
         // A backend that orders requests can run any state machine, and a backend that gossips can merge any CRDT.
         match values {
@@ -178,7 +178,7 @@ impl ValueKind {
 pub struct Composition {
     /// The value type.
     pub values: ValueKind,
-    /// The backend, which must [support](BackendKind::takes) the value type.
+    /// The backend, which must [support](BackendKind::supports) the value type.
     pub backend: BackendKind,
     /// The number of shards, if the backend is `Sharded`.
     pub shards: Option<u32>,
@@ -299,7 +299,7 @@ pub fn add_missing_compositions(catalog: &Catalog) {
             ValueKind::Smr,
             ValueKind::Versioned,
         ];
-        for values in values.into_iter().filter(|values| backend.takes(*values)) {
+        for values in values.into_iter().filter(|values| backend.supports(*values)) {
             for shards in [None, Some(DEFAULT_SHARDS)] {
                 let composition = Composition {
                     values,

@@ -71,14 +71,14 @@ pub fn replicated_log<A: Agreement>(
     let InitialState::Machine(state) = config.values.initial_state() else {
         unreachable!("no type of store and no option puts values that merge on a log");
     };
-    let machine = Machine::new(state, config.server.dedupe, first_group(config, me));
+    let machine = Machine::new(state, config.server.dedupe, initial_group(config, me));
     let server = ReplicatedLog::new(machine, agreement);
     Server::new::<ReplicatedLog<A>, _>(Arc::new(server), servers.clone())
 }
 
 /// Returns the initial state of the replica group to which `server` belongs. None unless the server is part of a shard
 /// that orders its requests.
-pub fn first_group(config: &ClusterConfig, server: NodeId) -> Option<Group> {
+pub fn initial_group(config: &ClusterConfig, server: NodeId) -> Option<Group> {
     let shards = config.sharding.as_ref()?;
     if !config.is_ordered() {
         return None;

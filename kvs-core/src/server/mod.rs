@@ -13,7 +13,7 @@ mod direct;
 mod proxy;
 mod replicated_log;
 
-pub use build::{checks_dependencies, direct_servers, first_group, replicated_log};
+pub use build::{checks_dependencies, direct_servers, initial_group, replicated_log};
 pub use direct::{DirectServer, DirectTimer, HELD_BACK, PARKED};
 use kvs_process::process::Mark;
 pub use replicated_log::{LogTimer, ReplicatedLog};

@@ -88,9 +88,7 @@ impl Sharding {
     /// Whether this server forwards a request that isn't for its own keys. Otherwise it refuses the request.
     fn may_forward(&self, request: &Request, source: RequestSource) -> bool {
         // A read of several keys may have no single owner. After a refusal, its client divides it among the shards.
-        self.options.misrouted == Misrouted::Forwarded
-            && source == RequestSource::Client
-            && !request.op.is_asked_in_parts()
+        self.options.misrouted == Misrouted::Forwarded && source == RequestSource::Client && !request.op.is_splittable()
     }
 
     /// Forwards a request to an owner of its key. A retry goes to the same server as the first copy. If `is_durable`,

@@ -76,7 +76,7 @@ impl Machine {
         match self.served.status(request.id) {
             // A read of several keys goes to several groups under one request ID. If keys have moved here since, the
             // stored response may be another group's part of the answer, so the read must be executed again.
-            RequestStatus::Repeated(_) if self.group.is_some() && request.op.is_asked_in_parts() => RequestStatus::New,
+            RequestStatus::Repeated(_) if self.group.is_some() && request.op.is_splittable() => RequestStatus::New,
             status => status,
         }
     }

@@ -172,7 +172,7 @@ impl Canvas {
         let ahead = from.direction_to(to);
         let tip = to - ahead * gap;
         let base = tip - ahead * ARROWHEAD_LENGTH;
-        let aside = ahead.turned() * ARROWHEAD_HALF_WIDTH;
+        let aside = ahead.perpendicular() * ARROWHEAD_HALF_WIDTH;
         self.line(&format!("arrow {look}"), &[from, tip, base + aside, base - aside, tip]);
     }
 

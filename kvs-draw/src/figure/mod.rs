@@ -32,7 +32,8 @@ use kvs_process::time::Time;
 
 use self::canvas::{Canvas, MARGIN, NOTE_HEIGHT};
 pub use self::diagram::{
-    Axis, Circle, CircleTone, Controls, CursorStop, MoveOptions, StepCursor, TurnedPages, draw_margins, is_plain_mark,
+    Axis, Circle, CircleTone, Controls, CursorStop, MoveOptions, StepCursor, TurnedPages, draw_margins,
+    is_redundant_mark,
 };
 pub use self::offer::{Offer, WaitingMessage};
 use self::run_view::{OutcomeLabel, RunView, SEARCH_LIMIT, restarted};
@@ -61,7 +62,7 @@ pub struct FigureOptions<'a> {
     /// Where the figure will be shown.
     pub mode: DisplayMode<'a>,
     /// The names of the fields that the space-time diagram shows for each server. If empty, it picks them itself.
-    pub card: &'a [String],
+    pub card_fields: &'a [String],
     /// The step that the space-time diagram circles.
     pub circle: Option<&'a Circle>,
     /// Makes the space-time diagram show the run as a series of moves, such as deliveries, instead of in real time.
@@ -78,7 +79,7 @@ impl FigureOptions<'_> {
             notes: &[],
             spare_drag: None,
             mode: DisplayMode::Screen,
-            card: &[],
+            card_fields: &[],
             circle: None,
             moves: None,
         }

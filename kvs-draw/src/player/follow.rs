@@ -57,13 +57,13 @@ pub struct FollowedRequest<'a> {
     /// The whole path, including the steps that are still to come.
     pub path: &'a RequestPath,
     /// The index of the step that is shown, or the number of steps if the conclusion is shown.
-    pub position: usize,
+    pub step_index: usize,
 }
 
 impl<'a> FollowedRequest<'a> {
     /// Returns the step that is shown. None after the last one.
     pub fn step(self) -> Option<&'a PathStep> {
-        self.path.steps.get(self.position)
+        self.path.steps.get(self.step_index)
     }
 
     /// Returns the caption of the current step as Markdown, or the conclusion after the last step.
@@ -71,7 +71,7 @@ impl<'a> FollowedRequest<'a> {
         match self.step() {
             Some(step) => format!(
                 "**Step {} of {}.** {}",
-                self.position + 1,
+                self.step_index + 1,
                 self.path.steps.len(),
                 step.sentence
             ),
@@ -128,7 +128,10 @@ impl Player {
         let position = (0..path.steps.len())
             .take_while(|index| end_of(path, *index) < now)
             .count();
-        Some(FollowedRequest { path, position })
+        Some(FollowedRequest {
+            path,
+            step_index: position,
+        })
     }
 
     /// Follows the last request that was called by `until`, and returns its path. Returns None if following is off.
@@ -239,7 +242,7 @@ impl Player {
         let simulated_ms = self.speed().simulated_time(elapsed_ms).as_us() as f64 / 1_000.0;
         let scaled_ms = simulated_ms / Speed::default().factor();
 
-        let end = end_of(followed.path, followed.position);
+        let end = end_of(followed.path, followed.step_index);
         match advance_within_step(step, end, self.now(), scaled_ms) {
             Some(span) => Some(span),
             None => Some(self.following.as_mut()?.wait_for_reader(scaled_ms)),

@@ -164,7 +164,7 @@ impl Player {
             Command::Pause => self.set_playing(false),
             Command::TogglePlay => self.set_playing(!self.is_playing),
             Command::StepBack => self.step_back(),
-            Command::ShowStep(position) => self.show_step(position),
+            Command::ShowPathStep(position) => self.show_step(position),
             Command::StepsBack(steps) => {
                 self.timeline.seek_back(steps);
                 self.continue_seek();
@@ -182,7 +182,7 @@ impl Player {
             Command::Redo => self.redo(),
             Command::Restart => self.restart(self.recording().seed),
             Command::Reseed(seed) => self.restart(seed),
-            Command::Compose(config) => self.reconfigure(*config)?,
+            Command::Reconfigure(config) => self.reconfigure(*config)?,
             Command::SetOption { name, value } => {
                 let mut config = self.config().clone();
                 config.set(name, &value)?;
@@ -281,24 +281,24 @@ impl Player {
     }
 
     /// The number of trace entries that were dropped from the beginning. It is 0 unless the run is very long.
-    pub fn first_entry(&self) -> usize {
+    pub fn dropped_entries(&self) -> usize {
         self.timeline.dropped_entries()
     }
 
     /// The number of trace entries up to the current moment, including those no longer kept.
     pub fn entry_count(&self) -> usize {
-        self.first_entry() + self.trace().len()
+        self.dropped_entries() + self.trace().len()
     }
 
     /// Returns the trace from the entry with this number up to the current moment, without any dropped entries.
     pub fn entries_from(&self, number: usize) -> &[TraceEntry] {
         self.trace()
-            .get(number.saturating_sub(self.first_entry())..)
+            .get(number.saturating_sub(self.dropped_entries())..)
             .unwrap_or_default()
     }
 
     /// The trace entries of the last event or input.
-    pub fn last_step(&self) -> &[TraceEntry] {
+    pub fn last_step_entries(&self) -> &[TraceEntry] {
         self.timeline.last_step_entries()
     }
 

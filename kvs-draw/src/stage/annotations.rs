@@ -109,7 +109,7 @@ impl Stage<'_> {
         let is_ordinary = matches!(status.role, ServerRole::Follower | ServerRole::Replica);
         // A scene can show a card with the server's state above it. The card leaves a gap for the heading only if the
         // server has a term, and would otherwise cover the role.
-        let is_covered_by_card = status.term.is_none() && !self.options.card.is_empty();
+        let is_covered_by_card = status.term.is_none() && !self.options.card_fields.is_empty();
         let is_in_box_title = self.layout.has_role_columns();
         if is_ordinary || is_covered_by_card || is_in_box_title {
             return None;

@@ -1,8 +1,8 @@
 //! The methods of [`Stage`] that draw the card above a server, which shows the parts of its state that a scene is
 //! about, such as `voted for: S2`.
 //!
-//! The scene's author chooses the fields in [`StageOptions::card`]. Each field is a column, with its name above its
-//! value. All lengths are in pixels.
+//! The scene's author chooses the fields in [`StageOptions::card_fields`]. Each field is a column, with its name above
+//! its value. All lengths are in pixels.
 
 use kvs_process::process::NodeId;
 use kvs_process::status::{Field, FieldValue};
@@ -106,12 +106,12 @@ fn total_width(columns: &[CardColumn], size: f64) -> f64 {
 
 /// Returns the fields of a server that the author has chosen, in the author's order.
 fn chosen_fields(world: &World, options: &StageOptions, server: NodeId) -> Vec<Field> {
-    if options.card.is_empty() {
+    if options.card_fields.is_empty() {
         return Vec::new();
     }
     let offered = world.node(server).status().into_fields();
     options
-        .card
+        .card_fields
         .iter()
         .filter_map(|word| offered.iter().find(|field| field.is_named(word)).cloned())
         .collect()

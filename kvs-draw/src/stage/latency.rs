@@ -71,7 +71,7 @@ impl Stage<'_> {
                 right,
                 bottom: top + SPAN_HEIGHT,
             };
-            elements.push(draw_span(span, area, followed.position).key(index.to_string()));
+            elements.push(draw_span(span, area, followed.step_index).key(index.to_string()));
         }
         elements
     }

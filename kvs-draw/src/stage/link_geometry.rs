@@ -23,7 +23,7 @@ impl Stage<'_> {
         let start = self.layout.position_of(from)?;
         let end = self.layout.position_of(to)?;
         let direction = start.direction_to(end);
-        let shift = direction.turned() * offset;
+        let shift = direction.perpendicular() * offset;
         // Without this limit, the line between two close nodes would point backward.
         let inset_max = start.distance(end) / 2.0;
         Some(Segment {
@@ -39,7 +39,7 @@ impl Stage<'_> {
         let Some(control) = self.detour(from.min(to), from.max(to)) else {
             return Some(Curve::straight(lane));
         };
-        let shift = lane.direction().turned() * offset;
+        let shift = lane.direction().perpendicular() * offset;
         let edge_of = |node: NodeId| {
             let center = self.layout.position_of(node)?;
             Some(center + shift + center.direction_to(control) * self.layout.radius_of(node))
@@ -74,7 +74,7 @@ impl Stage<'_> {
             .collect();
 
         // Prefer bending downward, because a link that arrives from above would end at the server's menu button.
-        let across = from.direction_to(to).turned();
+        let across = from.direction_to(to).perpendicular();
         let down = across * across.y.signum();
         let bent = |radii: f64| {
             // The middle of a quadratic curve moves half as far as its control point.

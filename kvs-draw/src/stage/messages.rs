@@ -231,7 +231,7 @@ impl Stage<'_> {
 
         SIDESTEPS
             .into_iter()
-            .map(|sidestep| ideal + direction.turned() * sidestep)
+            .map(|sidestep| ideal + direction.perpendicular() * sidestep)
             .filter(|at| keep_on_stage(*at) == *at)
             .find(|at| !taken.iter().any(|area| area.overlaps(token.area_at(*at))))
     }

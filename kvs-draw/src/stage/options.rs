@@ -36,7 +36,7 @@ pub struct StageOptions {
     /// Whether a server that gossips shows how many rumors it spreads.
     pub shows_rumors: bool,
     /// The names of the fields to show on a card above each server, such as `voted-for`. Unknown names are ignored.
-    pub card: Vec<String>,
+    pub card_fields: Vec<String>,
     /// The key that the scene is about. Labels leave this key out, so they show `1` instead of `x=1`.
     pub key: Option<Key>,
     /// Whether the stage currently ignores clicks.

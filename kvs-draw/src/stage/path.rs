@@ -72,7 +72,7 @@ impl Stage<'_> {
             };
             let arrow = element("g")
                 .key(index.to_string())
-                .with("class", step_class(index, step, followed.position))
+                .with("class", step_class(index, step, followed.step_index))
                 .child(shapes::curve("way", curve))
                 .child(group("", curve.to).child(end));
             elements.push(arrow);
@@ -94,7 +94,7 @@ impl Stage<'_> {
 /// Returns the sender and receiver of each side message up to the current step, except where a step's own arrow already
 /// connects them.
 fn side_messages(followed: FollowedRequest<'_>) -> SortedSet<(NodeId, NodeId)> {
-    let steps = || followed.path.steps.iter().take(followed.position + 1);
+    let steps = || followed.path.steps.iter().take(followed.step_index + 1);
     let is_on_path = |ends: &(NodeId, NodeId)| steps().any(|step| (step.from, step.to) == *ends);
     steps()
         .flat_map(|step| &step.side_messages)

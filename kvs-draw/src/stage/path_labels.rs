@@ -44,12 +44,12 @@ impl Stage<'_> {
             let Some(at) = self.place_badge(index, step, taken) else {
                 continue;
             };
-            let badge = group(format!("badge {}", step_class(index, step, followed.position)), at)
+            let badge = group(format!("badge {}", step_class(index, step, followed.step_index)), at)
                 .key(index.to_string())
                 .child(circle("", BADGE_RADIUS))
                 .child(text("", Point::ORIGIN, BADGE_FONT_SIZE, &(index + 1).to_string()));
             elements.push(badge);
-            if index == followed.position {
+            if index == followed.step_index {
                 current_badge = Some(at);
             }
         }
@@ -119,7 +119,7 @@ impl Stage<'_> {
             .iter()
             .rfind(|step| step.end <= self.player.now() && step.answers.is_some())?;
         let answers = step.answers?;
-        let token = StageToken::hollow(format!("heard {} of {}", answers.got, answers.total), GOOD_HUE);
+        let token = StageToken::hollow(format!("heard {} of {}", answers.received, answers.total), GOOD_HUE);
         self.draw_note(step.to, &token, "answers", taken)
     }
 
@@ -152,7 +152,7 @@ impl Stage<'_> {
     fn take_room(&self, places: &[Point], width: f64, height: f64, taken: &mut Vec<Area>) -> Option<Point> {
         let covered = |at: Point| -> f64 {
             let area = Area::around(at, width, height);
-            taken.iter().map(|text| text.shared_with(area)).sum()
+            taken.iter().map(|text| text.overlap_area(area)).sum()
         };
         let (_, best) = places
             .iter()

@@ -57,7 +57,7 @@ fn bent_arrow(step: &PathStep, bend: f64, layout: &StageLayout) -> Option<Curve>
     let from = layout.position_of(step.from)?;
     let to = layout.position_of(step.to)?;
     // The middle of a quadratic curve moves half as far as its control point.
-    let control = from.towards(to, 0.5) + from.direction_to(to).turned() * (2.0 * bend);
+    let control = from.towards(to, 0.5) + from.direction_to(to).perpendicular() * (2.0 * bend);
     let edge = |center: Point, node: NodeId| {
         let inset = (layout.radius_of(node) + CLEARANCE / 2.0).min(center.distance(control) * INSET_MAX);
         center + center.direction_to(control) * inset

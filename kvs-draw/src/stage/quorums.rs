@@ -180,7 +180,7 @@ fn outline(hull: &[Point], distance: f64) -> String {
         .iter()
         .zip(hull.iter().cycle().skip(1))
         .map(|(&from, &to)| {
-            let outward = from.direction_to(to).turned() * -distance;
+            let outward = from.direction_to(to).perpendicular() * -distance;
             Segment {
                 from: from + outward,
                 to: to + outward,

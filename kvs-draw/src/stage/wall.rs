@@ -209,7 +209,7 @@ fn straight_wall(sides: &[Vec<Point>], layout: &StageLayout) -> Option<Segment> 
     // of each side. The wall is about halfway between those two, so it meets that link at their average extent.
     let reach = |axis: Point| (extent(first, axis) + extent(second, axis)) / 2.0 + layout.server_radius + OVERHANG;
     let base = across * (extent(first, across) + gap / 2.0);
-    let along = across.turned();
+    let along = across.perpendicular();
     let wall = Segment {
         from: base - along * reach(-along),
         to: base + along * reach(along),

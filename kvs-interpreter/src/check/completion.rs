@@ -243,7 +243,7 @@ fn is_hidden(function: ItemRef<'_, Function>) -> bool {
         // An `index` that takes an argument implements `list[…]`, whereas `NodeId::index` is a real method.
         _ => INTERNALS.contains(&name) || (name == "index" && syntax.parameters.len() > 1),
     };
-    syntax.describes || (is_library && (is_internal || !syntax.is_public))
+    syntax.is_descriptive || (is_library && (is_internal || !syntax.is_public))
 }
 
 /// Inserts a name after the others of its kind, unless the list is full or an earlier name shadows it.

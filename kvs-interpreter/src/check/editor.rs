@@ -26,7 +26,7 @@ pub(crate) enum CheckMode {
     #[default]
     Run,
     /// Quick fixes for the first error.
-    Advise,
+    SuggestFixes,
     /// Completions at the cursor. Errors are ignored, because the code is unfinished.
     Complete,
 }
@@ -91,7 +91,7 @@ impl<'a> TypeChecker<'a> {
 
     /// Records a possible fix for the error that is about to be reported.
     pub(super) fn suggest(&mut self, fix: QuickFix) {
-        if self.mode == CheckMode::Advise {
+        if self.mode == CheckMode::SuggestFixes {
             self.analysis.fixes.push(fix);
         }
     }
@@ -101,7 +101,7 @@ impl<'a> TypeChecker<'a> {
         match self.mode {
             CheckMode::Complete if name == CURSOR => self.analysis.completions = self.completions(namespace),
             // A one-letter name is a single edit away from every other letter, so suggestions would be noise.
-            CheckMode::Advise if name.len() > 1 => self.suggest_name(name, at, namespace),
+            CheckMode::SuggestFixes if name.len() > 1 => self.suggest_name(name, at, namespace),
             _ => {}
         }
     }

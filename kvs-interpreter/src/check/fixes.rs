@@ -87,7 +87,7 @@ impl<'a> TypeChecker<'a> {
 
     /// Suggests fixes for an unknown method that is really a field, a free function, or a method of iterators.
     pub(super) fn suggest_for_method(&mut self, receiver: &syntax::Expr, owner: &Type, method: &PathSegment) {
-        if self.mode != CheckMode::Advise {
+        if self.mode != CheckMode::SuggestFixes {
             return;
         }
 

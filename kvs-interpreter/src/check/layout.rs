@@ -32,7 +32,7 @@ struct Overrides<'a> {
 
 impl<'a> TypeChecker<'a> {
     /// Returns the layout of a type of the library.
-    pub(crate) fn layout_of(&mut self, name: &str) -> Result<Layout> {
+    pub(crate) fn library_type_layout(&mut self, name: &str) -> Result<Layout> {
         let at = self.items.process_position();
         let ty = match self.items.get(LIBRARY, name) {
             Some(Resolution::Definition(id)) => TypeHead::Named(id).to_type(),

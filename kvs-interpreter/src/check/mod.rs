@@ -185,11 +185,11 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Queues the non-generic functions of user code, so that they are checked even if nothing calls them. Functions
-    /// that only [describe](syntax::Function::describes) a server are left out.
+    /// that only [describe](syntax::Function::is_descriptive) a server are left out.
     fn queue_user_functions(&mut self, files: &[&'a File]) {
         for file in files.iter().rev().filter(|file| file.origin != SourceOrigin::Library) {
             for syntax in &file.functions {
-                if !syntax.generics.names.is_empty() || syntax.describes {
+                if !syntax.generics.names.is_empty() || syntax.is_descriptive {
                     continue;
                 }
                 let function = ItemRef {
@@ -206,12 +206,13 @@ impl<'a> TypeChecker<'a> {
     }
 
     /// Adds the library function `name` to the program, as an entry point that the machine can call.
-    pub(crate) fn entry(&mut self, name: &str) -> Result<FunctionId> {
-        self.entry_at(name, self.items.process_position())
+    pub(crate) fn add_entry_point(&mut self, name: &str) -> Result<FunctionId> {
+        self.add_entry_point_at(name, self.items.process_position())
     }
 
-    /// Like [`entry`](Self::entry), but reports errors at `at` if the entry point doesn't fit the user code it calls.
-    pub(crate) fn entry_at(&mut self, name: &str, at: SourcePosition) -> Result<FunctionId> {
+    /// Like [`add_entry_point`](Self::add_entry_point), but reports errors at `at` if the entry point doesn't fit the
+    /// user code it calls.
+    pub(crate) fn add_entry_point_at(&mut self, name: &str, at: SourcePosition) -> Result<FunctionId> {
         let function = self.items.library_function(name).map_err(|error| error.or_at(at))?;
         self.require_instance(FnInstance {
             function,
@@ -227,8 +228,8 @@ impl<'a> TypeChecker<'a> {
             .position(|instance| instance.function.syntax.at == at)
     }
 
-    /// Returns the layout of the result of an [`entry`](Self::entry).
-    pub(crate) fn result_of(&mut self, entry: FunctionId) -> Result<Layout> {
+    /// Returns the layout of the result of an [`add_entry_point`](Self::add_entry_point).
+    pub(crate) fn result_layout(&mut self, entry: FunctionId) -> Result<Layout> {
         let instance = self.instances[entry].clone();
         let scope = self.scope_of(&instance)?;
         let signature = self.lower_signature(instance.function.syntax, &scope)?;

@@ -44,7 +44,7 @@ impl Instrumentation<'_> {
 
 impl<'a> TypeChecker<'a> {
     /// Makes the program report when it reaches `own_lines`. With tracing, it also records the values it computes.
-    pub(crate) fn observe(&mut self, own_lines: OwnLines, tracing: Tracing) {
+    pub(crate) fn enable_instrumentation(&mut self, own_lines: OwnLines, tracing: Tracing) {
         self.program.own_lines = own_lines;
         self.instrumentation.is_traced = tracing == Tracing::On;
     }

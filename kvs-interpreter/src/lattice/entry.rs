@@ -106,13 +106,13 @@ impl LatticeCode {
 
         let files: Vec<_> = library_files()?.iter().chain([&wrappers, file]).collect();
         let mut checker = TypeChecker::new(&files)?;
-        checker.observe(own_lines, tracing);
+        checker.enable_instrumentation(own_lines, tracing);
         let mut entries = names
             .iter()
-            .map(|name| checker.entry(name))
+            .map(|name| checker.add_entry_point(name))
             .collect::<Result<Vec<_>>>()?;
         let checks = entries.split_off(LatticeEntry::VARIANTS.len());
-        let layout = checker.layout_of("CrdtState")?;
+        let layout = checker.library_type_layout("CrdtState")?;
         let program = checker.finish()?;
         Ok(Self {
             program,

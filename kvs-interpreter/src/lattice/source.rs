@@ -47,7 +47,7 @@ impl LatticeListing {
 pub(super) fn parse(text: &str, original: Option<&File>) -> Result<File> {
     let mut file = File::parse(text, SourceOrigin::Reader)?;
     match original {
-        Some(original) => file.expect_fixed(&original.fixed)?,
+        Some(original) => file.expect_fixed_items_unchanged(&original.fixed_items)?,
         None => expect_whole_lattice(&file)?,
     }
     file.is_standalone = original.is_none();
@@ -76,7 +76,7 @@ fn expect_whole_lattice(file: &File) -> Result<()> {
             );
         }
     }
-    file.skipped.clone().map_or(Ok(()), Err)
+    file.skipped_item_error.clone().map_or(Ok(()), Err)
 }
 
 /// Returns `Trait` if `line` has the form `impl path::Trait for …`.

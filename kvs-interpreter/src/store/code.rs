@@ -87,7 +87,7 @@ impl StoreCode {
         let has_own_items = !own_lines.0.iter().cloned().flatten().all(is_in_function);
 
         let mut checker = new_checker(listing.dependencies()?, &file)?;
-        checker.observe(own_lines, tracing);
+        checker.enable_instrumentation(own_lines, tracing);
         let edited = ProcessLayouts::new(&mut checker)?;
         let counterparts = listing.compiled_layouts()?.unwrap_or(&edited).clone();
         let describer = match listing.compiled {
@@ -104,21 +104,21 @@ impl StoreCode {
             listing,
             text: text.into(),
             has_own_items,
-            boot: checker.entry("boot")?,
-            on_request: checker.entry("on_request")?,
-            on_message: checker.entry("on_message")?,
-            on_timer: checker.entry("on_timer")?,
+            boot: checker.add_entry_point("boot")?,
+            on_request: checker.add_entry_point("on_request")?,
+            on_message: checker.add_entry_point("on_message")?,
+            on_timer: checker.add_entry_point("on_timer")?,
             describer,
             state: TypeMapping::new(edited.state, &counterparts.state),
             message: TypeMapping::new(edited.message, &counterparts.message),
             action: TypeMapping::new(counterparts.timer.clone(), &edited.timer),
             timer: TypeMapping::new(edited.timer, &counterparts.timer),
             options: counterparts.options,
-            request: checker.layout_of("Request")?,
-            request_id: checker.layout_of("RequestId")?,
-            response: checker.layout_of("KVSResponse")?,
-            node: checker.layout_of("NodeId")?,
-            redirect: checker.layout_of("RedirectTarget")?,
+            request: checker.library_type_layout("Request")?,
+            request_id: checker.library_type_layout("RequestId")?,
+            response: checker.library_type_layout("KVSResponse")?,
+            node: checker.library_type_layout("NodeId")?,
+            redirect: checker.library_type_layout("RedirectTarget")?,
             program: checker.finish()?,
             traced: OnceBox::new(),
         })

@@ -77,7 +77,7 @@ impl Listing {
     pub(super) fn parse_edited(&self, text: &str) -> Result<File> {
         let mut file = File::parse(text, SourceOrigin::Reader)?;
         file.is_standalone = self.compiled.is_none();
-        file.expect_fixed(&self.original()?.fixed)?;
+        file.expect_fixed_items_unchanged(&self.original()?.fixed)?;
         Ok(file)
     }
 
@@ -124,7 +124,7 @@ impl ParsedListing {
     fn new(listing: &Listing) -> Result<Self> {
         if listing.compiled.is_none() {
             return Ok(Self {
-                fixed: File::parse(listing.text, SourceOrigin::Reader)?.fixed,
+                fixed: File::parse(listing.text, SourceOrigin::Reader)?.fixed_items,
                 compiled: None,
             });
         }
@@ -136,7 +136,7 @@ impl ParsedListing {
         }
         let layouts = ProcessLayouts::new(&mut new_checker(&files, &main)?)?;
         Ok(Self {
-            fixed: main.fixed,
+            fixed: main.fixed_items,
             compiled: Some(CompiledSource {
                 dependencies: files,
                 layouts,
@@ -157,10 +157,10 @@ pub(super) struct ProcessLayouts {
 impl ProcessLayouts {
     pub(super) fn new(checker: &mut TypeChecker<'_>) -> Result<Self> {
         Ok(Self {
-            state: checker.layout_of("ProcessState")?,
-            message: checker.layout_of("ProcessMessage")?,
-            timer: checker.layout_of("ProcessTimer")?,
-            options: checker.layout_of("ProcessOptions")?,
+            state: checker.library_type_layout("ProcessState")?,
+            message: checker.library_type_layout("ProcessMessage")?,
+            timer: checker.library_type_layout("ProcessTimer")?,
+            options: checker.library_type_layout("ProcessOptions")?,
         })
     }
 }

@@ -28,7 +28,7 @@ impl Parser<'_> {
             module: self.module,
             name: self.parse_name()?,
             is_public,
-            describes: false,
+            is_descriptive: false,
             kind: FunctionKind::Plain,
             owner: owner.cloned(),
             generics: self.parse_generics(owner.map(|owner| owner.generics.clone()).unwrap_or_default())?,

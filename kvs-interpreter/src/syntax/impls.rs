@@ -19,7 +19,7 @@ const COMPILED_TRAITS: [&str; 3] = ["Payload", "Router", "StateMachine"];
 enum MethodUse {
     /// An ordinary method, which is interpreted.
     Interpreted,
-    /// The method only describes or checks a server; see [`Function::describes`](super::Function::describes).
+    /// The method only describes or checks a server; see [`Function::is_descriptive`](super::Function::is_descriptive).
     Descriptive,
     /// Only compiled code calls the method, so it is skipped.
     Unused,
@@ -228,7 +228,7 @@ impl Parser<'_> {
                 self.parse_function(Some(block), is_public)?;
                 // Mark the functions nested in the method, too.
                 for function in &mut self.file.functions[first..] {
-                    function.describes = true;
+                    function.is_descriptive = true;
                 }
                 self.record_fixed_item(start);
             }

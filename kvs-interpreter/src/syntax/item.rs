@@ -214,10 +214,10 @@ impl Parser<'_> {
     }
 
     /// Skips an unsupported item that starts at token index `start`. The first such `error` is kept in
-    /// [`File::skipped`], because only the caller of the parser knows whether the item is needed.
+    /// [`File::skipped_item_error`], because only the caller of the parser knows whether the item is needed.
     pub(super) fn skip_unsupported_item(&mut self, start: usize, error: Error) {
         self.skip_to_end_of_item();
-        self.file.skipped.get_or_insert(error);
+        self.file.skipped_item_error.get_or_insert(error);
         self.record_fixed_item(start);
     }
 
@@ -232,7 +232,7 @@ impl Parser<'_> {
     /// Records the tokens from index `start` up to here as an item that the reader may not edit.
     pub(super) fn record_fixed_item(&mut self, start: usize) {
         let tokens = self.tokens[start..self.index].iter().map(|token| token.text).collect();
-        self.file.fixed.push(FixedItem {
+        self.file.fixed_items.push(FixedItem {
             at: self.tokens[start].at,
             tokens,
         });

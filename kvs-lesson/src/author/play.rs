@@ -14,7 +14,7 @@ use super::error::PlayError;
 use super::reader::{MAX_WAIT_MS, SimulatedReader};
 use super::solution::follow_solution;
 use super::{Mistake, Review};
-use crate::playthrough::{GoalChecker, PassageState, SceneStep};
+use crate::playthrough::{GoalChecker, PassageState, SceneAction};
 use crate::scene::Scene;
 
 impl Review {
@@ -71,20 +71,20 @@ fn play_until_task(scene: &Rc<Scene>, part_index: usize) -> Result<SimulatedRead
                 task: game.task().text.clone(),
             });
         }
-        reader.step(SceneStep::Next)?;
+        reader.perform(SceneAction::Next)?;
     }
 
     loop {
         match reader.watch_passages()? {
             PassageState::Playing => return Err(PlayError::PassageTooLong),
             PassageState::Asking => answer_question(&mut reader)?,
-            PassageState::Waiting => reader.step(SceneStep::Next)?,
+            PassageState::Waiting => reader.perform(SceneAction::Next)?,
             PassageState::ReadersTurn | PassageState::End => {
                 let current_part = usize::from(reader.playthrough().text_above().is_second_part);
                 if current_part == part_index {
                     return Ok(reader);
                 }
-                reader.step(SceneStep::Next)?;
+                reader.perform(SceneAction::Next)?;
             }
         }
     }
@@ -92,11 +92,11 @@ fn play_until_task(scene: &Rc<Scene>, part_index: usize) -> Result<SimulatedRead
 
 /// Picks the first answer to the current question, and checks that the scene goes on to explain the answers.
 fn answer_question(reader: &mut SimulatedReader) -> Result<(), PlayError> {
-    reader.step(SceneStep::Answer(0))?;
+    reader.perform(SceneAction::Answer(0))?;
     reader.watch_passages()?;
 
     let text_below = reader.playthrough().text_below();
-    if !text_below.has_reasons {
+    if !text_below.shows_explanations {
         let question = text_below
             .question
             .map(|question| question.text.clone())
@@ -108,7 +108,7 @@ fn answer_question(reader: &mut SimulatedReader) -> Result<(), PlayError> {
 
 /// Presses "Show me", and checks that all goals hold together in some frame. Then answers any follow-up question.
 fn check_show_me(mut reader: SimulatedReader, task: &Task) -> Result<(), PlayError> {
-    reader.step(SceneStep::ShowMe)?;
+    reader.perform(SceneAction::ShowMe)?;
 
     let mut checker = GoalChecker::default();
     let mut has_met_goals = false;

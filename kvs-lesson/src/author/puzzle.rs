@@ -8,7 +8,7 @@ use kvs_sim::schedule::Control;
 
 use super::error::PuzzleError;
 use super::{Mistake, Review, SimulatedReader};
-use crate::playthrough::{PassageState, SceneStep};
+use crate::playthrough::{PassageState, SceneAction};
 use crate::puzzle::{Attempt, Hint, Puzzle, Turn};
 
 impl Review {
@@ -22,7 +22,7 @@ impl Review {
 fn win_puzzle(reader: &mut SimulatedReader) -> Result<(), PuzzleError> {
     // Click through the captions that explain the setup.
     while reader.playthrough().state() == PassageState::Waiting {
-        reader.step(SceneStep::Turn(Turn::Next))?;
+        reader.perform(SceneAction::Turn(Turn::Next))?;
     }
     if attempt(reader)?.is_won() {
         return Err(PuzzleError::WonBySetup);
@@ -33,7 +33,7 @@ fn win_puzzle(reader: &mut SimulatedReader) -> Result<(), PuzzleError> {
     let has_won_with_hints = reader.has_won();
 
     // If both ways fail, report the error in the solution, which is more specific.
-    reader.step(SceneStep::Turn(Turn::Reset))?;
+    reader.perform(SceneAction::Turn(Turn::Reset))?;
     win_with_solution(reader, &puzzle)?;
     if !has_won_with_hints {
         return Err(PuzzleError::HintsLose);
@@ -44,9 +44,9 @@ fn win_puzzle(reader: &mut SimulatedReader) -> Result<(), PuzzleError> {
 /// Asks for one hint per move that the author's solution needs, and makes each suggested move.
 fn follow_hints(reader: &mut SimulatedReader, puzzle: &Puzzle) -> Result<(), PuzzleError> {
     for _ in puzzle.without_ending(&puzzle.solution) {
-        reader.step(SceneStep::Turn(Turn::Hint))?;
+        reader.perform(SceneAction::Turn(Turn::Hint))?;
         if let Some(Hint::Move { action, .. }) = attempt(reader)?.hint().cloned() {
-            reader.step(SceneStep::Turn(Turn::Move(action)))?;
+            reader.perform(SceneAction::Turn(Turn::Move(action)))?;
         }
     }
     Ok(())
@@ -63,7 +63,7 @@ fn win_with_solution(reader: &mut SimulatedReader, puzzle: &Puzzle) -> Result<()
         let offered = attempt
             .closest_move(&wanted.action)
             .ok_or(PuzzleError::MoveNotOffered(number))?;
-        reader.step(SceneStep::Turn(Turn::Move(offered)))?;
+        reader.perform(SceneAction::Turn(Turn::Move(offered)))?;
     }
 
     let attempt = attempt(reader)?;
@@ -83,7 +83,7 @@ fn check_fix(reader: &mut SimulatedReader) -> Result<(), PuzzleError> {
         && setting.values.len() == 2
         && let Some(position) = reader.playthrough().control_position(0, &reader.player)
     {
-        reader.step(SceneStep::SetControl {
+        reader.perform(SceneAction::SetControl {
             control: 0,
             position: 1 - position,
         })?;

@@ -10,7 +10,7 @@ use kvs_draw::command::Command;
 use kvs_draw::player::{CommandError, Player};
 use kvs_sim::Input;
 
-use crate::playthrough::{PassageState, Playthrough, RunDiagram, SceneStep, Success};
+use crate::playthrough::{PassageState, Playthrough, RunDiagram, SceneAction, Success};
 use crate::puzzle::Attempt;
 use crate::scene::Scene;
 use crate::work::JobReport;
@@ -67,8 +67,8 @@ impl SimulatedReader {
     }
 
     /// Uses one of the scene's controls, such as the "Next" button or a slider.
-    pub fn step(&mut self, action: SceneStep) -> Result<(), CommandError> {
-        self.playthrough.step(action, &mut self.player).map(drop)
+    pub fn perform(&mut self, action: SceneAction) -> Result<(), CommandError> {
+        self.playthrough.perform(action, &mut self.player).map(drop)
     }
 
     /// Interacts with the picture of the cluster, for example to crash a server or cut a link.
@@ -81,7 +81,7 @@ impl SimulatedReader {
     /// In a scene that follows one request through the cluster, goes to the step of that request at `position`.
     pub fn show_step(&mut self, position: usize) -> Result<(), CommandError> {
         self.playthrough
-            .apply(Command::ShowStep(position), &mut self.player)
+            .apply(Command::ShowPathStep(position), &mut self.player)
             .map(drop)
     }
 

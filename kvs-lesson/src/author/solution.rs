@@ -15,7 +15,7 @@ use kvs_sim::{Input, Links};
 
 use super::error::{Mistake, PlayError};
 use super::reader::{FRAME_MS, MAX_WAIT_MS, SimulatedReader};
-use crate::playthrough::{GoalChecker, SceneStep};
+use crate::playthrough::{GoalChecker, SceneAction};
 use crate::scene::Scene;
 
 /// How long the reader takes before each click.
@@ -98,14 +98,16 @@ fn click(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, PlayErro
         // A button with a single request may compute its value from the current state, so `stage_input` handles it.
         let is_single_request = matches!(button.statements[..], [Statement::Call { .. }]);
         if !is_single_request && executes_first_lines(button, lines) {
-            reader.step(SceneStep::Press(index)).map_err(PlayError::ClickRefused)?;
+            reader
+                .perform(SceneAction::Press(index))
+                .map_err(PlayError::ClickRefused)?;
             return Ok(button.statements.len());
         }
     }
 
     let statement = &lines[0].statement;
     if let Some(action) = find_control_change(&scene, statement) {
-        reader.step(action).map_err(PlayError::ClickRefused)?;
+        reader.perform(action).map_err(PlayError::ClickRefused)?;
     } else {
         let input = stage_input(reader, statement)?;
         reader.act(input).map_err(PlayError::ClickRefused)?;
@@ -132,7 +134,7 @@ fn executes_first_lines(button: &SceneButton, lines: &[Line]) -> bool {
 }
 
 /// Finds the change of a setting or a slider that has the same effect as `statement`.
-fn find_control_change(scene: &Scene, statement: &Statement) -> Option<SceneStep> {
+fn find_control_change(scene: &Scene, statement: &Statement) -> Option<SceneAction> {
     scene.header.controls.iter().enumerate().find_map(|(index, control)| {
         let position = match (control, statement) {
             (Control::Setting(setting), Statement::Set { option, value }) if setting.option == option => {
@@ -141,7 +143,7 @@ fn find_control_change(scene: &Scene, statement: &Statement) -> Option<SceneStep
             (Control::Slider(slider), _) => slider.positions.iter().position(|(_, effect)| effect == statement)?,
             _ => return None,
         };
-        Some(SceneStep::SetControl {
+        Some(SceneAction::SetControl {
             control: index,
             position,
         })

@@ -119,7 +119,7 @@ impl TestSetup {
             &[],
         );
         // A search normally varies some options from run to run. Keep the values that the test has chosen.
-        search.settings.varied.clear();
+        search.settings.varied_options.clear();
         Ok(Search {
             first_seed: self.seed,
             runs,

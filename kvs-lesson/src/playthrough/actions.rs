@@ -1,6 +1,6 @@
 //! The methods of [`Playthrough`] that handle what a reader does in a scene.
 //!
-//! The scene's own buttons and controls produce a [`SceneStep`]. The stage and the keyboard produce a [`Command`] for
+//! The scene's own buttons and controls produce a [`SceneAction`]. The stage and the keyboard produce a [`Command`] for
 //! the player, which is passed on only if the current passage allows it. Both return [`Changes`], from which the
 //! playground knows what to redraw. `Changes` has no flag for the scene's own texts and panels, so a change to them is
 //! reported as [`Changes::PLAYBACK`].
@@ -16,14 +16,14 @@ use kvs_process::store::ClusterConfig;
 use kvs_sim::schedule::Control;
 
 use super::passages::play_if_quiet;
-use super::{ActiveGame, ExperimentStep, GoalChecker, PassageState, Playthrough, RunDiagram, Success};
+use super::{ActiveGame, ExperimentAction, GoalChecker, PassageState, Playthrough, RunDiagram, Success};
 use crate::puzzle::Turn;
 use crate::scene::FIRST_PASSAGE;
 use crate::work::JobReport;
 
 /// Something that a reader does with a scene's buttons and controls.
 #[derive(Clone, Debug, PartialEq)]
-pub enum SceneStep {
+pub enum SceneAction {
     /// Skips to the end of the passage if it is playing. Otherwise, goes to the next game, passage or part.
     Next,
     /// Goes back to the first part.
@@ -38,7 +38,7 @@ pub enum SceneStep {
     /// Presses the button with this index in the scene's header.
     Press(usize),
     /// Experiments with the safety rules of the listing.
-    Experiment(ExperimentStep),
+    Experiment(ExperimentAction),
     /// Acts in the puzzle.
     Turn(Turn),
     /// Makes a move in the ordering game.
@@ -56,35 +56,35 @@ pub enum SceneStep {
 
 impl Playthrough {
     /// Carries out an action. Does nothing if the scene doesn't currently offer it.
-    pub fn step(&mut self, action: SceneStep, player: &mut Player) -> Result<Changes, CommandError> {
+    pub fn perform(&mut self, action: SceneAction, player: &mut Player) -> Result<Changes, CommandError> {
         if self.puzzle.is_some() {
             return match action {
-                SceneStep::Experiment(action) => self.act_in_experiment(action, player),
-                SceneStep::Turn(turn) => Ok(self.take_turn(turn)),
-                SceneStep::SetControl { control, position } => self.change_puzzle_setting(control, position, player),
+                SceneAction::Experiment(action) => self.act_in_experiment(action, player),
+                SceneAction::Turn(turn) => Ok(self.take_turn(turn)),
+                SceneAction::SetControl { control, position } => self.change_puzzle_setting(control, position, player),
                 _ => Ok(Changes::default()),
             };
         }
 
         match action {
-            SceneStep::Next => self.go_to_next(player),
-            SceneStep::Back => self.restart(0, FIRST_PASSAGE, player),
-            SceneStep::Again => self.start_again(player),
-            SceneStep::ShowMe if self.has_task() => self.play_last_passage(player),
-            SceneStep::Answer(choice) => self.answer(choice, player),
-            SceneStep::Press(button) if !self.is_locked() => self.press_button(button, player),
-            SceneStep::SetControl { control, position } if !self.is_locked() => {
+            SceneAction::Next => self.go_to_next(player),
+            SceneAction::Back => self.restart(0, FIRST_PASSAGE, player),
+            SceneAction::Again => self.start_again(player),
+            SceneAction::ShowMe if self.has_task() => self.play_last_passage(player),
+            SceneAction::Answer(choice) => self.answer(choice, player),
+            SceneAction::Press(button) if !self.is_locked() => self.press_button(button, player),
+            SceneAction::SetControl { control, position } if !self.is_locked() => {
                 self.move_control(control, position, player)
             }
-            SceneStep::Experiment(action) => self.act_in_experiment(action, player),
-            SceneStep::Games => self.open_game(0, player),
-            SceneStep::Order(order_move) => {
+            SceneAction::Experiment(action) => self.act_in_experiment(action, player),
+            SceneAction::Games => self.open_game(0, player),
+            SceneAction::Order(order_move) => {
                 if let Some(active) = &mut self.active_game {
                     active.game.play(order_move);
                 }
                 Ok(Changes::default())
             }
-            SceneStep::ShowMe | SceneStep::Press(_) | SceneStep::SetControl { .. } | SceneStep::Turn(_) => {
+            SceneAction::ShowMe | SceneAction::Press(_) | SceneAction::SetControl { .. } | SceneAction::Turn(_) => {
                 Ok(Changes::default())
             }
         }
@@ -96,7 +96,7 @@ impl Playthrough {
         let may_play = !matches!(self.state, PassageState::Asking | PassageState::Waiting);
         match command {
             Command::Play | Command::Pause | Command::TogglePlay if may_play => player.apply(command),
-            Command::ShowStep(_) if !self.is_locked() => {
+            Command::ShowPathStep(_) if !self.is_locked() => {
                 // The reader is stepping along the path of a request. The player pauses at the end of that path, so
                 // check the goals now instead of waiting for another frame.
                 let changes = player.apply(command)?;
@@ -181,7 +181,7 @@ impl Playthrough {
 
         // Go straight to the task, because the captions before it describe a run with the author's settings.
         let changes = self.restart(self.part, self.current_part().last_index(), player)?;
-        let replayed = player.apply(Command::Compose(Box::new(reader_config)))?;
+        let replayed = player.apply(Command::Reconfigure(Box::new(reader_config)))?;
         player.finish_seek();
         Ok(changes.and(replayed).and(play_if_quiet(player)?))
     }
@@ -254,18 +254,18 @@ impl Playthrough {
 
         // The listing may have a switch for the same rule, which must stay in sync.
         if matches!(value.as_str(), "on" | "off") {
-            return self.act_in_experiment(ExperimentStep::Switch(setting.option, value == "on"), player);
+            return self.act_in_experiment(ExperimentAction::Switch(setting.option, value == "on"), player);
         }
         Ok(Changes::PLAYBACK)
     }
 
     /// Passes an action on to the experiment, and replays the scene if it has switched a rule.
-    fn act_in_experiment(&mut self, action: ExperimentStep, player: &mut Player) -> Result<Changes, CommandError> {
+    fn act_in_experiment(&mut self, action: ExperimentAction, player: &mut Player) -> Result<Changes, CommandError> {
         let Some(experiment) = &mut self.experiment else {
             return Ok(Changes::PLAYBACK);
         };
         let old_config = experiment.config().clone();
-        experiment.step(action)?;
+        experiment.perform(action)?;
         let new_config = experiment.config().clone();
         if new_config == old_config {
             Ok(Changes::PLAYBACK)
@@ -287,7 +287,7 @@ impl Playthrough {
 
         // Counting the change as an action hides the author's notes, which only describe the original options.
         self.has_acted = config != *player.config();
-        let replayed = player.apply(Command::Compose(Box::new(config)))?;
+        let replayed = player.apply(Command::Reconfigure(Box::new(config)))?;
         player.finish_seek();
         Ok(restarted.and(ended).and(replayed))
     }

@@ -112,7 +112,7 @@ impl RunDiagram {
             None => self.shown_len().checked_sub(1)?,
         };
         match self {
-            Self::Moves(attempt) => attempt.story().steps[step].rule.and_then(source_location),
+            Self::Moves(attempt) => attempt.story().steps[step].missed_rule_line.and_then(source_location),
             Self::Steps { found, .. } => found.steps[step].rule.clone(),
         }
     }
@@ -197,7 +197,7 @@ impl RunDiagram {
         let steps = &attempt.story().steps;
         let first = self.setup_len().max(step + 1);
         (first..steps.len())
-            .filter(|&later| steps[later].rule.is_some())
+            .filter(|&later| steps[later].missed_rule_line.is_some())
             .map(|later| self.step_name(later))
             .collect()
     }

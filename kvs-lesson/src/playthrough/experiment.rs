@@ -16,7 +16,7 @@ use crate::work::{FoundRun, JobReport, SearchJob};
 
 /// Something that a reader does in a [`RuleExperiment`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ExperimentStep {
+pub enum ExperimentAction {
     /// Switches a rule on or off.
     Switch(&'static str, bool),
     /// Starts a search for a failing run, with the current switches.
@@ -104,15 +104,15 @@ impl RuleExperiment {
     }
 
     /// Carries out an action. If the [configuration](Self::config) changes, the caller must replay the scene's own run.
-    pub(super) fn step(&mut self, action: ExperimentStep) -> Result<(), OptionError> {
+    pub(super) fn perform(&mut self, action: ExperimentAction) -> Result<(), OptionError> {
         match action {
-            ExperimentStep::Switch(rule, is_on) => self.switch(rule, is_on)?,
-            ExperimentStep::Search => {
+            ExperimentAction::Switch(rule, is_on) => self.switch(rule, is_on)?,
+            ExperimentAction::Search => {
                 self.job = Some(SearchJob::for_scene(&self.scene, &self.config, None).into());
                 self.search_state = Some(SearchState::Searching(0));
                 self.failure = None;
             }
-            ExperimentStep::Turn(turn) => {
+            ExperimentAction::Turn(turn) => {
                 if let Some((_, diagram)) = &mut self.failure {
                     diagram.take(turn);
                 }

@@ -50,11 +50,11 @@ fn find_shortfall(goal: &Statement, task_start: Time, player: &Player) -> Option
     let name = |node: &NodeId| player.names().name(*node);
     Some(match goal {
         Statement::ExpectLast { client, expected } => last_request_shortfall(*client, expected, task_start, player)?,
-        Statement::ExpectUp { node, .. } | Statement::ExpectHeld { node, .. } if !player.world().is_up(*node) => {
+        Statement::ExpectUp { node, .. } | Statement::ExpectStored { node, .. } if !player.world().is_up(*node) => {
             Shortfall::with_goal(format!("{} is down", name(node)), "to have it running")
         }
         Statement::ExpectUp { node, .. } => Shortfall::new(format!("{} is still running", name(node))),
-        Statement::ExpectHeld { node, key, values } => {
+        Statement::ExpectStored { node, key, values } => {
             let response = player.world().node(*node).as_server()?.read(key);
             let held = describe_entry(key, response.values().unwrap_or_default());
             Shortfall::with_goal(format!("{} has {held}", name(node)), &describe_entry(key, values))

@@ -33,10 +33,10 @@ mod texts;
 
 use std::rc::Rc;
 
-pub use actions::SceneStep;
+pub use actions::SceneAction;
 pub use controls::slider_clock_offset;
 pub use diagram::RunDiagram;
-pub use experiment::{ExperimentStep, RuleExperiment, SearchState};
+pub use experiment::{ExperimentAction, RuleExperiment, SearchState};
 pub use goals::GoalChecker;
 use kvs_draw::order::OrderGame;
 use kvs_sim::moves::Move;
@@ -211,7 +211,7 @@ impl Playthrough {
         self.current_part().task().is_some()
     }
 
-    /// Whether [`SceneStep::Next`] leads anywhere.
+    /// Whether [`SceneAction::Next`] leads anywhere.
     pub fn has_next(&self) -> bool {
         match self.state {
             PassageState::Playing | PassageState::Waiting => true,

@@ -19,7 +19,7 @@ impl Playthrough {
 
 /// Returns the index of the step that is shown, or `None` if the player isn't following a request.
 pub(super) fn current_step(player: &Player) -> Option<usize> {
-    player.followed().map(|followed| followed.position)
+    player.followed().map(|followed| followed.step_index)
 }
 
 /// Whether the player follows a request that still has steps to show.

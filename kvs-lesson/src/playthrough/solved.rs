@@ -39,7 +39,7 @@ impl Playthrough {
         let below = self.text_below();
         let question = self.last_question()?;
         // Compare addresses, because a scene may ask the same question twice.
-        if !below.has_reasons || !std::ptr::eq(below.question?, question) {
+        if !below.shows_explanations || !std::ptr::eq(below.question?, question) {
             return None;
         }
 

@@ -36,7 +36,7 @@ pub struct TextBelow<'a> {
     /// The index of the reader's answer.
     pub chosen: Option<usize>,
     /// Whether the explanations of the answers are shown in place of their buttons.
-    pub has_reasons: bool,
+    pub shows_explanations: bool,
     /// The scene's conclusion, which appears at the very end.
     pub conclusion: Option<&'a str>,
 }
@@ -157,7 +157,7 @@ impl<'a> TextBelow<'a> {
         let part = &scene.parts[id.part];
         let text = &part.passages[id.index].text;
         let mut below = Self {
-            has_reasons: chosen.is_some(),
+            shows_explanations: chosen.is_some(),
             ..Self::during_passage(text, chosen)
         };
         if let PassageText::Task(task) = text {

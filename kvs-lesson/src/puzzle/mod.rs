@@ -112,7 +112,7 @@ impl Puzzle {
         if let Some(line) = task_line
             && !puzzle.is_won(&play)
         {
-            let problem = LineProblem::Expected {
+            let problem = LineProblem::Mismatch {
                 expected: "moves below it that reach all goals".into(),
                 found: "that they don't".into(),
             };

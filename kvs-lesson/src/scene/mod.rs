@@ -113,7 +113,7 @@ impl Scene {
             shows_latency: self.header.shows_path,
             shows_rumors: false,
             shows_clocks: self.header.shows_clocks,
-            card: self.header.card.clone(),
+            card_fields: self.header.card.clone(),
             key: self.key.clone(),
             is_locked: false,
         }
@@ -184,7 +184,7 @@ fn order_games(schedule: &Schedule, passage: &Passage) -> Result<Vec<OrderGame>,
         player.finish_seek();
         let Some(puzzle) = order::OrderPuzzle::new(order, &player) else {
             let expected = "2 to 8 puts of different values and gets of one value, for `order`".into();
-            let problem = LineProblem::Expected {
+            let problem = LineProblem::Mismatch {
                 expected,
                 found: "another history".into(),
             };

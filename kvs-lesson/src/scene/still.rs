@@ -198,7 +198,7 @@ impl<'a> Still<'a> {
         at_end.set_follows_requests(true);
         at_end.finish_seek();
         at_end.follow_last_call(path.called);
-        let _changes = at_end.apply(Command::ShowStep(path.steps.len())).ok()?;
+        let _changes = at_end.apply(Command::ShowPathStep(path.steps.len())).ok()?;
         at_end.finish_seek();
 
         let options = without_controls(options);
@@ -308,10 +308,14 @@ impl<'a> Still<'a> {
                     panel.add(stage.draw(&Interaction::default()), height, "The cluster.".into());
                 }
                 StillKind::Figure(figure) => {
-                    let StageOptions { hidden, card, .. } = options;
+                    let StageOptions {
+                        hidden,
+                        card_fields: card,
+                        ..
+                    } = options;
                     let figure_options = FigureOptions {
                         hidden,
-                        card,
+                        card_fields: card,
                         notes,
                         mode: DisplayMode::File,
                         ..FigureOptions::new(width, self.height)

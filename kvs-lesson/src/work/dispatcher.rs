@@ -31,7 +31,8 @@ impl Dispatcher {
         })
     }
 
-    /// Takes over the search of a standalone file, which a worker has [begun](crate::workbench::WorkerTask::Begin).
+    /// Takes over the search of a standalone file, which a worker has
+    /// [begun](crate::workbench::WorkerTask::BeginFileTest).
     pub fn for_file(code: Submission, lab: Option<LabTest>, driver: Driver) -> Self {
         Self {
             search: SearchJob {

@@ -169,7 +169,14 @@ pub struct FoundStep {
 }
 
 impl From<StoryStep> for FoundStep {
-    fn from(StoryStep { text, at, rule, .. }: StoryStep) -> Self {
+    fn from(
+        StoryStep {
+            text,
+            at,
+            missed_rule_line: rule,
+            ..
+        }: StoryStep,
+    ) -> Self {
         Self {
             text,
             at: at.time,

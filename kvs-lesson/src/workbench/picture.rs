@@ -80,12 +80,12 @@ impl DebuggedRun {
         let world = if shows_disk { None } else { Some(runner.world()) };
         let cursor = StepCursor {
             stops: &stops,
-            chosen: stops[step],
+            selected: stops[step],
             circled: mistake,
             world,
         };
         let options = FigureOptions {
-            card: &header.card,
+            card_fields: &header.card,
             circle: circle.as_ref(),
             moves: moves.as_ref(),
             mode: DisplayMode::Debugger(&cursor),

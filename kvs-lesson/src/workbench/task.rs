@@ -64,7 +64,7 @@ pub enum WorkerTask {
         scenes: Vec<String>,
     },
     /// Begin to test a standalone file, with a lab's test or else with the default search.
-    Begin(Submission, Option<LabTest>),
+    BeginFileTest(Submission, Option<LabTest>),
     /// Advance the interactive cluster, and draw its next frame.
     Play(live::FrameRequest),
     /// Draw a run for the debugger.
@@ -171,7 +171,7 @@ impl WorkerTask {
                 Ok(tester) => TaskReply::Tested(tester.test_hole(&attack, &scenes, reply)?),
                 Err(error) => TaskReply::Tested(TestVerdict::Error(code_error(error)?)),
             },
-            Self::Begin(code, test) => match Tester::load(&code, library) {
+            Self::BeginFileTest(code, test) => match Tester::load(&code, library) {
                 Ok(tester) => tester.begin_file_test(test.as_ref())?,
                 Err(error) => TaskReply::Tested(TestVerdict::Error(code_error(error)?)),
             },

@@ -181,7 +181,7 @@ impl Tester {
     /// Makes `search` run the reader's code. Turns its shrinking off, because [`explain`](Self::explain) does that.
     pub(crate) fn install(&self, search: &mut Search) {
         search.settings.config = self.with_reader_code(&search.settings.config);
-        search.settings.sizes.clone_from(&self.sizes);
+        search.settings.cluster_sizes.clone_from(&self.sizes);
         search.shrinks = false;
     }
 }

@@ -173,7 +173,7 @@ impl Disk {
     }
 
     /// Whether a message that waits for `write` can be sent: the write is durable, or the disk falsely claims so.
-    pub fn admits(&self, write: WriteNumber) -> bool {
+    pub fn reports_durable(&self, write: WriteNumber) -> bool {
         self.honesty == Honesty::Lying || write <= self.durable()
     }
 

@@ -179,7 +179,7 @@ fn torn_write_keeps_a_prefix() {
 fn lying_disk_reports_unwritten_data_as_durable() {
     let mut disk = Disk::new(Honesty::Lying);
     disk.append("log", b"one");
-    assert!(disk.admits(disk.last_write()));
+    assert!(disk.reports_durable(disk.last_write()));
     disk.crash(CrashFate::Dropped, &mut Always(0));
     assert_eq!(disk.read("log"), None);
 }

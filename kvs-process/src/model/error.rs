@@ -68,7 +68,7 @@ pub enum KVStoreError {
 
 impl KVStoreError {
     /// Whether the command failed only because another command of the batch was refused.
-    pub fn is_of_batch(self) -> bool {
+    pub fn is_caused_by_batch(self) -> bool {
         matches!(self, Self::RolledBack | Self::NotRun)
     }
 }

@@ -172,7 +172,7 @@ impl<B: Commands> OperationOf<B> {
 
     /// Whether a client may split the operation into parts for several servers. The parts share one request ID, so a
     /// server can't use the ID to detect duplicates.
-    pub fn is_asked_in_parts(&self) -> bool {
+    pub fn is_splittable(&self) -> bool {
         matches!(self, Self::MGet(_) | Self::GetAll)
     }
 

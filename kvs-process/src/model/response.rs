@@ -113,7 +113,7 @@ impl KVSResponse {
             Self::Batch(results) => results
                 .iter()
                 .filter_map(BatchResult::error)
-                .find(|error| !error.is_of_batch()),
+                .find(|error| !error.is_caused_by_batch()),
             _ => None,
         }
     }

@@ -142,7 +142,7 @@ pub enum TransactionReply {
 
 impl TransactionOp {
     /// Whether users may request the operation.
-    pub fn is_of_users(&self) -> bool {
+    pub fn is_user_request(&self) -> bool {
         matches!(self, Self::Begin | Self::Commit | Self::Abort | Self::Transfer { .. })
     }
 

@@ -48,7 +48,7 @@ impl ClusterConfig {
     }
 
     fn build_client(&self, index: u32, map: &Arc<ShardMap>) -> ClientNode {
-        let options = self.own_clients.get(index as usize).unwrap_or(&self.client);
+        let options = self.client_overrides.get(index as usize).unwrap_or(&self.client);
         let router = self.build_router(index, map);
         let mut client = ClientNode::new(options.clone(), router, self.workload());
         if self.servers_run_transactions() {

@@ -65,7 +65,7 @@ impl ClusterConfig {
     /// Returns the store's default configuration. If the store offers several protocols, uses the defaults of the
     /// currently selected protocol.
     fn defaults_for_selected_protocol(&self) -> Self {
-        let mut defaults = self.with_defaults();
+        let mut defaults = self.store_defaults();
         if let Some(choice) = self.info().protocols
             && let Some(protocol) = (choice.protocol)(self.protocol.part().name)
         {

@@ -41,7 +41,7 @@ pub struct ClusterConfig {
     /// The client options, for example for retries.
     pub client: ClientOptions,
     /// Per-client overrides of `client`, by client index. Clients beyond the end of the list use `client`.
-    pub own_clients: Vec<ClientOptions>,
+    pub client_overrides: Vec<ClientOptions>,
     /// Custom display names for nodes. They don't affect what happens in a run.
     pub names: GivenNames,
     /// The latency, loss and duplication of links.
@@ -71,7 +71,7 @@ impl ClusterConfig {
             values: AnyValueType::new(KeyValue::default()),
             server: ServerOptions::default(),
             client: ClientOptions::default(),
-            own_clients: Vec::new(),
+            client_overrides: Vec::new(),
             names: GivenNames::default(),
             links: LinkOptions::default(),
             disks: DiskOptions::default(),
@@ -172,7 +172,7 @@ impl ClusterConfig {
     }
 
     /// Returns the message kinds that the value type and the protocol declare.
-    pub fn own_message_kinds(&self) -> impl Iterator<Item = &'static MessageKind> + use<> {
+    pub fn declared_message_kinds(&self) -> impl Iterator<Item = &'static MessageKind> + use<> {
         self.values
             .vocabulary()
             .messages
@@ -181,7 +181,7 @@ impl ClusterConfig {
     }
 
     /// Returns the timer names that the value type and the protocol declare.
-    pub fn own_timer_names(&self) -> impl Iterator<Item = &'static str> + use<> {
+    pub fn declared_timer_names(&self) -> impl Iterator<Item = &'static str> + use<> {
         self.values
             .vocabulary()
             .timers

@@ -26,7 +26,7 @@ impl ClusterConfig {
     pub fn promise(&self) -> String {
         let info = self.info();
         let claims = self.strongest_claims();
-        let has_default_claims = claims == self.with_defaults().strongest_claims();
+        let has_default_claims = claims == self.store_defaults().strongest_claims();
         if has_default_claims && self.has_default_protocol() && !info.promise.is_empty() {
             return info.promise.into();
         }
@@ -45,7 +45,7 @@ impl ClusterConfig {
         }
 
         let current = self.protocol.part().label;
-        let default = self.with_defaults().protocol.part().label;
+        let default = self.store_defaults().protocol.part().label;
         Introduction {
             summary: format!(
                 "{} Here, the shards use “{current}” instead of {default}.",
@@ -58,7 +58,7 @@ impl ClusterConfig {
 
     /// Whether the servers run the store's default protocol, which its handwritten texts assume.
     fn has_default_protocol(&self) -> bool {
-        self.info().protocols.is_none() || self.protocol.part() == self.with_defaults().protocol.part()
+        self.info().protocols.is_none() || self.protocol.part() == self.store_defaults().protocol.part()
     }
 }
 

@@ -215,11 +215,11 @@ impl ClusterConfig {
 
     /// Returns the store's default configuration. An unnamed configuration has no defaults, and is returned unchanged.
     #[must_use]
-    pub fn with_defaults(&self) -> Self {
+    pub fn store_defaults(&self) -> Self {
         self.store.as_ref().map_or_else(|| self.clone(), Store::config)
     }
 
-    /// Like [`with_defaults`](Self::with_defaults), but with the playground's [overrides](StoreInfo::page_options)
+    /// Like [`store_defaults`](Self::store_defaults), but with the playground's [overrides](StoreInfo::page_options)
     /// applied.
     #[must_use]
     pub fn with_page_options(&self) -> Self {

@@ -37,7 +37,7 @@ impl ClusterConfig {
 
     /// Returns the options that differ from the store's defaults, with their values.
     pub fn changes(&self) -> impl Iterator<Item = (&'static OptionSpec, OptionValue)> {
-        self.changes_since(&self.with_defaults())
+        self.changes_since(&self.store_defaults())
     }
 
     /// Returns the options whose values differ from `other`, with their values in this configuration.

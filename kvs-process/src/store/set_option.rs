@@ -75,7 +75,7 @@ impl ClusterConfig {
     /// Resets the options that the change has hidden. Otherwise they would keep values that are invisible in the
     /// playground, and missing from a shared URL.
     fn reset_hidden_options(&mut self, before: &BeforeChange) {
-        let defaults = self.with_defaults();
+        let defaults = self.store_defaults();
         for OptionEntry { component, option, .. } in &before.visible_options {
             if !self.provides(option.needs)
                 && let Some(default) = component.read(&defaults, option.name)

@@ -72,7 +72,7 @@ fn check_verdict(expected: &ExpectedVerdict, judge: &mut Judge, runner: &Runner)
     let expected_words = format!("{} {word}", expected.guarantee.name());
     Some(LineError {
         line: expected.line,
-        problem: LineProblem::Expected {
+        problem: LineProblem::Mismatch {
             expected: expected_words,
             found,
         },

@@ -22,7 +22,7 @@ mod traffic;
 
 pub use self::options::with_options;
 pub use self::paced::PacedScript;
-pub(crate) use self::paced::{PacedCue, PacedStep, paced_script, play_paced};
+pub(crate) use self::paced::{PacedCue, PacedStep, play_paced_steps, transcribe_paced_steps};
 pub use self::renumber::renumbered;
 pub(crate) use self::rerun::Rerun;
 pub(crate) use self::script::{count_events, play_script, transcribe_run};

@@ -52,7 +52,7 @@ impl EventRate {
 
         let servers = runner.config().servers as usize;
         let requests = runner.history().operations().len();
-        let causes = requests + servers + world.resumed();
+        let causes = requests + servers + world.events_resumed();
         let limit = EVENTS_MAX + BROADCASTS_PER_CAUSE * servers * causes;
         let in_flight_limit = limit + RESENDS_PER_REQUEST * servers * requests;
         let window_limit = limit * servers.min(SERVER_FACTOR_MAX);

@@ -168,7 +168,7 @@ pub fn capacity(config: &ClusterConfig) -> Option<Capacity> {
     };
     let config = &ClusterConfig {
         client,
-        own_clients: Vec::new(),
+        client_overrides: Vec::new(),
         ..config.clone()
     };
 

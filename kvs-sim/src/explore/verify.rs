@@ -33,7 +33,7 @@ fn invariant_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<Lin
 
     let violated = found.as_ref().map(|found| found.violation.name());
     let (line, name) = expected_violations(schedule).find(|(_, name)| violated != Some(*name))?;
-    let problem = LineProblem::Expected {
+    let problem = LineProblem::Mismatch {
         expected: format!("invariant \"{name}\" broken"),
         found: found.map_or_else(|| "all invariants hold".to_string(), |found| found.describe()),
     };
@@ -74,7 +74,7 @@ fn unexpected_violation(schedule: &Schedule, found: &Counterexample) -> LineErro
     let name = guarantee.map_or_else(invariant, Guarantee::name);
 
     let what = format!("{title} is broken at {}: {}", found.at, found.summary());
-    let problem = LineProblem::Unexpected {
+    let problem = LineProblem::UnexpectedViolation {
         what,
         expectation: format!("expect {name} broken"),
     };

@@ -19,7 +19,7 @@ use super::walk::{Leg, LegPurpose};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AnswerCount {
     /// The number of servers that have answered so far.
-    pub got: usize,
+    pub received: usize,
     /// The number of servers that could answer.
     pub total: usize,
     /// Whether both numbers include the asking server's own vote, for which it needs no message.
@@ -67,7 +67,7 @@ pub(super) fn count(graph: &CausalGraph<'_>, leg: &Leg) -> Option<AnswerCount> {
         answered.insert(answer.to);
     }
     Some(AnswerCount {
-        got: answered.len(),
+        received: answered.len(),
         total: asked.len(),
         includes_own,
     })

@@ -115,8 +115,8 @@ impl Narrator<'_> {
     fn describe_coordination(&self, coordination: Coordination) -> Option<String> {
         match coordination {
             Coordination::Answers { count, last, rounds } => {
-                let share = if count.got < count.total {
-                    format!("{} of {}", count.got, count.total)
+                let share = if count.received < count.total {
+                    format!("{} of {}", count.received, count.total)
                 } else if count.total == 2 {
                     "both".into()
                 } else {
@@ -161,7 +161,7 @@ impl Narrator<'_> {
         match coordination {
             // A participant in two-phase commit votes before it has the write, so the next arm's text would be wrong.
             Coordination::Answers { last, .. } if self.is_participant(last) => None,
-            Coordination::Answers { count, .. } if count.got == count.total => Some(
+            Coordination::Answers { count, .. } if count.received == count.total => Some(
                 "If all servers have the write before the reply, it survives as long as any one of them does. \
                  The price is that the slowest one holds up the reply."
                     .into(),
@@ -228,7 +228,7 @@ impl Narrator<'_> {
 
 /// Explains why a majority is enough. Returns `None` unless the answers come from most of the servers, but not all.
 fn explain_majority(count: AnswerCount, response: &KVSResponse) -> Option<String> {
-    let got = count.got;
+    let got = count.received;
     let total = count.total;
     let is_majority = 2 * got > total;
     if !is_majority || got >= total {

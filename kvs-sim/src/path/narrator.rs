@@ -393,13 +393,13 @@ fn progress_clause(progress: &StepProgress) -> Option<String> {
 fn describe_answers(receiver: &str, count: AnswerCount, purpose: LegPurpose) -> String {
     let counting = if count.includes_own { "Counting itself, " } else { "" };
     let verdict = match purpose {
-        LegPurpose::Progress if count.got < count.total => ", which is enough",
+        LegPurpose::Progress if count.received < count.total => ", which is enough",
         LegPurpose::Progress => ", and it needs them all",
         LegPurpose::Attempt | LegPurpose::Replication => "",
     };
     format!(
         "{counting}{receiver} has now heard from **{} of {}**{verdict}.",
-        count.got, count.total
+        count.received, count.total
     )
 }
 

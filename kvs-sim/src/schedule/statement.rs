@@ -79,7 +79,7 @@ pub enum Statement {
     /// Highlights the node, link or messages that this text names.
     Highlight(String),
     /// Expects that a read of `key` at this server would return `values`.
-    ExpectHeld { node: NodeId, key: Key, values: Vec<Value> },
+    ExpectStored { node: NodeId, key: Key, values: Vec<Value> },
     /// Expects that all running replicas have the same data or, if `false`, that they don't.
     ExpectAgree(bool),
     /// Expects that a server is up, or that it is down.
@@ -89,7 +89,7 @@ pub enum Statement {
     /// Expects that a node has reported an event, such as "elected leader".
     ExpectMark { mark: String, node: NodeId },
     /// Expects that `notices` are the last notifications that the client has received.
-    ExpectHeard { client: NodeId, notices: Vec<String> },
+    ExpectNotified { client: NodeId, notices: Vec<String> },
     /// Expects that a guarantee has held so far, or that it is broken.
     ExpectVerdict { guarantee: Guarantee, holds: bool },
     /// Expects that the invariant with this name is the first one that the run violates.
@@ -101,12 +101,12 @@ impl Statement {
     pub fn has_expectation(&self) -> bool {
         match self {
             Self::Call { expect, .. } => expect.is_some(),
-            Self::ExpectHeld { .. }
+            Self::ExpectStored { .. }
             | Self::ExpectAgree(_)
             | Self::ExpectUp { .. }
             | Self::ExpectLast { .. }
             | Self::ExpectMark { .. }
-            | Self::ExpectHeard { .. }
+            | Self::ExpectNotified { .. }
             | Self::ExpectVerdict { .. }
             | Self::ExpectViolation(_) => true,
             _ => false,

@@ -21,7 +21,7 @@ pub fn message_kinds(config: &ClusterConfig) -> Vec<MessageKind> {
     Message::common_kinds()
         .iter()
         .filter(is_used)
-        .chain(config.own_message_kinds())
+        .chain(config.declared_message_kinds())
         .copied()
         .collect()
 }

@@ -90,7 +90,7 @@ fn is_detected_by_replay(property: Property) -> bool {
 
 /// Checks that the random run of a seed, which has passed once, passes again and is deterministic.
 pub(super) fn check_seed(settings: &RandomRuns, seed: u64) -> Result<(), Nondeterminism> {
-    let settings = settings.with_options_of(seed);
+    let settings = settings.for_seed(seed);
     let mut observer = ();
     let mut run = RandomRun::new(&settings, seed, &mut observer);
     match run.play_fault_phase().and_then(|()| run.recover()) {

@@ -11,7 +11,7 @@ use kvs_process::store::LinkOptions;
 use kvs_process::time::{Span, Time};
 
 use super::Fails;
-use crate::edit::{PacedCue, PacedStep, count_events, paced_script, play_paced};
+use crate::edit::{PacedCue, PacedStep, count_events, play_paced_steps, transcribe_paced_steps};
 use crate::{Input, Recording};
 
 /// The total number of events that all attempts may simulate, which takes a few seconds.
@@ -81,7 +81,7 @@ impl Tightening {
         };
         // The new run may take a quarter longer to fail.
         let until = at + Span::from_us(at.as_us() / 4);
-        let mut recording = play_paced(&steps, &best.config, seed, until);
+        let mut recording = play_paced_steps(&steps, &best.config, seed, until);
 
         let at = fails(&recording, until)?;
         recording.truncate(at.into());
@@ -94,7 +94,7 @@ impl Tightening {
 
     fn keep(&mut self, recording: &Recording, at: Time) {
         self.smallest = Some(SmallestRun {
-            script: paced_script(recording, at),
+            script: transcribe_paced_steps(recording, at),
             size: RunSize::measure(recording, at),
         });
         self.attempts_since_success = 0;

@@ -97,7 +97,7 @@ impl Sim {
         } else if let KVSOperation::Transaction(op) = op {
             require(self.supports(OperationKind::Transaction), Refusal::NoTransactions)?;
             let is_supported = if self.clients_run_transactions {
-                op.is_of_users()
+                op.is_user_request()
             } else {
                 op.is_boundary()
             };

@@ -67,7 +67,7 @@ impl Story {
             };
 
             // Cite the source location of a rule only the first time that the rule comes up.
-            if let Some((file, line_number)) = step.rule.and_then(SourceLine::location)
+            if let Some((file, line_number)) = step.missed_rule_line.and_then(SourceLine::location)
                 && !cited_rules.contains(&(file, line_number))
             {
                 text += &format!(" ({file}:{line_number})");
@@ -76,7 +76,7 @@ impl Story {
 
             let mut margin = format!("{:>number_width$}.", line.numbers());
             if is_timed {
-                margin += &format!(" {:>8} ", time(step.since));
+                margin += &format!(" {:>8} ", time(step.started_at));
             }
             output.push(wrap(&margin, &text));
         }

@@ -47,7 +47,7 @@ use self::moves::MoveNarration;
 use self::naming::Naming;
 pub use self::report::Report;
 use self::servers::ServerTracker;
-pub use self::words::{field_words, token_words};
+pub use self::words::{entry_label, field_words};
 use crate::check::explain::is_small;
 use crate::explore::{Counterexample, first_violation};
 use crate::moves::Play;
@@ -96,14 +96,14 @@ pub struct StoryStep {
     /// A few short sentences. Requests and the names of rules are in backticks.
     pub text: String,
     /// The time of the step's first event.
-    pub since: Time,
+    pub started_at: Time,
     /// The moment at which the step ends. Inputs of the next step can have the same moment, so use `progress` to replay
     /// exactly up to here.
     pub at: Moment,
     /// The number of events and inputs up to the end of the step: see [`Replay::progress`](crate::Replay::progress).
     pub progress: u64,
     /// The source line at which a disabled safety rule would have acted in this step.
-    pub rule: Option<SourceLine>,
+    pub missed_rule_line: Option<SourceLine>,
 }
 
 impl Story {

@@ -133,10 +133,10 @@ impl MoveNarration {
         self.short_forms.push(caption.short_forms(&text));
         self.steps.push(StoryStep {
             text,
-            since: at.time,
+            started_at: at.time,
             at,
             progress,
-            rule: None,
+            missed_rule_line: None,
         });
     }
 
@@ -149,7 +149,7 @@ impl MoveNarration {
             names.name(suspect.node),
             suspect.mark.0
         );
-        step.rule = Some(suspect.line);
+        step.missed_rule_line = Some(suspect.line);
         self.keep_in_full(suspect.step);
     }
 

@@ -54,10 +54,10 @@ fn describe_first_event(facts: &[StoryFact], names: &Names) -> (StoryStep, usize
     let last = &facts[end - 1];
     let step = StoryStep {
         text,
-        since: facts[0].at.time,
+        started_at: facts[0].at.time,
         at: last.at,
         progress: last.progress,
-        rule,
+        missed_rule_line: rule,
     };
     (step, end)
 }
@@ -86,7 +86,7 @@ fn may_share_step(previous: &StoryFact, next: &StoryFact) -> bool {
 /// Merges two consecutive steps. Returns `None` if they have to stay separate.
 fn merge(first: &StoryStep, second: &StoryStep, names: &Names) -> Option<StoryStep> {
     // Pictures show the end of a step, so a step must end at the moment when a disabled rule would have acted.
-    if first.rule.is_some() {
+    if first.missed_rule_line.is_some() {
         return None;
     }
     let text = join_sentences(&first.text, &second.text, names);
@@ -95,7 +95,7 @@ fn merge(first: &StoryStep, second: &StoryStep, names: &Names) -> Option<StorySt
     }
     Some(StoryStep {
         text,
-        since: first.since,
+        started_at: first.started_at,
         ..*second
     })
 }

@@ -18,12 +18,12 @@ pub fn field_words(value: &FieldValue, names: &Names) -> String {
         FieldValue::Text(text) => names.replace_ids(text),
         FieldValue::Server(server) => names.name(*server).into(),
         FieldValue::Term(term) => term.number(),
-        FieldValue::Entry(entry) => token_words(entry, names),
+        FieldValue::Entry(entry) => entry_label(entry, names),
     }
 }
 
 /// Returns a label for a log entry that fits in a small box: `read`, `x=1`, or `Alice` if Alice writes her own name.
-pub fn token_words(entry: &LogEntry, names: &Names) -> String {
+pub fn entry_label(entry: &LogEntry, names: &Names) -> String {
     let Some(command) = &entry.command else {
         return "hole".into();
     };

@@ -22,7 +22,7 @@ impl World {
             SendWhen::WhenWritten => self.disk(node).last_write(),
             SendWhen::WhenSynced(write) => write,
         };
-        if self.disk(node).admits(write) {
+        if self.disk(node).reports_durable(write) {
             None
         } else {
             Some(write)
@@ -100,11 +100,14 @@ impl World {
 
 impl NodeSlot {
     fn pop_ready_message(&mut self) -> Option<ParkedMessage> {
-        self.parked.pop_front_if(|parked| self.disk.admits(parked.needs))
+        self.parked
+            .pop_front_if(|parked| self.disk.reports_durable(parked.needs))
     }
 
     fn pop_ready_timer(&mut self) -> Option<Timer> {
-        let (_, timer) = self.after_sync.pop_front_if(|(write, _)| self.disk.admits(*write))?;
+        let (_, timer) = self
+            .after_sync
+            .pop_front_if(|(write, _)| self.disk.reports_durable(*write))?;
         Some(timer)
     }
 

@@ -378,7 +378,7 @@ impl World {
 
     /// Returns how many events were postponed and later queued again, because a paused node resumed or a held message
     /// was released.
-    pub fn resumed(&self) -> usize {
+    pub fn events_resumed(&self) -> usize {
         self.events_resumed
     }
 }

@@ -103,7 +103,7 @@ fn checked_report(found: &Found, name: &str) -> Report {
     );
     // The lines of rules move with each edit of a store.
     for step in report.story.iter_mut().flat_map(|story| &mut story.steps) {
-        step.rule = None;
+        step.missed_rule_line = None;
     }
     report
 }
@@ -366,7 +366,7 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         let has_mark = |seed| {
             let (recording, until) = runs::run_of(config.clone(), seed);
             let rules = rules_missed(recording.clone(), until);
-            let safe = config.with_defaults();
+            let safe = config.store_defaults();
             let mut same = Recording::new(safe, seed);
             same.swap_tail(0, recording.inputs().into());
             assert_eq!(rules_missed(same, until), [""; 0], "{store}, seed {seed}");

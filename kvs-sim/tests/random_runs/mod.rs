@@ -562,10 +562,10 @@ fn sharded_paxos_keeps_its_invariants() {
 #[ignore = "slow: the second tier runs it"]
 fn shards_with_primaries_keep_their_invariants() {
     use kvs_core::sharding::{HANDED_OVER, INSTALLED, WRONG_SHARD};
-    use kvs_core::stores::primary_backup::{FINISHED, IN_PLACE};
+    use kvs_core::stores::primary_backup::{IN_PLACE, REACHED_TAIL};
     assert_seen(
         run("Sharded primary-backup and chain"),
-        &[FINISHED, IN_PLACE, HANDED_OVER, INSTALLED, WRONG_SHARD],
+        &[REACHED_TAIL, IN_PLACE, HANDED_OVER, INSTALLED, WRONG_SHARD],
     );
 }
 
@@ -632,7 +632,7 @@ fn sharded_causal_keeps_its_invariants() {
 fn raft_keeps_its_invariants() {
     use kvs_core::server::REPEATED;
     use kvs_core::stores::raft::{
-        ALREADY_THERE, CATCHES_UP, COMPACTED, DEPOSED, ELECTED, INSTALLED, JOINS, LEADER_HEARD, LEAVES, MISSING,
+        ALREADY_IN_LOG, CATCHES_UP, COMPACTED, DEPOSED, ELECTED, INSTALLED, JOINS, LEADER_HEARD, LEAVES, LOG_MISMATCH,
         NOT_YET_COMMITTED, OLD_TERM, OUTDATED_LOG, OVERWRITTEN, READ_WAITS, REFUSED_VOTE, RETIRED,
     };
     use kvs_process::client::REDIRECTED;
@@ -646,12 +646,12 @@ fn raft_keeps_its_invariants() {
         OLD_TERM,
     ];
     let entries = [
-        MISSING,
+        LOG_MISMATCH,
         OVERWRITTEN,
         COMPACTED,
         INSTALLED,
         READ_WAITS,
-        ALREADY_THERE,
+        ALREADY_IN_LOG,
         REPEATED,
         REDIRECTED,
     ];
@@ -700,12 +700,12 @@ fn primary_backup_keeps_its_invariants() {
 #[ignore = "slow: the second tier runs it"]
 fn primary_backup_in_a_chain_keeps_its_invariants() {
     use kvs_core::stores::primary_backup::{
-        BEHIND, ENTERED, FINISHED, GAP, IN_PLACE, INSTALLED, REFUSED, REPEATED, STUCK, VIEW_CHANGED, WITHOUT_STATE,
+        BEHIND, ENTERED, GAP, IN_PLACE, INSTALLED, REACHED_TAIL, REFUSED, REPEATED, STUCK, VIEW_CHANGED, WITHOUT_STATE,
     };
     let marks = [
         BEHIND,
         ENTERED,
-        FINISHED,
+        REACHED_TAIL,
         GAP,
         IN_PLACE,
         INSTALLED,
@@ -741,11 +741,14 @@ fn abd_keeps_its_invariants() {
 #[ignore = "slow: the second tier runs it"]
 fn linearizable_keeps_its_invariants() {
     use kvs_core::stores::paxos::{
-        ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS, LEASED, NO_LEASE, QUEUED, STALE_BALLOT, STALE_VOTE,
-        STEPPED_DOWN,
+        BEHIND, CAUGHT_UP, CHECKPOINT, FILLED_GAP, FORWARDED_TO_PROXY, LEADS, LEASED, NO_LEASE, QUEUED, STALE_BALLOT,
+        STALE_VOTE, STEPPED_DOWN,
     };
     let coverage = run("Multi-Paxos");
-    assert_seen(coverage, &[ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, FILLED, LEADS]);
+    assert_seen(
+        coverage,
+        &[FORWARDED_TO_PROXY, BEHIND, CAUGHT_UP, CHECKPOINT, FILLED_GAP, LEADS],
+    );
     assert_seen(
         coverage,
         &[LEASED, NO_LEASE, QUEUED, STALE_BALLOT, STALE_VOTE, STEPPED_DOWN],
@@ -757,7 +760,7 @@ fn linearizable_keeps_its_invariants() {
             BEHIND,
             CAUGHT_UP,
             CHECKPOINT,
-            FILLED,
+            FILLED_GAP,
             LEADS,
             LEASED,
             STALE_BALLOT,
@@ -774,11 +777,11 @@ fn versioned_keeps_its_invariants() {
         BEFORE_RESTART, CONFLICT_ON_ONLY_ATTEMPT, COPIES_POSSIBLE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE,
         NO_KEY_ON_ONLY_ATTEMPT, REQUEST_DROPPED,
     };
-    use kvs_core::stores::versioned::{ANSWER_DROPPED, COPY_DROPPED};
+    use kvs_core::stores::versioned::{COPY_DROPPED, REPLY_DROPPED};
     use kvs_process::client::{GAVE_UP, RETRIED};
     let sent = [
         REQUEST_DROPPED,
-        ANSWER_DROPPED,
+        REPLY_DROPPED,
         COPY_DROPPED,
         RETRIED,
         GAVE_UP,

@@ -86,7 +86,7 @@ pub(super) fn vary(config: &mut ClusterConfig, luck: &mut Luck, fixed: &[(&str, 
 /// Returns options to their defaults if other drawn options leave them without effect. A schedule that reports a
 /// failure would be refused with them.
 pub(super) fn reset_options_without_effect(config: &mut ClusterConfig) {
-    let defaults = config.with_defaults();
+    let defaults = config.store_defaults();
     while let Err(OptionError::NoEffect { name, .. }) = config.validate() {
         let default = defaults.option(name).unwrap_or_else(|| panic!("{name} has no effect"));
         config.set(name, &default.to_string()).expect("the default is valid");

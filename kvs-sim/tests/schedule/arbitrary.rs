@@ -245,7 +245,7 @@ fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<>
         Just(Statement::Settle),
     ];
     let expectations = prop_oneof![
-        (server.clone(), key(), values()).prop_map(|(node, key, values)| Statement::ExpectHeld { node, key, values }),
+        (server.clone(), key(), values()).prop_map(|(node, key, values)| Statement::ExpectStored { node, key, values }),
         any::<bool>().prop_map(Statement::ExpectAgree),
         (server, any::<bool>()).prop_map(|(node, up)| Statement::ExpectUp { node, up }),
         (client, expected()).prop_map(|(client, expected)| Statement::ExpectLast { client, expected }),

@@ -35,7 +35,7 @@ pub struct AnomalyExplanation {
     /// Context that is needed to understand the steps, or a note on why they are missing.
     pub background: Option<String>,
     /// A link to a shrunk run that breaks the same guarantee, if this run has too many steps to list.
-    pub small_run: Option<String>,
+    pub shrunk_run: Option<String>,
     /// The same run with an option or a store that prevents the anomaly.
     pub fix: Option<RunWithFix>,
     /// The messages that the stage highlights to explain the anomaly.
@@ -88,7 +88,7 @@ impl AnomalyExplanation {
         let small_run = small.map(|small| share::encode(&small.recording, small.at));
         Self {
             background: Some("The run is too long to list its steps.".into()),
-            small_run,
+            shrunk_run: small_run,
             ..summary
         }
     }
@@ -133,7 +133,7 @@ impl AnomalyExplanation {
             guarantee: format!("Broken guarantee: {}. {}", guarantee.title(), guarantee.meaning()),
             steps: Vec::new(),
             background: None,
-            small_run: None,
+            shrunk_run: None,
             fix: None,
             highlight: None,
             hop_labels: Vec::new(),

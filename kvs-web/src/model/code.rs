@@ -6,7 +6,7 @@
 
 use std::fmt::Write;
 
-use kvs_draw::figure::is_plain_mark;
+use kvs_draw::figure::is_redundant_mark;
 use kvs_draw::player::Player;
 use kvs_lesson::playthrough::Playthrough;
 use kvs_process::options::OptionValue;
@@ -113,7 +113,7 @@ pub fn latest(run: &GuidedPlayer) -> Option<ExecutedLine> {
 /// Returns the first line of the last step, if that step happened at the current instant.
 fn last_step_line(player: &Player) -> Option<ExecutedLine> {
     player
-        .last_step()
+        .last_step_entries()
         .iter()
         .filter(|entry| entry.time == player.now())
         .find_map(|entry| ExecutedLine::new(entry, player))
@@ -179,7 +179,7 @@ fn notable_line(step: &[TraceEntry], run: &GuidedPlayer) -> Option<ExecutedLine>
             let is_routine = message.is_periodic() || routine_from == Some(*to);
             !is_routine && is_shown(*from) && !is_hidden(run.player.names().name(*to)) && !is_hidden(&message.kind())
         }
-        TraceEvent::Marked { node, mark, .. } => is_shown(*node) && !is_plain_mark(run.player.config(), *mark),
+        TraceEvent::Marked { node, mark, .. } => is_shown(*node) && !is_redundant_mark(run.player.config(), *mark),
         TraceEvent::Delivered { to: node, .. } | TraceEvent::Fired { node, .. } => is_shown(*node),
         _ => false,
     };

@@ -11,7 +11,7 @@ const DELIMITERS: [(&str, InlineStyle); 3] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum InlineStyle {
     /// Plain text.
-    None,
+    Plain,
     /// A term that the text explains.
     Term,
     /// The name of a control, or a stressed word.
@@ -30,12 +30,12 @@ pub fn spans(text: &str) -> Vec<(InlineStyle, &str)> {
         if start >= consumed
             && let Some(span) = DelimitedSpan::parse(&text[start..])
         {
-            spans.push((InlineStyle::None, &text[consumed..start]));
+            spans.push((InlineStyle::Plain, &text[consumed..start]));
             spans.push((span.style, span.content));
             consumed = start + span.len;
         }
     }
-    spans.push((InlineStyle::None, &text[consumed..]));
+    spans.push((InlineStyle::Plain, &text[consumed..]));
     spans.retain(|(_, text)| !text.is_empty());
     spans
 }
@@ -65,15 +65,15 @@ impl<'a> DelimitedSpan<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::InlineStyle::{Code, Name, None, Term};
+    use super::InlineStyle::{Code, Name, Plain, Term};
     use super::*;
 
     #[test]
     fn marks_need_a_partner_and_do_not_count_in_code() {
         assert_eq!(
             spans("**A** *b* `c*d*`"),
-            [(Term, "A"), (None, " "), (Name, "b"), (None, " "), (Code, "c*d*")]
+            [(Term, "A"), (Plain, " "), (Name, "b"), (Plain, " "), (Code, "c*d*")]
         );
-        assert_eq!(spans("2 * 3 * 4 `é"), [(None, "2 * 3 * 4 `é")]);
+        assert_eq!(spans("2 * 3 * 4 `é"), [(Plain, "2 * 3 * 4 `é")]);
     }
 }

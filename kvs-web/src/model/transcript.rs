@@ -73,7 +73,7 @@ pub struct LogLine {
     /// When it happened.
     pub time: Time,
     /// What happened, as a sentence.
-    pub words: String,
+    pub text: String,
     /// Its category.
     pub kind: LineKind,
 }
@@ -90,7 +90,7 @@ pub fn newest_first(player: &Player, filter: Filter) -> impl Iterator<Item = Log
             let words = sentence(&describe(entry, names)?);
             Some(LogLine {
                 time: entry.time,
-                words,
+                text: words,
                 kind: kind(entry),
             })
         })
@@ -109,7 +109,7 @@ fn kind(entry: &TraceEntry) -> LineKind {
 /// All lines as text, oldest first.
 pub fn text(player: &Player, filter: Filter) -> String {
     let mut lines: Vec<String> = newest_first(player, filter)
-        .map(|line| format!("{}  {}\n", line.time, line.words))
+        .map(|line| format!("{}  {}\n", line.time, line.text))
         .collect();
     lines.reverse();
     lines.concat()

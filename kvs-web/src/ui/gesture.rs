@@ -26,7 +26,7 @@ pub enum Gesture {
     /// The browser has taken over the pointer in order to scroll.
     Cancel,
     /// A part is clicked, or Enter or Space is pressed on it.
-    Click(StagePart, InputDevice),
+    Activate(StagePart, InputDevice),
     /// A part has received the keyboard focus.
     Focus(StagePart),
 }
@@ -98,7 +98,7 @@ pub(super) fn key_on_stage(event: &KeyboardEvent) -> Option<Gesture> {
     let gesture = match key.as_str() {
         "Enter" | " " => {
             let part = part_of(event).filter(|part| *part != StagePart::Ground)?;
-            Some(Gesture::Click(part, InputDevice::Key))
+            Some(Gesture::Activate(part, InputDevice::Key))
         }
         "ArrowDown" | "ArrowRight" => {
             focus_on(&target.next_element_sibling().or_else(|| layer.first_element_child())?);

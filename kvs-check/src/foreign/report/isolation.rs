@@ -11,7 +11,7 @@ use crate::foreign::datum_table::DatumId;
 use crate::foreign::initial_values::InitialValues;
 use crate::foreign::transactions::decode_value;
 use crate::foreign::{ForeignHistory, ModelName};
-use crate::transactions::{Dependency, IsolationAnomaly, IsolationFindings, IsolationLevel, Phenomenon};
+use crate::transactions::{DependencyKind, IsolationAnomaly, IsolationFindings, IsolationLevel, Phenomenon};
 use crate::{Datum, Verdict};
 
 impl ForeignHistory {
@@ -84,7 +84,9 @@ impl ForeignHistory {
             return None;
         }
         let [read] = anomaly.steps[..] else { return None };
-        let Dependency::Read(key) = read.why else { return None };
+        let DependencyKind::Read(key) = read.why else {
+            return None;
+        };
         let reader = read.to;
         let name = self.transaction_name(reader);
         let key_name = self.key_name(key);

@@ -11,7 +11,7 @@ mod real_time;
 
 use alloc::vec::Vec;
 
-use super::anomaly::{CycleStep, IsolationAnomaly, Phenomenon, report_cycle, report_lost_update};
+use super::anomaly::{Dependency, IsolationAnomaly, Phenomenon, report_cycle, report_lost_update};
 use super::groups::Groups;
 use super::versions::{ListOrder, VersionTable, WriteVisibility};
 use super::{NONE, to_u32};
@@ -26,9 +26,9 @@ pub(super) struct KnownDependencies {
     /// The number of transactions and junctions.
     pub(super) node_count: u32,
     /// The dependencies that reads and writes show.
-    pub(super) from_data: Vec<CycleStep>,
+    pub(super) from_data: Vec<Dependency>,
     /// The additional dependencies at levels that respect real time.
-    pub(super) from_real_time: Vec<CycleStep>,
+    pub(super) from_real_time: Vec<Dependency>,
 }
 
 struct DependencyBuilder<'a> {
@@ -83,7 +83,7 @@ impl DependencyBuilder<'_> {
         if let Some(from) = self.versions.writer(version).filter(|from| *from != to) {
             self.dependencies
                 .from_data
-                .push(CycleStep::changed(from, to, self.versions.key(version)));
+                .push(Dependency::changed(from, to, self.versions.key(version)));
         }
     }
 
@@ -155,7 +155,7 @@ impl DependencyBuilder<'_> {
                 };
                 self.dependencies
                     .from_data
-                    .push(CycleStep::read(writer, reader, read.key));
+                    .push(Dependency::read(writer, reader, read.key));
 
                 // A transaction that reads a version and writes the key replaces that version.
                 let is_update = last_writer[read.key as usize] == reader && !read.misses_own_write;
@@ -235,14 +235,14 @@ impl DependencyBuilder<'_> {
         let others = targets.iter().filter(|to| **to != from);
         self.dependencies
             .from_data
-            .extend(others.map(|&to| CycleStep::missed(from, to, key)));
+            .extend(others.map(|&to| Dependency::missed(from, to, key)));
     }
 
     /// Reports a stale read if a reader missed the change of a transaction that had ended before it began.
     fn report_if_stale(&mut self, reader: u32, writer: u32, key: u32) {
         if self.versions.ends_before(writer, reader) {
-            let missed = CycleStep::missed(reader, writer, key);
-            let earlier = CycleStep::time(writer, reader);
+            let missed = Dependency::missed(reader, writer, key);
+            let earlier = Dependency::time(writer, reader);
             report_cycle(self.anomalies, Phenomenon::StaleRead, &[missed, earlier]);
         }
     }

@@ -7,7 +7,7 @@
 use alloc::vec::Vec;
 
 use super::DependencyBuilder;
-use crate::transactions::anomaly::CycleStep;
+use crate::transactions::anomaly::Dependency;
 use crate::transactions::groups::Groups;
 use crate::transactions::versions::{CommitEvidence, VersionTable};
 
@@ -52,7 +52,7 @@ impl DependencyBuilder<'_> {
     }
 
     fn add_time_dependency(&mut self, from: u32, to: u32) {
-        self.dependencies.from_real_time.push(CycleStep::time(from, to));
+        self.dependencies.from_real_time.push(Dependency::time(from, to));
     }
 
     /// Makes `writer` follow the readers of the versions that it has replaced according to real time. A write replaces
@@ -78,7 +78,7 @@ impl DependencyBuilder<'_> {
             for &reader in replaced_readers.filter(|reader| **reader != writer) {
                 self.dependencies
                     .from_real_time
-                    .push(CycleStep::missed(reader, writer, key));
+                    .push(Dependency::missed(reader, writer, key));
                 self.report_if_stale(reader, writer, key);
             }
             if !readers.get(write).is_empty() {

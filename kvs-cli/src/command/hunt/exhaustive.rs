@@ -128,7 +128,7 @@ impl ExhaustiveOptions {
 
 fn log_exploration(explored: &Exploration<Counterexample>) {
     let result = match explored.found {
-        Some(_) if explored.is_nearest => "found a violation on one of the shortest paths",
+        Some(_) if explored.is_breadth_first => "found a violation on one of the shortest paths",
         Some(_) => "found a violation",
         None if explored.is_complete => "explored all reachable states, no violation found",
         None => "reached the --states limit, no violation found so far",

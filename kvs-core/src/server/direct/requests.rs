@@ -57,7 +57,7 @@ impl DirectServer {
         cx: &mut Context<'_, Self>,
     ) {
         // The parts of a multi-key read have the same request ID, so they would be mistaken for retries.
-        let dedupes = self.options.dedupe && !request.op.is_asked_in_parts();
+        let dedupes = self.options.dedupe && !request.op.is_splittable();
         match self.served.status(request.id) {
             RequestStatus::Outdated if dedupes => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
             RequestStatus::Repeated(response) if dedupes => {

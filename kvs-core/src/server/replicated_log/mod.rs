@@ -198,7 +198,7 @@ impl<A: Agreement> ReplicatedLog<A> {
         // mistaken for retries. And if the protocol executes requests before they are decided, only the protocol knows
         // which saved responses are safe to send.
         let executes_undecided = self.agreement.applied().is_none();
-        if !request.op.is_asked_in_parts() && !executes_undecided {
+        if !request.op.is_splittable() && !executes_undecided {
             match self.machine.request_status(request) {
                 RequestStatus::New => {}
                 RequestStatus::Outdated => return cx.mark(OUTDATED, u64::from(request.id.sequence)),

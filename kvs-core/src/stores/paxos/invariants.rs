@@ -28,7 +28,7 @@ use kvs_process::time::Instant;
 
 use super::leader::Leader;
 use super::{Acceptor, AllRoles, Ballot, Message, P2a, PaxosConfig, Proposer, Replica};
-use crate::server::{ReplicatedLog, first_group};
+use crate::server::{ReplicatedLog, initial_group};
 use crate::stores::shared_invariants::{LogProtocol, ReferenceMachine, after_power_loss, agreement};
 
 /// What the checks remember about one Paxos group over the course of a run.
@@ -132,7 +132,7 @@ impl PaxosInvariants {
             f: options.f,
             nodes: nodes.clone(),
             replicas,
-            reference: ReferenceMachine::new(first_group(config, NodeId(nodes.start))),
+            reference: ReferenceMachine::new(initial_group(config, NodeId(nodes.start))),
             trusts_clocks: options.reads == ReadMode::Lease,
             ..Self::default()
         }

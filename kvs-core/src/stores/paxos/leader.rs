@@ -24,7 +24,7 @@ use super::message::SLOTS_AT_ONCE;
 use super::{Ballot, Message, P2a, PaxosConfig, PaxosNodes, Proposer, Rule, Timer, TruncatesAt};
 
 /// A new leader fills a gap: a slot for which no acceptor has reported a command.
-pub const FILLED: Mark = Mark("fills a gap with a no-op");
+pub const FILLED_GAP: Mark = Mark("fills a gap with a no-op");
 /// A vote for another ballot, or for a slot that is not in the leader's log, was ignored.
 pub const STALE_VOTE: Mark = Mark("ignored: vote from another ballot");
 /// A request waits because the window of open slots is full.
@@ -168,7 +168,7 @@ impl Leader {
     /// Proposes a command that an acceptor may have accepted in an earlier ballot, or a no-op that fills a gap.
     pub(super) fn propose_recovered(&mut self, slot: u64, command: LogCommand, cx: &mut Context<'_, Proposer>) {
         if command == LogCommand::Noop {
-            cx.mark(FILLED, slot);
+            cx.mark(FILLED_GAP, slot);
         }
         self.send_p2a(slot, command, cx);
     }

@@ -40,12 +40,12 @@ pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
 pub use all_roles::AllRoles;
 use kvs_process::process::NodeId;
 use kvs_process::status::Ballot;
-pub use leader::{FILLED, NO_LEASE, QUEUED, STALE_VOTE};
+pub use leader::{FILLED_GAP, NO_LEASE, QUEUED, STALE_VOTE};
 pub use message::{LogValue, Message, P2a, Timer};
 pub use options::{Adopts, GapBuffer, PaxosConfig, PaxosNodes, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
 pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
-pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
+pub use replica::{BEHIND, CAUGHT_UP, CHECKPOINT, FORWARDED_TO_PROXY, LOST_SNAPSHOT, Replica};
 pub use slot_order::SlotOrderEnforcer;
 
 pub use self::store::store;

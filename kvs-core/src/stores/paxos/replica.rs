@@ -33,7 +33,7 @@ pub const CHECKPOINT: Mark = Mark("writes a snapshot to disk");
 /// A replica's disk is damaged.
 pub const LOST_SNAPSHOT: Mark = Mark("its snapshot is damaged: asks another replica");
 /// A client contacted the replica directly; it forwards the request to the proxy.
-pub const ASKED: Mark = Mark("direct request: forwards it to the proxy");
+pub const FORWARDED_TO_PROXY: Mark = Mark("direct request: forwards it to the proxy");
 
 /// The prefix of the names of checkpoint files.
 const FILE_PREFIX: &str = "journal-snapshot-";
@@ -115,7 +115,7 @@ impl Agreement for Replica {
             return;
         }
 
-        cx.mark(ASKED, u64::from(request.id.sequence));
+        cx.mark(FORWARDED_TO_PROXY, u64::from(request.id.sequence));
         // Each replica uses the proxy at its own position, which spreads the replicas over the proxies.
         let proxies = &self.cluster.proxies;
         let index = self

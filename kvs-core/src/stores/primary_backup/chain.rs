@@ -34,7 +34,7 @@ use super::{Cx, Message, PrimaryBackup, REPEATED};
 use crate::storage::{MachineSnapshot, RequestStatus};
 
 /// Operations have reached the tail.
-pub const FINISHED: Mark = Mark("reached the tail: the whole chain has it");
+pub const REACHED_TAIL: Mark = Mark("reached the tail: the whole chain has it");
 
 impl PrimaryBackup {
     /// Returns the server's position in the chain of its view; the head's is 0.
@@ -174,7 +174,7 @@ impl PrimaryBackup {
             return;
         }
 
-        cx.mark(FINISHED, opn);
+        cx.mark(REACHED_TAIL, opn);
         if let Some(predecessor) = self.predecessor() {
             cx.durably().send(
                 predecessor,

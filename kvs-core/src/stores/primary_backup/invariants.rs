@@ -94,7 +94,7 @@ impl Invariant for PrimaryBackupInvariants {
     /// others.
     fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         // A shard executes these requests again on each retry, so their replies may differ.
-        let is_repeatable = request.op.is_asked_in_parts() || matches!(request.op, KVSOperation::Transaction(_));
+        let is_repeatable = request.op.is_splittable() || matches!(request.op, KVSOperation::Transaction(_));
         if (!request.op.is_write() && self.has_local_reads) || (self.is_shard && is_repeatable) {
             return Ok(());
         }

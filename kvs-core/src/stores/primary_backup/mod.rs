@@ -47,7 +47,7 @@ mod view_service;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-pub use chain::FINISHED;
+pub use chain::REACHED_TAIL;
 use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;

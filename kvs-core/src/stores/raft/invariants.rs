@@ -37,7 +37,7 @@ use kvs_process::store::invariant::{
 use super::log::Entry;
 use super::{Log, Message, Raft, RaftOptions};
 use crate::consensus::AgreementProgress;
-use crate::server::{ReplicatedLog, first_group};
+use crate::server::{ReplicatedLog, initial_group};
 use crate::stores::shared_invariants::{LogProtocol, ReferenceMachine, agreement};
 
 /// The state of a server after a step, kept for comparison with the state after its next step.
@@ -166,7 +166,7 @@ impl Invariant for RaftInvariants {
 
 impl RaftInvariants {
     pub(super) fn new(options: &RaftOptions, config: &ClusterConfig, servers: &Range<u32>) -> Self {
-        let reference = ReferenceMachine::new(first_group(config, NodeId(servers.start)));
+        let reference = ReferenceMachine::new(initial_group(config, NodeId(servers.start)));
         Self {
             servers: servers.clone(),
             first_members: Members::new(0, (servers.start..servers.end - options.spares).map(NodeId)),

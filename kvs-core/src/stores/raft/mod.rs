@@ -227,7 +227,7 @@ pub const LEADER_HEARD: Mark = Mark("no vote: still hears from a leader");
 /// A message from an earlier term was ignored.
 pub const OLD_TERM: Mark = Mark("ignored: from an earlier term");
 /// The consistency check of AppendEntries failed: the entry before the new ones is missing or has another term.
-pub const MISSING: Mark = Mark("rejected: previous log entry doesn't match");
+pub const LOG_MISMATCH: Mark = Mark("rejected: previous log entry doesn't match");
 /// Conflicting entries were replaced with the leader's.
 pub const OVERWRITTEN: Mark = Mark("deletes conflicting entries");
 /// Executed entries were replaced with a snapshot.
@@ -239,7 +239,7 @@ pub const LOST_ENTRIES: Mark = Mark("its disk is damaged: can't lead until it ha
 /// A majority has stored an entry of an earlier term, which does not commit it.
 pub const NOT_YET_COMMITTED: Mark = Mark("stored by a majority, but from an earlier term: not committed yet");
 /// A retried request was dropped: its first copy is in the log and not executed yet.
-pub const ALREADY_THERE: Mark = Mark("repeated request: already in the log");
+pub const ALREADY_IN_LOG: Mark = Mark("repeated request: already in the log");
 /// A read waits until a majority confirms that this server still leads.
 pub const READ_WAITS: Mark = Mark("read waits: asks the others whether it still leads");
 

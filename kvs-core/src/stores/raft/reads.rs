@@ -13,7 +13,7 @@ use kvs_process::replication::{LogCommand, READ_LOCALLY, ReadMode};
 use kvs_process::time::Instant;
 use serde::Serialize;
 
-use super::{ALREADY_THERE, Cx, READ_WAITS, Raft, RaftRole, Rule};
+use super::{ALREADY_IN_LOG, Cx, READ_WAITS, Raft, RaftRole, Rule};
 
 /// A read that waits until a majority has answered a heartbeat round.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -49,7 +49,7 @@ impl Raft {
     fn append_request(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
         // If retries were appended too, slow replies would cause more work, which would slow the replies even more.
         if self.is_uncommitted(request) {
-            cx.mark(ALREADY_THERE, u64::from(request.id.sequence));
+            cx.mark(ALREADY_IN_LOG, u64::from(request.id.sequence));
             return;
         }
 

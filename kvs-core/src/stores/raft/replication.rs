@@ -15,7 +15,7 @@ use kvs_process::replication::{LogCommand, Members};
 
 use super::log::{Entry, Log, Position};
 use super::{
-    AppendResult, Cx, INSTALLED, MISSING, Message, NOT_YET_COMMITTED, OLD_TERM, OVERWRITTEN, Raft, RaftRole, Rule,
+    AppendResult, Cx, INSTALLED, LOG_MISMATCH, Message, NOT_YET_COMMITTED, OLD_TERM, OVERWRITTEN, Raft, RaftRole, Rule,
     Timer,
 };
 use crate::storage::MachineSnapshot;
@@ -157,7 +157,7 @@ impl Raft {
     ) {
         let result = match self.refusal(prev) {
             Some(refused) => {
-                cx.mark(MISSING, prev.index);
+                cx.mark(LOG_MISMATCH, prev.index);
                 refused
             }
             None => {

@@ -153,7 +153,7 @@ impl Invariant for LogInvariants {
 
         // Wait with the comparison until the server's writes are on disk. Before that, a crash could undo its state
         // without any other node having seen it.
-        let is_durable = |node: &NodeId| cluster.disk(*node).admits(cluster.disk(*node).last_write());
+        let is_durable = |node: &NodeId| cluster.disk(*node).reports_durable(cluster.disk(*node).last_write());
         while let Some(index) = self.uncompared.iter().position(is_durable) {
             let node = self.uncompared.remove(index);
             if cluster.is_up(node)

@@ -34,7 +34,7 @@ use self::invariants::VersionedInvariants;
 pub use self::message::ClerkMessage;
 pub use self::options::{Insert, Rule, VersionedOptions};
 pub use self::packet_loss::PacketLossWrapper;
-pub use self::server::{ANSWER_DROPPED, CHECKED, COPY_DROPPED, VersionedServer};
+pub use self::server::{CHECKED, COPY_DROPPED, REPLY_DROPPED, VersionedServer};
 pub use self::storage::KeyValueServer;
 use crate::storage::engine::CustomEngine;
 
@@ -64,7 +64,7 @@ pub struct ConditionalPuts {
     pub clerk: ClerkOptions,
     /// The chance that each client drops its own request, by client index. Clients beyond the end of this list use
     /// [`ClerkOptions::request_loss`].
-    pub own_request_loss: Vec<Probability>,
+    pub request_loss_by_client: Vec<Probability>,
     /// A user-defined storage engine, which replaces the engine selected in `server`.
     pub engine: Option<data::CustomPart<dyn CustomEngine>>,
 }
@@ -101,7 +101,7 @@ impl StoreProtocol for ConditionalPuts {
 
     fn client(&self, _config: &ClusterConfig, index: u32, plain: ClientNode) -> ClientNode {
         let request_loss = self
-            .own_request_loss
+            .request_loss_by_client
             .get(index as usize)
             .copied()
             .unwrap_or(self.clerk.request_loss);

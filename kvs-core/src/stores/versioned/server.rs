@@ -20,7 +20,7 @@ use crate::stores::versioned::storage::KeyValueServer;
 use crate::stores::versioned::{ClerkMessage, Insert, PacketLossWrapper, Rule, VersionedOptions};
 
 /// The server has executed a request and dropped its own response.
-pub const ANSWER_DROPPED: Mark = Mark("executed, but the reply is dropped");
+pub const REPLY_DROPPED: Mark = Mark("executed, but the reply is dropped");
 /// The server has ignored a duplicate request.
 pub const COPY_DROPPED: Mark = Mark("duplicate request: ignored");
 /// The server has checked a put's version, but stores its value in a later step. This is the deliberate mistake
@@ -158,7 +158,7 @@ impl VersionedServer {
     /// what it says.
     fn respond(&self, to: NodeId, request: &Arc<Request>, result: KVSResponse, cx: &mut Context<'_, Self>) {
         if PacketLossWrapper::new(self.options.reply_loss).drops(cx) {
-            cx.mark(ANSWER_DROPPED, u64::from(request.id.sequence));
+            cx.mark(REPLY_DROPPED, u64::from(request.id.sequence));
             return;
         }
 

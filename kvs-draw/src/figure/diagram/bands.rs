@@ -70,11 +70,11 @@ impl StatusBand {
             });
         }
 
-        let field = if run.options.card.is_empty() {
+        let field = if run.options.card_fields.is_empty() {
             state.fields.first()?
         } else {
             run.options
-                .card
+                .card_fields
                 .iter()
                 .find_map(|name| state.fields.iter().find(|field| field.is_named(name)))?
         };

@@ -27,7 +27,7 @@ pub struct StepCursor<'a> {
     /// All stops, in order. A diagram in real time begins shortly before the first stop.
     pub stops: &'a [CursorStop],
     /// The stop that the cursor points at.
-    pub chosen: CursorStop,
+    pub selected: CursorStop,
     /// The stop to draw a circle around.
     pub circled: Option<CursorStop>,
     /// The world after the selected stop, which the servers' cards show. If None, no cards are drawn.
@@ -110,7 +110,7 @@ fn draw_cards(run: RunView<'_>, nodes: &[NodeId], width: f64) -> Drawing {
 impl Diagram<'_> {
     /// Draws the cursor as a line across the diagram up to `far_edge`, fades what follows it, and marks the stops.
     pub(super) fn draw_cursor(&self, canvas: &mut Canvas, cursor: &StepCursor<'_>, far_edge: f64) {
-        let along = self.axis.position(cursor.chosen.stamp());
+        let along = self.axis.position(cursor.selected.stamp());
         canvas.line(
             "stroke",
             &[self.point_at(along, MARGIN), self.point_at(along, far_edge)],

@@ -47,7 +47,7 @@ impl<'a> Events<'a> {
         let inputs = run.player.inputs_done().saturating_sub(later_inputs);
 
         let mut events = Self::default();
-        let skips_entries = range.start + run.player.first_entry() > 0;
+        let skips_entries = range.start + run.player.dropped_entries() > 0;
         if skips_entries && let Some(entry) = trace.get(range.start) {
             events.since = Stamp {
                 time: entry.time,
@@ -145,7 +145,7 @@ pub(super) struct MarkEvent {
 }
 
 /// Whether a mark only repeats what the messages in a figure already show.
-pub fn is_plain_mark(config: &ClusterConfig, mark: Mark) -> bool {
+pub fn is_redundant_mark(config: &ClusterConfig, mark: Mark) -> bool {
     [RETRIED, REDIRECTED].contains(&mark) || config.protocol.vocabulary().redundant_marks.contains(&mark)
 }
 
@@ -316,7 +316,7 @@ impl<'a> EventCollector<'a> {
     }
 
     fn add_mark(&mut self, node: NodeId, mark: Mark) {
-        if is_plain_mark(self.run.config, mark) || self.run.hides(node) {
+        if is_redundant_mark(self.run.config, mark) || self.run.hides(node) {
             return;
         }
 

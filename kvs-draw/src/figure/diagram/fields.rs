@@ -23,12 +23,12 @@ const CELL_TERM_PADDING: f64 = 3.0;
 /// Returns the fields that the scene has chosen, or the default fields if it has chosen none.
 pub(super) fn card_fields(run: RunView<'_>, node: NodeId) -> Vec<CardField> {
     let reported = run.world.node(node).status().into_fields();
-    if run.options.card.is_empty() {
+    if run.options.card_fields.is_empty() {
         return default_fields(run, node, &reported);
     }
     let chosen = run
         .options
-        .card
+        .card_fields
         .iter()
         .filter_map(|name| field_by_name(run, node, name, &reported));
 

@@ -31,7 +31,7 @@ pub use self::axis::Axis;
 pub use self::circle::{Circle, CircleTone};
 pub use self::cursor::{CursorStop, StepCursor, draw_margins};
 use self::events::TracedFlight;
-pub use self::events::is_plain_mark;
+pub use self::events::is_redundant_mark;
 pub use self::moves::{Controls, MoveOptions, TurnedPages};
 use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
 use super::faults::FaultSpan;

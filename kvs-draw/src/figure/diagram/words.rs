@@ -6,7 +6,7 @@ use kvs_process::message::Message;
 use kvs_process::model::KVSOperation;
 use kvs_process::replication::LogCommand;
 use kvs_process::status::LogEntry;
-use kvs_sim::story::token_words;
+use kvs_sim::story::entry_label;
 
 use crate::figure::RunView;
 use crate::figure::canvas::text_width;
@@ -43,7 +43,7 @@ pub(super) fn entry_words(run: RunView<'_>, entry: &LogEntry) -> String {
     let operations: Vec<_> = entry_operations(entry).collect();
     match operations[..] {
         [KVSOperation::Put(_, value)] if is_word(value.as_str()) => value.to_string(),
-        _ => token_words(entry, run.player.names()),
+        _ => entry_label(entry, run.player.names()),
     }
 }
 

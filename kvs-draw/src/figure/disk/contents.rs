@@ -13,7 +13,7 @@ use kvs_process::status::{DecodeFile, Lookup, Memory, Record};
 use kvs_sim::world::World;
 
 use super::cell::{CellStyle, RecordCell};
-use crate::disk_view::size;
+use crate::disk_view::format_size;
 use crate::figure::{RunView, restarted};
 use crate::player::StoredValue;
 
@@ -187,7 +187,7 @@ fn size_cells(disk: &Disk, names: &[&str]) -> Vec<RecordCell> {
         } else {
             CellStyle::Unsynced
         };
-        let text = format!("{name}: {}", size(content.map_or(0, <[u8]>::len)));
+        let text = format!("{name}: {}", format_size(content.map_or(0, <[u8]>::len)));
         cells.push(RecordCell {
             style,
             ..RecordCell::new(text, "")

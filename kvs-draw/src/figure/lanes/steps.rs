@@ -32,7 +32,7 @@ pub(super) fn latest_steps(run: RunView<'_>) -> Vec<LaneStep<'_>> {
 
 /// Whether the [`latest_steps`] reach back to the beginning of the run.
 pub(super) fn are_complete(run: RunView<'_>) -> bool {
-    run.player.first_entry() == 0 && run.player.trace().len() <= ENTRIES_MAX
+    run.player.dropped_entries() == 0 && run.player.trace().len() <= ENTRIES_MAX
 }
 
 /// Something that a client does or learns during a transaction.

@@ -196,7 +196,7 @@ fn bent_line(areas: &[Area], from: usize, to: usize, bend: f64) -> Vec<Point> {
     let sideways = areas[from.min(to)]
         .middle()
         .direction_to(areas[from.max(to)].middle())
-        .turned();
+        .perpendicular();
     (0..=SEGMENTS_PER_LINE)
         .map(|index| f64::from(index) / f64::from(SEGMENTS_PER_LINE))
         .map(|fraction| start.towards(end, fraction) + sideways * (4.0 * bend * fraction * (1.0 - fraction)))

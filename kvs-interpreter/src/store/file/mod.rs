@@ -66,19 +66,19 @@ impl FileHooks {
         find_server_function(file)?;
         File::expect_imports(text)?;
         file.expect_public_types()?;
-        file.skipped.clone().map_or(Ok(()), Err)
+        file.skipped_item_error.clone().map_or(Ok(()), Err)
     }
 
     pub(super) fn new(file: &File, checker: &mut TypeChecker<'_>) -> Result<Self> {
         let server = find_server_function(file)?;
         // This function is never called. Type-checking it verifies that the file's types have the required derives.
-        checker.entry("entry_derives")?;
+        checker.add_entry_point("entry_derives")?;
 
         let mut optional = |name, method: &str| {
             let called = file
                 .functions
                 .iter()
-                .find(|function| function.describes && function.name == method);
+                .find(|function| function.is_descriptive && function.name == method);
             called.map(|called| EntryPoint::new(name, called, checker)).transpose()
         };
         Ok(Self {
@@ -117,10 +117,10 @@ struct EntryPoint {
 
 impl EntryPoint {
     fn new(name: &str, called: &Function, checker: &mut TypeChecker<'_>) -> Result<Self> {
-        let function = checker.entry_at(&format!("entry_{name}"), called.at)?;
+        let function = checker.add_entry_point_at(&format!("entry_{name}"), called.at)?;
         Ok(Self {
             function,
-            result: checker.result_of(function)?,
+            result: checker.result_layout(function)?,
             at: called.at,
         })
     }

@@ -42,10 +42,10 @@ pub(crate) struct File {
     /// The entries of the `rules!` and `options!` macros.
     pub(crate) settings: Vec<SettingDecl>,
     /// The items that the reader may not change when editing an existing store, such as `fn status`.
-    pub(crate) fixed: Vec<FixedItem>,
+    pub(crate) fixed_items: Vec<FixedItem>,
     /// The error for the first item that the parser skipped because the interpreter can't run it, such as an
     /// `impl Router`. It matters only for a new store: an edit of a built-in store can use that store's compiled item.
-    pub(crate) skipped: Option<Error>,
+    pub(crate) skipped_item_error: Option<Error>,
     /// Empty unless the file is [parsed with its tests](Self::parse_with_tests).
     pub(crate) tests: Vec<TestFn>,
 }
@@ -63,17 +63,17 @@ impl File {
             imports: Vec::new(),
             public_items: Vec::new(),
             settings: Vec::new(),
-            fixed: Vec::new(),
-            skipped: None,
+            fixed_items: Vec::new(),
+            skipped_item_error: None,
             tests: Vec::new(),
         }
     }
 
     /// Fails if the reader has added or changed a [`FixedItem`], compared to those of the `original` file. Such an edit
     /// would either have no effect, or could hide a bug from the checks of the store.
-    pub(crate) fn expect_fixed(&self, original: &[FixedItem]) -> Result<()> {
+    pub(crate) fn expect_fixed_items_unchanged(&self, original: &[FixedItem]) -> Result<()> {
         let is_unchanged = |item: &FixedItem| original.iter().any(|old| old.tokens == item.tokens);
-        match self.fixed.iter().find(|item| !is_unchanged(item)) {
+        match self.fixed_items.iter().find(|item| !is_unchanged(item)) {
             Some(item) => Err(item
                 .at
                 .not_covered("a change to what routes, describes or checks a server")),

@@ -199,7 +199,7 @@ pub(crate) struct Function {
     pub(crate) is_public: bool,
     /// Whether the function only describes or checks a server, as `status` does. Such a function is type-checked only
     /// if the store has no compiled version to call instead.
-    pub(crate) describes: bool,
+    pub(crate) is_descriptive: bool,
     pub(crate) kind: FunctionKind,
     /// The enclosing `impl` or trait.
     pub(crate) owner: Option<Arc<Impl>>,

@@ -87,7 +87,7 @@ impl LatticeModel {
         let mut runs_passed = 0;
         for (seed, style) in runs {
             hunt.style = style;
-            if let Some(counterexample) = hunt.run_seen_by(seed, &mut ()) {
+            if let Some(counterexample) = hunt.run_with_observer(seed, &mut ()) {
                 return SearchOutcome {
                     runs_passed,
                     counterexample: Some(counterexample),

@@ -44,7 +44,7 @@ pub enum LiveMode {
 
 /// An action of the reader. Actions that don't apply to the current mode are ignored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Click {
+pub enum LiveAction {
     /// Starts the run over.
     Restart,
     /// Opens the run's failure in the debugger.
@@ -77,7 +77,7 @@ pub struct FrameRequest {
     /// Which of the two runs to advance.
     pub mode: LiveMode,
     /// The actions since the last picture.
-    pub clicks: Vec<Click>,
+    pub actions: Vec<LiveAction>,
     /// The wall-clock time since the last picture. `None` if the reader prefers reduced motion, in which case the run
     /// skips to its next quiet moment.
     pub elapsed_ms: Option<u32>,
@@ -92,7 +92,7 @@ pub struct LiveFrame {
     pub picture: Element,
     /// The texts and buttons around the picture.
     pub status: LiveStatus,
-    /// The answer to [`Click::Explain`].
+    /// The answer to [`LiveAction::Explain`].
     pub verdict: Option<TestVerdict>,
 }
 
@@ -146,7 +146,7 @@ impl FrameRequest {
         };
         if let Some(failure) = failure {
             frame.status.failure = Some(failure.headline());
-            if self.clicks.contains(&Click::Explain) {
+            if self.actions.contains(&LiveAction::Explain) {
                 frame.verdict = Some(failure.verdict(&tester));
             }
         }

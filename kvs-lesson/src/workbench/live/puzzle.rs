@@ -13,7 +13,7 @@ use kvs_sim::explore::{Counterexample, first_violation};
 use kvs_sim::moves::{Move, Play};
 use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement, TimerButton};
 
-use super::{Click, ClientControls, FrameRequest, LiveFrame, LiveStatus, SEED, lattice_updates};
+use super::{ClientControls, FrameRequest, LiveAction, LiveFrame, LiveStatus, SEED, lattice_updates};
 use crate::puzzle::{Attempt, Puzzle, Turn};
 use crate::words::describe_outcome;
 use crate::workbench::Tester;
@@ -74,7 +74,7 @@ impl LivePuzzle {
     /// Applies the reader's actions, and draws the diagram.
     pub(super) fn next_frame(&mut self, request: &FrameRequest, tester: &Tester) -> LiveFrame {
         let (width, height) = request.size;
-        for action in &request.clicks {
+        for action in &request.actions {
             if let Some(turn) = self.turn_for(action, width.into(), height.into()) {
                 self.take_turn(turn, tester);
             }
@@ -89,17 +89,17 @@ impl LivePuzzle {
 
     /// Translates an action on a diagram of this size. Returns `None` if it doesn't affect the run. If it only pages
     /// through a node's inbox, it is applied to the board right away.
-    fn turn_for(&mut self, action: &Click, width: f64, height: f64) -> Option<Turn> {
+    fn turn_for(&mut self, action: &LiveAction, width: f64, height: f64) -> Option<Turn> {
         match action {
-            Click::Restart => Some(Turn::Reset),
-            Click::Board(attribute, index) => Turn::press(&mut self.board, attribute, *index),
-            Click::Move(input) => Some(Turn::Move(input.clone())),
-            Click::Undo => Some(Turn::Undo(1)),
-            Click::Step(offset) => {
+            LiveAction::Restart => Some(Turn::Reset),
+            LiveAction::Board(attribute, index) => Turn::press(&mut self.board, attribute, *index),
+            LiveAction::Move(input) => Some(Turn::Move(input.clone())),
+            LiveAction::Undo => Some(Turn::Undo(1)),
+            LiveAction::Step(offset) => {
                 let (shown, _total) = self.board.progress();
                 Some(Turn::Show(shown.saturating_add_signed(*offset)))
             }
-            Click::Point(x, y) => {
+            LiveAction::Point(x, y) => {
                 let axis = self.board.draw(width, height).axis?;
                 let along_axis = if axis.runs_down { *y } else { *x };
                 let time = axis.nearest_time(along_axis.into());

@@ -15,7 +15,7 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::explore::{Counterexample, RunCheck};
 use kvs_sim::{Fate, Input, Recording, Runner};
 
-use super::{Click, FrameRequest, LiveFrame, LiveStatus, SEED, lattice_updates};
+use super::{FrameRequest, LiveAction, LiveFrame, LiveStatus, SEED, lattice_updates};
 use crate::words::sentence;
 use crate::workbench::Tester;
 use crate::workbench::failure::FailingRun;
@@ -59,9 +59,9 @@ impl LiveStage {
         // A store without timers would show nothing, so send it a first request. A scene leaves that to the reader.
         let needs_request = stage.player.next_instant().is_none() && tester.scene.is_none();
         let first_action = if needs_request {
-            Click::Stage(StagePart::Button(0))
+            LiveAction::Stage(StagePart::Button(0))
         } else {
-            Click::TogglePlay
+            LiveAction::TogglePlay
         };
         stage.handle(&first_action, tester);
         stage
@@ -69,7 +69,7 @@ impl LiveStage {
 
     /// Applies the reader's actions, lets time pass, and draws the stage.
     pub(super) fn next_frame(&mut self, request: &FrameRequest, tester: &Tester) -> LiveFrame {
-        for action in &request.clicks {
+        for action in &request.actions {
             self.handle(action, tester);
         }
         if self.failure.is_none() {
@@ -78,7 +78,7 @@ impl LiveStage {
         }
 
         let is_following_request = self.player.followed().is_some_and(|followed| followed.step().is_some());
-        if is_following_request || self.player.next_instant().is_some() || !request.clicks.is_empty() {
+        if is_following_request || self.player.next_instant().is_some() || !request.actions.is_empty() {
             self.last_active = self.player.now();
         }
 
@@ -152,28 +152,28 @@ impl LiveStage {
         }
     }
 
-    fn handle(&mut self, action: &Click, tester: &Tester) {
+    fn handle(&mut self, action: &LiveAction, tester: &Tester) {
         self.refusal = None;
         let has_ended = self.failure.is_some() || self.player.violation_stop().is_some();
-        if has_ended && *action != Click::Restart {
+        if has_ended && *action != LiveAction::Restart {
             return;
         }
 
         match action {
-            Click::Restart => *self = Self::new(tester),
-            Click::TogglePlay => self.apply(Command::TogglePlay),
-            Click::Stage(StagePart::Message(id)) => {
+            LiveAction::Restart => *self = Self::new(tester),
+            LiveAction::TogglePlay => self.apply(Command::TogglePlay),
+            LiveAction::Stage(StagePart::Message(id)) => {
                 self.resume_and_apply(Command::Input(Input::Message {
                     id: *id,
                     fate: Fate::Drop,
                 }));
             }
-            Click::Stage(part) => {
+            LiveAction::Stage(part) => {
                 if let Some(input) = part.input(&self.player, &self.stage_options(tester)) {
                     self.resume_and_apply(Command::Input(input));
                 }
             }
-            Click::Statements(text) => {
+            LiveAction::Statements(text) => {
                 match statements::parse_command(&self.player, text) {
                     // Stay at the current time instead of jumping ahead, so that the reader sees the statements run.
                     Ok(Command::Continue(recording, _)) => {

@@ -150,7 +150,7 @@ impl Invariant for ConsensusInvariants {
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         // A decision is final once its disk reports it as durable.
         self.unsynced
-            .retain(|unsynced| !cluster.disk(unsynced.node).admits(unsynced.write));
+            .retain(|unsynced| !cluster.disk(unsynced.node).reports_durable(unsynced.write));
         Ok(())
     }
 

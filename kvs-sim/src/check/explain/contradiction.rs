@@ -12,7 +12,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Names;
 
 use super::operations::{values_read, writers};
-use super::stale_read::{KnownBy, MissedWrite, find_missed_write};
+use super::stale_read::{MissedWrite, WriteEvidence, find_missed_write};
 use crate::check::isolation::{self, IsolationFailure};
 use crate::check::{Anomaly, AnomalyKind, CheckedRun, WrongRead, replicas};
 use crate::world::World;
@@ -28,7 +28,7 @@ pub enum Contradiction {
         /// The write that the read should have returned.
         write: usize,
         /// The evidence that the write had taken effect.
-        known: KnownBy,
+        known: WriteEvidence,
     },
     /// The read found several values under this key.
     Siblings(Key),
@@ -123,18 +123,18 @@ impl Contradiction {
         match *self {
             Self::Missed {
                 write,
-                known: KnownBy::Acknowledgment,
+                known: WriteEvidence::Acknowledgment,
                 ..
             }
             | Self::Refused { write, .. } => vec![write],
             Self::Missed {
                 write,
-                known: KnownBy::Read(read),
+                known: WriteEvidence::Read(read),
                 ..
             } => vec![write, read],
             Self::Missed {
                 write,
-                known: KnownBy::Effect { read, effect },
+                known: WriteEvidence::Effect { read, effect },
                 ..
             } => vec![write, read, effect],
             _ => Vec::new(),

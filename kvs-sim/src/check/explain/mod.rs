@@ -32,7 +32,7 @@ use kvs_process::options::{OptionSpec, OptionValue};
 use kvs_process::store::{ClusterConfig, Fault, Guarantee, Names, StoreInfo};
 use kvs_process::time::Time;
 pub use path::{Hop, HopRole};
-pub use stale_read::KnownBy;
+pub use stale_read::WriteEvidence;
 
 use self::experiments::Experimenter;
 use self::original::{OriginalRun, RequestRoutes};

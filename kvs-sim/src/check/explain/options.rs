@@ -18,7 +18,7 @@ pub(super) struct SuspectOption {
 /// Returns the changed options that may be the reason why a store has broken `guarantee`.
 pub(super) fn suspect_options(config: &ClusterConfig, guarantee: Guarantee) -> Vec<SuspectOption> {
     // Apply the changes one by one, because a change can add further options with defaults of their own.
-    let mut baseline = config.with_defaults();
+    let mut baseline = config.store_defaults();
     let mut suspects = Vec::new();
     for (option, value) in config.changes() {
         let Some(default) = baseline.option(option.name).filter(|default| *default != value) else {

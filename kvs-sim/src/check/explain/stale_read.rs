@@ -1,7 +1,7 @@
 //! Finds the write that a stale read should have returned.
 //!
 //! It is not enough that the read lacks some write, because that write may not have taken effect yet. There must be
-//! evidence that it had, which is a [`KnownBy`], and the value that was read must be provably older.
+//! evidence that it had, which is a [`WriteEvidence`], and the value that was read must be provably older.
 
 use alloc::vec::Vec;
 
@@ -20,7 +20,7 @@ const RECENT_OPERATIONS: usize = 32;
 
 /// The evidence that a write had taken effect before a stale read. Operations are indices into the history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum KnownBy {
+pub enum WriteEvidence {
     /// The write was acknowledged before the stale read began.
     Acknowledgment,
     /// This earlier read had already returned the written value.
@@ -38,7 +38,7 @@ pub enum KnownBy {
 pub(super) struct MissedWrite<'a> {
     pub(super) key: &'a Key,
     pub(super) write: usize,
-    pub(super) known: KnownBy,
+    pub(super) known: WriteEvidence,
 }
 
 /// Finds the most convincing write of one of the `keys` that the subject of the anomaly has missed.
@@ -78,21 +78,21 @@ pub(super) fn find_missed_write<'a>(
 
 /// Whether the evidence shows a violation of the very guarantee that the anomaly names. For example, "read your writes"
 /// calls for an acknowledged write by the reading client.
-fn fits_guarantee(operations: &[Operation], anomaly: &Anomaly, write: usize, known: KnownBy) -> bool {
+fn fits_guarantee(operations: &[Operation], anomaly: &Anomaly, write: usize, known: WriteEvidence) -> bool {
     let witness = match (anomaly.guarantee, known) {
-        (Guarantee::Linearizability, _) => return known == KnownBy::Acknowledgment,
-        (Guarantee::ReadYourWrites, KnownBy::Acknowledgment) => write,
-        (Guarantee::MonotonicReads, KnownBy::Read(read)) => read,
+        (Guarantee::Linearizability, _) => return known == WriteEvidence::Acknowledgment,
+        (Guarantee::ReadYourWrites, WriteEvidence::Acknowledgment) => write,
+        (Guarantee::MonotonicReads, WriteEvidence::Read(read)) => read,
         (Guarantee::ReadYourWrites | Guarantee::MonotonicReads, _) => return false,
-        (_, KnownBy::Acknowledgment) => write,
-        (_, KnownBy::Read(read)) => read,
-        (_, KnownBy::Effect { .. }) => return true,
+        (_, WriteEvidence::Acknowledgment) => write,
+        (_, WriteEvidence::Read(read)) => read,
+        (_, WriteEvidence::Effect { .. }) => return true,
     };
     is_same_client(&operations[witness], &operations[anomaly.subject])
 }
 
 /// Returns the replies which showed, before `read` began, that `write` had replaced the value that `read` found.
-pub(super) fn real_time_evidence(operations: &[Operation], read: usize, key: &Key, write: usize) -> Vec<KnownBy> {
+pub(super) fn real_time_evidence(operations: &[Operation], read: usize, key: &Key, write: usize) -> Vec<WriteEvidence> {
     let stale_read = &operations[read];
     let write = &operations[write];
     let is_evidence = |witness: &Operation| {
@@ -101,7 +101,7 @@ pub(super) fn real_time_evidence(operations: &[Operation], read: usize, key: &Ke
 
     let mut evidence = Vec::new();
     if is_evidence(write) {
-        evidence.push(KnownBy::Acknowledgment);
+        evidence.push(WriteEvidence::Acknowledgment);
     }
 
     let earlier_reads = operations[..read]
@@ -113,14 +113,14 @@ pub(super) fn real_time_evidence(operations: &[Operation], read: usize, key: &Ke
     for (index, earlier) in earlier_reads {
         // A read that ended before the write began must have seen another write of the same value.
         if !is_answered_by(earlier, write.called) && is_evidence(earlier) {
-            evidence.push(KnownBy::Read(index));
+            evidence.push(WriteEvidence::Read(index));
         }
     }
     evidence
 }
 
 /// Searches the anomaly's proof for a write that follows `write`, and that the client of the stale read has seen.
-fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write: usize) -> Option<KnownBy> {
+fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write: usize) -> Option<WriteEvidence> {
     let stale_read = &operations[anomaly.subject];
     let missed = &operations[write];
     if !is_stale(operations, stale_read, key, missed, missed.called) {
@@ -139,7 +139,7 @@ fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write
                 effect > write && knew_about(operations, &operations[effect], missed)
             };
             if follows_missed_write {
-                return Some(KnownBy::Effect { read, effect });
+                return Some(WriteEvidence::Effect { read, effect });
             }
         }
     }

@@ -7,7 +7,7 @@
 use alloc::vec::Vec;
 
 use kvs_check::numbers::Numbering;
-use kvs_check::transactions::{CommitStatus, CycleStep, Dependency, IsolationAnomaly, IsolationLevel, Phenomenon};
+use kvs_check::transactions::{CommitStatus, Dependency, DependencyKind, IsolationAnomaly, IsolationLevel, Phenomenon};
 use kvs_process::model::Key;
 use kvs_process::store::Names;
 
@@ -63,9 +63,9 @@ impl<'a> DependencyCycle<'a> {
         if matches!(self.anomaly.kind, Phenomenon::LostUpdate | Phenomenon::WriteSkew) {
             return;
         }
-        let is_stale = |step: &CycleStep| self.missed_write(step).is_some() && self.contradicts_real_time(step);
+        let is_stale = |step: &Dependency| self.missed_write(step).is_some() && self.contradicts_real_time(step);
         if let Some(step) = self.anomaly.steps.iter().copied().find(is_stale) {
-            self.reduce_to(Phenomenon::StaleRead, step, Dependency::Time);
+            self.reduce_to(Phenomenon::StaleRead, step, DependencyKind::Time);
         }
     }
 
@@ -75,9 +75,9 @@ impl<'a> DependencyCycle<'a> {
             return;
         }
         let is_inverted =
-            |step: &CycleStep| matches!(step.why, Dependency::Changed(_)) && self.contradicts_real_time(step);
+            |step: &Dependency| matches!(step.why, DependencyKind::Changed(_)) && self.contradicts_real_time(step);
         if let Some(step) = self.anomaly.steps.iter().copied().find(is_inverted) {
-            self.reduce_to(Phenomenon::WrongOrder, step, Dependency::Time);
+            self.reduce_to(Phenomenon::WrongOrder, step, DependencyKind::Time);
         }
     }
 
@@ -90,18 +90,18 @@ impl<'a> DependencyCycle<'a> {
             return;
         }
         if let Some(&step) = self.anomaly.steps.iter().find(|step| self.is_lost_update(step))
-            && let Dependency::Missed(key) = step.why
+            && let DependencyKind::Missed(key) = step.why
         {
-            self.reduce_to(Phenomenon::LostUpdate, step, Dependency::Changed(key));
+            self.reduce_to(Phenomenon::LostUpdate, step, DependencyKind::Changed(key));
         }
     }
 
     /// Replaces the cycle with `step` and a step in the opposite direction.
-    fn reduce_to(&mut self, phenomenon: Phenomenon, step: CycleStep, opposite: Dependency) {
+    fn reduce_to(&mut self, phenomenon: Phenomenon, step: Dependency, opposite: DependencyKind) {
         self.anomaly.kind = phenomenon;
         self.anomaly.steps = vec![
             step,
-            CycleStep {
+            Dependency {
                 from: step.to,
                 to: step.from,
                 why: opposite,
@@ -110,13 +110,13 @@ impl<'a> DependencyCycle<'a> {
     }
 
     /// Whether the transaction that must come second had already committed when the first one began.
-    fn contradicts_real_time(&self, step: &CycleStep) -> bool {
+    fn contradicts_real_time(&self, step: &Dependency) -> bool {
         let first_began = self.transaction(step.from).first_event;
         let second = self.transaction(step.to);
         matches!(second.outcome, CommitStatus::Committed { ended } if ended < first_began)
     }
 
-    fn is_lost_update(&self, step: &CycleStep) -> bool {
+    fn is_lost_update(&self, step: &Dependency) -> bool {
         let reader = self.transaction(step.from);
         let writer = self.transaction(step.to);
         let reader_writes_too = self.key(step).is_some_and(|key| reader.last_write(key).is_some());
@@ -136,7 +136,7 @@ impl<'a> DependencyCycle<'a> {
     /// Returns the operations that missed or overwrote another transaction's write, as indices into the history.
     pub(super) fn conflicts(&self) -> Vec<usize> {
         let accesses = self.anomaly.steps.iter().filter_map(|step| match step.why {
-            Dependency::Changed(_) => self.transaction(step.to).last_write(self.key(step)?),
+            DependencyKind::Changed(_) => self.transaction(step.to).last_write(self.key(step)?),
             _ => Some(self.missed_write(step)?.read),
         });
         accesses.map(|access| access.operation).collect()
@@ -147,8 +147,8 @@ impl<'a> DependencyCycle<'a> {
     }
 
     /// Returns the key that causes a dependency, or `None` if the transactions are ordered only by real time.
-    pub(super) fn key(&self, step: &CycleStep) -> Option<&Key> {
-        let (Dependency::Changed(key) | Dependency::Read(key) | Dependency::Missed(key)) = step.why else {
+    pub(super) fn key(&self, step: &Dependency) -> Option<&Key> {
+        let (DependencyKind::Changed(key) | DependencyKind::Read(key) | DependencyKind::Missed(key)) = step.why else {
             return None;
         };
         self.keys
@@ -157,9 +157,11 @@ impl<'a> DependencyCycle<'a> {
             .map(|(key, _)| *key)
     }
 
-    /// Returns the read and the write behind a [`Dependency::Missed`], or `None` for any other step.
-    pub(super) fn missed_write(&self, step: &CycleStep) -> Option<ReadWriteConflict<'_>> {
-        let Dependency::Missed(_) = step.why else { return None };
+    /// Returns the read and the write behind a [`DependencyKind::Missed`], or `None` for any other step.
+    pub(super) fn missed_write(&self, step: &Dependency) -> Option<ReadWriteConflict<'_>> {
+        let DependencyKind::Missed(_) = step.why else {
+            return None;
+        };
         let key = self.key(step)?;
         let reader = self.transaction(step.from);
         let writer = self.transaction(step.to);

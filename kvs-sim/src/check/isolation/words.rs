@@ -3,13 +3,13 @@
 //! Lost updates and writes in the wrong order have sentences of their own. Any other anomaly is described one
 //! dependency at a time. Descriptions are embedded in other sentences, so they have no final period.
 //!
-//! This file adds methods to [`DependencyCycle`]. Each [`CycleStep`] says why the transaction `from` must come before
+//! This file adds methods to [`DependencyCycle`]. Each [`Dependency`] says why the transaction `from` must come before
 //! the transaction `to`, and a `number` identifies a transaction.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_check::transactions::{CycleStep, Dependency, Phenomenon};
+use kvs_check::transactions::{Dependency, DependencyKind, Phenomenon};
 use kvs_process::model::{Key, Value};
 
 use super::cycle::{DependencyCycle, ReadWriteConflict};
@@ -37,7 +37,7 @@ impl DependencyCycle<'_> {
         let [first, .., last] = &*self.anomaly.steps else {
             return None;
         };
-        if self.anomaly.kind != Phenomenon::LostUpdate || !matches!(last.why, Dependency::Changed(_)) {
+        if self.anomaly.kind != Phenomenon::LostUpdate || !matches!(last.why, DependencyKind::Changed(_)) {
             return None;
         }
 
@@ -60,8 +60,8 @@ impl DependencyCycle<'_> {
             return None;
         };
         let (real_time, overwrite) = match (first.why, second.why) {
-            (Dependency::Time, Dependency::Changed(_)) => (first, second),
-            (Dependency::Changed(_), Dependency::Time) => (second, first),
+            (DependencyKind::Time, DependencyKind::Changed(_)) => (first, second),
+            (DependencyKind::Changed(_), DependencyKind::Time) => (second, first),
             _ => return None,
         };
 
@@ -75,14 +75,14 @@ impl DependencyCycle<'_> {
 
     fn describe_short_cycle(&self) -> String {
         let mut steps = self.anomaly.steps.clone();
-        let is_mutual = steps.len() == 2 && steps.iter().all(|step| matches!(step.why, Dependency::Missed(_)));
+        let is_mutual = steps.len() == 2 && steps.iter().all(|step| matches!(step.why, DependencyKind::Missed(_)));
         // Begin with the transaction that committed first.
         if is_mutual && self.transaction(steps[0].to).last_event < self.transaction(steps[0].from).last_event {
             steps.reverse();
         }
         if self.is_simple_stale_read() {
             // The clause about the read already says that the write came earlier.
-            steps.retain(|step| step.why != Dependency::Time);
+            steps.retain(|step| step.why != DependencyKind::Time);
         }
 
         let clauses: Vec<String> = steps.iter().map(|step| self.describe_step(step)).collect();
@@ -93,14 +93,14 @@ impl DependencyCycle<'_> {
         description
     }
 
-    fn describe_step(&self, step: &CycleStep) -> String {
+    fn describe_step(&self, step: &Dependency) -> String {
         let Some(key) = self.key(step) else {
             return format!("{} had ended when {} began", self.name(step.from), self.name(step.to));
         };
         if let Some(conflict) = self.missed_write(step) {
             return self.describe_missed_write(step, key, &conflict);
         }
-        if let Dependency::Read(_) = step.why {
+        if let DependencyKind::Read(_) = step.why {
             return self.describe_read(step, key);
         }
 
@@ -110,7 +110,7 @@ impl DependencyCycle<'_> {
         format!("the store treated {newer} as newer than {older}")
     }
 
-    fn describe_missed_write(&self, step: &CycleStep, key: &Key, conflict: &ReadWriteConflict<'_>) -> String {
+    fn describe_missed_write(&self, step: &Dependency, key: &Key, conflict: &ReadWriteConflict<'_>) -> String {
         let ReadWriteConflict { read, write } = conflict;
         let reader = self.name(step.from);
         let writer = self.name(step.to);
@@ -131,7 +131,7 @@ impl DependencyCycle<'_> {
         }
     }
 
-    fn describe_read(&self, step: &CycleStep, key: &Key) -> String {
+    fn describe_read(&self, step: &Dependency, key: &Key) -> String {
         let writer = self.name(step.from);
         let reader = self.name(step.to);
         if step.from == step.to {
@@ -172,7 +172,7 @@ impl DependencyCycle<'_> {
     }
 
     /// Says why one transaction of a cycle comes before the next one.
-    fn reason(&self, step: &CycleStep) -> String {
+    fn reason(&self, step: &Dependency) -> String {
         let Some(key) = self.key(step) else {
             return "the first ended before the second began".into();
         };
@@ -184,7 +184,7 @@ impl DependencyCycle<'_> {
         if let Some(conflict) = self.missed_write(step) {
             let found = value_or_nothing(key, conflict.read.value);
             format!("the first read {found} and missed the second's {}", change(step.to))
-        } else if let Dependency::Read(_) = step.why {
+        } else if let DependencyKind::Read(_) = step.why {
             format!("the second saw the first's {}", change(step.from))
         } else {
             format!(

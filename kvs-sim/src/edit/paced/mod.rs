@@ -19,8 +19,8 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::playback::play_paced;
-pub(crate) use self::transcribe::paced_script;
+pub(crate) use self::playback::play_paced_steps;
+pub(crate) use self::transcribe::transcribe_paced_steps;
 use super::step::ScriptStep;
 use crate::{Fate, Input, Pattern, Recording};
 
@@ -33,13 +33,13 @@ pub struct PacedScript(Vec<PacedStep>);
 impl PacedScript {
     /// Transcribes a run up to `until`.
     pub fn new(recording: &Recording, until: Time) -> Self {
-        Self(without_waits_for_own_sends(paced_script(recording, until)))
+        Self(without_waits_for_own_sends(transcribe_paced_steps(recording, until)))
     }
 
     /// Plays the script up to `until`, with the latencies and timeouts that `seed` produces. Skips the steps that are
     /// impossible in the new run.
     pub fn play(&self, config: &ClusterConfig, seed: u64, until: Time) -> Recording {
-        play_paced(&self.0, config, seed, until)
+        play_paced_steps(&self.0, config, seed, until)
     }
 }
 

@@ -19,7 +19,7 @@ use crate::world::Moment;
 use crate::{Pattern, Recording};
 
 /// Plays `steps` in a new run up to `until`. Skips impossible inputs, and stops if an election or message never comes.
-pub(crate) fn play_paced(steps: &[PacedStep], config: &ClusterConfig, seed: u64, until: Time) -> Recording {
+pub(crate) fn play_paced_steps(steps: &[PacedStep], config: &ClusterConfig, seed: u64, until: Time) -> Recording {
     let mut playback = PacedPlayback {
         run: Rerun::guarded(Recording::new(config.clone(), seed)),
         config,

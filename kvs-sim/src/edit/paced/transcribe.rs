@@ -14,7 +14,7 @@ use crate::world::Moment;
 use crate::{Input, Operation, Pattern, Recording};
 
 /// Transcribes the inputs and elections of a run up to `until`.
-pub(crate) fn paced_script(recording: &Recording, until: Time) -> Vec<PacedStep> {
+pub(crate) fn transcribe_paced_steps(recording: &Recording, until: Time) -> Vec<PacedStep> {
     let mut run = Rerun::guarded(recording.clone());
     let mut timeline = Vec::new();
     let mut sent = Vec::new();

@@ -62,7 +62,7 @@ pub fn explore(
         found: exploration
             .found
             .map(|(state, violation)| state.to_counterexample(config, violation)),
-        is_nearest: exploration.is_nearest,
+        is_breadth_first: exploration.is_breadth_first,
         is_vacuous: !has_answer.get(),
     }
 }

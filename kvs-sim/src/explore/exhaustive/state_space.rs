@@ -55,7 +55,7 @@ pub struct Exploration<Found> {
     pub found: Option<Found>,
     /// Whether the search has stayed breadth-first, so that no match is closer to the first state. False if the queue
     /// has outgrown [`SearchLimits::breadth`].
-    pub is_nearest: bool,
+    pub is_breadth_first: bool,
     /// Whether there was nothing to check, because no request was answered in any state. Only
     /// [`explore`](super::explore) sets this.
     pub is_vacuous: bool,
@@ -70,7 +70,7 @@ impl<Found> Exploration<Found> {
             max_depth: 0,
             is_complete: false,
             found: None,
-            is_nearest: true,
+            is_breadth_first: true,
             is_vacuous: false,
         }
     }
@@ -140,7 +140,7 @@ pub fn search<S: StateSpace, Match>(
             queue.pop_front()
         };
         let Some(next) = next else { break };
-        exploration.is_nearest &= !is_queue_full;
+        exploration.is_breadth_first &= !is_queue_full;
         if let Some(found) = find_match(&next.state) {
             exploration.found = Some((next.state, found));
             return exploration;

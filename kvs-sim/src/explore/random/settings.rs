@@ -97,9 +97,9 @@ pub struct RandomRuns {
     /// survives.
     pub checks_progress: bool,
     /// The store options that some runs change: see [`Self::varying_all_but`].
-    pub varied: Vec<&'static OptionSpec>,
+    pub varied_options: Vec<&'static OptionSpec>,
     /// Numbers of servers to try besides the one in `config`. Together, they get half of the runs.
-    pub sizes: Vec<u32>,
+    pub cluster_sizes: Vec<u32>,
 }
 
 impl RandomRuns {
@@ -120,8 +120,8 @@ impl RandomRuns {
             target: CheckTarget::Claims,
             checks_invariants: true,
             checks_progress: true,
-            varied: Vec::new(),
-            sizes: Vec::new(),
+            varied_options: Vec::new(),
+            cluster_sizes: Vec::new(),
         }
     }
 
@@ -168,22 +168,22 @@ impl RandomRuns {
     }
 
     /// Like [`Self::run`], but skips the tiny runs, and reports each event to `observer`.
-    pub fn run_seen_by(&self, seed: u64, observer: &mut dyn Observer) -> Option<Counterexample> {
-        let settings = self.with_options_of(seed);
+    pub fn run_with_observer(&self, seed: u64, observer: &mut dyn Observer) -> Option<Counterexample> {
+        let settings = self.for_seed(seed);
         let failure = settings.simulate(seed, CheckScope::SafetyAndProgress, observer, &mut Tally::default())?;
         Some(failure.counterexample)
     }
 
     /// Like [`Self::run`], but skips the tiny runs and the progress check.
     pub(crate) fn run_for_safety(&self, seed: u64) -> Option<Counterexample> {
-        let settings = self.with_options_of(seed);
+        let settings = self.for_seed(seed);
         let failure = settings.simulate(seed, CheckScope::SafetyOnly, &mut (), &mut Tally::default())?;
         Some(failure.counterexample)
     }
 
     /// Like [`Self::run`], but also records in `tally` what the run has tested. Tiny runs aren't recorded.
     pub(crate) fn run_counted(&self, seed: u64, scope: CheckScope, tally: &mut Tally) -> Option<FailedRun> {
-        let settings = self.with_options_of(seed);
+        let settings = self.for_seed(seed);
         let failure = settings.simulate(seed, scope, &mut (), tally);
         if failure
             .as_ref()

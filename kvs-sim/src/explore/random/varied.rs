@@ -28,22 +28,22 @@ impl RandomRuns {
                 && config.has_effect(option)
                 && !set_by_user.iter().any(|name| name.eq_ignore_ascii_case(option.name))
         };
-        self.varied = config.options().map(|(option, _)| option).filter(may_vary).collect();
+        self.varied_options = config.options().map(|(option, _)| option).filter(may_vary).collect();
         self
     }
 
     /// Returns these settings with the store options and the number of servers that `seed` uses.
-    pub fn with_options_of(&self, seed: u64) -> Cow<'_, Self> {
+    pub fn for_seed(&self, seed: u64) -> Cow<'_, Self> {
         let block = seed.saturating_sub(1) / SEEDS_PER_BLOCK;
-        let varies_options = !self.varied.is_empty() && !block.is_multiple_of(2);
-        if !varies_options && self.sizes.is_empty() {
+        let varies_options = !self.varied_options.is_empty() && !block.is_multiple_of(2);
+        if !varies_options && self.cluster_sizes.is_empty() {
             return Cow::Borrowed(self);
         }
 
         // The seed is reversed so that this generator doesn't repeat the numbers of the run's own generator.
         let mut random = RunRng::new(seed.reverse_bits());
         let mut settings = self.clone();
-        if let Some(&servers) = random.choose(&self.sizes)
+        if let Some(&servers) = random.choose(&self.cluster_sizes)
             && random.one_in(2)
         {
             settings.config = self.config.with_servers(servers).unwrap_or(settings.config);
@@ -56,7 +56,7 @@ impl RandomRuns {
 
     /// Draws new values for about three quarters of the varied options.
     fn vary_options(&self, config: &mut ClusterConfig, random: &mut RunRng) {
-        for option in &self.varied {
+        for option in &self.varied_options {
             if random.one_in(4) {
                 continue;
             }
@@ -74,7 +74,7 @@ impl RandomRuns {
     /// Resets each varied option of a counterexample to its original value, if the safety violation stays the same.
     pub(crate) fn restore_original_options(&self, mut found: Counterexample) -> Counterexample {
         let varied_config = found.recording.config.clone();
-        for option in &self.varied {
+        for option in &self.varied_options {
             if let Some(replayed) = self.replay_with_original(option, &found)
                 && replayed.violation == found.violation
                 && replayed.at == found.at
@@ -107,7 +107,7 @@ impl RandomRuns {
     pub fn describe_varied_options(&self, counterexample: &Counterexample) -> Option<String> {
         let mut changes = Vec::new();
         for (option, value) in counterexample.recording.config.changes_since(&self.config) {
-            if self.varied.iter().any(|varied| varied.name == option.name) {
+            if self.varied_options.iter().any(|varied| varied.name == option.name) {
                 changes.push(format!("`{}={value}`", option.name));
             }
         }

@@ -39,7 +39,7 @@ impl Cursor<'_> {
         if self.take_word("heard") {
             let client = self.client()?;
             let notices = self.notices()?;
-            return Ok(Statement::ExpectHeard { client, notices });
+            return Ok(Statement::ExpectNotified { client, notices });
         }
         if let Some(guarantee) = self.peek_word().and_then(Guarantee::named) {
             self.advance();
@@ -94,7 +94,7 @@ impl Cursor<'_> {
 
         let key = self.key()?;
         self.expect_sign("=")?;
-        Ok(Statement::ExpectHeld {
+        Ok(Statement::ExpectStored {
             node,
             key,
             values: self.values()?,

@@ -182,7 +182,9 @@ impl Cursor<'_> {
 
     /// Returns the kind of message that `word` names, ignoring case.
     pub(super) fn message_kind(&self, word: &str) -> Option<Arc<str>> {
-        let mut known = Message::common_kinds().iter().chain(self.config().own_message_kinds());
+        let mut known = Message::common_kinds()
+            .iter()
+            .chain(self.config().declared_message_kinds());
         if let Some(kind) = known.find(|kind| kind.name.eq_ignore_ascii_case(word)) {
             return Some(kind.name.into());
         }
@@ -198,7 +200,7 @@ impl Cursor<'_> {
     /// Parses the name of a timer, ignoring case.
     pub(super) fn timer(&mut self) -> Parsed<Arc<str>> {
         let mut known = [ClientTimer::NAMES, sharding::Timer::NAMES].concat();
-        known.extend(self.config().own_timer_names());
+        known.extend(self.config().declared_timer_names());
         let accepts_any_name = self.has_unlisted_kinds();
 
         let expected = format!("a timer ({})", timer_names(self.config()).join(", "));

@@ -88,7 +88,7 @@ impl fmt::Display for NamedStatement<'_> {
             Statement::Note { node, text } => write!(f, "note {} {}", name(node), in_quotes(text)),
             Statement::Highlight(target) => write!(f, "highlight {target}"),
 
-            Statement::ExpectHeld { node, key, values } => {
+            Statement::ExpectStored { node, key, values } => {
                 write!(f, "expect {} {key} = {}", name(node), DisplayValues(values))
             }
             Statement::ExpectAgree(true) => f.write_str("expect agree"),
@@ -107,7 +107,7 @@ impl fmt::Display for NamedStatement<'_> {
                 )
             }
             Statement::ExpectViolation(id) => write!(f, "expect invariant {} broken", quoted(id)),
-            Statement::ExpectHeard { client, notices } => {
+            Statement::ExpectNotified { client, notices } => {
                 write!(f, "expect heard {}", name(client))?;
                 if notices.is_empty() {
                     return f.write_str(" nothing");

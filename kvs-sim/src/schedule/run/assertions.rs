@@ -85,17 +85,17 @@ impl RunState<'_> {
     /// guarantees and invariants, which are checked elsewhere.
     pub fn check(&self, statement: &Statement) -> Result<(), LineProblem> {
         match statement {
-            Statement::ExpectHeld { node, key, values } => self.expect_held(*node, key, values),
+            Statement::ExpectStored { node, key, values } => self.expect_stored(*node, key, values),
             Statement::ExpectAgree(agree) => self.expect_agreement(*agree),
             Statement::ExpectUp { node, up } => self.expect_up(*node, *up),
             Statement::ExpectLast { client, expected } => self.expect_last(*client, expected),
             Statement::ExpectMark { mark, node } => self.expect_mark(mark, *node),
-            Statement::ExpectHeard { client, notices } => self.expect_heard(*client, notices),
+            Statement::ExpectNotified { client, notices } => self.expect_notified(*client, notices),
             _ => Ok(()),
         }
     }
 
-    fn expect_held(&self, node: NodeId, key: &Key, values: &[Value]) -> Result<(), LineProblem> {
+    fn expect_stored(&self, node: NodeId, key: &Key, values: &[Value]) -> Result<(), LineProblem> {
         let expected = DisplayValues(values).to_string();
         let found = match self.world.node(node).as_server() {
             Some(server) if self.world.is_up(node) => {
@@ -167,7 +167,7 @@ impl RunState<'_> {
 
     /// Checks that the client's notifications end with `expected`. If `expected` is empty, the client must not have
     /// received any.
-    fn expect_heard(&self, client: NodeId, expected: &[String]) -> Result<(), LineProblem> {
+    fn expect_notified(&self, client: NodeId, expected: &[String]) -> Result<(), LineProblem> {
         let received = self
             .observed
             .notices

@@ -192,12 +192,12 @@ impl<'a> Interpreter<'a> {
             Statement::Ask { question, answers } => self.ask(question, answers, line.number, observer),
             Statement::Set { option, value } => self.rerun_with_option(&option, &value),
 
-            Statement::ExpectHeld { .. }
+            Statement::ExpectStored { .. }
             | Statement::ExpectAgree(_)
             | Statement::ExpectUp { .. }
             | Statement::ExpectLast { .. }
             | Statement::ExpectMark { .. }
-            | Statement::ExpectHeard { .. } => self.check_state(&line.statement),
+            | Statement::ExpectNotified { .. } => self.check_state(&line.statement),
             Statement::ExpectVerdict { guarantee, holds } => {
                 self.verdicts.push(ExpectedVerdict {
                     line: line.number,

@@ -84,7 +84,7 @@ pub enum LineProblem {
     Option(#[from] OptionError),
     /// The line's expectation was not met.
     #[error("expected {expected}, found {found}")]
-    Expected {
+    Mismatch {
         /// The expected result.
         expected: String,
         /// The actual result.
@@ -92,7 +92,7 @@ pub enum LineProblem {
     },
     /// An invariant or a guarantee of the store is broken, and no line expects that.
     #[error("{what}; if this is intended, add the line `{expectation}`")]
-    Unexpected {
+    UnexpectedViolation {
         /// A description of the violation.
         what: String,
         /// The `expect` line that would declare the violation as intended.
@@ -159,7 +159,7 @@ pub enum LineProblem {
 
 impl LineProblem {
     pub(super) fn mismatch(expected: impl Into<String>, found: impl Into<String>) -> Self {
-        Self::Expected {
+        Self::Mismatch {
             expected: expected.into(),
             found: found.into(),
         }

@@ -18,7 +18,7 @@ use std::rc::Rc;
 
 use kvs_draw::command::Command;
 use kvs_draw::player::{Changes, CommandError, Player};
-use kvs_lesson::playthrough::{PassageState, Playthrough, SceneStep};
+use kvs_lesson::playthrough::{PassageState, Playthrough, SceneAction};
 use kvs_lesson::work::{FoundRun, JobReport};
 use kvs_process::store::{Catalog, Figure};
 
@@ -29,9 +29,9 @@ use super::zoo::opening::{ExperimentButton, Opening, preset_start};
 use super::zoo::swap::PreviousStore;
 
 /// A user's action or a worker's report that the [`GuidedPlayer`] handles itself, unlike a [`Command`] for the player.
-pub enum GuideStep {
+pub enum GuideEvent {
     /// The reader has used one of the scene's controls.
-    Scene(SceneStep),
+    Scene(SceneAction),
     /// The scene's search for a counterexample has made progress.
     Searched(JobReport),
     /// Sets whether runs stop when a guarantee breaks.
@@ -143,14 +143,14 @@ impl GuidedPlayer {
     fn apply_in_free_play(&mut self, command: Command) -> Result<Changes, CommandError> {
         let command = self.along_path(command);
         let is_action = command.is_action();
-        let shows_path_step = matches!(command, Command::ShowStep(_));
+        let shows_path_step = matches!(command, Command::ShowPathStep(_));
         let was_following = self.player.followed().is_some();
         let was_example = self.example().is_some();
-        let switches_store = matches!(command, Command::Compose(_));
+        let switches_store = matches!(command, Command::Reconfigure(_));
         let old_config = self.player.config().clone();
 
         let mut changes = match command {
-            Command::Compose(store) => self.switch_store(*store)?,
+            Command::Reconfigure(store) => self.switch_store(*store)?,
             command => self.player.apply(command)?,
         };
 
@@ -189,8 +189,8 @@ impl GuidedPlayer {
             return command;
         };
         match command {
-            Command::StepForward if followed.step().is_some() => Command::ShowStep(followed.position + 1),
-            Command::StepBack => Command::ShowStep(followed.position.saturating_sub(1)),
+            Command::StepForward if followed.step().is_some() => Command::ShowPathStep(followed.step_index + 1),
+            Command::StepBack => Command::ShowPathStep(followed.step_index.saturating_sub(1)),
             command => command,
         }
     }
@@ -205,7 +205,7 @@ impl GuidedPlayer {
         }
         match self.player.followed().filter(|followed| followed.step().is_some()) {
             // An index past the last step shows the conclusion.
-            Some(followed) => self.player.apply(Command::ShowStep(followed.path.steps.len())),
+            Some(followed) => self.player.apply(Command::ShowPathStep(followed.path.steps.len())),
             None => Ok(Changes::default()),
         }
     }
@@ -243,35 +243,35 @@ impl GuidedPlayer {
     }
 
     /// Handles a user's action or a worker's report.
-    pub fn handle_event(&mut self, event: GuideStep) -> Result<Changes, CommandError> {
+    pub fn handle_event(&mut self, event: GuideEvent) -> Result<Changes, CommandError> {
         match event {
-            GuideStep::Scene(step) => {
+            GuideEvent::Scene(step) => {
                 if let Some(playthrough) = &mut self.playthrough {
-                    return playthrough.step(step, &mut self.player);
+                    return playthrough.perform(step, &mut self.player);
                 }
             }
-            GuideStep::Searched(report) => {
+            GuideEvent::Searched(report) => {
                 if let Some(playthrough) = &mut self.playthrough {
                     playthrough.report(report);
                 }
             }
-            GuideStep::StopAtAnomalies(stops) => {
+            GuideEvent::StopAtAnomalies(stops) => {
                 self.stops_at_anomalies = stops;
                 self.sync_stop_setting();
             }
-            GuideStep::Explained(report) => self.complete_explanation(report),
-            GuideStep::ReturnToAnomaly => {
+            GuideEvent::Explained(report) => self.complete_explanation(report),
+            GuideEvent::ReturnToAnomaly => {
                 let changes = self.player.return_to_anomaly();
                 self.update_explanation();
                 return Ok(changes);
             }
-            GuideStep::ShowExample(found) => return self.show_example(found),
-            GuideStep::FollowRequests(follows) => {
+            GuideEvent::ShowExample(found) => return self.show_example(found),
+            GuideEvent::FollowRequests(follows) => {
                 self.wants_to_follow_requests = follows;
                 self.player.set_follows_requests(follows);
             }
-            GuideStep::RunExperiment(experiment) => return self.run_experiment(&experiment.statements),
-            GuideStep::OpenStore(name) => {
+            GuideEvent::RunExperiment(experiment) => return self.run_experiment(&experiment.statements),
+            GuideEvent::OpenStore(name) => {
                 if let Some(store) = self.catalog.find(name) {
                     return self.open(&preset_start(&store, &self.catalog));
                 }

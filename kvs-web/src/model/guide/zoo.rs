@@ -23,7 +23,7 @@ impl GuidedPlayer {
         let is_same_kind = old.name() == config.name() && old.workload() == config.workload();
         if is_same_kind && old.servers == config.servers {
             // With the same nodes and requests, the player can repeat the run message by message.
-            return self.player.apply(Command::Compose(Box::new(config)));
+            return self.player.apply(Command::Reconfigure(Box::new(config)));
         }
 
         config.validate()?;

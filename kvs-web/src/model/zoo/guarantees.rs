@@ -84,7 +84,7 @@ pub fn availability(config: &ClusterConfig) -> Option<AvailabilityClaim> {
 }
 
 /// Says what a claim means, and which faults end it.
-pub fn fine_print(claim: &Claim) -> String {
+pub fn describe_claim(claim: &Claim) -> String {
     let conditions: Vec<&str> = claim.ended_by.iter().map(|fault| fault.condition()).collect();
     let meaning = claim.guarantee.meaning();
     if conditions.is_empty() {

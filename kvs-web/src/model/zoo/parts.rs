@@ -35,7 +35,7 @@ pub struct PartChoice {
     /// The part's name in Rust, or a number of shards or replicas.
     pub name: String,
     /// A sentence that describes the part. Empty for a number.
-    pub about: String,
+    pub description: String,
     /// Whether this is the store's current part.
     pub is_chosen: bool,
     /// The store with this part, or why it doesn't fit.
@@ -165,7 +165,7 @@ impl<'a> StoreType<'a> {
         let is_chosen = name == self.name(slot);
         PartChoice {
             name: name.into(),
-            about: description.unwrap_or_default().into(),
+            description: description.unwrap_or_default().into(),
             is_chosen,
             store: if is_chosen { Ok(self.config.clone()) } else { store },
         }
@@ -190,7 +190,7 @@ impl<'a> StoreType<'a> {
     }
 
     fn with_values(&self, values: ValueKind) -> Result<ClusterConfig, PartError> {
-        if self.parts.backend.takes(values) {
+        if self.parts.backend.supports(values) {
             return self.build(Composition { values, ..self.parts });
         }
         Err(match (values, self.parts.values) {
@@ -206,7 +206,7 @@ impl<'a> StoreType<'a> {
     fn with_backend(&self, backend: BackendKind) -> Result<ClusterConfig, PartError> {
         let mut candidates = [self.parts.values].into_iter().chain(ValueKind::in_menu());
         let values = candidates
-            .find(|values| backend.takes(*values))
+            .find(|values| backend.supports(*values))
             .unwrap_or(self.parts.values);
         self.build(Composition {
             values,
@@ -271,7 +271,7 @@ impl<'a> StoreType<'a> {
         }
         // Keep a router that the reader has chosen, if it is the proxy or has replicas to choose among.
         let router_matters = other.option("replicas").is_some() || self.config.routing == RoutingOptions::Proxy;
-        if router_matters && self.config.routing != self.config.with_defaults().routing {
+        if router_matters && self.config.routing != self.config.store_defaults().routing {
             wanted.push(("routing", self.config.routing.to_value().to_string()));
         }
 

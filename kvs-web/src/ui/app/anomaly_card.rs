@@ -14,7 +14,7 @@ use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
 use crate::model::anomaly::{AnomalyExplanation, Evidence, ExplainedStep, HopLabel, RunWithFix};
-use crate::model::guide::GuideStep;
+use crate::model::guide::GuideEvent;
 use crate::model::work::{ExplainJob, WorkerJob};
 use crate::ui::compare::fix_dialog::FixDialog;
 use crate::ui::focus::{focus_near, scroll_to};
@@ -35,7 +35,7 @@ pub(super) fn load_stop_setting() -> bool {
 pub(super) struct AnomalyCardProps {
     pub(super) player: SharedPlayer,
     pub(super) send: Callback<Command>,
-    pub(super) on_event: Callback<GuideStep>,
+    pub(super) on_event: Callback<GuideEvent>,
     /// Called when the user points at a step of the explanation, with the events that the figures should highlight.
     pub(super) on_point: Callback<Evidence>,
     /// Whether the run is embedded in a chapter, where the card can't link to other runs.
@@ -82,7 +82,7 @@ pub(super) fn AnomalyCard(props: &AnomalyCardProps) -> Html {
 fn use_explanation_worker(
     player: &SharedPlayer,
     explanation: Option<Rc<AnomalyExplanation>>,
-    on_event: &Callback<GuideStep>,
+    on_event: &Callback<GuideEvent>,
 ) {
     let worker = use_mut_ref(|| None::<Worker>);
     let player = player.clone();
@@ -96,13 +96,13 @@ fn use_explanation_worker(
     });
 }
 
-fn start_worker(player: &SharedPlayer, anomaly: &Anomaly, on_event: &Callback<GuideStep>) -> Option<Worker> {
+fn start_worker(player: &SharedPlayer, anomaly: &Anomaly, on_event: &Callback<GuideEvent>) -> Option<Worker> {
     let job = WorkerJob::Explain(player.read(|player| ExplainJob::new(player, anomaly)));
-    let on_report = on_event.reform(GuideStep::Explained);
+    let on_report = on_event.reform(GuideEvent::Explained);
     match Worker::start(job, move |report| on_report.emit(report)) {
         Ok(worker) => Some(worker),
         Err(error) => {
-            on_event.emit(GuideStep::Explained(error.into()));
+            on_event.emit(GuideEvent::Explained(error.into()));
             None
         }
     }
@@ -181,7 +181,7 @@ fn reasons(explanation: &AnomalyExplanation, props: &AnomalyCardProps) -> Html {
             if let Some(background) = &explanation.background {
                 <p>{ background }</p>
             }
-            if let Some(link) = &explanation.small_run && !props.is_embedded {
+            if let Some(link) = &explanation.shrunk_run && !props.is_embedded {
                 <p>
                     { "A few of its requests and faults are enough to break the same guarantee. " }
                     <a href={format!("#{link}")} data-testid="small-run">{ "Open that run, with its explanation" }</a>
@@ -252,10 +252,10 @@ fn send_and_refocus(send: &Callback<Command>, command: Command) -> Callback<Mous
 }
 
 /// Renders the switch that sets whether runs stop when a guarantee breaks.
-pub(super) fn stop_switch(stops: bool, on_event: &Callback<GuideStep>) -> Html {
+pub(super) fn stop_switch(stops: bool, on_event: &Callback<GuideEvent>) -> Html {
     let onclick = on_event.reform(move |_: MouseEvent| {
         save_setting(STOP_SETTING, !stops);
-        GuideStep::StopAtAnomalies(!stops)
+        GuideEvent::StopAtAnomalies(!stops)
     });
     html! {
         <button class="switch" role="switch" aria-checked={stops.to_string()} data-testid="stops" {onclick}>

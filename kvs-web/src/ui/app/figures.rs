@@ -117,7 +117,7 @@ impl FigureCanvas {
             let spare_offset = pointer.spare.as_ref().map(|spare| spare.offset).unwrap_or_default();
             let options = FigureOptions {
                 hidden: run.hidden(),
-                card: &stage_options.card,
+                card_fields: &stage_options.card_fields,
                 spare_drag: (!stage_options.is_locked).then_some(spare_offset),
                 ..FigureOptions::new(width, height)
             };

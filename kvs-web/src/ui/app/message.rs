@@ -15,7 +15,7 @@ use yew::{AttrValue, Context};
 
 use super::{App, Drawer, SideTab};
 use crate::model::anomaly::Evidence;
-use crate::model::guide::{GuideStep, GuidedPlayer};
+use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::keymap::KeyAction;
 use crate::model::work::Verdicts;
 use crate::ui::frame::prefers_reduced_motion;
@@ -26,7 +26,7 @@ pub enum Msg {
     /// Apply a command.
     Command(Command),
     /// Pass a user's action or a worker's report on to the [`GuidedPlayer`].
-    Guide(GuideStep),
+    Guide(GuideEvent),
     /// An animation frame has arrived, with this timestamp in milliseconds.
     Frame(f64),
     /// Select a node, link or message.
@@ -136,11 +136,11 @@ impl App {
         true
     }
 
-    fn handle_guide_event(&mut self, ctx: &Context<Self>, event: GuideStep) {
+    fn handle_guide_event(&mut self, ctx: &Context<Self>, event: GuideEvent) {
         match event {
-            GuideStep::ShowExample(_) | GuideStep::RunExperiment(_) => self.bring_into_view(".stage"),
+            GuideEvent::ShowExample(_) | GuideEvent::RunExperiment(_) => self.bring_into_view(".stage"),
             // Forget the reader's choice of pane, so that the result of the search comes to the front.
-            GuideStep::Searched(JobReport::Found(_)) => self.pane = None,
+            GuideEvent::Searched(JobReport::Found(_)) => self.pane = None,
             _ => {}
         }
         self.change_run(ctx, |run| run.handle_event(event));

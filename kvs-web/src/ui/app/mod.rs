@@ -287,7 +287,7 @@ impl App {
 
     fn apply_command(&mut self, ctx: &Context<Self>, command: Command) {
         self.stage.is_menu_open = false;
-        if matches!(command, Command::ShowStep(_)) {
+        if matches!(command, Command::ShowPathStep(_)) {
             self.bring_into_view(".stage");
         }
         self.change_run(ctx, |run| run.apply(command));

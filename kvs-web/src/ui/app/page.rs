@@ -6,7 +6,7 @@ use super::anomaly_card::stop_switch;
 use super::panel_cache::PanelGroup;
 use super::{App, Drawer, Msg};
 use crate::model::front::HEADLINE;
-use crate::model::guide::GuideStep;
+use crate::model::guide::GuideEvent;
 use crate::ui::nav::nav;
 use crate::ui::panels::verdict::VerdictLine;
 
@@ -55,7 +55,7 @@ impl App {
         self.panels.render(PanelGroup::Verdict, || {
             let on_why = ctx
                 .link()
-                .callback(|_: MouseEvent| Msg::Guide(GuideStep::ReturnToAnomaly));
+                .callback(|_: MouseEvent| Msg::Guide(GuideEvent::ReturnToAnomaly));
             let on_verdicts = ctx.link().callback(Msg::Judged);
             html! { <VerdictLine player={self.player.clone()} {on_verdicts} {on_why} /> }
         })

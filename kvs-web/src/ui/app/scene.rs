@@ -6,7 +6,7 @@
 //! wrapped in a workbench, where the reader edits the code. Or it is put beside a listing for an
 //! [*experiment*](RuleExperiment), in which the reader switches safety rules off.
 
-use kvs_lesson::playthrough::{Pane, PassageState, Playthrough, RuleExperiment, RunDiagram, SceneStep};
+use kvs_lesson::playthrough::{Pane, PassageState, Playthrough, RuleExperiment, RunDiagram, SceneAction};
 use kvs_lesson::puzzle::Turn;
 use kvs_lesson::words::source_location;
 use yew::prelude::*;
@@ -17,7 +17,7 @@ use super::solved::solver_name;
 use super::{App, AppLocation, Msg, panes};
 use crate::model::code::latest;
 use crate::model::front::FIRST_CHAPTER;
-use crate::model::guide::{GuideStep, GuidedPlayer};
+use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::problem_report::ProblemReport;
 use crate::ui::address::current_url;
 use crate::ui::panels::scene_texts::{ReservedSpace, TextPosition, text_above, text_below};
@@ -45,7 +45,7 @@ struct SceneView<'a> {
     panes: Vec<Pane>,
     /// The pane that is shown if there is no room for all of them.
     front_pane: Pane,
-    on_action: Callback<SceneStep>,
+    on_action: Callback<SceneAction>,
 }
 
 impl<'a> SceneView<'a> {
@@ -58,7 +58,7 @@ impl<'a> SceneView<'a> {
             .collect();
         let panes = playthrough.panes(run.figure, run.shows_code);
         let front_pane = playthrough.front_pane(&panes, app.pane);
-        let on_action = ctx.link().callback(|action| Msg::Guide(GuideStep::Scene(action)));
+        let on_action = ctx.link().callback(|action| Msg::Guide(GuideEvent::Scene(action)));
         Self {
             app,
             ctx,
@@ -132,7 +132,7 @@ impl<'a> SceneView<'a> {
             ..self.controls()
         }
         .settings();
-        let on_turn = self.on_action.reform(SceneStep::Turn);
+        let on_turn = self.on_action.reform(SceneAction::Turn);
         html! {
             <div class="scene-box scene-board">
                 { puzzle::puzzle_frame(diagram, self.playthrough.success(), settings, &self.clients, &on_turn) }
@@ -142,7 +142,7 @@ impl<'a> SceneView<'a> {
 
     /// Renders the stage with only a caption and two buttons, for use beside a listing.
     fn compact_stage(&self) -> Html {
-        let onclick = self.on_action.reform(|_| SceneStep::Again);
+        let onclick = self.on_action.reform(|_| SceneAction::Again);
         html! {
             <div class="scene-box">
                 <header>
@@ -170,7 +170,7 @@ impl<'a> SceneView<'a> {
         } = self;
         let scene = playthrough.scene();
         let controls = self.controls();
-        let on_answer = self.on_action.reform(SceneStep::Answer);
+        let on_answer = self.on_action.reform(SceneAction::Answer);
         html! {
             <div class="scene-box">
                 <header>
@@ -236,7 +236,7 @@ impl<'a> SceneView<'a> {
         let on_reveal = ctx.link().callback(|()| Msg::Redraw);
         let on_solved = ctx.link().callback(Msg::Solved);
         let on_report = self.on_problem_report();
-        let on_restore = self.on_action.reform(|moves| SceneStep::Turn(Turn::Restore(moves)));
+        let on_restore = self.on_action.reform(|moves| SceneAction::Turn(Turn::Restore(moves)));
         html! {
             <WorkbenchView scene={playthrough.scene().clone()} clients={self.clients.clone()}
                 attack={playthrough.attack().to_vec()} {playground_url} is_finished={playthrough.is_finished()}
@@ -249,8 +249,8 @@ impl<'a> SceneView<'a> {
     /// Renders the listing with its switches, and the search for a run that fails without the disabled rules.
     fn listing_and_search(&self, experiment: &RuleExperiment) -> Html {
         let link = self.ctx.link();
-        let on_action = link.callback(|action| Msg::Guide(GuideStep::Scene(SceneStep::Experiment(action))));
-        let on_report = link.callback(|report| Msg::Guide(GuideStep::Searched(report)));
+        let on_action = link.callback(|action| Msg::Guide(GuideEvent::Scene(SceneAction::Experiment(action))));
+        let on_report = link.callback(|report| Msg::Guide(GuideEvent::Searched(report)));
 
         // If the scene shows the diagram of a failure or a puzzle, highlight the line of the listing at which a
         // disabled rule would have acted. Otherwise, highlight the line that has just run.
@@ -290,12 +290,12 @@ impl<'a> SceneView<'a> {
         html! {
             <p class="scene-links">
                 if current_text.is_second_part {
-                    <button class="quiet" data-testid="scene-back" onclick={on_action.reform(|_| SceneStep::Back)}>
+                    <button class="quiet" data-testid="scene-back" onclick={on_action.reform(|_| SceneAction::Back)}>
                         { back_label }
                     </button>
                 }
                 if has_left_games {
-                    <button class="quiet" data-testid="scene-games" onclick={on_action.reform(|_| SceneStep::Games)}>
+                    <button class="quiet" data-testid="scene-games" onclick={on_action.reform(|_| SceneAction::Games)}>
                         { "◀ The history" }
                     </button>
                 }

@@ -3,7 +3,7 @@
 
 use kvs_draw::command::Command;
 use kvs_draw::player::{FollowedRequest, Player};
-use kvs_lesson::playthrough::{PassageState, Playthrough, SceneStep, slider_clock_offset};
+use kvs_lesson::playthrough::{PassageState, Playthrough, SceneAction, slider_clock_offset};
 use kvs_process::options::OptionKind;
 use kvs_sim::schedule::{Control, OptionControl, SceneButton, Slider, Statement};
 use yew::prelude::*;
@@ -20,7 +20,7 @@ pub(super) struct SceneControls<'a> {
     pub(super) playthrough: &'a Playthrough,
     /// The names of the clients, which are emphasized in labels.
     pub(super) clients: &'a [String],
-    pub(super) on_action: &'a Callback<SceneStep>,
+    pub(super) on_action: &'a Callback<SceneAction>,
     /// Disables everything except for the playback buttons.
     pub(super) disabled: bool,
 }
@@ -41,13 +41,13 @@ impl SceneControls<'_> {
             <div class="scene-verbs">
                 if playthrough.scene().has_stops() {
                     <button class={next_class} data-testid="scene-next" disabled={!has_next}
-                        onclick={on_action.reform(|_| SceneStep::Next)}>{ "Next" }</button>
+                        onclick={on_action.reform(|_| SceneAction::Next)}>{ "Next" }</button>
                 }
                 if playthrough.scene().has_task() {
                     <button data-testid="scene-show" disabled={!playthrough.has_task()}
-                        onclick={on_action.reform(|_| SceneStep::ShowMe)}>{ "Show me" }</button>
+                        onclick={on_action.reform(|_| SceneAction::ShowMe)}>{ "Show me" }</button>
                 }
-                <button data-testid="scene-again" onclick={on_action.reform(|_| SceneStep::Again)}>{ "Again" }</button>
+                <button data-testid="scene-again" onclick={on_action.reform(|_| SceneAction::Again)}>{ "Again" }</button>
                 { self.pause_button() }
             </div>
         }
@@ -76,10 +76,10 @@ impl SceneControls<'_> {
             || "The steps of a request appear here.".into(),
             FollowedRequest::caption,
         );
-        let previous = followed.and_then(|followed| followed.position.checked_sub(1));
+        let previous = followed.and_then(|followed| followed.step_index.checked_sub(1));
         let next = followed
             .filter(|followed| followed.step().is_some())
-            .map(|followed| followed.position + 1);
+            .map(|followed| followed.step_index + 1);
         html! {
             <div class="scene-path" data-testid="scene-path">
                 { self.step_button(previous, "◀", "Previous step") }
@@ -94,7 +94,7 @@ impl SceneControls<'_> {
         let onclick = self
             .ctx
             .link()
-            .batch_callback(move |_: MouseEvent| Some(Msg::Command(Command::ShowStep(step?))));
+            .batch_callback(move |_: MouseEvent| Some(Msg::Command(Command::ShowPathStep(step?))));
         html! { <button aria-label={label} title={label} {disabled} {onclick}>{ symbol }</button> }
     }
 
@@ -107,7 +107,7 @@ impl SceneControls<'_> {
             if matches!(statements[..], [Statement::Call { .. }]) {
                 continue;
             }
-            let onclick = self.on_action.reform(move |_: MouseEvent| SceneStep::Press(index));
+            let onclick = self.on_action.reform(move |_: MouseEvent| SceneAction::Press(index));
             let label = rich_text_with_clients(label.as_deref().unwrap_or_default(), self.clients);
             controls.push(html! { <button data-testid="scene-button" {disabled} {onclick}>{ label }</button> });
         }
@@ -127,7 +127,7 @@ impl SceneControls<'_> {
             let state = ControlState {
                 position: self.playthrough.control_position(index, player),
                 disabled: self.disabled,
-                on_pick: self.on_action.reform(move |position| SceneStep::SetControl {
+                on_pick: self.on_action.reform(move |position| SceneAction::SetControl {
                     control: index,
                     position,
                 }),

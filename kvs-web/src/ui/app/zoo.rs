@@ -13,7 +13,7 @@ use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
 use super::{App, Drawer, Msg};
-use crate::model::guide::{GuideStep, GuidedPlayer};
+use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::ui::panels::emphasis::rich_text;
 use crate::ui::panels::overview::Overview;
 use crate::ui::panels::request::RequestPanel;
@@ -61,7 +61,7 @@ impl App {
         let config = self.player.read(|player| player.config().clone());
         // An embedded zoo must not change the chapter's URL, so it opens stores through a callback instead of links.
         let is_embedded = ctx.props().embedding().is_some();
-        let on_open = is_embedded.then(|| ctx.link().callback(|name| Msg::Guide(GuideStep::OpenStore(name))));
+        let on_open = is_embedded.then(|| ctx.link().callback(|name| Msg::Guide(GuideEvent::OpenStore(name))));
         html! { <TypeBar {config} send={ctx.link().callback(Msg::Command)} {on_open} /> }
     }
 
@@ -117,7 +117,7 @@ impl App {
             let label = experiment.label.clone();
             let onclick = ctx
                 .link()
-                .callback(move |_: MouseEvent| Msg::Guide(GuideStep::RunExperiment(experiment.clone())));
+                .callback(move |_: MouseEvent| Msg::Guide(GuideEvent::RunExperiment(experiment.clone())));
             buttons.push(html! { <button data-testid="experiment" {onclick}>{ label }</button> });
         }
 

@@ -48,7 +48,7 @@ pub(super) fn scene_figure(run: &GuidedPlayer, width: f64, height: f64) -> Optio
 
     let options = FigureOptions {
         hidden: run.hidden(),
-        card: &scene.header.card,
+        card_fields: &scene.header.card,
         ..FigureOptions::new(width, height)
     };
     Some(to_svg(run.figure?, &run.player, &options))

@@ -104,7 +104,7 @@ impl Run {
             Some(playthrough) => playthrough.skip_to_end(&mut run.player),
             None => Ok(Changes::default()),
         })?;
-        self.apply(Command::Compose(Box::new(config)))
+        self.apply(Command::Reconfigure(Box::new(config)))
     }
 
     /// Goes to an instant, in milliseconds from 0 to a day. One call goes at most 10 minutes beyond `horizon`.

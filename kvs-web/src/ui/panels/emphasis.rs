@@ -15,7 +15,7 @@ pub fn rich_text_with_clients(text: &str, clients: &[String]) -> Html {
     let mut parts = Vec::new();
     for (style, text) in spans(text) {
         match style {
-            InlineStyle::None => add_plain(text, clients, &mut parts),
+            InlineStyle::Plain => add_plain(text, clients, &mut parts),
             InlineStyle::Term => parts.push(html! { <b class="term">{ rich_text(text) }</b> }),
             InlineStyle::Name => parts.push(html! { <i>{ text }</i> }),
             InlineStyle::Code => parts.push(html! { <code>{ text }</code> }),

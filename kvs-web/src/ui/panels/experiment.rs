@@ -6,7 +6,7 @@
 use std::cmp::Ordering;
 use std::rc::Rc;
 
-use kvs_lesson::playthrough::{ExperimentStep, RuleExperiment, SearchState};
+use kvs_lesson::playthrough::{ExperimentAction, RuleExperiment, SearchState};
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::{JobReport, SCENE_SEARCH_RUNS, SearchJob};
 use yew::prelude::*;
@@ -16,12 +16,12 @@ use super::puzzle;
 use crate::ui::worker::WorkerPool;
 
 /// Renders the button that starts a search, the progress, and the failure if one was found.
-pub fn search_panel(experiment: &RuleExperiment, clients: &[String], on_action: &Callback<ExperimentStep>) -> Html {
-    let on_turn = on_action.reform(ExperimentStep::Turn);
+pub fn search_panel(experiment: &RuleExperiment, clients: &[String], on_action: &Callback<ExperimentAction>) -> Html {
+    let on_turn = on_action.reform(ExperimentAction::Turn);
     html! { <>
         <div class="scene-result">
             <button class="primary" data-testid="scene-search" disabled={experiment.job().is_some()}
-                onclick={on_action.reform(|_: MouseEvent| ExperimentStep::Search)}>{ "Search for a failure" }</button>
+                onclick={on_action.reform(|_: MouseEvent| ExperimentAction::Search)}>{ "Search for a failure" }</button>
             <div>
                 <div role="status" data-testid="trial">{ status_text(experiment) }</div>
                 { experiment.search_state().map(grid_of_runs) }

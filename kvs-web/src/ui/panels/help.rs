@@ -46,7 +46,7 @@ pub fn help(config: &ClusterConfig, on_close: Callback<()>) -> Html {
             </dl>
             <h3>{ "Messages" }</h3>
             <ul class="legend">
-                { for config.own_message_kinds().chain(Message::common_kinds()).map(|kind| html! {
+                { for config.declared_message_kinds().chain(Message::common_kinds()).map(|kind| html! {
                     <li>
                         <b>{ kind.name }</b>{ " " }{ kind.meaning }
                     </li>

@@ -3,7 +3,7 @@
 //! The custom element `<kvs-listing>` displays the code. This module sets its attributes, and handles its switches.
 
 use kvs_lesson::library::AuthorFile;
-use kvs_lesson::playthrough::{ExperimentStep, RuleExperiment};
+use kvs_lesson::playthrough::{ExperimentAction, RuleExperiment};
 use kvs_lesson::scene::Scene;
 use kvs_sim::schedule::ShownCode;
 use web_sys::HtmlInputElement;
@@ -17,7 +17,7 @@ pub fn listing(
     scene: &Scene,
     experiment: &RuleExperiment,
     location: Option<&str>,
-    on_action: &Callback<ExperimentStep>,
+    on_action: &Callback<ExperimentAction>,
 ) -> Html {
     let Some(ShownCode { file, functions, .. }) = &scene.header.listing else {
         return Html::default();
@@ -32,7 +32,7 @@ pub fn listing(
     let onchange = on_action.filter_reform(move |event: Event| {
         let switch = event.target_dyn_into::<HtmlInputElement>()?;
         let (rule, _) = switches.iter().find(|(rule, _)| rule.name == switch.name())?;
-        Some(ExperimentStep::Switch(rule.name, switch.checked()))
+        Some(ExperimentAction::Switch(rule.name, switch.checked()))
     });
 
     let line = location.and_then(|location| line_in_file(location, file));

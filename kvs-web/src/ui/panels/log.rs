@@ -178,7 +178,7 @@ fn row(line: LogLine, send: &Callback<Command>) -> Html {
     html! {
         <li class={class(line.kind)}>
             <button class="when" {onclick} title="Go to this moment">{ time.to_string() }</button>
-            <bdi>{ line.words }</bdi>
+            <bdi>{ line.text }</bdi>
         </li>
     }
 }

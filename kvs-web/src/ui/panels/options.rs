@@ -57,7 +57,7 @@ pub fn Options(props: &OptionsProps) -> Html {
         let is_default = config.changes_since(&defaults).next().is_none();
         let reset = props
             .send
-            .reform(move |_: MouseEvent| Command::Compose(Box::new(defaults.clone())));
+            .reform(move |_: MouseEvent| Command::Reconfigure(Box::new(defaults.clone())));
         html! {
             <section class="panel options" aria-label="Options" data-testid="options">
                 <h2>{ "Options" }</h2>
@@ -109,7 +109,7 @@ fn change_handler(
         match changed.set(name, &value).and_then(|()| changed.validate()) {
             Ok(()) => {
                 rejected.set(None);
-                send.emit(Command::Compose(Box::new(changed)));
+                send.emit(Command::Reconfigure(Box::new(changed)));
             }
             Err(error) => rejected.set(Some(RejectedOption {
                 name,

@@ -6,7 +6,7 @@
 
 use kvs_draw::figure::order::{draw_with_sliders, fraction_at};
 use kvs_draw::order::{ClientOrder, OrderGame, OrderMove, OrderStatus};
-use kvs_lesson::playthrough::SceneStep;
+use kvs_lesson::playthrough::SceneAction;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
@@ -15,12 +15,12 @@ use super::emphasis::rich_text_with_clients;
 use crate::ui::canvas::DomCanvas;
 
 /// Renders a game with its task and buttons. `is_last` means that the scene continues with its stage after this game.
-pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_action: &Callback<SceneStep>) -> Html {
+pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_action: &Callback<SceneAction>) -> Html {
     let is_over = game.is_over();
-    let on_move = on_action.reform(SceneStep::Order);
+    let on_move = on_action.reform(SceneAction::Order);
     let claim_no_order = on_move.reform(|_| OrderMove::ClaimNoOrder);
     let show_solution = on_move.reform(|_| OrderMove::ShowSolution);
-    let next = on_action.reform(|_| SceneStep::Next);
+    let next = on_action.reform(|_| SceneAction::Next);
     let next_label = if is_last { "Look inside" } else { "Next" };
 
     html! {

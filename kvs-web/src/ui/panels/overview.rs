@@ -13,10 +13,10 @@ use yew::prelude::*;
 
 use super::emphasis::rich_text;
 use super::term::term;
-use crate::model::guide::{GuideStep, GuidedPlayer};
+use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::work::{GuaranteeResult, Verdicts};
 use crate::model::zoo::examples::written_example;
-use crate::model::zoo::guarantees::{AvailabilityClaim, availability, fine_print, given, lacking, search_against};
+use crate::model::zoo::guarantees::{AvailabilityClaim, availability, describe_claim, given, lacking, search_against};
 use crate::model::zoo::stats::{REQUESTS_MAX, RequestStats};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
@@ -27,7 +27,7 @@ pub struct OverviewProps {
     pub player: SharedPlayer,
     /// The results of the latest check, which may be for an earlier moment or another run.
     pub verdicts: Option<Rc<Verdicts>>,
-    pub on_event: Callback<GuideStep>,
+    pub on_event: Callback<GuideEvent>,
 }
 
 /// The state of the search for a run that breaks a guarantee.
@@ -81,7 +81,7 @@ pub fn Overview(props: &OverviewProps) -> Html {
 /// Returns the state of the search. Setting it to [`ExampleSearch::Searching`] starts a search, and any other value
 /// cancels it. The state is reset when the configuration changes.
 #[hook]
-fn use_example_search(config: &ClusterConfig, on_event: &Callback<GuideStep>) -> UseStateHandle<ExampleSearch> {
+fn use_example_search(config: &ClusterConfig, on_event: &Callback<GuideEvent>) -> UseStateHandle<ExampleSearch> {
     let search = use_state_eq(|| ExampleSearch::Idle);
     let setter = search.setter();
     use_effect_with(config.clone(), move |_| setter.set(ExampleSearch::Idle));
@@ -106,12 +106,12 @@ fn find_example(
     goal: Guarantee,
     config: &ClusterConfig,
     setter: UseStateSetter<ExampleSearch>,
-    on_event: Callback<GuideStep>,
+    on_event: Callback<GuideEvent>,
 ) -> Option<WorkerPool> {
     let on_report = move |report| match report {
         JobReport::Found(found) => {
             setter.set(ExampleSearch::Idle);
-            on_event.emit(GuideStep::ShowExample(found));
+            on_event.emit(GuideEvent::ShowExample(found));
         }
         JobReport::NoViolation(runs, _) => {
             let message = format!("It held in {runs} random runs. That doesn't prove that it always holds.");
@@ -160,7 +160,7 @@ fn given_row(claim: &Claim, result: Option<&GuaranteeResult>) -> Html {
     html! {
         <li {class} data-given={claim.guarantee.name()}>
             <i aria-hidden="true">{ icon }</i>
-            { term(claim.guarantee.title(), &fine_print(claim)) }
+            { term(claim.guarantee.title(), &describe_claim(claim)) }
             <small>{ note }</small>
         </li>
     }

@@ -14,7 +14,7 @@ use kvs_sim::words::counted;
 use yew::prelude::*;
 
 use super::emphasis::rich_text;
-use crate::model::guide::{GuideStep, GuidedPlayer};
+use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::zoo::cost::{RequestCost, RequestKind};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
@@ -34,7 +34,7 @@ thread_local! {
 pub struct RequestPanelProps {
     pub player: SharedPlayer,
     pub send: Callback<Command>,
-    pub on_event: Callback<GuideStep>,
+    pub on_event: Callback<GuideEvent>,
 }
 
 /// Shows the steps of the request being followed. Clicking a step plays it.
@@ -54,7 +54,7 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
                 }
                 { comparison(followed.map(|followed| followed.path)) }
                 <button class="switch" role="switch" aria-checked={follows.to_string()} data-testid="follow"
-                    onclick={props.on_event.reform(move |_: MouseEvent| GuideStep::FollowRequests(!follows))}>
+                    onclick={props.on_event.reform(move |_: MouseEvent| GuideEvent::FollowRequests(!follows))}>
                     <i aria-hidden="true"></i>{ "Follow each request step by step" }
                 </button>
             </div>
@@ -71,22 +71,22 @@ fn steps(run: &GuidedPlayer, followed: FollowedRequest<'_>, send: &Callback<Comm
     let mut rows = Vec::new();
     for (index, (step, label)) in followed.path.steps.iter().zip(labels).enumerate() {
         let class = classes!(
-            (index > followed.position).then_some("ahead"),
+            (index > followed.step_index).then_some("ahead"),
             step.loss.map(|_| "failed"),
             (step.urgency == Urgency::Background).then_some("background"),
         );
-        let onclick = send.reform(move |_: MouseEvent| Command::ShowStep(index));
+        let onclick = send.reform(move |_: MouseEvent| Command::ShowPathStep(index));
         rows.push(html! {
             <li {class}>
                 if index == before_reply { <small>{ "After the reply" }</small> }
-                <button aria-current={(index == followed.position).then_some("step")} {onclick}>
+                <button aria-current={(index == followed.step_index).then_some("step")} {onclick}>
                     <i>{ index + 1 }</i>
                     <span>
                         { names.name(step.from) }{ " → " }{ names.name(step.to) }
                         { other_receivers(step, names) }
                         { ": " }<b>{ label }</b>
                         if step.loss.is_some() { { ", lost" } }
-                        if let Some(count) = step.answers { { format!(" ({} of {})", count.got, count.total) } }
+                        if let Some(count) = step.answers { { format!(" ({} of {})", count.received, count.total) } }
                     </span>
                 </button>
             </li>

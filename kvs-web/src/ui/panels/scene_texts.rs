@@ -48,7 +48,7 @@ pub fn text_below(below: TextBelow<'_>, clients: &[String], on_answer: Option<&C
             if below.done.is_some() {
                 <p class="scene-question">{ rich_text_with_clients(&question.text, clients) }</p>
             }
-            if below.has_reasons {
+            if below.shows_explanations {
                 <div class="scene-reasons" data-testid={testid("scene-reasons")}>
                     { explanations(question, below.chosen, clients) }
                 </div>

@@ -51,7 +51,7 @@ fn presets(config: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> 
     // Some stores let the user replace their protocol. "Sharded Raft" keeps its title even if its shards no longer run
     // Raft, so highlight such a store only while it has its default protocol.
     let fits_title =
-        config.info().protocols.is_none() || config.protocol.part() == config.with_defaults().protocol.part();
+        config.info().protocols.is_none() || config.protocol.part() == config.store_defaults().protocol.part();
     let links = StoreLinks {
         current: fits_title.then_some(config.name()),
         on_open,
@@ -193,10 +193,10 @@ fn choice_button(choice: PartChoice, send: &Callback<Command>) -> Html {
     let PartChoice { name, is_chosen, .. } = choice;
     let is_refused = choice.store.is_err();
     let (description, onclick) = match choice.store {
-        Ok(_) if is_chosen => (choice.about, None),
+        Ok(_) if is_chosen => (choice.description, None),
         Ok(store) => {
-            let compose = send.reform(move |_: MouseEvent| Command::Compose(Box::new(store.clone())));
-            (choice.about, Some(compose))
+            let compose = send.reform(move |_: MouseEvent| Command::Reconfigure(Box::new(store.clone())));
+            (choice.description, Some(compose))
         }
         Err(why) => (why.to_string(), None),
     };

@@ -22,7 +22,7 @@ const WORKERS_MAX: f64 = 8.0;
 pub struct WorkerPool {
     _workers: Rc<RefCell<Vec<Worker>>>,
     search: Rc<SharedSearch>,
-    since_ms: f64,
+    started_ms: f64,
 }
 
 impl WorkerPool {
@@ -54,7 +54,7 @@ impl WorkerPool {
         Ok(Self {
             _workers: workers,
             search,
-            since_ms: elapsed_ms(),
+            started_ms: elapsed_ms(),
         })
     }
 
@@ -64,8 +64,8 @@ impl WorkerPool {
     }
 
     /// When the workers were started, in milliseconds since the page was loaded.
-    pub fn since_ms(&self) -> f64 {
-        self.since_ms
+    pub fn started_ms(&self) -> f64 {
+        self.started_ms
     }
 }
 

@@ -27,12 +27,12 @@ impl Diagram<'_> {
         match self.run.options.mode {
             DisplayMode::Debugger(cursor) => {
                 self.draw_cursor(canvas, cursor, tick_y - MARGIN);
-                let x = self.axis.position(cursor.chosen.stamp());
+                let x = self.axis.position(cursor.selected.stamp());
                 canvas.text(
                     "",
                     point(x, label_y),
                     MIDDLE,
-                    &format_duration(cursor.chosen.at.as_us()),
+                    &format_duration(cursor.selected.at.as_us()),
                 );
             }
             // If a file shows the run up to its end, there is no future to separate from the past.
@@ -91,7 +91,7 @@ impl Diagram<'_> {
         for &MarkEvent { at, node, mark } in marks.iter().filter(|event| event.at <= self.now) {
             // Some marks say that a node has skipped a safety rule that is switched off. Hide them in a scene that
             // chooses which fields to show, because it may switch off rules that the book hasn't introduced yet.
-            if !self.run.options.card.is_empty() && self.run.config.rule_of(mark).is_some() {
+            if !self.run.options.card_fields.is_empty() && self.run.config.rule_of(mark).is_some() {
                 continue;
             }
 

@@ -124,7 +124,7 @@ enum CardNeed {
 
 impl CardNeed {
     fn new(run: RunView<'_>, shows_status: bool) -> Self {
-        let requested_fields = run.options.card.len();
+        let requested_fields = run.options.card_fields.len();
         let fields_on_lines = if shows_status { 1 } else { 0 };
         if requested_fields > fields_on_lines {
             Self::Required

@@ -44,7 +44,7 @@ impl Explanation {
 
     /// Says whether the store claims the broken guarantee, and under which conditions.
     fn describe_claim(&self) -> String {
-        let default_claims = self.config().with_defaults().claims();
+        let default_claims = self.config().store_defaults().claims();
         let is_claimed_by_default = default_claims
             .iter()
             .any(|claim| claim.guarantee == self.anomaly.guarantee);

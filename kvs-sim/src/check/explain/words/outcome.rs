@@ -15,7 +15,7 @@ use kvs_process::time::Span;
 use super::describe_values;
 use crate::check::explain::operations::{has_seen, knew_about, values_read, write_of};
 use crate::check::explain::stale_read::earlier_read;
-use crate::check::explain::{Contradiction, Explanation, KnownBy};
+use crate::check::explain::{Contradiction, Explanation, WriteEvidence};
 use crate::check::run::successful_reply;
 use crate::check::{AnomalyKind, WrongRead, WrongReadKind};
 use crate::words::{span, time};
@@ -123,26 +123,30 @@ impl Explanation {
         clauses.join("; ")
     }
 
-    fn describe_stale_read(&self, key: &Key, write: usize, known: KnownBy) -> String {
+    fn describe_stale_read(&self, key: &Key, write: usize, known: WriteEvidence) -> String {
         let stale_read = self.describe_read(self.anomaly.subject, key);
-        let witness = if let KnownBy::Read(read) = known { read } else { write };
+        let witness = if let WriteEvidence::Read(read) = known {
+            read
+        } else {
+            write
+        };
         let order = self.order_of_writes(key, write, witness);
         match known {
-            KnownBy::Acknowledgment => {
+            WriteEvidence::Acknowledgment => {
                 format!(
                     "{}, but {} later {stale_read}{order}",
                     self.acknowledgment(write),
                     self.time_since(write)
                 )
             }
-            KnownBy::Read(read) => format!(
+            WriteEvidence::Read(read) => format!(
                 "{stale_read}, although {} had read {}{} {} earlier{order}",
                 self.client(read),
                 self.describe_write(write),
                 self.answering_server(" from", read, Some(key)),
                 self.time_since(read)
             ),
-            KnownBy::Effect { read, effect } => {
+            WriteEvidence::Effect { read, effect } => {
                 format!(
                     "{stale_read}, although {}{order}",
                     self.describe_effect(write, read, effect)

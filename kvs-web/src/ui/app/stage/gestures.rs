@@ -43,7 +43,7 @@ impl App {
                 self.paint_stage();
                 false
             }
-            Gesture::Click(part, device) => self.handle_activation(ctx, part, device),
+            Gesture::Activate(part, device) => self.handle_activation(ctx, part, device),
             Gesture::Focus(part) => {
                 match part {
                     StagePart::Node(node) => self.stage.node_tab_stop = Some(node),

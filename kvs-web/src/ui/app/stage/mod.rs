@@ -132,7 +132,7 @@ impl App {
         let on_release = link.callback(|_: PointerEvent| Msg::Gesture(Gesture::Release));
         let onpointercancel = link.callback(|_: PointerEvent| Msg::Gesture(Gesture::Cancel));
         let onclick = link.batch_callback(|event: MouseEvent| {
-            Some(Msg::Gesture(Gesture::Click(
+            Some(Msg::Gesture(Gesture::Activate(
                 part_of(&event)?,
                 InputDevice::from_click(&event),
             )))
@@ -188,7 +188,7 @@ impl App {
     pub(super) fn message_list(&self, ctx: &Context<Self>) -> Html {
         let on_pick = ctx
             .link()
-            .callback(|(id, device)| Msg::Gesture(Gesture::Click(StagePart::Message(id), device)));
+            .callback(|(id, device)| Msg::Gesture(Gesture::Activate(StagePart::Message(id), device)));
         messages_in_flight(&self.player, self.selection, &on_pick)
     }
 

@@ -136,7 +136,7 @@ impl SearchHandle {
         self.active
             .borrow()
             .as_ref()
-            .map_or(0.0, |active| (elapsed_ms() - active.pool.since_ms()) / 1_000.0)
+            .map_or(0.0, |active| (elapsed_ms() - active.pool.started_ms()) / 1_000.0)
     }
 }
 

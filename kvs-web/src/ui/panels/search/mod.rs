@@ -18,7 +18,7 @@ use yew::prelude::*;
 
 use self::handle::{RUNS_MAX, SECONDS_MAX, SearchHandle, SearchPanelState, use_search};
 use super::{field_value, open_list, puzzle};
-use crate::model::guide::GuideStep;
+use crate::model::guide::GuideEvent;
 use crate::model::zoo::guarantees::given;
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
@@ -27,7 +27,7 @@ use crate::ui::shared_player::SharedPlayer;
 pub struct SearchProps {
     pub player: SharedPlayer,
     pub send: Callback<Command>,
-    pub on_event: Callback<GuideStep>,
+    pub on_event: Callback<GuideEvent>,
 }
 
 /// Screen readers announce the progress only once per this many runs.
@@ -184,7 +184,7 @@ fn found_run(found: &FoundRun, props: &SearchProps) -> Html {
             if is_unclaimed {
                 // A normal replay only pauses where one of the store's own claims breaks, so it would play past this
                 // violation. Show the run as a guided example instead.
-                on_event.emit(GuideStep::ShowExample(found.clone()));
+                on_event.emit(GuideEvent::ShowExample(found.clone()));
             } else if let Ok((recording, before)) = found.replay(library().catalog()) {
                 send.emit(Command::Open(Box::new(recording), before));
                 send.emit(Command::Play);

@@ -103,7 +103,7 @@ impl Workshop {
     }
 
     fn start_current_test(&mut self) {
-        let task = WorkerTask::Begin(self.bench.submission(), self.tests.current_test());
+        let task = WorkerTask::BeginFileTest(self.bench.submission(), self.tests.current_test());
         if let Some(worker) = &mut self.tests.worker {
             worker.push(task);
         }

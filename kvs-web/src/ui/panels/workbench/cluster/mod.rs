@@ -17,7 +17,7 @@ use kvs_draw::markup;
 use kvs_interpreter::LineValues;
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::JobReport;
-use kvs_lesson::workbench::live::{Click, FrameRequest, LiveFrame, LiveMode, LiveStatus};
+use kvs_lesson::workbench::live::{FrameRequest, LiveAction, LiveFrame, LiveMode, LiveStatus};
 use kvs_lesson::workbench::{Submission, TaskReply, TestVerdict, WorkerTask};
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
@@ -49,9 +49,9 @@ pub enum ClusterEvent {
 }
 
 pub enum Msg {
-    Action(Click),
+    Action(LiveAction),
     /// An action from a key press in the diagram. It may remove the focused button, so the focus has to be restored.
-    KeyboardAction(Click),
+    KeyboardAction(LiveAction),
     /// The reader has clicked the client with this name. Fills the input field with a sample request from that client.
     SelectClient(String),
     Resized,
@@ -77,7 +77,7 @@ pub struct LiveCluster {
     statement_field: NodeRef,
     animation: FrameLoop,
     /// The reader's actions that haven't been sent to the worker yet.
-    queued_actions: Vec<Click>,
+    queued_actions: Vec<LiveAction>,
     /// The settings of the last request. `None` until a frame has been requested in the current mode.
     last_settings: Option<FrameSettings>,
     /// Whether the worker has yet to answer the last request.
@@ -167,11 +167,11 @@ impl Component for LiveCluster {
 }
 
 impl LiveCluster {
-    fn queue_action(&mut self, action: Click) {
+    fn queue_action(&mut self, action: LiveAction) {
         // During a drag, only the latest position matters.
-        if matches!(action, Click::Point(..)) {
+        if matches!(action, LiveAction::Point(..)) {
             self.queued_actions
-                .retain(|earlier| !matches!(earlier, Click::Point(..)));
+                .retain(|earlier| !matches!(earlier, LiveAction::Point(..)));
         }
         self.queued_actions.push(action);
         self.worker_error = None;
@@ -211,7 +211,7 @@ impl LiveCluster {
         let request = FrameRequest {
             code: settings.code.clone(),
             mode: settings.mode,
-            clicks: mem::take(&mut self.queued_actions),
+            actions: mem::take(&mut self.queued_actions),
             // Without an elapsed time, the worker skips the animation, and jumps to the run's next quiet moment.
             elapsed_ms: (!prefers_reduced_motion()).then_some(elapsed_ms),
             size: settings.size,

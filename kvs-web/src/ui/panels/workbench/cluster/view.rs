@@ -5,7 +5,7 @@
 //! for them, which handles the events that bubble up from the picture.
 
 use kvs_draw::colors::hue;
-use kvs_lesson::workbench::live::{Click, ClientControls, LiveMode};
+use kvs_lesson::workbench::live::{ClientControls, LiveAction, LiveMode};
 use web_sys::{Element, HtmlInputElement};
 use yew::prelude::*;
 
@@ -66,7 +66,7 @@ impl LiveCluster {
         let link = ctx.link();
         let onclick = link.batch_callback(|event: MouseEvent| stage_message(&event));
         let onkeydown = link.batch_callback(|event: KeyboardEvent| match key_on_stage(&event)? {
-            Gesture::Click(..) => stage_message(&event),
+            Gesture::Activate(..) => stage_message(&event),
             _ => None,
         });
 
@@ -82,7 +82,7 @@ impl LiveCluster {
         let onsubmit = ctx.link().batch_callback(move |event: SubmitEvent| {
             event.prevent_default();
             let text = field.cast::<HtmlInputElement>()?.value();
-            Some(Msg::Action(Click::Statements(text)))
+            Some(Msg::Action(LiveAction::Statements(text)))
         });
 
         html! {
@@ -114,7 +114,7 @@ impl LiveCluster {
         };
         let onpointermove = link.batch_callback(|event: PointerEvent| {
             let is_dragging = enclosing_svg(&event)?.has_pointer_capture(event.pointer_id());
-            is_dragging.then(|| Msg::Action(Click::Point(event.offset_x(), event.offset_y())))
+            is_dragging.then(|| Msg::Action(LiveAction::Point(event.offset_x(), event.offset_y())))
         });
 
         html! {
@@ -136,18 +136,18 @@ impl LiveCluster {
         let mode_button = match mode {
             LiveMode::Stage => {
                 let label = if self.status.is_playing { "Pause" } else { "Play" };
-                let onclick = (!has_failed).then(|| on_click(ctx, Click::TogglePlay));
+                let onclick = (!has_failed).then(|| on_click(ctx, LiveAction::TogglePlay));
                 button(label, "toggle-play", onclick)
             }
-            LiveMode::Puzzle => button("Undo", "scene-undo", Some(on_click(ctx, Click::Undo))),
+            LiveMode::Puzzle => button("Undo", "scene-undo", Some(on_click(ctx, LiveAction::Undo))),
         };
         let can_explain = has_failed && ctx.props().is_current;
 
         html! {
             <footer>
                 { mode_button }
-                { button("Restart", "scene-again", Some(on_click(ctx, Click::Restart))) }
-                if can_explain { { button("Step through it", "explain", Some(on_click(ctx, Click::Explain))) } }
+                { button("Restart", "scene-again", Some(on_click(ctx, LiveAction::Restart))) }
+                if can_explain { { button("Step through it", "explain", Some(on_click(ctx, LiveAction::Explain))) } }
             </footer>
         }
     }
@@ -156,7 +156,7 @@ impl LiveCluster {
 fn client_row(ctx: &Context<LiveCluster>, index: u64, client: &ClientControls) -> Html {
     let ClientControls { name, buttons, outcome } = client;
     let buttons = buttons.iter().map(|(label, input)| {
-        let onclick = on_click(ctx, Click::Move(input.clone()));
+        let onclick = on_click(ctx, LiveAction::Move(input.clone()));
         button(label, "board-offer", Some(onclick))
     });
     html! {
@@ -173,29 +173,29 @@ fn client_row(ctx: &Context<LiveCluster>, index: u64, client: &ClientControls) -
 fn stage_message(event: &Event) -> Option<Msg> {
     match target(event)?.closest(".person").ok()? {
         Some(client) => client.get_attribute("data-node").map(Msg::SelectClient),
-        None => Some(Msg::Action(Click::Stage(part_of(event)?))),
+        None => Some(Msg::Action(LiveAction::Stage(part_of(event)?))),
     }
 }
 
 /// If `event` comes from a button in the diagram, returns the action that presses it.
-fn button_action(event: &Event) -> Option<Click> {
+fn button_action(event: &Event) -> Option<LiveAction> {
     let (attribute, index) = diagram_button(&target(event)?)?;
-    Some(Click::Board(attribute.into(), index))
+    Some(LiveAction::Board(attribute.into(), index))
 }
 
 /// Returns the action for a key that was pressed in the diagram. Home and End step as far as the run goes.
-fn key_action(event: &KeyboardEvent) -> Option<Click> {
+fn key_action(event: &KeyboardEvent) -> Option<LiveAction> {
     match event.key().as_str() {
         "Enter" | " " => button_action(event),
-        "ArrowLeft" | "ArrowUp" => Some(Click::Step(-1)),
-        "ArrowRight" | "ArrowDown" => Some(Click::Step(1)),
-        "Home" => Some(Click::Step(isize::MIN)),
-        "End" => Some(Click::Step(isize::MAX)),
+        "ArrowLeft" | "ArrowUp" => Some(LiveAction::Step(-1)),
+        "ArrowRight" | "ArrowDown" => Some(LiveAction::Step(1)),
+        "Home" => Some(LiveAction::Step(isize::MIN)),
+        "End" => Some(LiveAction::Step(isize::MAX)),
         _ => None,
     }
 }
 
-fn on_click(ctx: &Context<LiveCluster>, action: Click) -> Callback<MouseEvent> {
+fn on_click(ctx: &Context<LiveCluster>, action: LiveAction) -> Callback<MouseEvent> {
     ctx.link().callback(move |_| Msg::Action(action.clone()))
 }
 
