@@ -121,9 +121,9 @@ fn sequential_consistency_agrees_with_brute_force() {
             };
             let number = check.call(*session, operation.key, op.clone());
             if operation.end == End::Ok {
-                check.returned(number, op)
+                check.returned(number, op);
             } else {
-                *session += 3
+                *session += 3;
             }
         }
         let precedes = |one: &Operation, other: &Operation| one.process == other.process && one.called < other.called;

@@ -52,7 +52,7 @@ fn agree(proposals: [&LogCommand; 3], rules: Parameters<'_>, luck: &mut Stream) 
     let mut envelopes: Vec<(usize, usize, SlotMessage)> = Vec::new();
     let mut decided: Vec<(bool, u32)> = Vec::new();
     let say = |envelopes: &mut Vec<_>, from: usize, said: &SlotMessage| {
-        envelopes.extend((0..3).map(|to| (from, to, said.clone())))
+        envelopes.extend((0..3).map(|to| (from, to, said.clone())));
     };
     for (from, proposal) in proposals.into_iter().enumerate() {
         say(&mut envelopes, from, &SlotMessage::Proposal(proposal.clone()));

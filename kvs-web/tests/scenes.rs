@@ -362,7 +362,7 @@ fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
 fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
     use kvs_draw::order::OrderMove::{ClaimNoOrder, ShowSolution};
 
-    use self::SceneStep::{Answer, Next, Order, ShowMe};
+    use self::SceneAction::{Answer, Next, Order, ShowMe};
 
     let question = "ask \"Well?\"\nwrong \"No\": \"No.\"\nright \"Yes\": \"Yes.\"\nput x=1 expect ok\n";
     let questions: &str = &question.repeat(2);

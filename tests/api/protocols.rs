@@ -60,9 +60,9 @@ impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
         }
         if !self.leads {
             return if cx.me() == NodeId(0) {
-                cx.refuse(id)
+                cx.refuse(id);
             } else {
-                cx.send(NodeId(0), request)
+                cx.send(NodeId(0), request);
             };
         }
         if BUG == SILENT || (BUG != NO_DEDUPE && self.last.get(&id.client.node) >= Some(&id)) {
@@ -73,9 +73,9 @@ impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
         cx.save(&(&self.machine, &self.last));
         let is_early = BUG == NO_SYNC || (BUG == READS_EARLY && M::is_read(&command));
         if is_early {
-            cx.reply(id, response)
+            cx.reply(id, response);
         } else {
-            cx.durably().reply(id, response)
+            cx.durably().reply(id, response);
         }
     }
 

@@ -220,9 +220,9 @@ impl<const SHOWS_FIELD: bool> Process for Rounds<SHOWS_FIELD> {
     fn on_timer(&mut self, _: Tick, cx: &mut Context<'_, Self>) {
         cx.set_timer(Tick, Span::from_ms(100));
         if cx.servers().len() == 1 {
-            self.end_round()
+            self.end_round();
         } else {
-            cx.broadcast(Beat::Ping(self.round))
+            cx.broadcast(Beat::Ping(self.round));
         }
     }
 

@@ -54,9 +54,9 @@ impl Process for Ordered {
         self.sent += 1;
         cx.broadcast(self.sent);
         if cx.me() == NodeId(0) {
-            cx.reply(id, self.data.apply_command(&op))
+            cx.reply(id, self.data.apply_command(&op));
         } else {
-            cx.refuse(id)
+            cx.refuse(id);
         }
     }
 

@@ -379,7 +379,7 @@ fn find_detour(steps: &[Dependency]) -> Option<Range<usize>> {
 
 /// Whether transactions changed the same key, and one of them had read it before the changes of the others.
 fn is_lost_update(steps: &[Dependency]) -> bool {
-    use Dependency::{Changed, Missed};
+    use DependencyKind::{Changed, Missed};
     match steps {
         [one, other] => match (one.why, other.why) {
             (Missed(key), Missed(same) | Changed(same)) | (Changed(key), Missed(same)) => key == same,

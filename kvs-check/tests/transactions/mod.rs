@@ -269,7 +269,7 @@ fn a_search_that_runs_out_of_steps_reports_its_progress_and_is_undecided() {
     );
     let all = busy_registers(5_000, 2_000);
     let found = analyze(&all, IsolationLevel::Serializable, budget, &mut |progress| {
-        reports.push(progress)
+        reports.push(progress);
     });
     assert_eq!(found.verdict(), Verdict::Undecided(Undecided::OutOfSteps));
     assert_eq!(found.levels[1], (IsolationLevel::ReadCommitted, Verdict::Holds));

@@ -80,7 +80,7 @@ impl Arguments {
             ..Budget::PATIENT
         };
         Ok(history.report(&options, budget, &mut |progress| {
-            spinner.set_message(format!(": {progress}"))
+            spinner.set_message(format!(": {progress}"));
         })?)
     }
 }

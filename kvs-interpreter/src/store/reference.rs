@@ -72,7 +72,7 @@ impl ReferenceCode {
         }
         match &mut event {
             ServerEvent::Message { message, .. } => {
-                *message = convert(message, &code.message.layout, &self.code.message.layout)?
+                *message = convert(message, &code.message.layout, &self.code.message.layout)?;
             }
             ServerEvent::Timer(timer) => *timer = convert(timer, &code.timer.layout, &self.code.timer.layout)?,
             ServerEvent::Boot | ServerEvent::Request(_) => {}

@@ -62,7 +62,7 @@ fn function_end(tokens: &[Token<'_>], cursor: usize) -> Option<usize> {
                 function = Some(FunctionStart {
                     depth,
                     indent: line_start.column,
-                })
+                });
             }
             // This brace can't end a function. It may end a parameter's pattern, as in `fn f(Point { x }: Point)`.
             ("}", _) if matches!(tokens[index + 1].text, ":" | "," | ")") => {}

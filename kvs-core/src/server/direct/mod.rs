@@ -127,7 +127,7 @@ impl Process for DirectServer {
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
             Message::Sharding(sharding::Message::Proxy(request)) => {
-                self.serve(from, &request, RequestSource::Proxy, cx)
+                self.serve(from, &request, RequestSource::Proxy, cx);
             }
             Message::Sharding(sharding::Message::DepCheck) => self.on_dep_check(from, cx),
             Message::Sharding(sharding::Message::DepReply(inventory)) => self.on_dep_reply(from, inventory, cx),

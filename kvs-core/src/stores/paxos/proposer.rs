@@ -137,7 +137,7 @@ impl Process for Proposer {
             } => {
                 self.observe_ballot(promised, cx);
                 self.with_leader(cx, |leader, cx| {
-                    leader.on_p2b(from, promised, ballot, slot, truncated, cx)
+                    leader.on_p2b(from, promised, ballot, slot, truncated, cx);
                 });
             }
             Message::IAmLeader { ballot, .. } => self.on_i_am_leader(ballot, cx),

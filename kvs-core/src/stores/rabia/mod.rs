@@ -273,7 +273,7 @@ impl Rabia {
                 self.on_state(from, slot, SlotMessage::State { phase, value }, request, cx);
             }
             Message::Vote { slot, phase, vote } => {
-                self.on_slot_message(from, slot, SlotMessage::Vote { phase, vote }, cx)
+                self.on_slot_message(from, slot, SlotMessage::Vote { phase, vote }, cx);
             }
             Message::Decision { slot, command } => self.on_decision(from, slot, command, cx),
             Message::CatchUp { from: slot } => self.on_catch_up(from, slot, cx),

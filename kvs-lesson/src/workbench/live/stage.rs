@@ -177,7 +177,7 @@ impl LiveStage {
                 match statements::parse_command(&self.player, text) {
                     // Stay at the current time instead of jumping ahead, so that the reader sees the statements run.
                     Ok(Command::Continue(recording, _)) => {
-                        self.resume_and_apply(Command::Continue(recording, self.player.now()))
+                        self.resume_and_apply(Command::Continue(recording, self.player.now()));
                     }
                     Ok(command) => self.resume_and_apply(command),
                     Err(error) => self.refusal = Some(sentence(&error.to_string())),

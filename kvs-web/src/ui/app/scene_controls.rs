@@ -47,7 +47,8 @@ impl SceneControls<'_> {
                     <button data-testid="scene-show" disabled={!playthrough.has_task()}
                         onclick={on_action.reform(|_| SceneAction::ShowMe)}>{ "Show me" }</button>
                 }
-                <button data-testid="scene-again" onclick={on_action.reform(|_| SceneAction::Again)}>{ "Again" }</button>
+                <button data-testid="scene-again"
+                    onclick={on_action.reform(|_| SceneAction::Again)}>{ "Again" }</button>
                 { self.pause_button() }
             </div>
         }

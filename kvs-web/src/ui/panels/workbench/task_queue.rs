@@ -61,7 +61,7 @@ impl TaskQueue {
 
         let on_report = self.on_report.clone();
         self.deadline = Some(Timeout::new(SILENCE_MS, move || {
-            on_report.emit(JobReport::Refused(TOO_SLOW.into()))
+            on_report.emit(JobReport::Refused(TOO_SLOW.into()));
         }));
 
         let is_sent = self

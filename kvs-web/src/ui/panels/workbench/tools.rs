@@ -98,7 +98,7 @@ impl CodeTools {
                 });
             }
             ToolMsg::Editor(EditorEvent::TooLong) => {
-                self.notice = Some("That text is too long for this editor.".into())
+                self.notice = Some("That text is too long for this editor.".into());
             }
             ToolMsg::ShowStep(step) => bench.show_step(step),
             ToolMsg::MakeMove(lattice_move) => {

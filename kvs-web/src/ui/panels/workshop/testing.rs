@@ -205,7 +205,7 @@ impl Workshop {
     fn search_deadline(&self) -> Timeout {
         let on_report = self.on_report();
         Timeout::new(SEARCH_SILENCE_MS, move || {
-            on_report.emit(JobReport::Refused(TOO_SLOW.into()))
+            on_report.emit(JobReport::Refused(TOO_SLOW.into()));
         })
     }
 }
