@@ -39,7 +39,7 @@ pub enum Message {
     Cart(BTreeMap<Key, Line>),
 }
 
-/// A replica runs both timers.
+/// The two things that a replica does periodically.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Timer {
     /// It is time to tell the rumors.

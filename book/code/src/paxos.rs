@@ -29,7 +29,7 @@ pub struct SmallPaxos {
     /// The requests of this server's clients. It proposes the first one.
     waiting: VecDeque<Entry>,
     attempt: Option<Attempt>,
-    /// The first slots of the log, as far as this server has learned them. They are executed on `data`.
+    /// The first slots of the log, as far as this server has learned them. `data` is their result.
     chosen: Vec<Entry>,
     data: KeyValue,
 }

@@ -1,6 +1,6 @@
 //! Converts the text of a single number, word or string in EDN or JSON into its value.
 //!
-//! The [`Scanner`](super::syntax::Scanner) finds where such a token ends. Different spellings of a value, such as `1`
+//! The [`Scanner`](super::syntax::Scanner) finds where such a token ends. Different spellings of an integer, such as `1`
 //! and `1.0`, become the same [`Datum`], so that a history gets the same verdict in both notations.
 
 use alloc::string::String;

@@ -36,7 +36,7 @@ pub use self::diagram::{
     is_redundant_mark,
 };
 pub use self::offer::{Offer, WaitingMessage};
-use self::run_view::{OutcomeLabel, RunView, SEARCH_LIMIT, restarted};
+use self::run_view::{OutcomeLabel, RunView, SEARCH_LIMIT, Tone, restarted};
 use crate::markup::Element;
 use crate::player::Player;
 

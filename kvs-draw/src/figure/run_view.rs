@@ -150,10 +150,31 @@ fn puts_value(operation: &Operation, key: &str, value: &str) -> bool {
         .any(|(put_key, put_value)| put_key.to_string() == key && put_value.to_string() == value)
 }
 
+/// What the color of a label says about the event that it describes.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Tone {
+    #[default]
+    Normal,
+    Muted,
+    Good,
+    Bad,
+}
+
+impl Tone {
+    /// Returns the CSS class, without its prefix. Normal text needs none.
+    pub(super) fn class(self) -> &'static str {
+        match self {
+            Self::Normal => "",
+            Self::Muted => "muted",
+            Self::Good => "good",
+            Self::Bad => "bad",
+        }
+    }
+}
+
 /// How a figure shows the outcome of an operation.
 pub(super) struct OutcomeLabel {
-    /// The color, as a CSS class without its prefix. Empty for the normal color of text.
-    pub(super) tone: &'static str,
+    pub(super) tone: Tone,
     pub(super) text: String,
 }
 
@@ -165,16 +186,16 @@ impl OutcomeLabel {
             text: text.into(),
         };
         match outcome {
-            None => label("muted", "waits…"),
-            Some(outcome) if outcome.is_refused() => label("muted", "refused"),
-            Some(Outcome::Ok(response)) if response.is_confirmation() => label("good", "ok ✓"),
-            Some(Outcome::Ok(response)) if matches!(response.values(), Some([])) => label("", "nothing"),
+            None => label(Tone::Muted, "waits…"),
+            Some(outcome) if outcome.is_refused() => label(Tone::Muted, "refused"),
+            Some(Outcome::Ok(response)) if response.is_confirmation() => label(Tone::Good, "ok ✓"),
+            Some(Outcome::Ok(response)) if matches!(response.values(), Some([])) => label(Tone::Normal, "nothing"),
             Some(Outcome::Ok(response)) => Self {
-                tone: "",
+                tone: Tone::Normal,
                 text: response.to_string(),
             },
-            Some(_) if operation.op().is_write() => label("muted", "not confirmed"),
-            Some(_) => label("muted", "no reply"),
+            Some(_) if operation.op().is_write() => label(Tone::Muted, "not confirmed"),
+            Some(_) => label(Tone::Muted, "no reply"),
         }
     }
 }

@@ -27,8 +27,7 @@ impl Parser<'_> {
         };
         self.advance();
 
-        // The interpreter acts like a debug build, so `debug_assert!` is the same as `assert!`.
-        match name.strip_prefix("debug_").unwrap_or(name) {
+        match name {
             "vec" => self.expand_vec(at, closing),
             "matches" => self.expand_matches(at, closing),
             "format" => self.expand_format(at, closing, ""),
@@ -37,9 +36,10 @@ impl Parser<'_> {
             "panic" | "unreachable" | "todo" | "unimplemented" => {
                 self.expand_panic(vec![Expr::string(at, &format!("it reaches `{name}!`"))], at, closing)
             }
-            "assert" => self.expand_assert(at, closing),
-            "assert_eq" => self.expand_assert_cmp(ComparisonOp::Eq, at, closing),
-            "assert_ne" => self.expand_assert_cmp(ComparisonOp::Ne, at, closing),
+            // The interpreter acts like a debug build, so `debug_assert!` is the same as `assert!`.
+            "assert" | "debug_assert" => self.expand_assert(at, closing),
+            "assert_eq" | "debug_assert_eq" => self.expand_assert_cmp(ComparisonOp::Eq, at, closing),
+            "assert_ne" | "debug_assert_ne" => self.expand_assert_cmp(ComparisonOp::Ne, at, closing),
             // The output of these macros only appears beside the code in the editor.
             "dbg" => self.expand_dbg(at, closing),
             "print" | "println" | "eprint" | "eprintln" | "note" => self.expand_print(at, closing),

@@ -49,7 +49,7 @@ pub fn with_scene_requests(attack: (Play, Counterexample), requests: &[SceneRequ
     let Some(shortest) = variants.first() else {
         return attack;
     };
-    let Some((play, found)) = reducer.with_violation(shortest.clone()) else {
+    let Some((play, found)) = reducer.reproduce(shortest.clone()) else {
         return attack;
     };
 

@@ -34,7 +34,7 @@ pub fn needed_moves(play: &Play, violation: &Violation) -> Option<(Play, Counter
     let mut reducer = Reducer::new(violation);
     let failing = reducer.attempt(&play.restarted(), &play.cloned_moves())?;
     let minimal = reducer.minimize(failing);
-    reducer.with_violation(minimal)
+    reducer.reproduce(minimal)
 }
 
 /// Finds a few moves that fail in the same way as a timed run, and returns them with their own counterexample.
@@ -63,9 +63,7 @@ pub fn reduce(counterexample: &Counterexample) -> Option<(Play, Counterexample)>
     let best = automate_each_pattern(automated, &factory, &mut reducer);
     let minimal = reducer.minimize(best);
     // If a server fails at boot, no moves remain, and there would be nothing to show.
-    reducer
-        .with_violation(minimal)
-        .filter(|(play, _)| !play.moves.is_empty())
+    reducer.reproduce(minimal).filter(|(play, _)| !play.moves.is_empty())
 }
 
 /// Whether the violated property or the store needs time to pass.
@@ -249,8 +247,8 @@ impl Reducer {
         }
     }
 
-    /// Pairs a run with its first violation, if that violation is like the target.
-    pub(super) fn with_violation(&self, play: Play) -> Option<(Play, Counterexample)> {
+    /// Replays and checks a run. If its first violation is the same failure as the target, returns both.
+    pub(super) fn reproduce(&self, play: Play) -> Option<(Play, Counterexample)> {
         let runner = play.runner();
         let mut check = RunCheck::for_property(self.target.property, runner.config());
         let found = replay_checked(&mut check, runner.recording(), runner.now())?;
@@ -260,7 +258,7 @@ impl Reducer {
     /// Applies `moves` to `start`, skipping impossible ones. If the target violation occurs, returns the run up to it.
     pub(super) fn attempt(&mut self, start: &Play, moves: &[Move]) -> Option<Play> {
         self.replayed_moves += moves.len();
-        let (play, found) = self.with_violation(start.clone().after_with_fit(moves, Fit::Loose))?;
+        let (play, found) = self.reproduce(start.clone().after_with_fit(moves, Fit::Loose))?;
         let needed = play
             .moves
             .iter()

@@ -37,7 +37,7 @@ pub(super) enum Record {
     /// In a lattice store: keys have changed.
     Changed {
         /// The new value of each changed key, or None if the key is no longer stored.
-        entries: Vec<(Key, Option<StoredCrdt>)>,
+        new_values: Vec<(Key, Option<StoredCrdt>)>,
         /// The response to the write that caused the change. It must be in the same record: if a crash lost only the
         /// response, the client's retry would become a second write, newer than any write made since.
         response: Option<Arc<Response>>,
@@ -46,13 +46,13 @@ pub(super) enum Record {
     },
 }
 
-/// Everything that survives a crash. The fields that a server doesn't use stay empty.
+/// Everything that survives a crash. If the option `journal` is off, all fields but `sharding` stay empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
-    /// The values of a plain store.
-    core: KVSCore,
-    /// The values of a lattice store.
-    entries: SortedMap<Key, StoredCrdt>,
+    /// Empty in a lattice store.
+    plain_values: KVSCore,
+    /// Empty in a plain store.
+    lattice_values: SortedMap<Key, StoredCrdt>,
     /// The expired tombstones of which this replica keeps a copy.
     dormant: Dormant,
     clock: HybridTimestamp,
@@ -71,35 +71,29 @@ impl DirectServer {
             return Ok(());
         }
         let recovered = self.journal.recover(cx.disk()).map_err(|damaged| damaged.fault)?;
-        let Checkpoint {
-            core,
-            entries,
-            dormant,
-            clock,
-            served,
-            sharding,
-        } = apply_records(recovered);
+        let saved = apply_records(recovered);
 
         if self.options.journal {
-            if served.iter().len() > 0 {
-                cx.mark(RECOVERED, served.iter().len() as u64);
+            let known_clients = saved.served.iter().len();
+            if known_clients > 0 {
+                cx.mark(RECOVERED, known_clients as u64);
             }
-            self.served = served;
+            self.served = saved.served;
             if let Some(gossip) = &mut self.gossip {
-                gossip.restore_dormant(dormant);
+                gossip.restore_dormant(saved.dormant);
             }
             match &mut self.entries {
-                Entries::Core(store) => *store = core,
+                Entries::Core(store) => *store = saved.plain_values,
                 Entries::Lattice(store) => {
-                    store.advance_clock(clock);
-                    for (key, stored) in &entries {
+                    store.advance_clock(saved.clock);
+                    for (key, stored) in &saved.lattice_values {
                         store.merge(key, stored);
                     }
                 }
             }
         }
 
-        if let Some(durable) = sharding
+        if let Some(durable) = saved.sharding
             && let Some(sharding) = &mut self.sharding
         {
             sharding.recover(durable, self.options.journal);
@@ -107,8 +101,8 @@ impl DirectServer {
         Ok(())
     }
 
-    /// Writes a checkpoint of everything that must survive a crash. Without a journal, that is only the state of
-    /// sharding.
+    /// Writes a checkpoint of everything that must survive a crash. If the option `journal` is off, that is only the
+    /// state of sharding.
     pub(super) fn checkpoint(&mut self, cx: &mut Context<'_, Self>) {
         if let Entries::Lattice(store) = &mut self.entries {
             // Discard the pending changes, because the checkpoint contains them. Logging them could even lose a key
@@ -120,9 +114,9 @@ impl DirectServer {
         let mut checkpoint = Checkpoint::default();
         if self.options.journal {
             match &self.entries {
-                Entries::Core(core) => checkpoint.core = core.clone(),
+                Entries::Core(core) => checkpoint.plain_values = core.clone(),
                 Entries::Lattice(store) => {
-                    checkpoint.entries = store
+                    checkpoint.lattice_values = store
                         .iter()
                         .map(|(key, stored)| (key.clone(), stored.clone()))
                         .collect();
@@ -163,11 +157,11 @@ impl DirectServer {
             return;
         };
         let changed = store.take_changes().into_iter();
-        let entries: Vec<_> = changed.map(|key| (key.clone(), store.get(&key).cloned())).collect();
+        let new_values: Vec<_> = changed.map(|key| (key.clone(), store.get(&key).cloned())).collect();
         let clock = store.clock();
-        if !entries.is_empty() || response.is_some() {
+        if !new_values.is_empty() || response.is_some() {
             let record = Record::Changed {
-                entries,
+                new_values,
                 response: response.cloned(),
                 clock,
             };
@@ -186,18 +180,25 @@ impl DirectServer {
 
     /// Returns the values that a recovery from this disk would restore. Always empty for lattice stores.
     pub fn replay(&self, disk: &Disk) -> KVSCore {
-        apply_records(Journal::<_, _>::peek(disk)).core
+        apply_records(Journal::<_, _>::peek(disk)).plain_values
     }
 
-    /// Whether the server `me`, after recovering from `disk`, would still guard the deletion of `key`: it either has a
-    /// [`Dormant`] copy of the key's tombstone, or has the tombstone itself and is among the replicas that must keep
-    /// such a copy. `store` is only used to decode the values.
-    pub(crate) fn replays_certificate(store: &LatticeKVSCore, disk: &Disk, key: &Key, me: NodeId) -> bool {
-        let Checkpoint { entries, dormant, .. } = apply_records(Journal::<_, _>::peek(disk));
-        let stored = entries.get(key).and_then(|stored| store.decoded(stored));
-        let certificate = stored.as_ref().and_then(certificate_of);
-        let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
-        dormant.keys().any(|deleted| deleted == key) || sites.is_some_and(|sites| sites.contains(&me))
+    /// Whether the server `me` would be one of the long-term keepers of `key`'s tombstone after recovering from `disk`.
+    ///
+    /// That is the case if it already has a [`Dormant`] copy, or if the tombstone hasn't expired yet and names this
+    /// server among the replicas that must keep such a copy. `store` is only used to decode the values.
+    pub(crate) fn retains_tombstone_on_disk(store: &LatticeKVSCore, disk: &Disk, key: &Key, me: NodeId) -> bool {
+        let recovered = apply_records(Journal::<_, _>::peek(disk));
+        if recovered.dormant.keys().any(|deleted| deleted == key) {
+            return true;
+        }
+        let value = recovered
+            .lattice_values
+            .get(key)
+            .and_then(|stored| store.decoded(stored));
+        let tombstone = value.as_ref().and_then(certificate_of);
+        let keepers = tombstone.and_then(|tombstone| tombstone.retained_by.as_deref());
+        keepers.is_some_and(|keepers| keepers.contains(&me))
     }
 }
 
@@ -207,20 +208,20 @@ fn apply_records(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
     for record in records {
         match record {
             Record::Write { id, op } => {
-                let result = checkpoint.core.apply_command(&op);
+                let result = checkpoint.plain_values.apply_command(&op);
                 let seen = Seen::default();
                 checkpoint.served.remember(Arc::new(Response { id, result, seen }));
             }
             Record::Changed {
-                entries,
+                new_values,
                 response,
                 clock,
             } => {
                 checkpoint.clock = checkpoint.clock.max(clock);
-                for (key, stored) in entries {
+                for (key, stored) in new_values {
                     match stored {
-                        Some(stored) => checkpoint.entries.insert(key, stored),
-                        None => checkpoint.entries.remove(&key),
+                        Some(stored) => checkpoint.lattice_values.insert(key, stored),
+                        None => checkpoint.lattice_values.remove(&key),
                     };
                 }
                 if let Some(response) = response {

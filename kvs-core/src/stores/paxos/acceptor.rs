@@ -312,11 +312,10 @@ impl Acceptor {
     /// Whether a lease binds this acceptor to a leader with another ballot.
     fn is_leased_to_another(&self, ballot: Ballot, cx: &mut Context<'_, Self>) -> bool {
         let now = cx.now();
-        cx.rule(
-            Rule::LeasesBind,
-            self.lease
-                .is_some_and(|lease| lease.ballot != ballot && now < lease.until),
-        )
+        let is_leased = self
+            .lease
+            .is_some_and(|lease| lease.ballot != ballot && now < lease.until);
+        cx.rule(Rule::LeasesBind, is_leased)
     }
 
     /// Returns the lease that currently binds this acceptor, if any. `now` is the acceptor's monotonic clock.

@@ -7,7 +7,7 @@ use super::events::OperationBar;
 use super::{CircleTone, Diagram, HALF_STRIP, LABEL_OFFSET};
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
 use crate::figure::labels::spot;
-use crate::figure::{OutcomeLabel, culprit};
+use crate::figure::{OutcomeLabel, Tone, culprit};
 use crate::geometry::{Area, Point, point};
 
 const BAR_LENGTH_MIN: f64 = 4.0;
@@ -59,7 +59,10 @@ impl Diagram<'_> {
         let may_be_wrong =
             options.moves.is_none() || options.circle.is_some_and(|circle| circle.tone == CircleTone::Bad);
         if may_be_wrong && culprit::is_wrong(self.run, bar.number) {
-            OutcomeLabel { tone: "bad", ..label }
+            OutcomeLabel {
+                tone: Tone::Bad,
+                ..label
+            }
         } else {
             label
         }
@@ -91,14 +94,14 @@ impl Diagram<'_> {
         }
 
         let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
-        let fill = if tone.is_empty() {
+        let fill = if tone == Tone::Normal {
             self.run.hue_of(bar.operation.client())
         } else {
-            tone
+            tone.class()
         };
         let look = if is_future {
             "muted ahead".into()
-        } else if tone == "bad" || culprit::is_evidence(self.run, bar.number) {
+        } else if tone == Tone::Bad || culprit::is_evidence(self.run, bar.number) {
             format!("{fill} thick")
         } else {
             fill.into()
@@ -134,7 +137,7 @@ impl Diagram<'_> {
 
         let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
         canvas.label(
-            &format!("bold {tone}"),
+            &format!("bold {}", tone.class()),
             &outcome,
             &spots_around(area.bottom, LINE / 2.0),
         );
@@ -144,6 +147,7 @@ impl Diagram<'_> {
 
     fn label_horizontal_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>, area: Area) {
         let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
+        let tone = tone.class();
         let request = bar.operation.op().to_string();
         let both = format!("{request} → {outcome}");
         let strong = format!("strong {tone}");

@@ -52,8 +52,14 @@ pub(super) struct StepAxis {
 }
 
 impl StepAxis {
-    /// Places as many of the latest steps as fit, but never the first `skip` steps. Leaves `lead_in` free before them.
-    pub(super) fn new(run: RunView<'_>, canvas: &Canvas, steps: &[LaneStep<'_>], skip: usize, lead_in: f64) -> Self {
+    /// Places as many of the latest steps as fit, but never the first `skip` steps. Leaves `start_padding` free before them.
+    pub(super) fn new(
+        run: RunView<'_>,
+        canvas: &Canvas,
+        steps: &[LaneStep<'_>],
+        skip: usize,
+        start_padding: f64,
+    ) -> Self {
         let runs_down = canvas.is_narrow();
         let extent = if runs_down {
             Extent {
@@ -75,21 +81,21 @@ impl StepAxis {
             positions: Vec::new(),
         };
 
-        let length = axis.pack_to_fit(run, steps, lead_in);
+        let length = axis.pack_to_fit(run, steps, start_padding);
         axis.finish(length)
     }
 
     /// Packs the steps again and again, until they fit. Each further attempt lets the labels alternate if that is
     /// possible, and otherwise leaves out the oldest step. Returns the length used.
-    fn pack_to_fit(&mut self, run: RunView<'_>, steps: &[LaneStep<'_>], lead_in: f64) -> f64 {
-        let mut length = self.pack(steps, lead_in);
+    fn pack_to_fit(&mut self, run: RunView<'_>, steps: &[LaneStep<'_>], start_padding: f64) -> f64 {
+        let mut length = self.pack(steps, start_padding);
         while length > self.room() && self.positions.len() > 1 {
             if !self.runs_down && !self.alternates_labels && self.count_clients(run, steps) <= TWO_SIDED_LANES_MAX {
                 self.alternates_labels = true;
             } else {
                 self.first_shown += 1;
             }
-            length = self.pack(steps, lead_in);
+            length = self.pack(steps, start_padding);
         }
         length
     }
@@ -117,11 +123,11 @@ impl StepAxis {
     }
 
     /// Sets the positions as close together as possible, measured from the start of the axis. Returns the length used.
-    fn pack(&mut self, steps: &[LaneStep<'_>], lead_in: f64) -> f64 {
+    fn pack(&mut self, steps: &[LaneStep<'_>], start_padding: f64) -> f64 {
         let shown = &steps[self.first_shown..];
         self.positions.clear();
-        let mut length = lead_in;
-        let mut next_free = lead_in;
+        let mut length = start_padding;
+        let mut next_free = start_padding;
         for step in shown {
             let half_label = self.half_label_length(step);
             let mut position = (next_free + half_label.min(DOT_RADIUS)).max(half_label);

@@ -64,10 +64,10 @@ pub(super) struct LaneLayout<'a> {
 }
 
 impl<'a> LaneLayout<'a> {
-    /// Lays out the figure, with `lead_in` of free room before the first step.
-    pub(super) fn new(run: RunView<'_>, canvas: &Canvas, steps: &[LaneStep<'a>], lead_in: f64) -> Self {
+    /// Lays out the figure, with `start_padding` of free room before the first step.
+    pub(super) fn new(run: RunView<'_>, canvas: &Canvas, steps: &[LaneStep<'a>], start_padding: f64) -> Self {
         let setup_steps = count_setup_steps(run, steps);
-        let axis = StepAxis::new(run, canvas, steps, setup_steps, lead_in);
+        let axis = StepAxis::new(run, canvas, steps, setup_steps, start_padding);
         let clients = clients_with_lanes(run, steps, &axis, setup_steps);
         let shows_anomaly = steps[axis.first_shown..].iter().any(|step| step.is_evidence);
         if axis.runs_down {
@@ -135,9 +135,14 @@ impl<'a> LaneLayout<'a> {
         self.clients.first() == Some(&client)
     }
 
+    /// Returns the position, across the time axis, at which the room for the key with this index begins.
+    pub(super) fn key_start(&self, index: usize) -> f64 {
+        self.keys_start + self.key_pitch * index as f64
+    }
+
     /// Returns the height of the figure, without the verdict below it.
     pub(super) fn height(&self) -> f64 {
-        let keys_end = self.keys_start + self.key_pitch * self.keys.len() as f64;
+        let keys_end = self.key_start(self.keys.len());
         let bottom = if self.axis.runs_down {
             self.axis.extent.end
         } else {

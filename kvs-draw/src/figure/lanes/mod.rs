@@ -22,10 +22,10 @@ use self::dependencies::{StepDependency, StepRelation, find_dependencies};
 use self::keys::STRIP_GAP;
 use self::layout::{LaneLayout, NAMES_Y, recorded_calls};
 use self::steps::{LaneStep, LaneStepKind, StepLabel, latest_steps};
-use super::RunView;
 use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
 use super::faults::{FaultSpan, FaultTarget, recent_faults};
 use super::labels::spot;
+use super::{RunView, Tone};
 use crate::geometry::{Extent, Point, point};
 
 const BAND_THICKNESS: f64 = 18.0;
@@ -50,9 +50,9 @@ const ARROW_LABEL_FRACTIONS: [f64; 3] = [0.3, 0.5, 0.7];
 
 /// The room before the first step if a client's clock is behind. Such a client reads a snapshot from the past, which
 /// is drawn as a dot on its lane, and may lie before all steps.
-const PAST_ROOM: f64 = 70.0;
+const OLD_SNAPSHOT_ROOM: f64 = 70.0;
 /// How far such a snapshot is drawn before the write that it misses.
-const SNAPSHOT_LEAD: f64 = PAST_ROOM * 0.45;
+const SNAPSHOT_TO_WRITE_GAP: f64 = OLD_SNAPSHOT_ROOM * 0.45;
 /// The least distance between the start of a lane and a snapshot.
 const SNAPSHOT_MARGIN: f64 = 6.0;
 const SNAPSHOT_ARROW_GAP: f64 = 7.0;
@@ -67,8 +67,8 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
 
     let faults = recent_faults(run);
     let is_any_clock_behind = run.config.client_ids().any(|client| is_clock_behind(&faults, client));
-    let lead_in = if is_any_clock_behind { PAST_ROOM } else { 0.0 };
-    let layout = LaneLayout::new(run, canvas, &steps, lead_in);
+    let start_padding = if is_any_clock_behind { OLD_SNAPSHOT_ROOM } else { 0.0 };
+    let layout = LaneLayout::new(run, canvas, &steps, start_padding);
     let dependencies = find_dependencies(&steps);
     let figure = LanesFigure {
         run,
@@ -113,7 +113,7 @@ impl LanesFigure<'_> {
     fn draw_lanes(&self, canvas: &mut Canvas) {
         let axis = &self.layout.axis;
         for &client in &self.layout.clients {
-            let lane = self.layout.lane(client).unwrap_or_default();
+            let Some(lane) = self.layout.lane(client) else { continue };
             let name_spot = if !axis.runs_down {
                 spot(MARGIN, lane, START)
             } else if self.layout.has_first_lane(client) {
@@ -121,8 +121,8 @@ impl LanesFigure<'_> {
             } else {
                 spot(lane - NAME_OVERHANG, NAMES_Y, START)
             };
-            let look = format!("strong {}", self.run.hue_of(client));
-            canvas.text(&look, name_spot.at, name_spot.anchor, self.run.name(client));
+            let classes = format!("strong {}", self.run.hue_of(client));
+            canvas.text(&classes, name_spot.at, name_spot.anchor, self.run.name(client));
             canvas.line(
                 "stroke rule",
                 &[
@@ -161,8 +161,12 @@ impl LanesFigure<'_> {
                 axis.draw_strip(canvas, "band fault bad", rest_of_lane, lane, CUT_OFF_THICKNESS);
                 canvas.cross(center);
                 self.label_step(canvas, index, center);
-            } else if !step.label.action.is_empty() {
-                let fill = if step.label.tone == "muted" { "outline" } else { "solid" };
+            } else if step.has_label() {
+                let fill = if step.label.tone == Tone::Muted {
+                    "outline"
+                } else {
+                    "solid"
+                };
                 canvas.dot(&format!("{fill} {hue}"), center, DOT_RADIUS);
                 self.label_step(canvas, index, center);
             }
@@ -183,36 +187,29 @@ impl LanesFigure<'_> {
     fn label_step(&self, canvas: &mut Canvas, index: usize, Point { x, y }: Point) {
         let step = &self.steps[index];
         let StepLabel { action, value, tone } = &step.label;
-        let side = self.label_side(index);
-        let mut first_line = match side {
-            LabelSide::Left => spot(x - LABEL_OFFSET_X, y - LINE / 2.0, END),
-            LabelSide::Right => spot(x + LABEL_OFFSET_X, y - LINE / 2.0, START),
-            LabelSide::Above => spot(x, y - LABEL_OFFSET_Y - LINE, MIDDLE),
+        // The action goes on the first line, and the value, if there is one, on a second line below it.
+        let second_line_height = if value.is_empty() { 0.0 } else { LINE };
+        let first_line = match self.label_side(index) {
+            LabelSide::Left => spot(x - LABEL_OFFSET_X, y - second_line_height / 2.0, END),
+            LabelSide::Right => spot(x + LABEL_OFFSET_X, y - second_line_height / 2.0, START),
+            LabelSide::Above => spot(x, y - LABEL_OFFSET_Y - second_line_height, MIDDLE),
             LabelSide::Below => spot(x, y + LABEL_OFFSET_Y, MIDDLE),
         };
-        // Without a second line, the first line moves as close to the dot as it can.
-        if value.is_empty() {
-            first_line.at.y += match side {
-                LabelSide::Left | LabelSide::Right => LINE / 2.0,
-                LabelSide::Above => LINE,
-                LabelSide::Below => 0.0,
-            };
-        }
-        canvas.text("", first_line.at, first_line.anchor, action);
+        canvas.text(Tone::Normal.class(), first_line.at, first_line.anchor, action);
 
         let misses_write = self
             .dependencies
             .iter()
             .any(|dependency| dependency.from == index && dependency.relation == StepRelation::Misses);
         let value_tone = if misses_write {
-            "bad"
-        } else if *tone == "muted" {
-            ""
+            Tone::Bad
+        } else if *tone == Tone::Muted {
+            Tone::Normal
         } else {
-            tone
+            *tone
         };
         canvas.text(
-            &format!("strong {value_tone}"),
+            &format!("strong {}", value_tone.class()),
             first_line.at + point(0.0, LINE),
             first_line.anchor,
             value,
@@ -236,16 +233,22 @@ impl LanesFigure<'_> {
             };
         }
 
-        let mut is_above = is_first_lane || self.layout.clients.last() != Some(&client);
+        let is_lowest_of_several = !is_first_lane && self.layout.clients.last() == Some(&client);
+        let (usual, opposite) = if is_lowest_of_several {
+            (LabelSide::Below, LabelSide::Above)
+        } else {
+            (LabelSide::Above, LabelSide::Below)
+        };
         let earlier = &self.steps[axis.first_shown..index];
         let earlier_labels = earlier
             .iter()
             .filter(|step| step.client == client && step.has_label())
             .count();
         if axis.alternates_labels && earlier_labels % 2 == 1 {
-            is_above = !is_above;
+            opposite
+        } else {
+            usual
         }
-        if is_above { LabelSide::Above } else { LabelSide::Below }
     }
 
     /// Writes each client's latest fault, such as a wrong clock, next to its name.
@@ -254,7 +257,7 @@ impl LanesFigure<'_> {
             let Some(fault) = latest_fault(&self.faults, client) else {
                 continue;
             };
-            let lane = self.layout.lane(client).unwrap_or_default();
+            let Some(lane) = self.layout.lane(client) else { continue };
             let below_name = if self.layout.axis.runs_down {
                 spot(lane, NAMES_Y + LINE, MIDDLE)
             } else {
@@ -319,26 +322,23 @@ impl LanesFigure<'_> {
     /// Shows why a client whose clock is behind misses a write. One arrow leads from the read back along the lane to a
     /// moment before the write, and another from there to the key's strip.
     fn draw_past_snapshot(&self, canvas: &mut Canvas, client: NodeId, read: Point, missed_write: usize) {
-        let LaneLayout {
-            axis,
-            keys,
-            keys_start,
-            key_pitch,
-            ..
-        } = &self.layout;
+        let axis = &self.layout.axis;
         let Some(write_along) = axis.position(missed_write) else {
             return;
         };
         let Some(lane) = self.layout.lane(client) else { return };
-        let along = (write_along - SNAPSHOT_LEAD).max(axis.extent.start + SNAPSHOT_MARGIN);
+        let along = (write_along - SNAPSHOT_TO_WRITE_GAP).max(axis.extent.start + SNAPSHOT_MARGIN);
         let snapshot = axis.point_at(along, lane);
 
         let write = self.steps[missed_write].kind;
-        let key_index = keys
+        // Not every key has a strip. For one that doesn't, the arrow ends where the strips begin.
+        let key_index = self
+            .layout
+            .keys
             .iter()
             .position(|key| write == LaneStepKind::Write(key))
             .unwrap_or(0);
-        let strip_edge = keys_start + key_pitch * key_index as f64 + STRIP_GAP / 2.0;
+        let strip_edge = self.layout.key_start(key_index) + STRIP_GAP / 2.0;
 
         canvas.arrow("dashed thick bad", read, snapshot, SNAPSHOT_ARROW_GAP);
         canvas.arrow("dashed bad", snapshot, axis.point_at(along, strip_edge), 0.0);

@@ -12,7 +12,7 @@ use kvs_process::model::{DisplayValues, KVSOperation, KVSResponse, Key, Outcome,
 use kvs_process::process::NodeId;
 use kvs_sim::{Input, Links, Operation, TraceEvent};
 
-use crate::figure::{OutcomeLabel, RunView, SEARCH_LIMIT, culprit};
+use crate::figure::{OutcomeLabel, RunView, SEARCH_LIMIT, Tone, culprit};
 
 /// How many of the latest trace entries are read.
 const ENTRIES_MAX: usize = 10_000;
@@ -92,8 +92,7 @@ pub(super) struct StepLabel {
     pub(super) action: String,
     /// The value that is read or written, or the result of the action.
     pub(super) value: String,
-    /// The style of the step, such as `good`, `bad` or `muted`. Empty for the default style.
-    pub(super) tone: &'static str,
+    pub(super) tone: Tone,
 }
 
 impl StepLabel {
@@ -101,7 +100,7 @@ impl StepLabel {
         Self {
             action,
             value,
-            tone: "",
+            tone: Tone::Normal,
         }
     }
 
@@ -117,7 +116,7 @@ impl StepLabel {
         Self {
             action,
             value: value.into(),
-            tone: "muted",
+            tone: Tone::Muted,
         }
     }
 }
@@ -178,7 +177,7 @@ impl<'a> StepCollector<'a> {
                         let label = StepLabel {
                             action: String::new(),
                             value: "cut off".into(),
-                            tone: "bad",
+                            tone: Tone::Bad,
                         };
                         self.add(node, LaneStepKind::CutOff, label);
                     }

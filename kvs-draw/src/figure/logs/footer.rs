@@ -130,7 +130,7 @@ impl<'a> ColumnFooter<'a> {
         } else {
             outcome.text
         };
-        self.write_line(canvas, outcome.tone, &text);
+        self.write_line(canvas, outcome.tone.class(), &text);
     }
 
     fn write_line(&mut self, canvas: &mut Canvas, look: &str, text: &str) {

@@ -9,7 +9,7 @@ use kvs_process::time::Time;
 use super::VersionsFigure;
 use super::history::{VersionCard, writes_at};
 use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, MIDDLE};
-use crate::figure::{OutcomeLabel, SEARCH_LIMIT, format_duration};
+use crate::figure::{OutcomeLabel, SEARCH_LIMIT, Tone, format_duration};
 use crate::geometry::{Point, point};
 
 /// Where the upper of two lines of text goes, relative to their middle.
@@ -85,13 +85,13 @@ impl VersionsFigure<'_> {
         let origin = self.origin_label(card);
         if values.len() == 2 && self.card_size.y >= THREE_LINES_HEIGHT {
             // Each of the two values gets its own line, in the color of its writer.
-            canvas.text_in(origin.tone, middle - point(0.0, LINE), room, &origin.text);
+            canvas.text_in(origin.tone.class(), middle - point(0.0, LINE), room, &origin.text);
             for (line, value) in values.iter().enumerate() {
                 let look = format!("strong {}", self.hue_of_value(index, value));
                 canvas.text_in(&look, middle + point(0.0, line as f64 * LINE), room, value);
             }
         } else {
-            canvas.text_in(origin.tone, middle + UPPER_LINE, room, &origin.text);
+            canvas.text_in(origin.tone.class(), middle + UPPER_LINE, room, &origin.text);
             canvas.text_in(&format!("strong {hue}"), middle + LOWER_LINE, room, &values.join(", "));
         }
 
@@ -125,7 +125,7 @@ impl VersionsFigure<'_> {
     /// Says how the replica got a version, or what it did with it.
     fn origin_label(&self, card: &VersionCard<'_>) -> OutcomeLabel {
         let plain = |text: &str| OutcomeLabel {
-            tone: "",
+            tone: Tone::Normal,
             text: text.into(),
         };
         if card.stored.held_back.is_some() {
@@ -140,7 +140,7 @@ impl VersionsFigure<'_> {
         }
         match card.from {
             Some(server) if self.run.config.is_server(server) => OutcomeLabel {
-                tone: "muted",
+                tone: Tone::Muted,
                 text: format!("from {}", self.run.name(server)),
             },
             Some(client) => self.write_label(client, card.since.time),
@@ -159,12 +159,12 @@ impl VersionsFigure<'_> {
             .take(SEARCH_LIMIT)
             .find(|operation| operation.client() == client);
         match write.map(|write| self.run.outcome_label(write)) {
-            Some(OutcomeLabel { tone: "good", text }) => OutcomeLabel {
-                tone: "good",
+            Some(OutcomeLabel { tone: Tone::Good, text }) => OutcomeLabel {
+                tone: Tone::Good,
                 text: format!("{name}: {text}"),
             },
             _ => OutcomeLabel {
-                tone: "muted",
+                tone: Tone::Muted,
                 text: format!("{name} writes"),
             },
         }

@@ -57,7 +57,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
         && !culprit::needs_note(run, Figure::Votes)
     {
         canvas.note(
-            run.outcome_label(operation).tone,
+            run.outcome_label(operation).tone.class(),
             bottom + NOTE_OFFSET,
             &run.describe_operation(operation),
         )

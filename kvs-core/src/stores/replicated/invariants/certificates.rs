@@ -122,7 +122,7 @@ impl CertificateChecks {
                 continue;
             }
             let will_recover = self.has_journal
-                && before.is_some_and(|before| DirectServer::replays_certificate(&before.store, disk, key, node));
+                && before.is_some_and(|before| DirectServer::retains_tombstone_on_disk(&before.store, disk, key, node));
             if !will_recover {
                 self.forgotten.insert(key.clone(), deletion.rank);
             }

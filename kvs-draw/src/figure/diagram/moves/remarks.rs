@@ -4,11 +4,11 @@
 //! to explain a step. Remarks are left out if they don't fit, so the newest are placed first.
 
 use super::MoveContents;
-use crate::figure::OutcomeLabel;
 use crate::figure::canvas::Canvas;
 use crate::figure::diagram::Diagram;
 use crate::figure::diagram::events::{Events, MarkEvent};
 use crate::figure::diagram::states::state_at;
+use crate::figure::{OutcomeLabel, Tone};
 
 impl Diagram<'_> {
     /// Writes the replies to clients that have no line, each beside the server that sent it.
@@ -37,10 +37,10 @@ impl Diagram<'_> {
             } else {
                 format!("{name}: {outcome}")
             };
-            let hue = if tone.is_empty() {
+            let hue = if tone == Tone::Normal {
                 self.run.hue_of(flight.to)
             } else {
-                tone
+                tone.class()
             };
             self.draw_remark(canvas, &format!("strong {hue}"), &text, on_line);
         }
