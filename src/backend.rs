@@ -58,8 +58,8 @@ pub struct Gossip {
 }
 
 impl Gossip {
-    /// Gossip with causal delivery: a replica applies an update only after those that it depends on, and a request
-    /// waits until its replica has what the client has seen.
+    /// Gossip with causal delivery: a replica applies an update only after the updates that it depends on, and holds
+    /// back a request until it has received every update that the client has seen.
     ///
     /// Causal delivery only works within a shard. For causal consistency across shards, use [`Causal`] values.
     pub fn causal() -> Self {
@@ -85,7 +85,8 @@ impl<V: Crdt> Backend<V> for Gossip {
     }
 }
 
-/// Declares backends that execute the commands of any state machine in one order.
+/// Declares the backends that can replicate any state machine, by executing its commands in the same order on every
+/// replica.
 macro_rules! state_machine_backends {
     ($($(#[$attribute:meta])* $Name:ident = $kind:expr;)*) => {$(
         $(#[$attribute])*
@@ -159,13 +160,14 @@ engine_backends! {
 
 /// Divides the keys among shards by consistent hashing. Each shard is an instance of the backend `S`.
 ///
-/// Any other backend can be sharded. Servers are named by their shards,
-/// `A1`, `A2`, …, `B1`, …; those of shard C are `CR1`, …, because `C1` is a client. If a shard has one server, they are
-/// `S1`, `S2`, …. Shards of shards are refused with [`Error::Invalid`](crate::Error::Invalid).
+/// `S` can be any backend except another `Sharded`, which is refused with [`Error::Invalid`](crate::Error::Invalid).
 ///
-/// [`Local`], [`Gossip`] and the backends that replicate a [`StateMachine`] can hand keys over. They get a spare shard,
-/// which can [`join`](crate::Cluster::join), and shards can [`leave`](crate::Cluster::leave). The shards of all other
-/// backends are fixed.
+/// Servers are named after their shards: `A1`, `A2`, …, `B1`, and so on. Shard C uses `CR1`, `CR2`, …, because `C1` is
+/// a client. If each shard has only one server, the servers are named `S1`, `S2`, and so on.
+///
+/// With [`Local`], [`Gossip`] or a backend that replicates a [`StateMachine`], keys can move between shards. Such a
+/// store gets a spare shard that can [`join`](crate::Cluster::join), and its shards can
+/// [`leave`](crate::Cluster::leave). With any other backend, the shards are fixed.
 #[derive(Clone, Copy, Debug)]
 pub struct Sharded<S> {
     shards: u32,
@@ -173,7 +175,7 @@ pub struct Sharded<S> {
 }
 
 impl<S> Sharded<S> {
-    /// Creates 1 to 12 shards.
+    /// Creates a backend with `shards` instances of `backend`. There must be 1 to 12 shards.
     pub fn new(shards: u32, backend: S) -> Self {
         Self { shards, backend }
     }

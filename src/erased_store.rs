@@ -18,7 +18,7 @@ pub(crate) const UNNAMED: &str = "composed";
 /// own protocol, or a `KVSServer` of built-in parts. You don't implement this trait.
 #[diagnostic::on_unimplemented(note = "use `Servers::<YourProcess>::new(3)`, or a `KVSServer`")]
 pub trait Testable {
-    /// The values, which determine the requests of a [`Client`](crate::Client).
+    /// The store's value type, which determines the requests that a [`Client`](crate::Client) can send.
     type Values;
     /// The type that [`Cluster::server`](crate::Cluster::server) returns; `()` if the servers are built in.
     type Server;
@@ -50,8 +50,8 @@ impl ErasedStore {
         }
     }
 
-    /// Returns the configuration for a simulation with this many clients, in which a panic fails the run. If it matches
-    /// a store in the built-in catalog, it takes that store's name.
+    /// Returns the configuration for simulating the store with `clients` clients. It is set up so that a panic fails
+    /// the run. If the store matches one in the built-in catalog, the configuration gets that store's name.
     pub(crate) fn config(&self, clients: u32) -> Result<ClusterConfig, Error> {
         let mut config = self.with_options(clients)?;
         #[cfg(feature = "stores")]
@@ -65,8 +65,8 @@ impl ErasedStore {
     /// Returns the configuration for running the servers as real processes.
     pub(crate) fn config_for_processes(&self) -> Result<ClusterConfig, Error> {
         let mut config = self.config(1)?;
-        // A client of real processes looks up the store's name in its catalog, where it wouldn't find the placeholder.
-        // If the store has no name, the client uses the protocol's name instead.
+        // Remove the placeholder name. A client of real processes would look it up in its catalog, and not find it.
+        // Without a store name, the client falls back on the protocol's name.
         config.store.take_if(|store| store.name == UNNAMED);
         Ok(config)
     }

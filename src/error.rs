@@ -35,7 +35,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// Returns the run that has failed, if that is the error.
+    /// Returns the failing run if this is an `Error::Failed`, and `None` otherwise.
     pub fn failure(&self) -> Option<&Failure> {
         match self {
             Self::Failed(failure) => Some(failure),

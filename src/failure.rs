@@ -6,7 +6,8 @@ use std::path::PathBuf;
 
 use crate::Seed;
 
-/// A run that fails. `Display` prints why, what happens in it, and how to watch and to keep it.
+/// A failing run. Its `Display` output explains why the run fails, lists its steps, and says how to watch it and how to
+/// keep it as a test.
 ///
 /// Files of the run are written to `target/kvs-zoo/` in the working directory. In a test, their names begin with the
 /// name of the test.

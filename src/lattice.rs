@@ -1,11 +1,13 @@
-//! Built-in lattices, as parts of your own [`Crdt`](crate::Crdt).
+//! Built-in lattices that you can use as building blocks for your own [`Crdt`](crate::Crdt).
 //!
 //! [`UpDownCounter`] is the counter of the playground's gossip store. It is also a complete `Crdt`:
-//! `KVSServer::<UpDownCounter, _, _>::new(Gossip::default(), Sticky)`. The sets and maps have the usual methods of
-//! `BTreeSet` and `BTreeMap`. For a register in which the last write wins, use `Max<(HybridTimestamp, ReplicaId, T)>`
-//! with the timestamp and the ID of the [`Replica`]. The other types that implement
-//! [`Merge`](crate::Merge) are parts of built-in stores, in the crate `kvs-core`. [`DomPair`] is a lattice only if any
-//! two of its clocks are comparable.
+//! `KVSServer::<UpDownCounter, _, _>::new(Gossip::default(), Sticky)`.
+//!
+//! The sets and maps have the usual methods of `BTreeSet` and `BTreeMap`. For a last-write-wins register, use
+//! `Max<(HybridTimestamp, ReplicaId, T)>` with the timestamp and the ID of the [`Replica`]. Note that [`DomPair`] is
+//! only a lattice if its clocks are totally ordered.
+//!
+//! The crate `kvs-core` has more types that implement [`Merge`](crate::Merge), which belong to the built-in stores.
 //!
 //! ```
 //! use kvs_zoo::backend::Gossip;

@@ -144,14 +144,18 @@
 //!
 //! # Further
 //!
-//! The repository's folder `examples` has a program for each store and each kind of part: `cargo run --example local`.
-//! The *playground* shows runs in a browser: `scripts/serve` in the repository serves it, with its
-//! book, at `http://127.0.0.1:8080`. `cargo install --path kvs-cli` there installs the command `kvs`.
+//! The repository's `examples` folder has a program for each store and for each kind of part that you can write. Try
+//! `cargo run --example local`.
+//!
+//! The *playground* shows runs in a browser. Run `scripts/serve` in the repository to serve the playground and its book
+//! at `http://127.0.0.1:8080`. To install the `kvs` command, run `cargo install --path kvs-cli`.
 //!
 //! The protocols are in the crate `kvs-core`, the simulator in `kvs-sim`, and the checkers in `kvs-check`. `Process`
-//! and its macros come from `kvs-process`, so their examples import from there; you get them from the [`prelude`].
+//! and its macros are defined in `kvs-process`, so their examples import from that crate. In your own code, import them
+//! from the [`prelude`].
 
-// `wasm-pack test` in the top folder would build the examples in these docs for WebAssembly, where no panic is caught.
+// Skip the doctests on WebAssembly, where panics can't be caught. Otherwise, `wasm-pack test` in the top folder would
+// build them.
 #![cfg(not(all(doctest, target_arch = "wasm32")))]
 #![warn(clippy::missing_errors_doc)]
 
@@ -214,7 +218,8 @@ pub mod catalog {
     pub use kvs_process::store::{Catalog, CatalogError, Store, StoreInfo};
 }
 
-/// For servers that keep their own files. Most need only [`Context::save`] and [`Context::durably`].
+/// Disk access for servers that manage their own files. Most servers only need [`Context::save`] and
+/// [`Context::durably`].
 pub mod disk {
     pub use kvs_process::disk::{Disk, StorageFault};
     pub use kvs_process::process::{SharedDisk, SyncContext};

@@ -13,10 +13,11 @@ use kvs_sim::Runner;
 use kvs_sim::explore::Counterexample;
 use kvs_sim::world::Observer;
 
-/// Like `println!`, but only the [`Failure`](crate::Failure) shows the line, with the name of its server.
+/// Like `println!`, but the line only appears in the report of a [`Failure`](crate::Failure), prefixed with the name of
+/// the server that wrote it.
 ///
-/// A hunt runs your code in hundreds of runs, and in thousands more while it shrinks one. `println!` prints them all.
-/// A report shows only the notes of the failing run, and shows them once.
+/// A hunt executes your code in hundreds of runs, and in thousands more while it shrinks a failing one. `println!`
+/// would print in all of them. With `note!`, you see only the lines of the failing run, and only once.
 ///
 /// ```
 /// # use kvs_zoo::prelude::*;
@@ -32,7 +33,7 @@ macro_rules! note {
 }
 
 thread_local! {
-    /// None unless this thread is replaying a run for its notes.
+    /// The log that `note!` appends to. `None` unless this thread is replaying a run to collect its notes.
     static NOTES: RefCell<Option<NoteLog>> = const { RefCell::new(None) };
 }
 

@@ -2,21 +2,24 @@
 
 /// Your own protocol: the state of one server, and what it does on each event.
 ///
-/// Every server runs the same type. [`Servers`] turns it into a store, and lets you state what to check. Clients send
-/// the commands of the machine `M`, by default [puts and gets](crate::values::KVSOperation). With `impl Process<Lock>
-/// for …`, they send those of your [`StateMachine`] `Lock`, which is then the specification of the protocol.
+/// Every server runs the same type. [`Servers`] turns that type into a store, and lets you state what to check.
 ///
-/// **A step may depend only on the state, the event and its [`Context`].** Then a run can be repeated and shrunk.
-/// A hunt says so if a run doesn't repeat.
+/// Clients send the commands of the state machine `M`, which by default are [puts and
+/// gets](crate::values::KVSOperation). To use other commands, write a [`StateMachine`], say `Lock`, and implement
+/// `Process<Lock>`. `Lock` then serves as the specification of your protocol.
 ///
-/// To test a library whose types aren't `Clone` or have no serde, use [`Servers::minimal`]. If it owns its storage,
-/// give it a [`SharedDisk`](crate::disk::SharedDisk).
+/// **A step may depend only on the state, the event and its [`Context`].** This is what lets a run be repeated and
+/// shrunk. A hunt reports it if a run turns out to be nondeterministic.
+///
+/// To test a library whose types don't implement `Clone` or serde's traits, use [`Servers::minimal`]. If the library
+/// needs to own its storage, give it a [`SharedDisk`](crate::disk::SharedDisk).
 ///
 /// # What a server must expect
 ///
 /// - Messages between servers take 20 to 60 ms without faults. They can be lost, late, reordered and duplicated.
-/// - A request can reach any server, and arrives at most once. Any server may reply to it, so a server can forward it
-///   with its [`RequestId`]. The client waits for one second. Then the outcome is unknown, which breaks no guarantee.
+/// - A request can reach any server, and arrives at most once. Any server may send the reply, so a server can forward
+///   the request along with its [`RequestId`]. If no reply comes within one second, the client treats the outcome as
+///   unknown, which doesn't break any guarantee.
 /// - A crash loses the state and the timers. Only what was [saved](Context::save) can survive.
 ///
 /// To leave out faults that your protocol isn't meant to survive, use [`Hunt::without`](crate::Hunt::without).
@@ -25,11 +28,15 @@
 ///
 /// # How far to trust a pass
 ///
-/// A hunt samples runs, and proves nothing. Without invariants, it sees a mistake only if that reaches a client, which
-/// can take several faults in a row. If the [`status`](Process::status) has a role, a term and a log, faults aim at the
-/// leader, and [four standard invariants](kvs_process::store::invariant::ConsensusInvariants) are checked after each
-/// step. An [invariant](Servers::invariant) of your own, such as "servers that have decided a key agree", shows other
-/// mistakes at once. To learn how many [runs](crate::Hunt::runs) your protocol needs, declare its safety
+/// A hunt only samples runs, so a pass is not a proof. Without invariants, a hunt only notices a mistake once it
+/// affects a client, which can take several faults in a row.
+///
+/// You can help it find mistakes sooner. If your [`status`](Process::status) includes a role, a term and a log, the
+/// hunt aims its faults at the leader, and checks [four standard
+/// invariants](kvs_process::store::invariant::ConsensusInvariants) after each step. An [invariant](Servers::invariant)
+/// of your own, such as "servers that have decided a key agree", catches other mistakes as soon as they happen.
+///
+/// To learn how many [runs](crate::Hunt::runs) your protocol needs, declare its safety
 /// [`rules!`](crate::options::rules), switch one off with [`Servers::without_rule`], and see how soon a hunt finds a
 /// failure.
 ///

@@ -15,8 +15,8 @@ use crate::erased_store::ErasedStore;
 /// A way to choose a server: the `R` of a [`KVSServer`](crate::KVSServer), or the [routing](crate::Servers::routing) of
 /// your own servers.
 ///
-/// That is [`Sticky`], [`RoundRobin`], [`Leader`], [`Proxy`] or your own [`Router`]. In a sharded store, the key
-/// determines the shard, and the router chooses among its servers.
+/// This trait is implemented by [`Sticky`], [`RoundRobin`], [`Leader`], [`Proxy`] and any [`Router`] that you write. In
+/// a sharded store, the key determines the shard, and the router chooses among that shard's servers.
 #[diagnostic::on_unimplemented(note = "use `Sticky`, `RoundRobin`, `Leader` or `Proxy`, or implement `Router`")]
 pub trait Routing: Send + Sync + 'static {
     #[doc(hidden)]
@@ -39,18 +39,18 @@ macro_rules! routers {
 }
 
 routers! {
-    /// Each client stays with one server: the first client with the first server, and so on. With shards, it stays at
-    /// one site: the first client with `A1`, `B1`, ….
+    /// Each client always uses the same server: the first client uses the first server, and so on. In a sharded store,
+    /// this applies within each shard, so the first client uses `A1`, `B1`, and so on.
     Sticky,
-    /// Each request of a client goes to the next server.
+    /// Each client cycles through the servers, sending each request to the next one.
     RoundRobin,
-    /// Requests go to the server that replied last, or that a redirect named. After a timeout or a
-    /// [refusal](crate::Context::refuse), they go to the next server. For backends that order requests, and for your
-    /// [`Process`](crate::Process).
+    /// Clients try to find the leader. A request goes to the server that replied last, or to the one that a redirect
+    /// named. After a timeout or a [refusal](crate::Context::refuse), the client tries the next server. Use this with
+    /// backends that order requests, or with your own [`Process`](crate::Process).
     Leader,
-    /// All requests go to an additional server, `P1`. It forwards each to the server that [`Sticky`] would choose, and
-    /// returns the reply. For [`Sharded`](crate::backend::Sharded) around [`Local`](crate::backend::Local) or
-    /// [`Gossip`](crate::backend::Gossip).
+    /// All requests go through an additional proxy server, `P1`. It forwards each request to the server that [`Sticky`]
+    /// would choose, and relays the reply. Use this with a [`Sharded`](crate::backend::Sharded) backend whose shards
+    /// are [`Local`](crate::backend::Local) or [`Gossip`](crate::backend::Gossip).
     Proxy,
 }
 

@@ -46,7 +46,8 @@ pub struct KVSServer<V, S, R> {
 }
 
 impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
-    /// Creates a store from its parts. Name the values, as in `KVSServer::<KeyValue, _, _>::new(Raft, Leader)`.
+    /// Creates a store from a backend and a router. Specify the value type explicitly, as in
+    /// `KVSServer::<KeyValue, _, _>::new(Raft, Leader)`.
     pub fn new(backend: S, router: R) -> Self {
         Self {
             backend,
@@ -68,9 +69,9 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
 
     /// Makes servers write to a journal before they reply, so that a crash loses nothing.
     ///
-    /// For [`Local`](crate::backend::Local), [`Gossip`](crate::backend::Gossip),
+    /// This applies to [`Local`](crate::backend::Local), [`Gossip`](crate::backend::Gossip),
     /// [`PrimaryBackup`](crate::backend::PrimaryBackup) and [`Chain`](crate::backend::Chain). Raft, Multi-Paxos and
-    /// Rabia always have one.
+    /// Rabia always use a journal.
     pub fn journal(self) -> Self {
         self.option("journal", "on")
     }
@@ -90,8 +91,9 @@ impl<V, S: Backend<V>, R: Routing> KVSServer<V, S, R> {
     /// Sets any other option by its name, such as `option("election-timeout", "150ms")` or
     /// `option("crash-fate", "torn")`.
     ///
-    /// The error for an unknown name lists the store's options. The [command](crate#further) `kvs stores raft` also
-    /// explains them. It is also an error to give an option two values, or to set one that undoes an earlier one.
+    /// An unknown name causes an error that lists the store's options. The [command](crate#further) `kvs stores`
+    /// explains them, as in `kvs stores raft`. It is also an error to give an option two different values, or to set an
+    /// option that undoes an earlier setting.
     pub fn option(mut self, name: &str, value: impl fmt::Display) -> Self {
         let option = (name.into(), value.to_string());
         if !self.options.contains(&option) {

@@ -96,7 +96,8 @@ pub struct Servers<P: Process<M>, M: StateMachine = KeyValue> {
 
 /// # The cluster
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
-    /// Creates a store of 1 to 25 servers. Each client stays with one of them, waits for a second, and doesn't retry.
+    /// Creates a store with `replicas` servers, which must be 1 to 25. By default, each client always uses the same
+    /// server, waits up to one second for a reply, and doesn't retry.
     pub fn new(replicas: u32) -> Self
     where
         P: Clone,
@@ -105,8 +106,9 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         Self::minimal(replicas).with_clone().with_serde()
     }
 
-    /// Like [`new`](Self::new), for a process that isn't `Clone`, or whose messages have only `Clone` and `Debug`. That
-    /// is enough for random runs, their reports and the playground: a server is then copied by repeating its steps.
+    /// Like [`new`](Self::new), but doesn't require the process to be `Clone`, or its messages to be serializable.
+    /// Random runs, reports and the playground still work: when the simulator needs a copy of a server, it replays that
+    /// server's steps.
     pub fn minimal(replicas: u32) -> Self {
         let protocol = ProcessProtocol::default();
         Self {
@@ -118,8 +120,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         }
     }
 
-    /// Lets the simulator clone a [minimal](Self::minimal) process. The exhaustive search needs that, and the
-    /// playground rewinds faster.
+    /// Lets the simulator clone the servers of a store that was created with [`minimal`](Self::minimal). The exhaustive
+    /// search requires this, and it makes rewinding in the playground faster.
     pub fn with_clone(mut self) -> Self
     where
         P: Clone,
@@ -128,7 +130,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Lets the messages of a [minimal](Self::minimal) process be encoded. Real processes need that.
+    /// Enables the serialization of messages for a store that was created with [`minimal`](Self::minimal). This is
+    /// required to run the servers as real processes.
     pub fn with_serde(mut self) -> Self
     where
         P::Message: Data,
@@ -192,8 +195,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         }
     }
 
-    /// Lets a client send a request again this many times if no reply comes. Servers then get every copy, so they must
-    /// recognize its [`RequestId`](crate::RequestId). The default is 0.
+    /// Sets how many times a client resends a request that gets no reply. The default is 0. Retries are not
+    /// deduplicated for you, so servers must recognize a repeated request by its [`RequestId`](crate::RequestId).
     pub fn retries(self, retries: u32) -> Self {
         self.option("retries", retries)
     }
@@ -247,10 +250,11 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// Adds an invariant, such as "a shard has at most one owner". It is checked after each step of each run.
     ///
-    /// `check` gets the servers that are up, in the order of their IDs; with [shards](Self::shards), those of one shard
-    /// at a time. An index into the slice is therefore not a server's ID: keep [`me`](crate::Context::me) in your state
-    /// if you need it. If `check` returns an error, which says what is wrong, the run fails. A closure that uses a
-    /// local variable needs `move`.
+    /// `check` is called with the servers that are up, in the order of their IDs. With [shards](Self::shards), it is
+    /// called for each shard separately. To fail the run, return an error that says what is wrong.
+    ///
+    /// Since servers can be missing, an index into the slice is not a server's ID. If you need the ID, keep
+    /// [`me`](crate::Context::me) in your state. A closure that uses a local variable needs `move`.
     pub fn invariant(
         mut self,
         name: &'static str,
@@ -263,11 +267,12 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Adds a condition of liveness, such as "exactly one server leads". The error says what doesn't hold yet.
+    /// Adds a liveness condition, such as "exactly one server leads". While the condition doesn't hold, `check` should
+    /// return an error that says why.
     ///
-    /// After the faults of a run, the condition must become true within a minute, and then stay true for five seconds.
-    /// As many servers as the protocol [survives](Self::surviving) stay down or cut off meanwhile, by default none.
-    /// `check` gets the others.
+    /// Once a run's faults have ended, the condition must become true within a minute, and then stay true for five
+    /// seconds. If you have declared that the store [survives](Self::surviving) some failed servers, that many stay
+    /// down or cut off during this time, and `check` is only given the remaining servers.
     pub fn eventually(mut self, check: impl Fn(&[&P]) -> Result<(), String> + Send + Sync + 'static) -> Self {
         self.protocol.eventually.push(Arc::new(check));
         self
@@ -279,9 +284,9 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Says how many servers the store can lose. Searches then check its progress, too: after their random faults, they
-    /// keep that many servers down or cut off, and the others must serve a client. If clients retry, a request must
-    /// also succeed when its first reply is lost.
+    /// Declares how many failed servers the store can tolerate, which makes searches check its progress, too. After a
+    /// run's random faults, that many servers are kept down or cut off, and the remaining ones must still serve a
+    /// client. If clients retry, a request must also succeed when its first reply is lost.
     pub fn surviving(self, survives: Survives) -> Self {
         self.surviving_with(move |_| Some(survives))
     }
@@ -296,8 +301,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Switches off a safety rule of your [`rules!`](crate::options::rules), to see whether a search notices. That is
-    /// short for `option("vote-once", "off")`, with the rule's name.
+    /// Switches off one of the safety rules that you declared with [`rules!`](crate::options::rules), to see whether a
+    /// search notices. For a rule named `vote-once`, this is short for `option("vote-once", "off")`.
     pub fn without_rule<R: SafetyRule>(self, rule: R) -> Self {
         self.option(R::OPTIONS[rule.index()].name, "off")
     }
@@ -308,8 +313,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Says that the steps of this process are slow: about `factor` times the usual few microseconds. Shrinking then
-    /// makes fewer attempts, and long runs are shorter.
+    /// Declares that a step of this process takes about `factor` times as long as a typical step, which is a few
+    /// microseconds. To compensate, a search makes fewer attempts at shrinking, and shortens its longest runs.
     pub fn with_slowdown(mut self, factor: u32) -> Self {
         self.protocol.testability.step_cost = factor.max(1).into();
         self

@@ -13,15 +13,16 @@ use crate::linearizable::memo::{Memo, fingerprint};
 use crate::model::Model;
 use crate::{Budget, Undecided, Verdict};
 
-/// The budget for one attempt to shrink a proof.
+/// The budget for checking whether one subset of the operations is contradictory, which is done repeatedly to shrink a
+/// proof.
 const ATTEMPT_BUDGET: Budget = Budget {
     steps: 2_000,
     configurations: 2_000,
 };
 /// The maximum length of a history whose proof is shrunk. For longer ones, the proof consists of all operations.
 const SHRINKABLE_OPERATIONS_MAX: usize = 400;
-/// Each step of the search scans all processes, and a history can have thousands. So that the budget still limits
-/// the running time, a step is charged [`STEPS_PER_BATCH`] extra for every this many processes.
+/// Every this many processes add [`STEPS_PER_BATCH`] to the cost of a search step. Each step scans all processes, and a
+/// history can have thousands, so without this charge, the budget wouldn't limit the running time.
 const PROCESSES_PER_BATCH: u64 = 64;
 const STEPS_PER_BATCH: u64 = 8;
 
@@ -34,11 +35,12 @@ struct ProcessOperation<Op> {
     has_returned: bool,
 }
 
-/// An operation that the search has taken, with what is needed to undo it.
+/// An operation that the search has appended to its order, with the information needed to undo that.
 #[derive(Clone)]
 struct TakenOperation<State> {
     process: usize,
-    /// The state of the operation's part before the operation was applied.
+    /// The state of the key (or other part of the store) that the operation uses, from before the operation was
+    /// applied.
     previous_state: State,
     /// The process to try next after backtracking. None if there is no alternative.
     alternative: Option<usize>,
@@ -52,9 +54,9 @@ pub struct SequentialConsistency<M: Model> {
     processes: Vec<Vec<ProcessOperation<M::Op>>>,
     /// The process of each operation.
     process_of: Vec<u32>,
-    /// For each process, how many of its operations have been taken.
+    /// For each process, how many of its operations are already in `path`.
     taken: Vec<usize>,
-    /// The state of each part after the taken operations.
+    /// The state of each part of the store, such as a key, after the operations in `path`.
     states: Vec<M::State>,
     /// The order built so far.
     path: Vec<TakenOperation<M::State>>,
@@ -174,14 +176,15 @@ impl<M: Model> SequentialConsistency<M> {
             if !self.has_grown {
                 return Verdict::Broken(());
             }
-            // The history has grown, so earlier dead ends may lead to an order now.
+            // The history has grown since the search began, and the new operations may resolve earlier dead ends, so
+            // start over.
             self.has_grown = false;
             self.next_process = 0;
             self.visited = Memo::default();
         }
     }
 
-    /// Whether all operations that have returned are taken.
+    /// Whether the order includes every operation that has returned.
     fn is_done(&self) -> bool {
         let mut left = self
             .processes
@@ -191,7 +194,8 @@ impl<M: Model> SequentialConsistency<M> {
         !left.any(|operation| operation.has_returned)
     }
 
-    /// Takes every read that fits the current state. A read doesn't change the state, so delaying it can never help.
+    /// Appends to the order every read that is next in its process and matches the current state. A read doesn't change
+    /// the state, so delaying it can never help.
     fn take_reads(&mut self) {
         for (process, operations) in self.processes.iter().enumerate() {
             for operation in &operations[self.taken[process]..] {
@@ -210,7 +214,8 @@ impl<M: Model> SequentialConsistency<M> {
         }
     }
 
-    /// Takes the next write that leads to a configuration not visited before. Returns false if there is no such write.
+    /// Appends to the order the next write that leads to an unvisited search state. Returns false if there is no such
+    /// write.
     fn take_write(&mut self) -> bool {
         while self.next_process < self.processes.len() {
             let process = self.next_process;
@@ -227,8 +232,8 @@ impl<M: Model> SequentialConsistency<M> {
                 continue;
             };
 
-            // The fingerprint covers all processes and parts. To avoid copying them, apply the write in place, and
-            // revert it if the search has been there before.
+            // The fingerprint covers all of `taken` and `states`. To avoid copying them, apply the write in place, and
+            // revert it if the result was already visited.
             let previous_state = core::mem::replace(&mut self.states[part], state);
             self.taken[process] += 1;
             let is_new = self.visited.insert(fingerprint(&(&self.taken, &self.states)));
@@ -247,7 +252,8 @@ impl<M: Model> SequentialConsistency<M> {
         false
     }
 
-    /// Undoes operations up to the latest one that has an alternative. Returns false if none has.
+    /// Undoes operations back to the latest point at which another process could be tried. Returns false if there is no
+    /// such point.
     fn backtrack(&mut self) -> bool {
         while let Some(TakenOperation {
             process,

@@ -12,7 +12,8 @@ use crate::model::{Access, Id, Modification, Observed, StoreModel, StoreOp};
 use crate::numbers::{Numbering, number};
 use crate::{Budget, CheckProgress, Verdict};
 
-/// The group of an operation that names no key, and of every operation once all keys are in one group.
+/// The group of keys that an operation is assigned to if it has no key. Once all keys have been merged into one group,
+/// every operation is assigned to this one.
 const DEFAULT_GROUP: u32 = 0;
 
 /// What a store promises, as far as it affects which histories are legal.
@@ -53,8 +54,8 @@ impl StoreHistory {
         }
     }
 
-    /// Checks whether one order of all operations explains all answers. Operations in a proof are indices among the
-    /// calls.
+    /// Checks whether the history is linearizable. The proof of a violation identifies each operation by the index of
+    /// its call.
     pub fn judge(&mut self, budget: Budget) -> Verdict<NotLinearizable> {
         self.judge_with_progress(budget, &mut |_| {})
     }
@@ -174,8 +175,8 @@ impl StoreHistory {
     /// Adds the return of the call with this index. `op` describes what the operation actually did.
     pub fn returned(&mut self, call: usize, op: StoreOp) {
         let op = self.allow_for_eviction(op);
-        // If the store refused the operation, `op` may have fewer parts than the call had. Every part must still
-        // return, so the remaining ones return as no-ops.
+        // A batch may have been split into several operations when it was called, and each of them needs a return. If
+        // the store refused the batch, `op` may have fewer parts than that, so the rest return as no-ops.
         let mut parts = self.semantics.parts(&op).iter().cloned();
         for number in self.calls[call].clone() {
             self.search
@@ -197,8 +198,9 @@ impl StoreHistory {
         }
     }
 
-    /// Weakens an operation if the store may evict values. Any written value may then disappear, and a key that a batch
-    /// finds missing may have been evicted by an earlier write of the same batch.
+    /// Relaxes an operation so that evictions don't count as violations, if the store may evict values. Any written
+    /// value may then disappear, and a key that a batch finds missing may have been evicted by an earlier write of the
+    /// same batch.
     fn allow_for_eviction(&self, op: StoreOp) -> StoreOp {
         if !self.semantics.evicts {
             return op;

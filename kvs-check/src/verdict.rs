@@ -47,8 +47,8 @@ pub enum Undecided {
     NothingTested,
     /// The run must continue before the check can decide. The text says what it waits for.
     NotYet(&'static str),
-    /// No checker applies, because some operations of the history can only be checked for linearizability. A
-    /// linearizable history would also have the weaker guarantee that was requested, but this one isn't known to be
+    /// The requested guarantee can't be checked directly, because the history has operations that only the
+    /// linearizability checker supports. Linearizability would imply the guarantee, but the history isn't known to be
     /// linearizable.
     Unknown,
 }

@@ -21,7 +21,8 @@ use crate::{Result, error, network, random_u32};
 
 /// The lowest node ID of a client. Servers are numbered from 0, so they stay well below it.
 const CLIENT_ID_MIN: u32 = 1 << 16;
-/// How long to wait for a server early in the address list before settling for a later one that has replied.
+/// How long to wait for a reply from the servers that are listed first, before settling for one further down the
+/// address list.
 const HEAD_START: Duration = Duration::from_millis(500);
 
 /// A client of a cluster. It runs one operation after the other.
@@ -48,8 +49,8 @@ impl BlockingClient {
         }
     }
 
-    /// Makes the client generate random requests. It receives the message `start` now, and `stop` when the returned
-    /// guard is dropped.
+    /// Starts background traffic by sending the client the message `start`, which makes it generate random requests.
+    /// Dropping the returned guard sends `stop`.
     pub fn start_traffic(self, start: Message, stop: Message) -> TrafficGuard {
         let guard = TrafficGuard {
             inbox: self.inbox,
@@ -86,7 +87,8 @@ impl BlockingClient {
 /// Stops a client's random requests when dropped. Requests that are in flight still complete.
 pub struct TrafficGuard {
     inbox: SyncSender<InboxMessage>,
-    /// The message that ends the requests. It is an `Option` only so that `drop` can move it out.
+    /// The message that tells the client to stop generating requests. It is an `Option` only so that `drop` can move it
+    /// out.
     stop: Option<Message>,
 }
 
@@ -128,7 +130,8 @@ impl Transport for ClientTransport {
     }
 }
 
-/// Asks one of these servers about the cluster, then connects a number of clients to all its servers.
+/// Fetches the cluster's configuration from one of the `addresses`, then creates `clients` clients that are connected
+/// to all of the cluster's servers.
 pub fn connect(
     addresses: &[String],
     secret: Option<Secret>,
@@ -217,8 +220,8 @@ fn query_all(addresses: &[String], secret: Option<&Secret>) -> Vec<Option<io::Re
     replies
 }
 
-/// Creates a client that first asks the server with this index. Its node ID and session number are random, so clients
-/// in different processes can be told apart without any coordination.
+/// Creates a client that sends its first request to the server with the index `server`. Its node ID and session number
+/// are random, so clients in different processes can be told apart without any coordination.
 pub(crate) fn new_client(config: &ClusterConfig, server: u32) -> (NodeId, Node) {
     (
         random_client_id(),

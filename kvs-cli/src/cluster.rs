@@ -20,7 +20,7 @@ use crate::encryption::Secret;
 use crate::network::LinkFault;
 use crate::{Result, assign_servers, error, network, parse_store};
 
-/// How long a process may take to accept connections.
+/// How long to wait for a newly started process to begin accepting connections.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
 /// The maximum number of log lines in an error.
 const ERROR_LINES_MAX: usize = 10;
@@ -54,15 +54,16 @@ pub struct ClusterSettings {
 struct ClusterMember {
     nodes: Vec<NodeId>,
     address: String,
-    /// `None` while the member is down.
+    /// The child process, or `None` while the member is down.
     process: Option<Child>,
-    /// Where the unread part of the log file begins. Starting the process skips the output of its earlier runs.
+    /// The byte offset at which the unread part of the log file begins. It moves to the end of the file whenever the
+    /// process starts, to skip the output of earlier runs.
     log_offset: u64,
 }
 
 impl LocalCluster {
-    /// Starts the processes, with their files in a folder. `program` is the path of `kvs`, `store` the store and
-    /// its options. Fails unless all of them accept connections.
+    /// Starts a cluster that keeps its files in the folder `data`, and waits until every process accepts connections.
+    /// `program` is the path of `kvs`, and `store` is the store's name followed by its options.
     pub fn start(
         program: &Path,
         store: &[String],
@@ -152,8 +153,8 @@ impl LocalCluster {
             .join(",")
     }
 
-    /// Returns the arguments of `kvs` that start a member. They are also part of the [`command`](Self::command) for
-    /// users, so they leave out the flags that only a child of this process needs.
+    /// Returns the `kvs` arguments that start one process of the cluster. They are also shown to users by
+    /// [`command`](Self::command), so flags that are only needed when we spawn the process ourselves are left out.
     fn arguments(&self, member: usize) -> Vec<OsString> {
         let names = Names::new(&self.config);
         let mut peers = Vec::new();
@@ -323,7 +324,7 @@ impl LocalCluster {
 
     fn unread_log(&self, member: usize) -> Vec<u8> {
         let mut text = Vec::new();
-        // Without a log, there is nothing to show.
+        // Ignore errors: if the log can't be read, there is simply nothing to show.
         let _ = File::open(self.log_path(member)).and_then(|mut log| {
             log.seek(SeekFrom::Start(self.members[member].log_offset))?;
             log.read_to_end(&mut text)

@@ -52,7 +52,7 @@ impl TcpConnection {
         })))
     }
 
-    /// Ends the handshake: from now on, the other side may be silent for as long as it likes.
+    /// Marks the handshake as complete, which removes the read timeout.
     pub(crate) fn establish(&self) -> io::Result<()> {
         self.0.is_established.store(true, Ordering::Relaxed);
         self.0.stream.set_read_timeout(None)
@@ -130,8 +130,8 @@ impl Default for ConnectionLimiter {
 }
 
 impl ConnectionLimiter {
-    /// Registers a new connection. At the limit, makes room by closing the older half of the connections that are still
-    /// in their handshake, and fails if there are none.
+    /// Registers a new connection. If the limit has been reached, this makes room by closing the older half of the
+    /// connections that are still in their handshake. Fails if there are no such connections to close.
     ///
     /// A peer that knows the secret completes its handshake quickly, so idle connections can't lock it out.
     pub(crate) fn admit(&mut self, connection: &TcpConnection) -> io::Result<()> {
@@ -159,7 +159,7 @@ impl ConnectionLimiter {
             }
             drop(handshakes);
 
-            // A closed connection counts until its thread has exited, which takes a moment.
+            // A closed connection still counts toward the limit until its thread has exited, so wait a moment.
             thread::sleep(Duration::from_millis(1));
         }
     }

@@ -1,7 +1,7 @@
 //! Encrypts connections with the Noise protocol and a secret that all nodes and clients of a cluster share.
 //!
 //! Both sides prove that they know the secret, and agree on new keys for each connection. Without a secret, connections
-//! are not encrypted, which [`check_addresses`] allows on one machine only.
+//! are not encrypted, so [`check_addresses`] then only accepts addresses on this machine.
 
 use std::fs::File;
 use std::io::{self, BufReader, BufWriter, Read, Write};
@@ -94,7 +94,7 @@ pub fn check_addresses<'a>(
             return Err(error(format!("{option}: expected HOST:PORT, not {address:?}")));
         }
 
-        // With a secret, any host is allowed. Don't resolve its name, which may not be registered yet.
+        // With a secret, any host is allowed. Skip the DNS lookup, because the host name may not be registered yet.
         if secret.is_some() {
             continue;
         }

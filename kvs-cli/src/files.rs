@@ -24,7 +24,7 @@ const MARKER_EXTENSION: &str = "used";
 /// The options that decide which files a store writes, and what they contain.
 const FORMAT_OPTIONS: [&str; 4] = ["values", "journal", "engine", "file-lines"];
 
-/// The files of a node at its start.
+/// The files of a node, as loaded when the node starts.
 pub(crate) struct NodeFiles {
     pub directory: Directory,
     /// The contents of the files, with a note of any synced data that is missing.
@@ -33,8 +33,8 @@ pub(crate) struct NodeFiles {
     pub warnings: Vec<String>,
 }
 
-/// Opens the directory of the node with this name, and loads its files. Creates the directory if necessary. Fails if
-/// another node or store wrote the files, or if the directory was used and has lost all of them.
+/// Opens the directory of the node `name`, creating it if necessary, and loads its files. Fails if another node or
+/// store wrote the files, or if the node has run before but its files are gone.
 ///
 /// Also syncs the files, because the previous process may have died between writing and syncing them.
 pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<NodeFiles, StorageFault> {
@@ -59,7 +59,8 @@ fn load(mut directory: Directory, config: &ClusterConfig) -> Result<NodeFiles, S
         .into_iter()
         .filter(|file| file != OWNER_FILE)
         .collect();
-    // The ledger records how much of each file was synced. A file that no longer matches it has lost data.
+    // The directory keeps a ledger (the file `synced`) of how much of each file was synced. A file that no longer
+    // matches the ledger has lost data.
     if directory.has_lost_ledger() {
         warnings.push("the file `synced` is missing or damaged, so data loss in other files can't be detected".into());
     }
@@ -98,7 +99,8 @@ pub(crate) fn has_run(path: &Path) -> bool {
     path.with_extension(MARKER_EXTENSION).exists()
 }
 
-/// Returns the path of a node's marker file. Fails if the marker exists, but the node's files are gone.
+/// Returns the path of the marker file that shows that a node has run before. Fails if the marker exists, but the
+/// node's files are gone.
 fn check_marker(path: &Path) -> Result<PathBuf, StorageFault> {
     let marker = path.with_extension(MARKER_EXTENSION);
     if marker.exists() && !path.join(OWNER_FILE).exists() {
@@ -169,7 +171,8 @@ fn claim_directory(directory: &mut Directory, claimant: &str) -> Result<(), Stor
             })
         }
         _ => {
-            // Write the file atomically. If a crash cut it short, it would seem to name a different store.
+            // Write the owner file atomically. If a crash left it half written, it would seem to name a different
+            // store.
             directory.truncate(OWNER_TEMP_FILE)?;
             directory.append(OWNER_TEMP_FILE, claimant.as_bytes())?;
             directory.sync(OWNER_TEMP_FILE)?;
@@ -179,9 +182,10 @@ fn claim_directory(directory: &mut Directory, claimant: &str) -> Result<(), Stor
     }
 }
 
-/// Carries out all pending writes in the directory. When this returns, they survive a power failure.
+/// Applies the pending writes of the in-memory `disk` to the real `directory`. Once this returns, they will survive a
+/// power failure.
 ///
-/// Syncs where the node has asked for it, and also before switching to another file.
+/// It syncs at every point where the node asked for a sync, and also before it moves on to a different file.
 pub(crate) fn write_out(disk: &mut Disk, directory: &mut Directory) -> Result<(), StorageFault> {
     let mut unsynced = UnsyncedChanges::default();
     for (write, is_followed_by_sync) in disk.pending_with_syncs() {
@@ -224,8 +228,8 @@ struct UnsyncedChanges<'a> {
 }
 
 impl<'a> UnsyncedChanges<'a> {
-    /// Prepares for a write to `file`, by syncing any changes that don't belong to it. Call this before the write,
-    /// because it has to see whether the write will create the file.
+    /// Prepares for a write to `file` by syncing any pending changes to other files. This must be called before the
+    /// write, so that it can tell whether the write creates the file.
     fn switch_to(&mut self, file: &'a String, directory: &mut Directory) -> Result<(), StorageFault> {
         if self.file != Some(file) {
             self.sync(directory)?;

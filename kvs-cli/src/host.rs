@@ -68,7 +68,7 @@ struct RunningTimer {
 pub struct NodeHost {
     me: NodeId,
     node: Node,
-    /// How often the node has been started before with the same files.
+    /// How many times the node has been started before with the same files.
     incarnation: u32,
     booted_at: Instant,
     random: Stream,
@@ -80,7 +80,7 @@ pub struct NodeHost {
     parked: Vec<(NodeId, Message)>,
     /// Timers that fire as soon as the node's writes are durable.
     after_sync: Vec<Timer>,
-    /// The deadline for syncing writes that nothing is waiting for.
+    /// When to sync pending writes even if no message or timer is waiting for them.
     write_back_deadline: Option<Instant>,
     /// A buffer that is reused for the effects of each step.
     effects: Vec<Effect>,
@@ -88,7 +88,7 @@ pub struct NodeHost {
     boot_fault: Option<StorageFault>,
     transport: Arc<dyn Transport>,
     has_booted: bool,
-    /// Whether no other node can have a copy of what this one writes.
+    /// Whether this node holds the only copy of its data, so that it can't recover that data from other nodes.
     is_only_replica: bool,
     /// The protocol events by which a booting node signals that its files are damaged, and that it needs other nodes
     /// to recover.
@@ -312,8 +312,9 @@ impl NodeHost {
         }
     }
 
-    /// Records a warning that the node has to recover its data from other nodes. A node without peers must not start
-    /// at all: it would wait forever, and overwrite files that its operator could still repair.
+    /// Handles a booting node's report that its files are damaged. This is normally just a warning, because the node
+    /// can recover its data from other nodes. But if it holds the only copy, booting fails: the node would wait
+    /// forever, and overwrite files that the operator could still repair.
     fn note_damage(&mut self, mark: Mark) {
         if self.is_only_replica {
             let details: String = self.warnings.iter().map(|warning| format!("\n  {warning}")).collect();
@@ -357,8 +358,8 @@ impl NodeHost {
     }
 }
 
-/// Whether no other server can have a copy of this one's data: among the servers that run the protocol with it, such
-/// as those of its shard, none has the same role.
+/// Whether this server holds the only copy of its data. That is the case if no other server in its group, such as its
+/// shard, has the same role.
 fn is_only_replica(me: NodeId, config: &ClusterConfig) -> bool {
     let mut group = config
         .groups()

@@ -10,9 +10,9 @@
 //! | messages | `world` | [`network`]: TCP, limited by `connection` and protected by [`encryption`] |
 //! | clients | `ClientNode` | the same node, behind [`client`] |
 //!
-//! The remaining modules build on these:
+//! The remaining modules build on those in the table:
 //!
-//! - [`server`] puts them together as one process.
+//! - [`server`] combines nodes, files and network into one server process.
 //! - [`cluster`] starts, pauses and kills such processes on one machine.
 //! - `survival` predicts which processes a store can't do without.
 //! - `session` sends single requests, and [`load`] sends random ones and records their history.
@@ -49,7 +49,7 @@ pub enum Error {
     /// Says what is wrong, and how to fix it.
     #[error("{0}")]
     Message(String),
-    /// Standard output is a closed pipe or a full disk.
+    /// Writing to standard output failed, for example because of a closed pipe or a full disk.
     #[error("can't write to standard output: {0}")]
     Output(io::Error),
 }
@@ -75,7 +75,7 @@ fn log(line: impl Display) {
     let _ = writeln!(io::stderr(), "{line}");
 }
 
-/// Ends the process if one of its threads panics. Otherwise, the other threads would continue without it.
+/// Installs a panic hook that exits the process, so that the other threads don't keep running after one has panicked.
 fn exit_on_panic() {
     /// The code with which Rust exits when the main thread panics.
     const PANIC_EXIT_CODE: i32 = 101;

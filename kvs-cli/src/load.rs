@@ -83,7 +83,7 @@ impl Load {
         let history = self.history.clone();
         let began = self.began;
         Arc::new(move |node: NodeId, message: &Message| {
-            // The time is read under the lock, so that times and events have the same order.
+            // Read the time while holding the lock, so that events are recorded in the order of their timestamps.
             let mut history = history.lock().unwrap_or_else(PoisonError::into_inner);
             history.on_event(history_time(began), WorldEvent::ToOutside { node, message });
         })
@@ -143,7 +143,7 @@ impl Load {
         text
     }
 
-    /// Lets a client move money between accounts until the result is dropped.
+    /// Makes a client transfer money between accounts until the returned guard is dropped.
     pub fn start_transfers(client: BlockingClient) -> TrafficGuard {
         client.start_traffic(Message::Traffic(Some(BANK)), Message::Traffic(None))
     }
@@ -224,7 +224,7 @@ impl Load {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns how many times the keys have been replaced so far.
+    /// Returns the number of the current set of keys. The test switches to a fresh set every `KEY_LIFETIME`.
     fn generation(&self) -> u64 {
         self.began.elapsed().as_secs() / KEY_LIFETIME.as_secs()
     }
@@ -234,7 +234,7 @@ impl Load {
     }
 }
 
-/// Returns the current time as the history counts it, which is from the moment when the test began.
+/// Returns the time since the test `began`, for use as a timestamp in the history.
 fn history_time(began: Instant) -> Time {
     Time::from_us(u64::try_from(began.elapsed().as_micros()).unwrap_or(u64::MAX))
 }

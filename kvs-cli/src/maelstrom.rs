@@ -23,13 +23,13 @@ use crate::client::{BlockingClient, HistoryHook, new_client};
 use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
 use crate::{Error, Result, assign_servers, error, log, text};
 
-/// What Maelstrom's clients test. The user has to name the workload, because the protocol doesn't, and `read` means
-/// something different in each.
+/// The kind of test that Maelstrom runs. The user has to specify it, because Maelstrom's messages don't say which one
+/// it is, and `read` means something different in each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MaelstromWorkload {
     /// A map of registers: `read`, `write` and `cas`. Must be linearizable.
     LinKv,
-    /// Messages that all nodes must get in the end: `broadcast` and `read`.
+    /// Messages that must eventually reach every node: `broadcast` and `read`.
     Broadcast,
     /// A set that only grows: `add` and `read`.
     GSet,
@@ -93,8 +93,8 @@ impl From<KVStoreError> for ErrorReply {
     }
 }
 
-/// Runs this process's share of a store until the input ends. The nodes keep their files in the folder `data`. Without
-/// a folder, they lose everything in a crash.
+/// Runs the servers that are assigned to this process, until standard input ends. They keep their files in the folder
+/// `data`. If that is `None`, they lose everything in a crash.
 pub(crate) fn run(config: &ClusterConfig, workload: MaelstromWorkload, data: Option<&Path>) -> Result<()> {
     let input = text::decode(stdin()).map_err(|why| input_error(&why))?;
     let mut lines = BufReader::new(input).lines();
@@ -331,8 +331,8 @@ impl MaelstromRouter {
             .insert(node, inbox);
     }
 
-    /// Adjusts a client's random ID so that any server can tell from it which process to reply to: modulo the number of
-    /// processes, the result is the index of this process. The ID is always rounded down, so it can't overflow.
+    /// Adjusts a client's random ID so that `id % process_count` is the index of this process. Any server can then tell
+    /// from the ID which process to reply to. The ID only ever gets smaller, so it can't overflow.
     fn local_client_id(&self, client: NodeId) -> NodeId {
         let count = self.processes.len();
         let lower_multiple = (client.index() / count - 1) * count;

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use mimalloc::MiMalloc;
 
-/// A quarter of the time of a search goes to memory management, which takes half as long with this allocator.
+/// A faster allocator. A search spends a quarter of its time on memory management, and mimalloc cuts that in half.
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 

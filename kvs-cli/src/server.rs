@@ -21,7 +21,7 @@ pub struct ProcessSettings {
     pub nodes: BTreeSet<NodeId>,
     /// The folder in which each node has a subfolder.
     pub data: PathBuf,
-    /// The address to accept connections at, if it differs from that of the nodes.
+    /// The address to listen on, if it differs from the address that `cluster` lists for this process's nodes.
     pub listen: Option<String>,
     /// The secret that encrypts connections. Without it, all addresses must be on this machine.
     pub secret: Option<Secret>,
@@ -32,7 +32,7 @@ pub struct ProcessSettings {
 }
 
 impl ProcessSettings {
-    /// Returns the settings for these nodes, without encryption.
+    /// Creates default settings for a process that runs `nodes`. Connections are not encrypted.
     pub fn new(cluster: Deployment, nodes: BTreeSet<NodeId>, data: PathBuf) -> Self {
         Self {
             cluster,

@@ -23,7 +23,7 @@ use crate::{Error, Result, error};
 /// How long a server may take to accept the client's connection. Slower servers are treated as down.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// A client that runs on the thread of its caller, and asks only servers that are up.
+/// A client that runs on its caller's thread, and sends requests only to servers that were reachable when it connected.
 pub(crate) struct ClientSession {
     config: ClusterConfig,
     id: NodeId,
@@ -33,8 +33,8 @@ pub(crate) struct ClientSession {
 }
 
 impl ClientSession {
-    /// Connects to the cluster that these servers belong to. Requests prefer the first of them that is up, unless their
-    /// key belongs to another shard.
+    /// Connects to the cluster of the servers at `addresses`. Requests go to the first of these servers that is up,
+    /// unless their key belongs to another shard.
     pub(crate) fn open(addresses: &[String], secret: Option<Secret>, catalog: &Catalog) -> Result<Self> {
         let (cluster, contacted) = discover(addresses, secret.as_ref(), catalog)?;
         let config = cluster.config.clone();
@@ -99,7 +99,8 @@ impl ClientSession {
         self.run(operations.into_iter().map(|op| Call { op, to: None }).collect())
     }
 
-    /// Subscribes to changes of the keys with this prefix, and passes each notice to `on_notice` until it fails.
+    /// Subscribes to changes of the keys that start with `prefix`, and passes each notification to `on_notice`. Runs
+    /// until `on_notice` returns an error.
     pub(crate) fn subscribe(
         self,
         prefix: Key,
@@ -133,8 +134,8 @@ impl ClientSession {
         }
     }
 
-    /// Returns the servers from which a write must first read its key, to learn which versions it replaces. The write
-    /// then goes to the first of them. The list is empty if no read is needed.
+    /// Returns the servers from which the client has to read a key before writing it, to learn which versions the write
+    /// replaces. The write is then sent to the first server in the list. The list is empty if no read is needed.
     fn servers_to_read_before(&self, op: &KVSOperation) -> Vec<NodeId> {
         let (KVSOperation::Put(key, _) | KVSOperation::Delete(key)) = op else {
             return Vec::new();
@@ -149,7 +150,8 @@ impl ClientSession {
         let first = router.server(shard);
         let mut servers = Vec::from_iter(first);
         if matches!(op, KVSOperation::Delete(_)) {
-            // A delete removes only the versions that the client has seen, and the first replica may not have them yet.
+            // A delete removes only the versions that the client has seen. The first replica may not have every version
+            // yet, so read from the other replicas too.
             let replicas = &router.map().view().shards[shard].nodes;
             servers.extend(replicas.iter().copied().filter(|&node| Some(node) != first));
         }
@@ -196,7 +198,8 @@ impl ClientSession {
         for outcome in self.run(calls)? {
             match outcome {
                 Outcome::Ok(KVSResponse::All { items, .. }) if is_sharded => all.extend(items.iter().cloned()),
-                // Either there is only one shard and nothing to merge, or a shard has failed, which fails the read.
+                // Return the outcome unchanged. Either there is only one shard and nothing to merge, or this shard
+                // failed, and then the whole read fails.
                 other => return Ok(other),
             }
         }

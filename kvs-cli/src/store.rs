@@ -83,7 +83,8 @@ pub fn parse_store(words: &[String], catalog: &Catalog) -> Result<ClusterConfig>
         // Give each process a proxy.
         config.set("proxies", "3").map_err(|why| error(why.to_string()))?;
     } else if config.has_view_service() {
-        // Leave the third process to the view service, which has to be up to replace a failed replica.
+        // Use only two replicas, so that the view service gets the third process to itself. It has to stay up in order
+        // to replace a failed replica.
         config.set("replicas", "2").map_err(|why| error(why.to_string()))?;
     }
     set_options(config, options)

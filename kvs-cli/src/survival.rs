@@ -12,9 +12,9 @@ use kvs_sim::{Input, Recording, Runner};
 
 /// The seed of every simulation. It is fixed, so that the same cluster always gets the same warnings.
 const SEED: u64 = 1;
-/// The least time that a store gets to elect a leader, replace a server or spread a write.
+/// The minimum time that a store gets to elect a leader, replace a server or replicate a write.
 const RECOVERY_MIN: Span = Span::from_secs(3);
-/// How often each server is asked before the store counts as stopped.
+/// How many times an operation is tried on each server before giving up.
 const ATTEMPTS: usize = 2;
 /// The most steps that one operation may take in the simulator.
 const STEPS_MAX: u32 = 100_000;
@@ -52,13 +52,14 @@ pub(crate) enum Availability {
     Stopped,
 }
 
-/// Predicts the availability of a store after all its servers have crashed, and all but the `absent` ones restarted.
+/// Predicts the availability of a store if all of its servers crash, and then all except the `absent` ones restart.
 pub(crate) fn availability_without(config: &ClusterConfig, absent: &[NodeId]) -> Availability {
     let mut experiment = CrashExperiment::new(config);
     let mut probes = probes(config);
     let mut servers: Vec<NodeId> = config.server_ids().collect();
     experiment.write_initial_values(&probes);
-    // Write to each shard again, and ignore those that fail even now: they would say nothing about the restart.
+    // Write to each shard again, and ignore any shard that fails even before the crash, since it would tell us nothing
+    // about the restart.
     probes.retain(|probe| experiment.call(&probe.write).is_some());
 
     experiment.act(&servers, Input::Crash);
@@ -75,7 +76,7 @@ pub(crate) fn availability_without(config: &ClusterConfig, absent: &[NodeId]) ->
 
 /// The damage that the death of one process does.
 struct ProcessOutage {
-    /// Whether no shard takes writes.
+    /// Whether the whole store is down, so that no shard accepts writes.
     is_total: bool,
     /// Whether values are missing after the process has started again.
     loses_data: bool,
@@ -206,7 +207,7 @@ struct ShardProbe {
     read: KVSOperation,
 }
 
-/// Returns one probe for each shard.
+/// Returns a test write and a test read for each shard.
 fn probes(config: &ClusterConfig) -> Vec<ShardProbe> {
     let value = Value::abridged("1");
     if let Some(object) = config.workload().object() {

@@ -15,7 +15,8 @@ pub(crate) fn decode(mut source: impl Read + 'static) -> Result<Box<dyn Read>> {
     let mut bytes = Vec::new();
     source.by_ref().take(PREFIX_BYTES).read_to_end(&mut bytes)?;
 
-    // All our formats begin with an ASCII character, so its zero bytes reveal the encoding even without a mark.
+    // All our formats begin with an ASCII character, so the positions of the zero bytes in the first character reveal
+    // the encoding even without a byte order mark.
     let to_code_unit: fn([u8; 2]) -> u16 = match bytes[..] {
         // UTF-32, in either byte order.
         [0xff, 0xfe, 0, 0] | [0, 0, 0xfe, 0xff] | [1..=0x7f, 0, 0, 0] | [0, 0, 0, 1..=0x7f] => {

@@ -20,7 +20,7 @@
 //! The stores are written against [`kvs_process`], which has `Process`, requests, time and the disk.
 
 #![no_std]
-// `wasm-pack test` selects this crate, too, but its tests only run natively, so they compile to nothing there.
+// Build an empty crate under `wasm-pack test`, which also picks up this crate even though its tests only run natively.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]

@@ -32,12 +32,14 @@ pub struct Board {
     hidden: Vec<String>,
     /// The circle that the figure draws around the decisive step. See [`Self::with_culprit`].
     circle: Option<Circle>,
-    /// How to draw a run that consists of a puzzle's moves. None for a run in real time.
+    /// The options for drawing a run that consists of moves, such as "deliver this message". `None` if the run is
+    /// driven by a clock instead.
     moves: Option<MoveOptions>,
 }
 
 impl Board {
-    /// Creates a board that shows the first `shown` steps of a run in real time. The steps end at `instants`.
+    /// Creates a board that shows the first `shown` steps of a run that is driven by a clock, as opposed to a puzzle's
+    /// moves. The steps end at `instants`.
     pub fn from_steps(recording: Recording, instants: Vec<Time>, culprit: Option<Culprit>, shown: usize) -> Self {
         let circle = culprit.and_then(|culprit| failure_circle(culprit, &instants));
         Self {
@@ -60,8 +62,8 @@ impl Board {
         }
     }
 
-    /// Creates a board that shows the first `shown` steps of a report's failing run. Returns None if the report has no
-    /// story, which lists the steps.
+    /// Creates a board that shows the first `shown` steps of a report's failing run. The steps come from
+    /// `report.story`, so this returns `None` if the report has no story.
     pub fn from_report(report: &Report, shown: usize) -> Option<Self> {
         let recording = &report.counterexample.recording;
         let story = report.story.as_ref()?;
@@ -77,7 +79,8 @@ impl Board {
         })
     }
 
-    /// Sets the figure to draw, and takes the fields to show and the names to hide from a scene's header.
+    /// Sets the figure to draw, and copies two settings from a scene's header: which state fields to show, and which
+    /// nodes and messages to hide.
     #[must_use]
     pub fn with_header(self, header: &SceneHeader, figure: Figure) -> Self {
         Self {
@@ -90,8 +93,8 @@ impl Board {
 
     /// Circles the step where the run goes wrong.
     ///
-    /// `is_prevented` means that the same moves no longer cause a failure, because a rule of the store stops them. The
-    /// circle is then drawn as a success, without a label.
+    /// Set `is_prevented` if one of the store's safety rules now prevents the failure at that step. The circle is then
+    /// drawn as a success, without a label.
     #[must_use]
     pub fn with_culprit(self, culprit: Option<Culprit>, is_prevented: bool) -> Self {
         let mut circle = culprit.and_then(|culprit| failure_circle(culprit, &self.instants));

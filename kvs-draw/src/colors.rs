@@ -17,8 +17,9 @@ pub(crate) const MUTED_HUE: &str = "muted";
 
 const HUES: &[&str] = &["hue0", "hue1", "hue2", "hue3", "hue4"];
 const TERM_HUES: &[&str] = &["term0", "term1", "term2", "term3", "term4", "term5", "term6"];
-/// How far each new round of ballots advances in [`TERM_HUES`]. With a stride of 5, up to five proposers have different
-/// colors within a round, and each proposer changes color from one round to the next.
+/// How many positions in [`TERM_HUES`] a proposer's color advances with each new ballot number (round). With a stride
+/// of 5, up to five proposers have different colors within a round, and each proposer changes color from one round to
+/// the next.
 const ROUND_STRIDE: u64 = 5;
 
 /// Returns the color of the client or shard with this index. The colors repeat after five.

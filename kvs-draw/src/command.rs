@@ -31,7 +31,7 @@ pub enum Command {
     Seek(Time),
     /// Set the playback speed.
     SetSpeed(Speed),
-    /// Undo the last input. If there is none, return to the run before this one.
+    /// Undo the last input. If there is none to undo, return to the run that was open before this one.
     Undo,
     /// Redo what was undone last.
     Redo,
@@ -39,14 +39,15 @@ pub enum Command {
     Restart,
     /// Start again with the same configuration and another seed, without inputs.
     Reseed(u64),
-    /// Set one option from text, and repeat the requests and faults of the run with it.
+    /// Set one option, given as text, and replay the run's requests and faults with the new value.
     SetOption {
         /// The option's name.
         name: &'static str,
         /// The new value.
         value: String,
     },
-    /// Repeat the run with another configuration. If the store itself changes, keep the seed but drop the inputs.
+    /// Repeat the run with another configuration. If that configuration is for a different store, keep the seed but
+    /// drop the inputs.
     Reconfigure(Box<ClusterConfig>),
     /// Return to the previous run, at the instant where it was left. That is the run from before the last restart,
     /// change of the configuration or [`Command::Open`].
@@ -88,7 +89,8 @@ impl Speed {
         (50.0, "50×"),
     ];
 
-    /// The most real time that a single frame accounts for.
+    /// The maximum real time that is simulated in one frame, in milliseconds. A longer frame is treated as if it were
+    /// this long.
     const FRAME_MS_MAX: f64 = 250.0;
 
     /// 1×, which is real time.

@@ -112,8 +112,8 @@ impl Segment {
         self.from.direction_to(self.to)
     }
 
-    /// Returns the signed distance of a point from the line through this segment, positive to the right of its
-    /// direction.
+    /// Returns the signed distance from `point` to the line through this segment. It is positive if the point is on the
+    /// right when looking from `from` to `to`.
     pub(crate) fn side_of(self, point: Point) -> f64 {
         (point - self.from).dot(self.direction().perpendicular())
     }
@@ -316,7 +316,7 @@ impl Area {
         width.max(0.0) * height.max(0.0)
     }
 
-    /// Returns the point closest to `middle` on which a rectangle of this size can be centered without leaving this
+    /// Returns `middle`, moved as little as necessary for a rectangle of this size centered on it to stay inside this
     /// area.
     pub(crate) fn keep_inside(self, middle: Point, width: f64, height: f64) -> Point {
         let x = middle.x.min(self.right - width / 2.0).max(self.left + width / 2.0);

@@ -28,8 +28,10 @@ pub struct Keyspace {
     pub keys: Vec<RingKey>,
     /// How many keys belonged to another shard in the previous shard map.
     pub moved: u32,
-    /// Whether the keys were compared with a previous shard map. False if there is none, or if [`Input::Fill`] has
-    /// added keys since, because those would count as moved although they never were anywhere else.
+    /// Whether the keys' owners were compared with those in the previous shard map.
+    ///
+    /// This is false if there is no previous map. It is also false if [`Input::Fill`] has added keys since the map
+    /// changed, because some of the new keys would wrongly count as moved.
     pub is_compared: bool,
 }
 
@@ -157,7 +159,7 @@ pub fn spare_servers(player: &Player) -> SortedMap<ShardName, Vec<NodeId>> {
     spares
 }
 
-/// Counts the keys that each shard of a view owns and has gained.
+/// Counts how many keys each shard owns, and how many of those have moved there from another shard.
 fn count_shares(view: &ShardView, keys: &[RingKey]) -> Vec<ShardShare> {
     let mut shares: Vec<ShardShare> = view
         .shards
@@ -211,7 +213,8 @@ fn ring_arcs(map: &ShardMap) -> Vec<RingArc> {
         return Vec::new();
     };
     let Some(first) = points.first() else { return Vec::new() };
-    // Each point owns the arc before it. The ring wraps around, so the first point also owns the arc after the last.
+    // Each virtual node owns the arc that ends at its position. The ring wraps around, so the first virtual node also
+    // owns the arc after the last one.
     let end_of_ring = VirtualNode {
         position: u64::MAX,
         member: first.member,

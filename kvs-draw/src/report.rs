@@ -14,8 +14,8 @@ const TEMPLATE: &str = include_str!("report.html");
 const WIDTHS: [f64; 2] = [900.0, 366.0];
 const HEIGHT: f64 = 360.0;
 
-/// Renders a report as HTML, with the first line of its verdict as the heading. Returns None if the report has no
-/// story, which lists the steps.
+/// Renders a report as HTML, with the first line of its verdict as the heading. The page's steps come from
+/// `report.story`, so this returns `None` if the report has no story.
 pub fn to_html(report: &Report) -> Option<String> {
     let story = report.story.as_ref()?;
     let (heading, details) = report.verdict.split_once('\n').unwrap_or((&report.verdict, ""));
@@ -49,7 +49,8 @@ fn fill_template(parts: &[(&str, String)]) -> String {
     page + rest
 }
 
-/// Renders a step as a button in a list, with the source location of its rule if it has one.
+/// Renders a step as a button in a list. If a disabled safety rule would have acted in this step, the button also shows
+/// that rule's source location.
 fn list_item(step: &StoryStep) -> String {
     let mut text = String::new();
     for (index, part) in escape(&step.text).split('`').enumerate() {

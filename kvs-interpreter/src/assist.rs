@@ -1,8 +1,8 @@
 //! Editor assistance: completions, and suggested fixes in error messages.
 //!
-//! Both type-check only the function around the cursor or the error. The checker guesses fixes from names and types.
-//! This module tries them out, and recommends the first fix that makes the error go away. If none does, a likely guess
-//! is offered as "did you mean …?".
+//! Both features type-check only the function around the cursor or the error. The checker guesses fixes from names and
+//! types. This module tries them out, and recommends the first fix that makes the error go away. If none does, a likely
+//! guess is offered as "did you mean …?".
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -29,7 +29,8 @@ pub(crate) fn complete(files: &[File], text: &str, offset: usize) -> Option<Vec<
 
 /// Appends a suggested fix to each message of `error`, where possible. Errors without a position are moved to line 1.
 pub(crate) fn with_advice(files: &[File], text: &str, mut error: Error) -> Error {
-    // Detach the further errors first, because `advice` compares `error` with a single error from the checker.
+    // Take the additional errors out of `error` first. `advice` compares `error` with a single error from the checker,
+    // and the two would otherwise differ.
     let further = core::mem::take(&mut error.further);
     error.message += &advice(files, text, &error).unwrap_or_default();
     error.further = further
@@ -44,7 +45,8 @@ fn advice(files: &[File], text: &str, error: &Error) -> Option<String> {
     let file = File::parse(text, SourceOrigin::Reader).ok()?;
     let function = file.function_at(error.position())?;
     let analysis = TypeChecker::analyze(files, &file, function, CheckMode::SuggestFixes)?;
-    // The checker's fixes are for the error that it has just found, and are of no use for a different one.
+    // The fixes in `analysis` are for the error that this new check found. They are of no use unless that is the same
+    // error as `error`.
     if analysis.error.as_ref() != Some(error) {
         return None;
     }
@@ -69,8 +71,9 @@ fn try_fix(files: &[File], text: &str, function: usize, error: &Error, fix: &Qui
     let fixed_file = File::parse(&fixed_text, SourceOrigin::Reader).ok()?;
     let analysis = TypeChecker::analyze(files, &fixed_file, function, CheckMode::SuggestFixes)?;
 
-    // The fix works if the checker now gets past both the edit and the old error. The edit has shifted the text after
-    // it, so we find that point in the fixed text by its distance from the end, which hasn't changed.
+    // The fix works if the checker now finds no error up to the end of the edit or the position of the old error,
+    // whichever comes later. The edit may have shifted that point, so locate it by its distance from the end of the
+    // text, which hasn't changed.
     let error_offset = byte_offset(text, error.position())?;
     let tail_length = text.len() - replaced.end.max(error_offset);
     let head = fixed_text.get(..fixed_text.len() - tail_length)?;

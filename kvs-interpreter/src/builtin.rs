@@ -118,7 +118,8 @@ pub(crate) enum TextNative {
     ToLowercase,
 }
 
-/// A trait that a native function implements as `derive` would, except for types that have a handwritten `impl`.
+/// A trait, such as `PartialEq`, that a native function implements the way `derive` would. A type can override that
+/// behavior with a handwritten `impl`.
 #[derive(Clone, Copy)]
 pub(crate) struct Overridable {
     pub(crate) of_trait: &'static str,
@@ -134,7 +135,8 @@ impl Native {
             .ok()
     }
 
-    /// Returns the trait whose handwritten `impl`s this function has to respect, if any.
+    /// Returns the trait that this function implements, if a type can override the function with a handwritten `impl`
+    /// of that trait.
     pub(crate) fn overridable(self) -> Option<Overridable> {
         let (of_trait, adapter) = match self {
             Self::Default => ("Default", "own_default"),
@@ -150,7 +152,7 @@ impl Native {
         Some(Overridable { of_trait, adapter })
     }
 
-    /// Whether the function compares values. Such a function can ignore their type, which is faster, unless they
+    /// Whether the function compares values. A comparison can save time by ignoring the type of the values, unless they
     /// contain a `&mut` or a type with a handwritten `impl` of the comparison.
     pub(crate) fn compares(self) -> bool {
         matches!(

@@ -143,8 +143,9 @@ impl SourceSpan {
 pub(crate) struct Trap {
     /// Whether the compiled program would have panicked or hung here. If not, the code is invalid or unsupported.
     pub(crate) is_panic: bool,
-    /// Whether the program has exceeded a resource limit, in which case it may have stopped far from the code that is
-    /// to blame. This is independent of `is_panic`: an endless loop sets both, but an oversized message only this one.
+    /// Whether the program exceeded a resource limit. If so, it may have stopped far from the code that is to blame.
+    ///
+    /// An endless loop sets both `is_limit` and `is_panic`, whereas an oversized message sets only `is_limit`.
     pub(crate) is_limit: bool,
     pub(crate) error: Box<Error>,
 }

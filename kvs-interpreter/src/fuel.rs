@@ -27,7 +27,7 @@ impl Fuel {
         Self::new(UNITS_PER_STEP)
     }
 
-    /// Returns the budget for comparing the results of steps.
+    /// Returns a budget that is large enough to compare the values produced by steps of a server.
     pub(crate) fn for_comparing() -> Self {
         Self::new(UNITS_FOR_COMPARING)
     }

@@ -1,9 +1,11 @@
 //! Interprets the Rust source code of a store, so that a reader of the book can change it without a compiler.
 //!
 //! [`editable`] attaches a [`Listing`], the source code, to a compiled store. The store runs its compiled code until a
-//! [`Program`] is installed; from then on, its servers interpret that program. They can compare each step with the
-//! same step of a reference program, and keep a [`StepRecord`]. [`load`] builds a store from a source file that has no
-//! compiled version, and [`Lattice`] runs a mergeable data type without any server.
+//! [`Program`] is installed; from then on, its servers interpret that program. The servers can compare each step with
+//! the same step of a reference program, and keep a [`StepRecord`].
+//!
+//! [`load`] builds a store from a source file that has no compiled version, and [`Lattice`] runs a mergeable data type
+//! without any server.
 //!
 //! The interpreter covers a subset of Rust, described on the book's page "The Rust that you can type". **A program that
 //! rustc accepts either means the same here, or is refused.** The converse doesn't hold: the type checker finds the
@@ -17,7 +19,8 @@
 //!   `collect`, `default` and `cx.load` return.
 //! - Values are copied on write. A `&T` is a copy of the value, because nothing can change while it is borrowed. A
 //!   `&mut T` is the address of a variable, or of a part of a variable.
-//! - The folder `library` has the covered parts of `std` and of `kvs-zoo`, in the Rust that this crate interprets.
+//! - The folder `library` implements the supported parts of `std` and `kvs-zoo`. It is written in the subset of Rust
+//!   that this crate interprets.
 //! - `file_tests` runs the `#[test]` functions of a file.
 //! - `assist` computes the editor's completions, and adds suggested fixes to error messages.
 //! - `store` converts states and messages into the compiled types, in order to reuse the compiled code for statuses,
@@ -25,7 +28,7 @@
 //! - `trace` picks the values to show beside each line of a step, and `view` formats them.
 
 #![no_std]
-// `wasm-pack test` selects this crate, too, but its tests are native.
+// Compile nothing in wasm test builds. `wasm-pack test` includes this crate, but the crate's tests only run natively.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]

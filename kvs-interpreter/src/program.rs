@@ -42,7 +42,7 @@ pub(crate) struct CheckedProgram {
     /// The function to call for each [`Expr::Compare`], or `None` if the machine can compare the values directly.
     pub(crate) comparisons: Vec<Option<FunctionId>>,
     pub(crate) own_lines: OwnLines,
-    /// Empty unless the program is traced.
+    /// The pieces of code whose values are recorded at run time. Empty unless tracing is on.
     pub(crate) probes: Vec<Probe>,
 }
 
@@ -70,8 +70,8 @@ impl OwnLines {
         Some(SourcePosition { line, column: 1 })
     }
 
-    /// Whether a run-time error may be blamed on this line. That is true of the lines that the reader has written or,
-    /// if there are none, of every line in the file that the reader sees.
+    /// Whether a run-time error may be blamed on `line`, which normally means that the reader wrote it. If the reader
+    /// hasn't written any lines, every visible line qualifies.
     pub(crate) fn may_blame(&self, line: u32) -> bool {
         self.contains(line) || (self.0.is_empty() && line != SourcePosition::HIDDEN.line)
     }
@@ -92,7 +92,7 @@ pub(crate) enum Function {
     Broken(Error),
 }
 
-/// An expression. A position in a variant says where to report a run-time error.
+/// An expression. The `SourcePosition` in some variants is where their run-time errors are reported.
 pub(crate) enum Expr {
     Constant(Value),
     Variable(Slot),
@@ -144,9 +144,9 @@ pub(crate) enum Expr {
     Block(Vec<Expr>),
     /// The condition, the `then` branch and the `else` branch.
     If(Box<[Expr; 3]>),
-    /// Whether a value matches. If it does, the variables of the pattern are set.
+    /// Evaluates to whether a value matches a pattern. If it does, the pattern's variables are set.
     Matches(Box<Expr>, Box<Pattern>),
-    /// Sets the variables of a pattern that must match.
+    /// `let pattern = value`. Sets the pattern's variables, or traps if the value doesn't match.
     Let(Box<Expr>, Box<Pattern>, SourcePosition),
     Match(Box<Expr>, Vec<Arm>, SourcePosition),
     Loop(Box<Expr>, SourcePosition),
@@ -202,7 +202,7 @@ pub(crate) enum ProbeRole {
     Closure,
     /// One pass through the body of a loop.
     Pass,
-    /// A statement, the tail of a block, or the body of an arm.
+    /// A statement, the final expression of a block, or the body of a `match` arm.
     Statement {
         last_line: u32,
     },

@@ -13,7 +13,8 @@ pub struct Completion {
     pub label: String,
     /// What the name refers to.
     pub kind: CompletionKind,
-    /// The type of a value, the signature of a function without `self`, or the keyword that declares a type.
+    /// Extra text to show with the name: the type of a value, the signature of a function (leaving out `self`), or a
+    /// keyword such as `struct` for a type.
     pub detail: String,
 }
 

@@ -12,19 +12,21 @@ use alloc::vec::Vec;
 const HOLE: &str = "// HOLE";
 const INDENT: &str = "    ";
 
-/// Returns a listing without its switches, its deliberate mistakes and its `// ANCHOR` lines.
+/// Returns the source `text` of a store as it would read with all rules always on: without `cx.rule(…)` calls,
+/// deliberate mistakes and `// ANCHOR` lines.
 ///
 /// This works line by line, so the text must be formatted by rustfmt and follow these conventions:
 ///
 /// - `cx.rule(rule, condition)` is on one line, and its condition can replace it without parentheses.
-/// - An `if` with `!cx.rule(…)` has no `else`. Such an `if`, and any statement that calls a function `…_by_mistake`,
-///   has no effect while the rule is on. It is removed along with its comment, and a `let mut` directly above it loses
-///   its `mut`.
-/// - A line of the module's docs that begins with such a call explains it, and is removed.
+/// - An `if` that tests `!cx.rule(…)` must have no `else`. Such an `if`, and any statement that calls a function
+///   `…_by_mistake`, must have no effect while the rule is on. Both are removed along with their comments, and a
+///   `let mut` directly above loses its `mut`.
+/// - A line of the module's docs that begins with `cx.rule(` is assumed to explain the switches, and is removed.
 /// - `|| is_mistake` can be removed from any condition.
 /// - An `if` whose condition becomes `true` or `… || true` is replaced by its first branch. If that branch ends with
 ///   `return`, the `if` must be at the top level of a function, and the rest of the function is removed.
-/// - A variable that becomes `true` is used only in the next line, by `if` or by `durably_if`.
+/// - If a line simplifies to `let name = true;`, that variable must be used only in the next line, by `if` or by
+///   `durably_if`.
 ///
 /// A `// HOLE` line is kept unless it is in dead code. Signatures are kept even if a parameter is no longer used.
 pub fn without_switches(text: &str) -> String {
@@ -115,7 +117,7 @@ fn remove_statement(lines: &mut Vec<String>, index: usize) -> usize {
     let comment_lines = above.take_while(|line| line.starts_with("//") && *line != HOLE).count();
     let start = index - comment_lines;
     lines.drain(start..=block_end(lines, index));
-    // By convention, a variable that is declared directly above was only mutated by the removed statement.
+    // Drop the `mut` from a `let mut` directly above. By convention, only the removed statement mutated that variable.
     if let Some(previous) = lines[..start].last_mut() {
         *previous = previous.replace("let mut ", "let ");
     }

@@ -81,7 +81,7 @@ impl Value {
         char::from_u32(self.to()?).ok_or_else(Trap::invalid)
     }
 
-    /// Returns the bytes of a list.
+    /// Converts a list of `u8` values to bytes.
     pub(crate) fn bytes(&self) -> TrapResult<Vec<u8>> {
         self.parts().iter().map(Self::to).collect()
     }

@@ -38,7 +38,8 @@ pub(crate) struct UpdateEvent {
     pub(crate) update: usize,
 }
 
-/// Returns the updates that did not happen before any other of the `events`. They are all concurrent with each other.
+/// Returns the `update` index of each event that no other event in `events` causally follows. These updates are all
+/// concurrent with each other.
 pub(crate) fn latest_updates<'a>(events: impl Iterator<Item = &'a UpdateEvent>) -> Vec<usize> {
     let mut latest: Vec<&UpdateEvent> = Vec::new();
     for event in events {

@@ -47,7 +47,7 @@ impl LatticeType {
     /// Combines a lattice's code with the checks of its scene.
     ///
     /// If `checks` contains a [`LatticeCheck::Method`], the store must have at most three replicas, and they must never
-    /// crash. The [`UpdateHistory`] relies on both.
+    /// crash. Such a check needs an [`UpdateHistory`], which only works under these conditions.
     pub(crate) fn new(code: Arc<Lattice>, checks: Vec<LatticeCheck>) -> Arc<Self> {
         Arc::new(Self {
             code,
@@ -64,7 +64,7 @@ impl LatticeType {
         Ok(Self::new(Lattice::from_file(text, &[all_lines])?.into(), Vec::new()))
     }
 
-    /// Returns the type of a store's values, if they are interpreted.
+    /// Returns the lattice that a store's values belong to, or `None` if the store doesn't use an interpreted lattice.
     pub(crate) fn from_config(config: &ClusterConfig) -> Option<Arc<Self>> {
         let InitialState::Crdt(initial) = config.values.initial_state() else {
             return None;
@@ -113,7 +113,8 @@ impl LatticeType {
         self.code.limit_error().is_some()
     }
 
-    /// Records whether a state has an answer, because [`LatticeCheck::Nontrivial`] requires states of both kinds.
+    /// Records that a state with an answer, or a state without one, has been seen. [`LatticeCheck::Nontrivial`] passes
+    /// only if both kinds occur.
     fn record_answer(&self, answer: Option<&str>) {
         let has_seen = match answer {
             Some(_) => &self.has_seen_answered,
@@ -154,7 +155,8 @@ fn update_index(write: &CustomOp) -> Option<usize> {
 struct InterpretedValue {
     lattice: Arc<LatticeType>,
     state: LatticeValue,
-    /// The updates that have led to `state`. Only check methods need them, so this is empty if the scene has none.
+    /// The updates that have led to `state`. They are only recorded if the scene has a `LatticeCheck::Method`, which
+    /// needs them.
     history: UpdateHistory,
     /// The state before the last update or merge.
     before: Option<LatticeValue>,
@@ -249,7 +251,8 @@ impl InterpretedValue {
         Ok(None)
     }
 
-    /// If the replica gave an answer other than `new` before the last update or merge, describes the change.
+    /// Describes how the last update or merge has changed the lattice's answer, which is now `new`. Returns `None` if
+    /// the answer is the same, or if there was none before.
     fn describe_retraction(&self, new: Option<String>) -> Result<Option<String>, Error> {
         let code = &self.lattice.code;
         let Some(before) = &self.before else { return Ok(None) };
@@ -297,7 +300,8 @@ impl AnyCrdt for InterpretedValue {
     fn merged(&self, other: &StoredCrdt) -> Option<(StoredCrdt, bool)> {
         let theirs = other.get::<Self>()?;
 
-        // A failed value wins every merge, so that it ends up in the store, where the checks find it.
+        // If either value has an error or a flaw, make that value the result. That way, it gets stored, and the run's
+        // checks find it.
         if self.has_failed() {
             return Some((self.clone().into_stored(), false));
         }

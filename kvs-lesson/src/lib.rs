@@ -14,7 +14,8 @@
 //! - [`author`] loads the files that a scene refers to, and checks that a reader can do everything the scene asks.
 //! - [`share`] encodes runs and a reader's work for links.
 
-// `wasm-pack test` selects this crate, too, but its tests are native.
+// The tests of this crate only run natively. `wasm-pack test` builds them anyway, so compile an empty crate in that
+// case.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 pub mod author;

@@ -22,7 +22,8 @@ pub struct Library {
     catalog: Catalog,
     lattices: &'static [LatticeListing],
     programs: Option<Programs>,
-    /// Loaded files are leaked, because stores hold `'static` references to their names and texts.
+    /// The files that have been loaded at run time. They are leaked, because stores hold `'static` references to their
+    /// names and texts.
     files: Arc<Mutex<Vec<&'static AuthorFile>>>,
 }
 
@@ -65,14 +66,14 @@ pub(crate) enum AuthorFileKind {
     Text,
     /// The source code of a store.
     Store,
-    /// A copy of the store named `original` that has the bug which an exercise asks the reader to fix. Its servers run
-    /// `text`, in which the exercise's starting code replaces the solution. The editor still works on the original's
-    /// source file.
+    /// A buggy copy of the store named `original`, for an exercise in which the reader fixes the bug. Its servers run
+    /// `text`, which is the original source with the exercise's starting code in place of the solution. The editor
+    /// still works on the original source file.
     Variant { original: String, text: String },
 }
 
 impl From<Catalog> for Library {
-    /// Creates a library of these stores, and of all others that can be composed of built-in parts.
+    /// Creates a library with the stores in `catalog`, plus every other store that can be composed of built-in parts.
     fn from(catalog: Catalog) -> Self {
         add_missing_compositions(&catalog);
         Self {
@@ -141,11 +142,12 @@ impl Library {
         self.files().iter().copied().skip(first).collect()
     }
 
-    /// Adds a file, unless the library already has it. A store is also added to the catalog, under the file's name.
+    /// Adds a file, unless the library already has it. If the file defines a store, also adds that store to the
+    /// catalog, under the file's name.
     ///
     /// # Errors
     ///
-    /// Returns the first mistake in the text of a store.
+    /// Fails if the file defines a store and its source code has an error.
     pub fn load(&self, mut file: AuthorFile) -> Result<&'static AuthorFile, Error> {
         let mut files = self.files();
         if let Some(known) = files.iter().find(|known| known.is_same_as(&file)) {

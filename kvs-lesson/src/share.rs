@@ -88,7 +88,8 @@ pub enum ShareError {
 /// The parts of a link that say how its run is shown.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Presentation {
-    /// `back=2`: several events and inputs can happen at the link's time. The run stops this many before the last.
+    /// How many of the events and inputs at the link's time are left unplayed. With `back=2`, the run stops before the
+    /// last two of them.
     pub steps_back: u32,
     /// `figure=logs`: the chosen figure.
     pub figure: Option<Figure>,
@@ -97,7 +98,7 @@ pub struct Presentation {
 }
 
 impl Presentation {
-    /// Reads the parts from an address fragment.
+    /// Parses the `back`, `figure` and `hide` parameters of a URL fragment.
     pub fn decode(fragment: &str) -> Result<Self, ShareError> {
         let mut presentation = Self::default();
         for (name, value) in fragment.split(['?', '&']).filter_map(|part| part.split_once('=')) {
@@ -112,7 +113,7 @@ impl Presentation {
     }
 }
 
-/// Returns the address fragment for a run at one of its instants, without `#`.
+/// Encodes a run as a URL fragment, without the `#`. The link opens the run at the time `at`.
 pub fn encode(recording: &Recording, at: Time) -> String {
     encode_presented(recording, at, &Presentation::default())
 }
@@ -199,8 +200,8 @@ impl LinkParts {
                 store_name.chars().take(QUOTED_STORE_MAX).collect(),
             ));
         };
-        // A bare name opens the store with the playground's preferred options. Any other link lists every option that
-        // differs from the store's own defaults.
+        // A link that consists of just the store's name uses the playground's preferred options. A link with parameters
+        // starts from the store's own defaults, and lists every option that differs from them.
         let config = if query.is_empty() {
             store.page_config()
         } else {
@@ -213,8 +214,8 @@ impl LinkParts {
         };
 
         let mut has_checksum = false;
-        // No part may be given twice. The store's options are also collected separately, to check below that none of
-        // them has reset another.
+        // `all_parts` rejects a parameter that is given twice. `store_options` is used below to check that setting one
+        // of the store's options hasn't reset another.
         let mut all_parts = DistinctOptions::default();
         let mut store_options = DistinctOptions::default();
         for part in query.split('&').filter(|part| !part.is_empty()) {
@@ -225,7 +226,7 @@ impl LinkParts {
                 "v" if value != VERSION => {
                     return Err(ShareError::Version(value.chars().take(QUOTED_VERSION_MAX).collect()));
                 }
-                // `Presentation::decode` reads the last three.
+                // The version was checked above, and `Presentation::decode` handles `back`, `figure` and `hide`.
                 "v" | "back" | "figure" | "hide" => {}
                 "seed" => link.recording.seed = value.parse().map_err(|_| ShareError::BadPart("seed"))?,
                 "at" => link.at = Time::ZERO + parse_span(&value).ok_or(ShareError::BadPart("at"))?,
@@ -266,7 +267,8 @@ pub fn encode_schedule(text: &str) -> String {
     )
 }
 
-/// Reverses [`encode_schedule`], for the part of the fragment after `schedule/`. Other parts may follow an `&`.
+/// Reverses [`encode_schedule`]. `code` is the URL fragment without its `schedule/` prefix. Anything from the first `&`
+/// on is ignored.
 pub fn decode_schedule(code: &str) -> Result<String, ShareError> {
     let code = code.split('&').next().unwrap_or_default();
     let (sum, payload) = code.split_at_checked(CHECKSUM_CHARS).ok_or(ShareError::Damaged)?;

@@ -84,8 +84,8 @@ impl Stream {
         }
     }
 
-    /// Returns the time until the next event, if on average `events` of them happen in this span, at random moments (a
-    /// Poisson process).
+    /// Returns a random waiting time until the next event of a Poisson process that averages `events` events per
+    /// `span`.
     pub fn gap(&mut self, span: Span, events: u32) -> Span {
         let scaled_gap = u128::from(self.exponential()) * u128::from(span.as_us()) / u128::from(events.max(1));
         let gap_us = scaled_gap >> FRACTION_BITS;
@@ -133,7 +133,8 @@ impl Choose for Stream {
 /// Enumerates all possible sequences of choices, one sequence per run. It counts like the odometer of a car, with a
 /// wheel for each choice: the last wheel turns fastest, and carries over to the wheel before it.
 ///
-/// Whether a run makes another choice, and the bound of that choice, may depend only on its earlier choices.
+/// The code under test must be deterministic: given the same earlier choices, it must always stop at the same point, or
+/// ask for its next choice with the same bound.
 #[derive(Clone, Debug, Default)]
 pub struct Odometer {
     wheels: Vec<Wheel>,
@@ -150,7 +151,8 @@ struct Wheel {
 }
 
 impl Odometer {
-    /// Starts the next run. Must be called before the first run, too. Returns false after the last one.
+    /// Advances to the next sequence of choices. Call this before every run, including the first. Returns false once
+    /// all sequences have been tried.
     pub fn next_run(&mut self) -> bool {
         self.index = 0;
         self.runs += 1;
@@ -163,7 +165,8 @@ impl Odometer {
                 wheel.value += 1;
                 return true;
             }
-            // Remove an exhausted wheel instead of resetting it, because the next run may choose with another bound.
+            // This wheel has gone through all its values. Remove it instead of resetting it to 0, because the choice at
+            // this position may have a different bound in the next run.
             self.wheels.pop();
         }
         false

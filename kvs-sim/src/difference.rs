@@ -19,9 +19,9 @@ pub struct Divergence<'a> {
 
 /// Finds the first entry that is in one trace but not in the other.
 ///
-/// Message IDs are ignored, because one additional message shifts all later IDs. So is the time at which a message is
-/// due, because a different delay shows up when the message arrives. It also makes no difference whether a request came
-/// from the user or from random traffic.
+/// Three kinds of difference are ignored. Message IDs don't count, because one additional message shifts all later IDs.
+/// Due times don't count, because a different delay shows up anyway when the message arrives. Finally, it doesn't
+/// matter whether a request came from the user or from random traffic.
 pub fn first_difference<'a>(one: &'a [TraceEntry], other: &'a [TraceEntry]) -> Option<Divergence<'a>> {
     let mut one = one.iter().filter(|entry| !triggers_requests(&entry.event));
     let mut other = other.iter().filter(|entry| !triggers_requests(&entry.event));

@@ -63,7 +63,7 @@ impl Operation {
     }
 }
 
-/// A call or a return, with the number of the operation.
+/// A call or a return. Both carry the number of the operation, counted from the start of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub enum HistoryEvent {
     /// The operation began.
@@ -122,7 +122,8 @@ impl History {
 }
 
 impl RecentHistory {
-    /// Creates an empty history that continues after this many operations.
+    /// Creates an empty history for a run that has already had `operations` operations, so that numbering continues
+    /// from there.
     pub fn after(operations: usize) -> Self {
         Self(History {
             operations_before: operations,

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::world::{Envelope, MessageStatus, World};
 
-/// An intervention of the user in a simulation.
+/// Something that the user does to a simulation, such as sending a request or injecting a fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Input {
     /// A client calls an operation, after its previous ones have ended.
@@ -83,7 +83,8 @@ pub enum Input {
     View {
         /// The new view.
         view: ShardView,
-        /// The servers that are told; if empty, all of them. The others learn the view from messages of informed nodes.
+        /// The servers that receive the announcement. An empty list means all servers. Servers that are left out learn
+        /// the view from the messages of nodes that know it.
         to: Vec<NodeId>,
     },
     /// A shard is declared lost: all servers are told that its data will never arrive.
@@ -227,9 +228,9 @@ pub enum Fate {
     Drop,
     /// The message is duplicated.
     Duplicate,
-    /// The message is held on its link.
+    /// The message stays on its link, and doesn't arrive until it is released or delivered by hand.
     Hold,
-    /// The message is released.
+    /// A message that was held continues on its way.
     Release,
     /// The message is delivered now.
     Deliver,
@@ -320,7 +321,7 @@ pub enum Refusal {
     /// The timer is not set.
     #[error("that timer isn't set")]
     NoSuchTimer,
-    /// The message is not in flight, or not held.
+    /// The message is not in flight, or the input releases a message that is not being held.
     #[error("that message isn't in flight")]
     NoSuchMessage,
     /// The message can't be delivered yet, because an earlier message is still ahead of it on a FIFO link.
@@ -342,8 +343,8 @@ pub enum Refusal {
     /// updates were applied, and that log is not handed over when keys move to another shard.
     #[error("shards can't change with causal delivery: set delivery=eventual")]
     FixedShards,
-    /// A shard with a replicated log can't be declared lost, because its data is back as soon as a majority of its
-    /// servers is up.
+    /// The input declares a shard lost, but the shard has a replicated log, so its data is back as soon as a majority
+    /// of its servers is up.
     #[error("a shard whose servers have a log can't be lost: restart them")]
     NeverLost,
     /// The view is invalid.
@@ -355,7 +356,8 @@ pub enum Refusal {
     /// The store does not support this operation.
     #[error("this store supports only put, get and delete")]
     UnsupportedOperation,
-    /// Open-loop traffic is impossible, because a client runs only one transaction at a time.
+    /// The input starts open-loop traffic (requests that don't wait for replies), but this store's clients run only one
+    /// transaction at a time.
     #[error("a client of this store sends one request at a time: use `traffic`")]
     OneAtATime,
     /// The store has no transactions.

@@ -25,9 +25,9 @@ const STEPS_MAX: u32 = 500;
 /// from and to clients. All others wait to be delivered by hand.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ManualNetwork {
-    /// Messages that arrive automatically in addition to the default ones.
+    /// Additional messages that arrive automatically, besides client traffic and a server's messages to itself.
     pub automatic: Vec<AutoDelivery>,
-    /// Messages that always wait. This overrides both the default and `automatic`.
+    /// Messages that must always be delivered by hand, even if they would otherwise arrive automatically.
     pub manual: Vec<Pattern>,
 }
 
@@ -50,8 +50,8 @@ impl ManualNetwork {
         self.manual.iter().any(may_match_client)
     }
 
-    /// Starts a run in which all messages are held. Links don't lose or duplicate messages at random, and syncs and
-    /// servers take no time.
+    /// Starts a run in which all messages are held. Links don't lose or duplicate messages at random, and disk syncs
+    /// and message processing take no time.
     pub(crate) fn start(&self, config: &ClusterConfig, seed: u64, observer: &mut dyn Observer) -> Runner {
         let mut config = ClusterConfig {
             load: LoadOptions::default(),

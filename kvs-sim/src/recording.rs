@@ -45,7 +45,7 @@ impl Recording {
             .any(|(_, input)| matches!(input, Input::Traffic(Some(_)) | Input::OpenTraffic(Some(_))))
     }
 
-    /// Adds an input at a moment. Removes all later ones, because the run differs from here on.
+    /// Adds `input` at `moment`, and removes all later inputs, because the run takes a different course from there on.
     pub fn record(&mut self, moment: Moment, input: Input) {
         self.truncate(moment);
         self.inputs.push((moment, input));

@@ -41,7 +41,7 @@ impl Runner {
         runner
     }
 
-    /// Returns the recording, with the inputs that are still to come.
+    /// Returns the recording, including the inputs that have not been applied yet.
     pub fn recording(&self) -> &Recording {
         &self.recording
     }

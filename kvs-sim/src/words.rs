@@ -18,7 +18,8 @@ use kvs_process::time::{Span, Time};
 use crate::world::World;
 use crate::{Fate, Input, Links, Pattern, TraceEntry, TraceEvent};
 
-/// Describes an entry of a trace in a sentence. Returns `None` if the entry adds nothing to the others.
+/// Describes a trace entry in a sentence. Returns `None` for a redundant entry, such as an input whose effect has an
+/// entry of its own.
 pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
     let name = |node: &NodeId| names.name(*node);
     Some(match &entry.event {
@@ -211,7 +212,7 @@ impl InputDescriber<'_> {
     /// Describes messages by their kind and link: `Rumor message from R1 to R2`.
     fn pattern(&self, Pattern { kind, from, to }: &Pattern) -> String {
         let mut text = match kind.as_deref() {
-            // The guard avoids the phrase "Message message".
+            // Leave out a kind that is called "Message", to avoid the phrase "Message message".
             Some(kind) if kind != "Message" => format!("{kind} message"),
             _ => "message".into(),
         };

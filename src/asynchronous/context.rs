@@ -20,9 +20,9 @@ use crate::time::Time;
 use crate::values::KeyValue;
 use crate::{Context, NodeId, RequestId, StateMachine};
 
-/// All that the tasks of an [`AsyncProcess`] can use besides tokio: the network, randomness and a disk.
+/// Gives the tasks of an [`AsyncProcess`] access to the simulated network, disk and randomness.
 ///
-/// It is a handle. Clone it for your transport, your storage and your tasks.
+/// This is a shared handle, so you can clone it for your transport, your storage and your tasks.
 pub struct AsyncContext<P: AsyncProcess<M>, M: StateMachine = KeyValue>(Arc<ContextInner<P, M>>);
 
 struct ContextInner<P: AsyncProcess<M>, M: StateMachine> {
@@ -48,7 +48,8 @@ struct ContextState<P: AsyncProcess<M>, M: StateMachine> {
 type DeferredEffect<P, M> = Box<dyn FnOnce(&mut Context<'_, Tokio<P, M>, M>) + Send>;
 
 impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
-    /// Returns this server. Servers are `NodeId(0)`, `NodeId(1)`, …; reports show `S1`, `S2`, ….
+    /// Returns this server's ID. Servers are numbered `NodeId(0)`, `NodeId(1)` and so on, which reports show as `S1`,
+    /// `S2` and so on.
     pub fn me(&self) -> NodeId {
         self.0.me
     }
@@ -58,7 +59,7 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
         &self.0.servers
     }
 
-    /// Returns how often this server has crashed.
+    /// Returns how many times this server has crashed.
     pub fn incarnation(&self) -> u32 {
         self.0.incarnation
     }
@@ -107,7 +108,8 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
         self.defer(move |cx| cx.refuse(id));
     }
 
-    /// Tells a client to send its request to another server, such as the leader; to any other one if `to` is None.
+    /// Tells a client to resend its request to the server `to`, such as the leader. If `to` is `None`, the client picks
+    /// another server itself.
     pub fn redirect(&self, id: RequestId, to: Option<NodeId>) {
         self.defer(move |cx| cx.redirect(id, to));
     }
@@ -117,20 +119,20 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
         &self.0.disk
     }
 
-    /// Returns when everything written so far is durable, in all files. Other tasks run meanwhile. Messages are not
-    /// held back for the disk, so await this before you acknowledge a write.
+    /// Waits until everything written so far, in any file, is durable. Other tasks keep running in the meantime.
+    /// Outgoing messages don't wait for the disk, so await this before you acknowledge a write.
     pub async fn sync(&self) {
         let (number, synced) = self.state().syncs.register();
         self.defer(move |cx| cx.sync_then(Timer::Synced(number)));
         synced.await;
     }
 
-    /// Applies a safety rule of [`rules!`](crate::options::rules), as [`Context::rule`] does. Returns `applies` if the
-    /// rule is on, and false if it is off.
+    /// Guards a safety check with a rule that can be switched off, like [`Context::rule`]. Returns `applies` if the
+    /// rule is on, and false if it is off. Rules are declared with [`rules!`](crate::options::rules).
     #[must_use]
     pub fn rule<R: SafetyRule + Send>(&self, rule: R, applies: bool) -> bool {
-        // The deferred call only records the rule's use for reports. Its result would come too late for the task, so
-        // the result is computed here as well.
+        // The deferred call to `cx.rule` only records the rule's use for reports. It doesn't run until the end of the
+        // step, so the return value has to be computed here.
         self.defer(move |cx| _ = cx.rule(rule, applies));
         applies && self.options().get(R::OPTIONS[rule.index()].name) != Some(OptionValue::Switch(false))
     }
@@ -177,7 +179,8 @@ impl<P: AsyncProcess<M>, M: StateMachine> AsyncContext<P, M> {
     }
 
     pub(super) fn on_reply(&self, id: CallId, reply: P::Reply) {
-        // Call numbers restart after a crash, so a reply to an earlier incarnation could wake the wrong task.
+        // Ignore replies to calls from before the last crash. Call numbers restart after a crash, so such a reply could
+        // wake the wrong task.
         if id.incarnation == self.incarnation() {
             self.state().calls.wake(id.number, reply);
         }
@@ -210,7 +213,7 @@ impl<P: AsyncProcess<M>, M: StateMachine> fmt::Debug for AsyncContext<P, M> {
     }
 }
 
-/// The tasks that wait for a `T`, each under a number of its own.
+/// The tasks that are waiting for a value of type `T`. Each is registered under a unique number.
 struct Waiters<T> {
     last_number: u64,
     waiting: BTreeMap<u64, oneshot::Sender<T>>,
@@ -224,7 +227,8 @@ impl<T> Waiters<T> {
         }
     }
 
-    /// Returns a new number, and a future that ends when that number is [woken](Self::wake).
+    /// Registers a waiter. Returns its number, and a future that resolves once that number is passed to
+    /// [`wake`](Self::wake).
     fn register(&mut self) -> (u64, impl Future<Output = T> + use<T>) {
         // Forget the tasks that have stopped waiting. Otherwise, each lost call would leak an entry.
         self.waiting.retain(|_, sender| !sender.is_closed());
@@ -243,8 +247,8 @@ impl<T> Waiters<T> {
         (self.last_number, woken)
     }
 
-    /// Hands `value` to the task that waits under `number`. Has no effect if the number was woken before, or if its
-    /// task has stopped waiting.
+    /// Passes `value` to the task that is registered under `number`. Does nothing if that task has already been woken,
+    /// or has stopped waiting.
     fn wake(&mut self, number: u64, value: T) {
         if let Some(sender) = self.waiting.remove(&number) {
             let _too_late = sender.send(value);

@@ -23,13 +23,14 @@ use crate::{NodeId, Request, StateMachine};
 
 /// One server of a store that is written for tokio. It needs the feature `tokio`.
 ///
-/// Each server gets a single-threaded runtime on the simulator's clock, and each event gets a task there. So
-/// `tokio::spawn`, `tokio::time` and `tokio::sync` work as they are. The network, the disk and random numbers must come
-/// from the [`AsyncContext`]. A crash drops all tasks, and a panic in any of them fails the run, even if it is caught.
-/// Otherwise, a server must expect the same as a [`Process`](crate::Process).
+/// Each server gets a single-threaded runtime that follows the simulator's clock, and each event is handled in a new
+/// task. So `tokio::spawn`, `tokio::time` and `tokio::sync` work as usual. The network, the disk and random numbers
+/// must come from the [`AsyncContext`]. A crash drops all tasks, and a panic in any of them fails the run, even if it
+/// is caught. In all other respects, the server is treated like a [`Process`](crate::Process).
 ///
-/// If your code has a `select!` without `biased;`, or several tasks that wait on one `watch` channel, compile with
-/// `RUSTFLAGS="--cfg tokio_unstable"`: only then does tokio take a seed for these choices.
+/// Tokio makes random choices in a `select!` without `biased;`, and when several tasks wait on one `watch` channel. If
+/// your code does either, compile with `RUSTFLAGS="--cfg tokio_unstable"`, so that the simulator can seed those
+/// choices.
 ///
 /// # What can't be simulated
 ///
@@ -50,13 +51,16 @@ pub trait AsyncProcess<M: StateMachine = KeyValue>: Sized + Send + Sync + 'stati
     type Reply: PlainMessage;
     /// The type of the [`actions`](Self::actions), or `()`. It needs `Clone`, `Debug` and `PartialEq`.
     type Action: TimerName;
-    /// A struct of [`options!`](crate::options::options), a [`RuleSet`](crate::options::RuleSet), or `()`.
+    /// The store's options: a struct declared with [`options!`](crate::options::options), a
+    /// [`RuleSet`](crate::options::RuleSet), or `()` if there are none.
     type Options: ProcessOptions;
 
-    /// How often a server without other events looks at tokio's timers. A longer tick makes a search faster.
+    /// The interval at which an otherwise idle server checks whether any tokio timers are due. A longer tick makes a
+    /// search faster.
     ///
-    /// Timers fire in the order of their deadlines, and on time by tokio's clock. But a call or a sync that follows a
-    /// timer begins up to one tick late, so keep the tick well below your timeouts.
+    /// Timers fire in the order of their deadlines, and appear to be on time according to tokio's clock. But in
+    /// simulated time, a call or sync that a timer triggers can start up to one tick late, so keep the tick well below
+    /// your timeouts.
     const TICK: Duration = Duration::from_millis(10);
 
     /// Starts the server and spawns its background tasks, for the first time or after a crash. Requests and calls wait
@@ -74,8 +78,9 @@ pub trait AsyncProcess<M: StateMachine = KeyValue>: Sized + Send + Sync + 'stati
         cx: &AsyncContext<Self, M>,
     ) -> impl Future<Output = Self::Reply> + Send;
 
-    /// Returns the things that an operator could tell this server to do now, such as to take a snapshot. A search
-    /// triggers them at random moments. It identifies them by the names of their variants, so these must differ.
+    /// Returns the things that an operator could tell this server to do now, such as taking a snapshot. A search
+    /// triggers these actions at random moments. Actions are identified by their variant name, so each must be a
+    /// different variant.
     fn actions(&self) -> Vec<Self::Action> {
         Vec::new()
     }
@@ -86,15 +91,16 @@ pub trait AsyncProcess<M: StateMachine = KeyValue>: Sized + Send + Sync + 'stati
         async {}
     }
 
-    /// Returns what reports show of the server, such as a copy of its data or what it has saved. If that is a struct,
-    /// reports track each field separately. Like [`status`](Self::status), this method can't wait for anything.
+    /// Returns the server state to show in reports, such as a copy of its data. If the state is a struct, reports track
+    /// each field separately. Like [`status`](Self::status), this method must not block.
     fn state(&self, cx: &AsyncContext<Self, M>) -> impl Debug {
         let _ = cx;
         NoState
     }
 
-    /// Returns the server's role, term and log, as [`Process::status`](crate::Process::status) does. It is called
-    /// outside the runtime, while all tasks wait. So it can't wait for a lock that a task holds across an `.await`.
+    /// Returns the server's role, term and log, like [`Process::status`](crate::Process::status). This is called
+    /// outside the runtime while all tasks are suspended, so it must not block on a lock that a task holds across an
+    /// `.await`.
     fn status(&self) -> ServerStatus<'_> {
         ServerStatus::default()
     }

@@ -19,10 +19,11 @@ use tokio::{task, time};
 
 use crate::time::Instant;
 
-/// How often tasks may be polled at one instant. Unlike a limit on real time, this fails the same runs on all machines.
+/// The maximum number of times that tasks may be polled at one simulated instant before the run fails. Counting polls,
+/// rather than real time, makes the same runs fail on every machine.
 const POLLS_MAX: u32 = 20_000;
 
-/// How much longer than a tick the gap between two steps may be before the server counts as paused.
+/// A server is considered to have been paused if the gap between two of its steps exceeds one tick plus this tolerance.
 const TICK_TOLERANCE: Duration = Duration::from_millis(2);
 
 /// A runtime without threads of its own, whose clock moves only when it is told to.
@@ -71,8 +72,9 @@ impl SteppedRuntime {
         }
     }
 
-    /// Moves the clock from timer to timer until `now`, and then calls `event`, which may spawn a task. At each stop,
-    /// runs all tasks until they wait. Fails the run if one panics, or never waits.
+    /// Advances tokio's clock to `now`, firing the timers on the way, and then calls `event`, which may spawn a task.
+    /// After each timer and after `event`, runs the tasks until all of them are waiting. Fails the run if a task panics
+    /// or never waits.
     pub(super) fn step(&mut self, now: Instant, event: impl FnOnce()) {
         let since_start = Duration::from_micros(now.since(self.started).as_us());
         let passed = whole_milliseconds(since_start).saturating_sub(self.uptime);
@@ -82,7 +84,8 @@ impl SteppedRuntime {
             if !passed.is_zero() {
                 fire_timers_in_order(passed.min(self.gap_max), &self.clock_moved).await;
             }
-            // A paused server runs nothing, and then finds all its timers due at once.
+            // A longer gap means that the server was paused. Skip the rest of the gap without running any tasks, so
+            // that the timers in it all become due at once.
             if passed > self.gap_max {
                 time::advance(passed - self.gap_max).await;
             }
@@ -108,8 +111,8 @@ fn notify_when_clock_moves(builder: &mut Builder) -> Arc<Notify> {
         move || {
             let now = time::Instant::now();
             let previous = last_unpark.lock().unwrap_or_else(PoisonError::into_inner).replace(now);
-            // After a wakeup, tokio parks once without moving its clock. Notifying then would cause another wakeup, and
-            // the clock would never move again.
+            // Only notify if the clock has really moved. After any wakeup, tokio parks once without moving its clock.
+            // Notifying then would cause another wakeup, over and over, and the clock would never advance.
             if previous != Some(now) {
                 clock_moved.notify_waiters();
             }
@@ -121,7 +124,8 @@ fn notify_when_clock_moves(builder: &mut Builder) -> Arc<Notify> {
 /// Returns a flag that the runtime sets when it starts a thread, as it does for `spawn_blocking`.
 fn detect_new_threads(builder: &mut Builder) -> Arc<AtomicBool> {
     let has_started_thread = Arc::new(AtomicBool::new(false));
-    // Unlike `on_thread_start`, this hook runs on the spawning thread, so the flag is set before the step ends.
+    // Use the thread naming hook, because it runs on the spawning thread, unlike `on_thread_start`. That guarantees
+    // that the flag is set before the step ends.
     builder.thread_name_fn({
         let has_started_thread = has_started_thread.clone();
         move || {
@@ -139,7 +143,8 @@ fn whole_milliseconds(duration: Duration) -> Duration {
 /// Advances the clock by `duration`, and runs the tasks at each timer on the way. Tasks that wake at the very end are
 /// left ready for the caller to run.
 async fn fire_timers_in_order(duration: Duration, clock_moved: &Notify) {
-    // When all tasks wait, tokio moves its paused clock to the next timer, so this sleep limits how far it goes.
+    // When all tasks are waiting, tokio advances its paused clock to the next timer. This sleep is such a timer, which
+    // keeps the clock from advancing by more than `duration`.
     let mut end = pin!(time::sleep(duration));
     loop {
         // Wait until the time is up, or until the clock stops at an earlier timer.
@@ -159,10 +164,12 @@ async fn fire_timers_in_order(duration: Duration, clock_moved: &Notify) {
     }
 }
 
-/// Returns when all tasks wait, without moving the clock. Fails the run if they never do.
+/// Runs the tasks until all of them are waiting, without moving the clock. Fails the run if that takes more than
+/// `POLLS_MAX` polls.
 ///
-/// Tokio has no stable hook that it calls while tasks are ready. But with an event interval of 1, it polls one task
-/// each time that the future of `block_on` yields. So if a new task ends after one yield, no other was in the queue.
+/// To find out whether any task is ready, this spawns an empty probe task, since tokio has no stable hook for that.
+/// With an event interval of 1, tokio polls one task each time we yield. So if the probe finishes after a single yield,
+/// no other task was ahead of it in the queue.
 async fn run_ready_tasks() {
     let mut polls = 0;
     while polls < POLLS_MAX {
@@ -174,7 +181,8 @@ async fn run_ready_tasks() {
         }
 
         let only_probe_ran = polls == polls_before + 1;
-        // Tasks that were woken between two steps wait in the global queue, which the probe doesn't pass through.
+        // Check the global queue, too. Tasks that were woken between two steps wait there, and the probe only detects
+        // tasks in the local queue.
         if only_probe_ran && Handle::current().metrics().global_queue_depth() == 0 {
             return;
         }

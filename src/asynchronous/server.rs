@@ -16,8 +16,10 @@ use crate::{Context, NodeId, Process, Request, StateMachine};
 
 /// The [`Process`] that runs an [`AsyncProcess`] on a tokio runtime of its own: `Servers::<Tokio<Mine>>::minimal(3)`.
 pub struct Tokio<P: AsyncProcess<M>, M: StateMachine = KeyValue> {
-    /// Empty until [`AsyncProcess::boot`] returns. This field must be dropped before `runtime`, so that the boot task
-    /// holds the last reference, and the process is dropped inside the runtime.
+    /// The user's process. Empty until [`AsyncProcess::boot`] returns.
+    ///
+    /// This field must be dropped before `runtime`. The boot task then holds the last reference, so the process is
+    /// dropped inside the runtime, where its `Drop` can still use tokio.
     process: Arc<SetOnce<P>>,
     context: AsyncContext<P, M>,
     runtime: SteppedRuntime,
@@ -90,7 +92,8 @@ impl<P: AsyncProcess<M>, M: StateMachine> Process<M> for Tokio<P, M> {
         server.spawn(cx, async move {
             let is_first = process.set(P::boot(&context).await).is_ok();
             debug_assert!(is_first);
-            // This task keeps the process until the runtime shuts down, because the `Drop` of `P` may use tokio.
+            // Never finish, so that this task keeps the process alive until the runtime shuts down. The process is then
+            // dropped inside the runtime, which matters if its `Drop` uses tokio.
             future::pending::<()>().await;
         });
         server
@@ -169,7 +172,8 @@ impl<P: AsyncProcess<M>, M: StateMachine> fmt::Debug for Tokio<P, M> {
     }
 }
 
-/// Stands for the state of a server that is booting, or that has no [`AsyncProcess::state`].
+/// The placeholder that reports show as a server's state while it is booting, or if it doesn't implement
+/// [`AsyncProcess::state`].
 pub(super) struct NoState;
 
 impl fmt::Debug for NoState {

@@ -20,8 +20,8 @@ use crate::values::{Causal, KVStoreSMR, LastWriteWins, Siblings, Version, Versio
 use crate::{Cluster, Crdt, Error, NodeId};
 
 impl Cluster<KVStoreSMR> {
-    /// Returns a replica's state as it would send it to another one. Equal states have equal bytes.
-    /// [`KVStoreSMR::deserialize_state`] restores it.
+    /// Returns a replica's state, serialized as for a transfer to another replica. Equal states give equal bytes. Use
+    /// [`KVStoreSMR::deserialize_state`] to restore the state.
     ///
     /// # Errors
     ///
@@ -62,9 +62,10 @@ impl Cluster<KVStoreSMR> {
     }
 }
 
-/// The requests for your own [`Crdt`]. The built-in registers refuse them: they have `put`, `get` and `delete`.
+/// The requests for a store whose values are your own [`Crdt`]. Stores of built-in registers refuse these requests, so
+/// use `put`, `get` and `delete` there.
 impl<V: Crdt> Client<'_, V> {
-    /// Has a replica apply an update to the value of a key.
+    /// Asks a replica to apply `update` to the value of `key`.
     ///
     /// # Errors
     ///
@@ -74,7 +75,7 @@ impl<V: Crdt> Client<'_, V> {
         self.write(CrdtWrite::<V, _>::Update(update).to_op(Key::new(key)?))
     }
 
-    /// Has a replica merge a value into the current value of a key.
+    /// Asks a replica to merge `value` into the current value of `key`.
     ///
     /// # Errors
     ///
@@ -84,7 +85,7 @@ impl<V: Crdt> Client<'_, V> {
         self.write(CrdtWrite::<V, V::Update>::Merge(value).to_op(Key::new(key)?))
     }
 
-    /// Returns a replica's value of a key; None if it has none.
+    /// Reads the value of `key` from a replica. Returns `None` if that replica has no value for the key.
     ///
     /// # Errors
     ///
@@ -201,8 +202,8 @@ impl Client<'_, KVStoreSMR> {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] for no operations or more than 16, and [`Error::Refused`] with the reason for which
-    /// the store refused one. See also the errors of [any request](Client#errors).
+    /// Returns [`Error::Invalid`] if the batch is empty or has more than 16 operations. If the store refuses an
+    /// operation, returns [`Error::Refused`] with the reason. See also the errors of [any request](Client#errors).
     pub fn batch(&mut self, operations: impl IntoIterator<Item = BatchOperation>) -> Result<Vec<BatchResult>, Error> {
         self.send(Op::Batch(operations.into_iter().collect()), |response| match response {
             KVSResponse::Batch(results) => Some(results.to_vec()),
@@ -210,13 +211,14 @@ impl Client<'_, KVStoreSMR> {
         })
     }
 
-    /// Subscribes to the changes of all keys with this prefix, at the first replica or at the one named by
-    /// [`at`](Self::at). The subscription begins when its message arrives.
+    /// Subscribes to changes of all keys that start with `prefix`. The client subscribes at the replica chosen with
+    /// [`at`](Self::at), or else at the first replica. The subscription takes effect when the request reaches that
+    /// replica.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if the store's notifications are off, if the prefix is too long for a key, if
-    /// [`at`](Self::at) names no server, or if eight other clients were used before.
+    /// Returns [`Error::Invalid`] if the store's notifications are off, if the prefix is too long for a key, if the
+    /// server passed to [`at`](Self::at) doesn't exist, or if this client exceeds the cluster's limit of eight clients.
     pub fn subscribe(&mut self, prefix: &str) -> Result<(), Error> {
         let server = self.target()?.unwrap_or_else(|| self.cluster.first_server());
         let watch = Watch {
@@ -234,7 +236,7 @@ impl Client<'_, KVStoreSMR> {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if eight other clients were used before this one.
+    /// Returns [`Error::Invalid`] if this client exceeds the cluster's limit of eight clients.
     pub fn notifications(&mut self) -> Result<Vec<Notice>, Error> {
         Ok(self.cluster.take_notices(self.node.clone()?))
     }

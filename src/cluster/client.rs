@@ -11,7 +11,7 @@ use crate::machine::{from_response, to_op};
 use crate::values::KeyValue;
 use crate::{Cluster, Error, NodeId, StateMachine};
 
-/// A client of a [`Cluster`]. Its requests depend on the values `V`.
+/// A client of a [`Cluster`]. Which requests it can send depends on the store's value type `V`.
 ///
 /// Each request waits for its reply, while simulated time passes. A client of a built-in backend retries for a few
 /// seconds.
@@ -22,8 +22,9 @@ use crate::{Cluster, Error, NodeId, StateMachine};
 ///
 /// - [`Error::Unavailable`] or [`Error::Unknown`] if no reply comes.
 /// - [`Error::Refused`] if the store refuses it.
-/// - [`Error::Invalid`] if a key has more than 64 characters or a string more than 256, if [`at`](Self::at) names no
-///   server, if eight other clients were used before, or if the reply doesn't fit the request.
+/// - [`Error::Invalid`] if a key has more than 64 characters or a string more than 256, if the server passed to
+///   [`at`](Self::at) doesn't exist, if this client exceeds the cluster's limit of eight clients, or if the reply
+///   doesn't fit the request.
 /// - [`Error::Failed`] if your code panics or breaks its laws or invariants meanwhile.
 pub struct Client<'a, V, P = ()> {
     pub(super) cluster: &'a mut Cluster<V, P>,
@@ -81,7 +82,7 @@ impl<'a, V, P> Client<'a, V, P> {
 }
 
 impl<M: StateMachine, P> Client<'_, M, P> {
-    /// Has the state machine execute a command, and returns its response.
+    /// Sends a command to the state machine, and waits for its response.
     ///
     /// # Errors
     ///
@@ -91,13 +92,13 @@ impl<M: StateMachine, P> Client<'_, M, P> {
         self.send(to_op::<M>(command)?, from_response::<M>)
     }
 
-    /// Sends a command without waiting for its response. [`Cluster::check`] still checks that response. No time passes.
-    /// If this client still waits for an earlier request, it sends the command when that has ended.
+    /// Sends a command without waiting for its response, so no simulated time passes. [`Cluster::check`] still checks
+    /// the response. If this client has an earlier request pending, the command is sent once that request has ended.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if the command's key is too long, if [`at`](Self::at) names no server, or if eight
-    /// other clients were used before.
+    /// Returns [`Error::Invalid`] if the command's key is too long, if the server passed to [`at`](Self::at) doesn't
+    /// exist, or if this client exceeds the cluster's limit of eight clients.
     pub fn start(&mut self, command: M::Command) -> Result<(), Error> {
         let call = Call {
             op: to_op::<M>(command)?,

@@ -113,8 +113,8 @@ impl<'a, V, P> Messages<'a, V, P> {
         })
     }
 
-    /// Duplicates the oldest selected message that is in flight or held. While messages are held, the copy is held,
-    /// too.
+    /// Duplicates the oldest selected message that is in flight or held. If a `hold` is in effect for such messages,
+    /// the copy is held, too.
     ///
     /// # Errors
     ///

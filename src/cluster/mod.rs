@@ -37,7 +37,7 @@ const CLIENTS_MAX: u32 = 8;
 /// A simulated cluster of a store with values `V`, which you drive step by step. `P` is your [`Process`], if the store
 /// has one.
 ///
-/// Time passes only while a call waits, and is simulated: a minute takes milliseconds.
+/// Time is simulated, and only passes inside methods that wait for something. A simulated minute takes milliseconds.
 ///
 /// The servers are `NodeId(0)`, `NodeId(1)`, …. Reports call them `S1`, `S2`, …, or by their roles and shards, and
 /// [`node`](Self::node) finds a server by such a name.
@@ -113,8 +113,8 @@ impl<V, P> Cluster<V, P> {
         }
     }
 
-    /// Returns the client with this name. Choose any names, up to eight. Reports call the clients `C1`, `C2`, … in the
-    /// order of their first use.
+    /// Returns the client called `name`, creating it on first use. You can choose any names, but a cluster has at most
+    /// eight clients. Reports call them `C1`, `C2`, … in the order of their first use.
     pub fn client(&mut self, name: &str) -> Client<'_, V, P> {
         let index = match self.clients.iter().position(|known| known == name) {
             Some(index) => index,
@@ -162,13 +162,14 @@ impl<V, P> Cluster<V, P> {
         self.act(Input::HealAll)
     }
 
-    /// Selects all messages, to hold, drop or repeat some: `cluster.messages().from(NodeId(0)).kind("Vote").hold()`.
+    /// Returns a selection of all messages. Narrow it down, and then hold, drop or repeat the messages in it, as in
+    /// `cluster.messages().from(NodeId(0)).kind("Vote").hold()`.
     pub fn messages(&mut self) -> Messages<'_, V, P> {
         Messages::new(self)
     }
 
-    /// Returns the server that leads according to its [status](crate::Process::status). If several do, it is the one
-    /// with the highest term.
+    /// Returns the server whose [status](crate::Process::status) says that it is the leader. If several servers say so,
+    /// returns the one with the highest term.
     pub fn leader(&self) -> Option<NodeId> {
         self.runner
             .config()
@@ -186,8 +187,8 @@ impl<V, P> Cluster<V, P> {
         Ok(self.status_of(self.check_server_id(server)?))
     }
 
-    /// Fires a server's running timer of this [kind](crate::Process::describe_timer) now, or takes such an
-    /// [action](crate::Process::actions).
+    /// Immediately fires the server's pending timer whose [kind](crate::Process::describe_timer) is `timer`. `timer`
+    /// can also name one of the server's [actions](crate::Process::actions), which is then triggered.
     ///
     /// # Errors
     ///
@@ -237,7 +238,8 @@ impl<V, P> Cluster<V, P> {
         self.act(Input::Resume(self.check_server_id(server)?))
     }
 
-    /// Lets the spare shard of this server join a [`Sharded`](crate::backend::Sharded) store. Keys begin to move to it.
+    /// Makes the spare shard that contains `server` join a [`Sharded`](crate::backend::Sharded) store. Keys then begin
+    /// to move to the new shard.
     ///
     /// # Errors
     ///
@@ -252,8 +254,8 @@ impl<V, P> Cluster<V, P> {
         self.act(input)
     }
 
-    /// Lets a server leave its shard, which hands its keys over when its last server has left. If the servers of a
-    /// shard replicate a state machine, they all leave together.
+    /// Removes a server from its shard. When a shard's last server has left, its keys move to the other shards. If the
+    /// servers of a shard replicate a state machine, they all leave together.
     ///
     /// # Errors
     ///
@@ -325,7 +327,8 @@ impl<V, P> Cluster<V, P> {
         with_watchdog(self.seed(), || self.check_replay(guarantee))
     }
 
-    /// Returns an [`Error::Failed`] that describes the run so far, for a check of your own that has failed.
+    /// Creates an [`Error::Failed`] with `reason` and a description of the run so far. Use this when one of your own
+    /// checks fails.
     pub fn fail(&self, reason: impl Into<String>) -> Error {
         with_watchdog(self.seed(), || {
             self.failure(Violation::user_written("expectation", reason.into()))
@@ -406,7 +409,7 @@ impl<V, P> Cluster<V, P> {
 }
 
 impl<M: StateMachine, P: Process<M>> Cluster<M, P> {
-    /// Returns the state of a server, which is your own type.
+    /// Returns the instance of your `Process` that runs on `server`.
     ///
     /// # Errors
     ///
@@ -433,8 +436,8 @@ impl Observer for NoticeLog {
     }
 }
 
-/// Runs `code` under the [watchdog](watch), which reports a user's code that hangs, and names the cluster by its seed.
-/// Wrap everything in this that may call into the user's code.
+/// Runs `code` under the [watchdog](watch), which reports if the user's code hangs. The report identifies the cluster
+/// by `seed`. Use this around anything that may call the user's code.
 fn with_watchdog<T>(seed: u64, code: impl FnOnce() -> T) -> T {
     watch(format!("the cluster with seed {seed}"), code)
 }

@@ -85,8 +85,8 @@ impl<V, P> Cluster<V, P> {
 
         let mut checks = RunCheck::new(CheckTarget::Goal(guarantee), self.runner.config());
         if let Err(why) = check_determinism(self.runner.recording(), self.runner.now()) {
-            // A replay would differ from what happened, so judge the original run. A violation there is more useful to
-            // report than the nondeterminism.
+            // The run is nondeterministic, so a replay would differ from what happened. Check the original run instead,
+            // and only report the nondeterminism if that finds no violation.
             checks
                 .judge(&self.runner)
                 .map_err(|violation| self.failure(violation))?;
@@ -112,7 +112,8 @@ impl<V, P> Cluster<V, P> {
         Ok(())
     }
 
-    /// Reports a violation, with the steps of the run if it can be replayed.
+    /// Turns a violation into an error. The error lists the steps of the run, unless the run is nondeterministic and
+    /// can't be replayed.
     pub(super) fn failure(&self, violation: Violation) -> Error {
         let found = Counterexample::new(violation, &self.runner);
         match check_determinism(&found.recording, found.at) {

@@ -19,7 +19,7 @@ use crate::{Error, Random};
 const SEED: u64 = 1;
 /// How many times the engine is opened.
 const INCARNATIONS: u32 = 50;
-/// A round consists of a batch, a read and a scan.
+/// How many rounds run each time the engine is opened. A round consists of a batch, a read and a scan.
 const ROUNDS_PER_INCARNATION: u32 = 10;
 const BATCH_LENGTH_MAX: u32 = 3;
 
@@ -29,8 +29,9 @@ const TEXTS: [&str; 7] = ["a", "ab", "b", "", "a,b c", "\"\\\n", "🦓"];
 
 /// Tests the contract of [`Storage`] with 500 random batches, reads and scans, against a map in memory.
 ///
-/// `open` must return an empty store at first. Now and then the store is dropped, and `open` must return it with all
-/// its data. An engine with real files of its own, such as one on redb, can ignore the simulated ones.
+/// The first call to `open` must return an empty store. The test periodically drops the store and calls `open` again,
+/// which must then return a store with all the earlier data. An engine that uses real files, such as one built on redb,
+/// can ignore the simulated files that `open` is given.
 ///
 /// # Errors
 ///
@@ -133,8 +134,9 @@ fn random_batch(model: &EngineModel, random: &mut Random<'_>) -> Result<Batch, E
 fn random_change(model: &EngineModel, random: &mut Random<'_>) -> Result<Change, Error> {
     let key = Key::new(random.pick(&TEXTS))?;
     let value = Value::new(random.pick(&TEXTS))?;
-    // Versions include a `Generation`, which an engine without files takes from the incarnation that opens it. Make
-    // the first batch succeed, so that the engine saves its generation, and still matches the model once reopened.
+    // While the store is empty, use a put that can't fail, so that the engine writes its `Generation` to disk.
+    // Otherwise, the engine would pick a new generation when it is reopened, and its versions would no longer match the
+    // model's.
     if model.entries.is_empty() {
         return Ok(Change::Put {
             key,

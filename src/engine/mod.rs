@@ -1,7 +1,8 @@
 //! Test your own storage engine, in a single server that keeps [`Versioned`] values.
 //!
 //! Implement [`Storage`] and [`Engine`]. Then [`check_engine`] tests the contract, and [`OnDisk`] makes the engine the
-//! backend of a store. [`Plan`] applies the rules for versions, so an engine only has to store its effect.
+//! backend of a store. [`Plan`] checks the versions in a batch and computes the resulting changes, so an engine only
+//! has to store those changes.
 //!
 //! ```
 //! use kvs_zoo::disk::StorageFault;
@@ -77,9 +78,9 @@ use crate::values::{Version, Versioned};
 
 /// A [`Storage`] that the simulator can open, copy and crash.
 ///
-/// All of its state must be in `Self` and in its [`Files`], which are simulated. The server sends a reply once the
-/// writes that the engine has synced are on the disk. A crash drops all other writes. With
-/// `option("crash-fate", "torn")` or `"reordered"`, some of them survive.
+/// The engine must keep all of its state in `Self` and in its simulated [`Files`]. The server holds back each reply
+/// until the writes that the engine has synced have reached the disk. By default, a crash loses all unsynced writes.
+/// With `option("crash-fate", "torn")` or `"reordered"`, some of them survive.
 pub trait Engine: Storage + Clone + Send + Sync + 'static {
     /// Opens the store in these files, after a crash or for the first time.
     ///

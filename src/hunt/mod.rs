@@ -24,11 +24,12 @@ const SHRINKING_NOTICE_DELAY: Duration = Duration::from_secs(5);
 /// About how many requests a run has, unless [`Hunt::requests`] is called.
 const DEFAULT_REQUESTS: u32 = 20;
 
-/// Converts a number of requests to the length of a workload. The simulator measures that length in steps, and only
-/// some of the steps send a request.
+/// The number of workload steps to generate for each request that the user asks for. The simulator measures a workload
+/// in steps, and only some steps send a request.
 const STEPS_PER_REQUEST: u32 = 2;
 
-/// How many random runs follow a replay in which no request was answered.
+/// If a replayed run has no answered request, this many random runs are tried to check that the store can answer at
+/// all.
 const RUNS_AFTER_UNANSWERED_REPLAY: u32 = 20;
 
 /// Prepares a search for a run in which a store fails. [`Hunt::check`] or [`Hunt::check_all`] starts it.
@@ -60,22 +61,28 @@ pub fn hunt(store: &impl Testable) -> Hunt {
 
 /// A search through random runs of a store; see [`hunt`].
 ///
-/// In each run, three clients send random requests while faults happen. Then all faults end, and the store gets time
-/// to recover. If servers have a leader, about half of the runs aim their faults at it. Otherwise, many runs disrupt
-/// broadcasts, so that they reach only some servers. In a few runs, a fault outlasts the store's timers. Some runs are
-/// followed by a batch of tiny ones, with a few requests and very late messages, which the [`Summary`] doesn't count.
-/// One run in 250 has several hundred writes.
+/// In each run, three clients send random requests while faults happen. Then all faults end, and the store gets time to
+/// recover.
 ///
-/// In every other block of 100 seeds, the search also varies some options that you haven't set, such as `crash-fate`.
+/// If the store has a leader, about half of the runs aim their faults at the leader. If it has none, many runs make
+/// broadcasts reach only some servers. In a few runs, a fault lasts longer than the store's timers, and one run in 250
+/// has several hundred writes. The search also mixes in batches of tiny runs, with a few requests and very late
+/// messages. The [`Summary`] doesn't count those.
 ///
-/// If the store says how many failed servers it [survives](crate::Servers::surviving), each run also checks progress,
-/// in an alternative ending in which that many servers stay down or cut off, usually including the leader. The others
-/// must serve each kind of request within a minute of attempts, and the messages that a request causes must die down.
-/// What must [eventually](crate::Servers::eventually) hold is checked there, too. If the store stalls, the search tries
-/// 100 more runs before it reports that, because a wrong reply would be the more informative failure.
+/// In half of the runs (alternating blocks of 100 seeds), the search also varies some options that you haven't set,
+/// such as `crash-fate`.
 ///
-/// A search is deterministic: it finds the same run with any number of threads, and the same as `kvs hunt` and the
-/// playground. Only if shrinking takes more than two minutes does it stop early, and say so.
+/// If the store declares how many failed servers it [survives](crate::Servers::surviving), the search also checks that
+/// it makes progress. Each run gets an alternative ending in which that many servers stay down or cut off, usually
+/// including the leader. In that ending, the remaining servers must answer each kind of request within a minute of
+/// retries, and the messages that a request causes must die down. Conditions that must
+/// [eventually](crate::Servers::eventually) hold are checked there, too.
+///
+/// Before it reports a stall, the search tries 100 more runs, because a wrong reply would be a more informative
+/// failure.
+///
+/// A search is deterministic: it finds the same run with any number of threads, and the same run as `kvs hunt` and the
+/// playground. The one exception is that shrinking is cut short after two minutes, in which case the report says so.
 ///
 /// # Environment
 ///
@@ -93,7 +100,8 @@ pub struct Hunt {
     store: ErasedStore,
     limits: Limits,
     requests: u32,
-    /// The calls of [`with`](Self::with) (true) and [`without`](Self::without) (false). Later calls take precedence.
+    /// The faults that the user has turned on with [`with`](Self::with) (`true`) or off with [`without`](Self::without)
+    /// (`false`). Later entries take precedence.
     faults: Vec<(Fault, bool)>,
     checks_invariants: bool,
     checks_progress: bool,
@@ -140,9 +148,9 @@ impl Hunt {
     /// except:
     ///
     /// - `FlippedBit` and `DamagedFile`.
-    /// - `Wipe`, unless a store that gossips is checked for its own guarantees.
-    /// - `EarlyTimer`, unless the store [tolerates it](crate::Servers::with_early_timers).
-    /// - `Roaming`, with a [`Router`](crate::routing::Router) of yours, or if you name a guarantee about sessions.
+    /// - `Wipe`, which is only on when a gossip store is checked against the guarantees that it claims.
+    /// - `EarlyTimer`, which is only on if the store [tolerates it](crate::Servers::with_early_timers).
+    /// - `Roaming`, which is off if you use your own [`Router`](crate::routing::Router) or check a session guarantee.
     pub fn with(mut self, fault: Fault) -> Self {
         self.faults.push((fault, true));
         self
@@ -159,7 +167,8 @@ impl Hunt {
         Fault::ALL.into_iter().fold(self, Self::without)
     }
 
-    /// Leaves out the check of progress, for example because the store's timeouts are shorter than its latency.
+    /// Skips the check that the store keeps answering requests. This is useful if, for example, the store's timeouts
+    /// are shorter than its network latency.
     pub fn without_progress(self) -> Self {
         Self {
             checks_progress: false,
@@ -189,12 +198,12 @@ impl Hunt {
     /// Checks the run that a [`Failure`](crate::Failure) has saved, in place of random ones. That makes a regression
     /// test: copy the file next to the test, and write `hunt(&store).replay(include_str!("lost_write.run")).check(…)?`.
     ///
-    /// The run has the same seed, requests and faults, at the same moments. So it fails in the same way until the code
-    /// changes, whatever the search does in later releases.
+    /// The replay uses the saved seed, requests and faults, at the same moments. So it keeps failing in the same way
+    /// until your code changes, even if a later release of this crate searches differently.
     ///
-    /// Even a harmless change, such as one more message, gives another run, which may miss the bug by luck. So if any
-    /// event differs from the saved ones, the same requests and faults are also tried with 300 seeds. The
-    /// [`Summary`] says whether the run was replayed exactly.
+    /// Even a harmless change to your code, such as sending one more message, changes the run, which may then miss the
+    /// bug by chance. So if the events differ from the saved ones, the same requests and faults are also tried with 300
+    /// seeds. The [`Summary`] says whether the run was replayed exactly.
     pub fn replay(self, saved: &str) -> Self {
         Self {
             saved: Some(saved.into()),
@@ -202,12 +211,13 @@ impl Hunt {
         }
     }
 
-    /// Runs the search, and checks all that the store states: its [guarantees](crate::Servers::claiming), its laws and
-    /// invariants, and its progress. `kvs hunt` and the playground do the same.
+    /// Runs the search, and checks everything that the store claims: its [guarantees](crate::Servers::claiming), its
+    /// laws and invariants, and that it makes progress. `kvs hunt` and the playground run the same checks.
     ///
     /// # Errors
     ///
-    /// As for [`check`](Self::check). It is also [`Error::Invalid`] if the store states nothing.
+    /// Returns the same errors as [`check`](Self::check). Also returns [`Error::Invalid`] if the store claims nothing
+    /// that could be checked.
     pub fn check_all(&self) -> Result<Summary, Error> {
         self.run(CheckTarget::Claims)
     }
@@ -238,14 +248,15 @@ impl Hunt {
     ///
     /// # Errors
     ///
-    /// As for [`check`](Self::check). It is also [`Error::Invalid`] if there is nothing to check, because a
-    /// [`Process`](crate::Process) has no invariant, and shows neither a term nor a log in its status, or because
-    /// no server has ever led or committed.
+    /// Returns the same errors as [`check`](Self::check). Also returns [`Error::Invalid`] if there is nothing to check.
+    /// That happens if a [`Process`](crate::Process) has no invariant and its status has neither a term nor a log, or
+    /// if no server ever became leader or committed anything.
     pub fn check_invariants(&self) -> Result<Summary, Error> {
         self.run(CheckTarget::Invariants)
     }
 
-    /// Like [`check_invariants`](Self::check_invariants), for code whose only checks may be its own assertions.
+    /// Like [`check_invariants`](Self::check_invariants), but doesn't require the store to have invariants. Use this
+    /// for code that is only checked by its own assertions.
     ///
     /// # Errors
     ///
@@ -265,7 +276,8 @@ impl Hunt {
     /// Returns the limits of the search, with the environment variables applied.
     fn effective_limits(&self) -> Result<Limits, Error> {
         let limits = Limits::from_environment().map_err(Error::invalid)?.or(self.limits);
-        // The environment can't override the thread count: code that asks for one thread may not work on several.
+        // A thread count that is set in code takes precedence over the environment, because code that asks for one
+        // thread may not work on several.
         Ok(Limits {
             threads: self.limits.threads.or(limits.threads),
             ..limits
@@ -315,8 +327,8 @@ impl Hunt {
 
         let summary = replay::check(saved, search, &self.store)?;
         if !summary.guarantees.is_empty() && summary.answered == 0 {
-            // Even a correct store may be unable to answer under the saved faults. But a store that never answers must
-            // not pass, and a few random runs show the difference.
+            // No request was answered in the replay. The saved faults may be to blame, or the store may never answer at
+            // all, in which case it must not pass. A few random runs tell the two cases apart.
             let limits = Limits {
                 runs: Some(RUNS_AFTER_UNANSWERED_REPLAY),
                 ..self.limits

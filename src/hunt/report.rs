@@ -21,9 +21,10 @@ const FOLDER: &str = "target/kvs-zoo";
 /// How a report presents the steps of a run.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum StoryForm {
-    /// Reduced, if possible, to the few [moves](kvs_sim::moves) that cause the failure, such as delivering a message.
+    /// Show only the few [moves](kvs_sim::moves) that cause the failure, if the run can be reduced to them. A move is a
+    /// single choice, such as delivering a message.
     Moves,
-    /// As they happened in the recording.
+    /// Show the steps as they happened in the recording.
     Recorded,
 }
 
@@ -39,8 +40,8 @@ impl StoryForm {
 
 /// Reports a run that a search has found with this seed and then shrunk, and saves it for replay.
 pub(super) fn shrunk_run(found: &Counterexample, seed: Seed, search: &Search, store: &ErasedStore) -> Error {
-    // Save the recording even if the story shows moves. Timed faults still make sense after the code has changed, but
-    // deliveries of individual messages don't.
+    // Always save the timed recording, even if the report tells the run as a list of moves. Timed faults can still be
+    // replayed after the code has changed, but moves that deliver particular messages can't.
     let saved = saved_run::to_text(found, &search.settings.config).ok();
     let mut failure = failure_with_steps(found, StoryForm::for_search(search), seed, store, saved);
     failure.is_shrunk = true;
@@ -72,7 +73,7 @@ fn failure_with_steps(
         Err(panic) => return failure_without_steps(found, seed, &format!("the code that describes them {panic}")),
     };
 
-    // A schedule refers to its store by name, so only a store from the catalog can have one.
+    // Only write a schedule (`.kvs`) if the store is in the catalog, because a schedule refers to its store by name.
     let schedule = is_in_catalog(found).then(|| found.schedule().to_string());
     let contents = [("html", html_page(&report)), ("run", saved.clone()), ("kvs", schedule)];
     let files =
@@ -100,7 +101,8 @@ fn failure_with_steps(
 
 /// Replays a run to write its story. Fails if the user's code panics during the replay.
 fn build_report(found: &Counterexample, form: StoryForm) -> Result<Report, impl fmt::Display> {
-    // An explanation recommends options or related stores that keep the broken guarantee, which needs the catalog.
+    // Only explain the failure if a store from the catalog has broken a guarantee. The explanation needs the catalog to
+    // recommend options or related stores that keep that guarantee.
     let is_explained = is_in_catalog(found) && found.violation.property.guarantee().is_some();
     let try_report = |form| {
         catch(|| match form {
@@ -171,7 +173,8 @@ fn reason(counterexample: &Counterexample) -> String {
 /// Returns the [`reason`], with the IDs of nodes replaced by their names.
 fn reason_with_names(report: &Report) -> String {
     let reason = reason(&report.counterexample);
-    // In a text from the user's code, a word that looks like an ID may be data, so it must stay as it is.
+    // Leave a message from the user's code unchanged, because a word in it that looks like a node ID may really be
+    // data.
     let is_from_user = report.counterexample.violation.is_user_written;
     match &report.story {
         Some(story) if !is_from_user => story.with_names(&reason),
@@ -199,7 +202,8 @@ fn test_name() -> Option<String> {
     )
 }
 
-/// Writes a file for each extension that has a text, and returns the paths.
+/// Writes `{stem}.{extension}` for each pair of extension and text in `contents`, skipping those whose text is `None`.
+/// Returns the paths of the files.
 fn write_files(stem: &str, contents: &[(&str, Option<String>)]) -> io::Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for (extension, text) in contents {

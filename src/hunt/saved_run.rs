@@ -11,7 +11,7 @@ use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner, TraceHash};
 use serde::{Deserialize, Serialize};
 
-/// The first line, which sets up the run.
+/// The first line of a `.run` file, which sets up the run.
 #[derive(Serialize, Deserialize)]
 struct Head {
     seed: u64,
@@ -20,8 +20,9 @@ struct Head {
     options: Vec<(String, String)>,
 }
 
-/// The last line, which keeps the file useful after the store's code has changed. The hash reveals that the run now
-/// has different events, and the script lets us try the same requests and faults with other seeds.
+/// The last line of a `.run` file, which keeps the file useful after the store's code has changed. `trace_hash` detects
+/// whether a replay produces different events. If it does, `script` is used to try the same requests and faults with
+/// other seeds.
 #[derive(Serialize, Deserialize)]
 struct Tail {
     #[serde(rename = "trace")]

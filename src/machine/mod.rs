@@ -26,12 +26,15 @@ use crate::{Guarantee, Random};
 ///
 /// `hunt(&store).check(Guarantee::Linearizability)` checks:
 ///
-/// - One copy of the machine could have given all responses. So the machine is its own model, also for a
-///   [`Process`](crate::Process) of yours.
-/// - The machine is deterministic: it reads no clock, no random number and no order of a `HashMap`.
+/// - A single, unreplicated copy of the machine could have produced all the responses. In other words, the machine
+///   serves as its own specification. The same check applies if your own [`Process`](crate::Process) handles the
+///   commands.
+/// - The machine is deterministic: it doesn't depend on a clock, on random numbers or on the iteration order of a
+///   `HashMap`.
 /// - Its state survives serialization.
-/// - It doesn't panic, and its [`invariant`](StateMachine::invariant) holds. **Only these two checks can find a mistake
-///   in the machine's own logic,** because the model would make the same mistake.
+/// - The machine doesn't panic, and its [`invariant`](StateMachine::invariant) holds. **Only these two checks can find
+///   a mistake in the machine's own logic.** The responses are compared with another copy of the same machine, which
+///   would make the same mistake.
 ///
 /// ```
 /// use kvs_zoo::backend::Raft;
@@ -72,7 +75,8 @@ use crate::{Guarantee, Random};
 #[doc(inline)]
 pub use kvs_process::model::StateMachine;
 
-/// Makes clients send the commands of this machine, and makes it the model for their responses.
+/// Makes `M` the store's specification: clients send random commands of `M`, and the responses are checked against a
+/// single copy of `M`.
 pub(crate) fn set_specification<M: StateMachine>(mut store: ErasedStore) -> ErasedStore {
     // If the commands are the standard key-value operations, the built-in workload and checkers already cover them.
     if !takes_operations::<M>() {

@@ -18,20 +18,23 @@ use kvs_sim::{HistoryEvent, Runner};
 
 use crate::data::{decode, to_bytes};
 
-/// The search gets fewer steps than usual, because each step has to decode and encode the machine's state.
+/// The budget of the linearizability search. It allows fewer steps than usual, because each step has to decode and
+/// encode the machine's state.
 const BUDGET: Budget = Budget {
     steps: 10_000,
     ..Budget::LIVE
 };
 
-/// Checks that one copy of a machine could have given all responses.
+/// Checks linearizability: that a single, unreplicated copy of the state machine `M` could have produced all the
+/// responses in a run.
 pub(super) struct OneCopyCheck<M: StateMachine> {
     search: Linearizability<MachineModel<M>>,
-    /// The number of each key's partition in the search.
+    /// Maps each key to its partition number. The search checks each partition independently.
     partitions: BTreeMap<Key, u32>,
     /// How many events of the history have been passed to the search.
     events_fed: usize,
-    /// Why the search has given up. It doesn't try again, because the history only gets longer.
+    /// The reason why the search gave up, if it has. The search is never retried after that, because the history only
+    /// gets longer.
     undecided: Option<Undecided>,
 }
 
@@ -64,7 +67,8 @@ impl<M: StateMachine> OneCopyCheck<M> {
         }
 
         let Some(ended) = &operation.ended else { return };
-        // Every operation of the run is a command of the machine, so the search numbers them as the history does.
+        // An operation's index in the history is also its number in the search. That holds because every operation is a
+        // command of the machine, so none are skipped.
         let number = index as u32;
         match &ended.outcome {
             Outcome::Ok(KVSResponse::Custom(response)) => {

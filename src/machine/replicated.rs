@@ -1,8 +1,8 @@
 //! Runs a user's state machine on the replicas of a built-in backend.
 //!
 //! Backends only know key-value operations, so a user's commands travel encoded in [`Op::Custom`]. [`PerKey`] decodes
-//! and applies them. For each command, it checks what replication relies on, such as determinism, so that a mistake is
-//! reported at the command that shows it.
+//! and applies them. It also checks the properties that replication relies on, such as determinism, after every
+//! command. That way, a mistake is reported at the first command that exposes it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,7 +29,8 @@ pub(crate) fn add_to<M: StateMachine>(mut store: ErasedStore) -> ErasedStore {
     } else if machine.get::<KeyValue>().is_some() {
         store.config = ValueKind::KeyValue.apply_to(store.config);
     } else {
-        // The backend can run a machine directly if its commands are key-value operations. Others need decoding.
+        // The backend can run a machine directly if its commands are key-value operations. Any other machine is wrapped
+        // in `PerKey`, which decodes its commands.
         let initial = if takes_operations::<M>() {
             machine
         } else {

@@ -11,7 +11,8 @@ use alloc::vec::Vec;
 
 use super::{BadPattern, BadPatternKind, CausalHistory, OperationNumber};
 
-/// The conflict order as far as it is known, and the first cycle.
+/// The known edges of the conflict order, which puts the loser of two concurrent writes before the winner, and the
+/// first cycle found among them.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Conflicts {
     edges: Vec<ConflictEdge>,
@@ -37,7 +38,7 @@ struct ConflictEdge {
 struct PathLink {
     /// The previous write on the path.
     previous: OperationNumber,
-    /// The read of the conflict edge that the search followed.
+    /// The read that showed that this write won a conflict. The search got here along that conflict edge.
     read: OperationNumber,
 }
 
@@ -100,7 +101,8 @@ impl CausalHistory {
     }
 }
 
-/// Returns the path by which the search reached `write`, without the starting point, which has no link.
+/// Follows `links` back from `write` to the start of the search, and returns that path in forward order, without its
+/// starting point.
 fn path_to(mut write: OperationNumber, links: &[Option<PathLink>]) -> Vec<OperationNumber> {
     let mut path = Vec::new();
     while let Some(PathLink { previous, read }) = links[write as usize] {

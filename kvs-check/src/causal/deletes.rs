@@ -11,7 +11,8 @@ use alloc::vec::Vec;
 use super::{BadPattern, CausalHistory, CausalNode, CausalNotion, CausalOp, OperationNumber};
 use crate::{Budget, Undecided, Verdict};
 
-/// Rebuilding a history takes quadratic time. This many pairs of operations count as one step of the budget.
+/// How many pairs of operations count as one step of the search budget. The cost of rewriting a history is measured in
+/// pairs because it is quadratic in the number of operations.
 const PAIRS_PER_STEP: u64 = 16;
 
 /// The deletes that one empty read may have seen, where None stands for the initial state of the key. The last entry is
@@ -21,7 +22,8 @@ type Guesses = Vec<Option<OperationNumber>>;
 /// A copy of a history in which deletes write unique values, and empty reads return them.
 struct RewrittenHistory {
     history: CausalHistory,
-    /// The guesses that the copy is based on, with exactly one entry for each of its formerly empty reads.
+    /// For each read that found no value in the original history and is included in the copy, the guesses as to which
+    /// delete it saw.
     matching: Vec<Guesses>,
 }
 
@@ -37,8 +39,8 @@ impl CausalHistory {
                 .any(|read| self.deletes_before(read).next().is_some())
     }
 
-    /// Searches for a matching without a bad pattern. If there is none, returns the first pattern that the backtracking
-    /// ran into.
+    /// Searches for a way to match each empty read with the delete that it saw, such that the history has no violation.
+    /// If every matching has a violation, returns the first one that the search found.
     pub(super) fn match_deletes(&self, notion: CausalNotion, mut budget: Budget) -> Verdict<BadPattern> {
         // First assume that each read saw the latest delete, as on a single server. Backtracking could take exponential
         // time to reach this matching.
@@ -76,7 +78,8 @@ impl CausalHistory {
     /// Copies the history so that each empty read returns the unique value of the delete that `matching` guesses for
     /// it. Reads beyond the end of `matching` get fresh guesses.
     ///
-    /// The copy ends at its first bad pattern, so that backtracking skips the later reads, which can't be the reason.
+    /// The copy stops at its first violation. Later reads can't have caused that violation, so there is no need to try
+    /// other guesses for them.
     fn rewrite(&self, notion: CausalNotion, mut matching: Vec<Guesses>) -> RewrittenHistory {
         let mut rewritten = Self::default();
         let mut empty_reads = 0;
@@ -107,8 +110,10 @@ impl CausalHistory {
         }
     }
 
-    /// Returns what an empty read may have seen, given the `rewritten` history before it. Guesses that give the read no
-    /// new causes come last, so they are tried first.
+    /// Lists the deletes that an empty `read` may have seen. `rewritten` is the history up to that read.
+    ///
+    /// Guesses are tried from the end of the list, so the deletes that the reading session already knew of, which add
+    /// no causal dependencies, come after the others.
     fn guesses(&self, read: OperationNumber, rewritten: &Self) -> Guesses {
         let CausalNode { key, previous, .. } = *self.node(read);
         let is_known = |write| previous.is_some_and(|previous| rewritten.is_cause_or_same(write, previous));
@@ -149,7 +154,8 @@ impl CausalHistory {
     }
 }
 
-/// Moves on to the next guess of the latest read that has one. Leaves `matching` empty if all have been tried.
+/// Advances to the next matching, by switching the latest read that has an untried guess to that guess. Leaves
+/// `matching` empty if all guesses have been tried.
 fn backtrack(matching: &mut Vec<Guesses>) {
     while let Some(guesses) = matching.last_mut() {
         guesses.pop();
@@ -160,7 +166,8 @@ fn backtrack(matching: &mut Vec<Guesses>) {
     }
 }
 
-/// Returns the value that stands for a delete. Real values are small numbers, so these count down from the maximum.
+/// Returns the made-up value that `delete` writes in a rewritten history. These values count down from `u32::MAX` to
+/// stay clear of real values, which are small.
 fn unique_value(delete: OperationNumber) -> u32 {
     u32::MAX - delete
 }

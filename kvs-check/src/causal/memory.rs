@@ -17,7 +17,7 @@ use super::{BadPattern, BadPatternKind, CausalHistory, OperationNumber};
 use crate::{Budget, Undecided, Verdict};
 
 impl CausalHistory {
-    /// Checks all sessions, which share the budget.
+    /// Checks every session for violations of causal memory. `budget` limits the total work across all sessions.
     pub(super) fn check_memory(&self, mut budget: Budget) -> Verdict<BadPattern> {
         let mut is_undecided = false;
         for last in self.last_in_session.iter().flatten() {

@@ -119,9 +119,10 @@ pub struct BadPattern {
 pub enum CausalNotion {
     /// CC, causal consistency: causes come before effects.
     Consistency,
-    /// CCv, causal convergence: in addition, all sessions agree on one order of the writes.
+    /// CCv, causal convergence: causes come before effects, and all sessions agree on one order of the writes.
     Convergence,
-    /// CM, causal memory: in addition, each session sees the writes in one order of its own.
+    /// CM, causal memory: causes come before effects, and each session sees the writes in one order, which may differ
+    /// between sessions.
     Memory,
 }
 
@@ -150,7 +151,8 @@ pub struct CausalHistory {
     last_in_session: Vec<Option<OperationNumber>>,
     /// The writes and deletes of each key.
     writes: Vec<Vec<OperationNumber>>,
-    /// The first pattern that violates CC, and therefore CCv and CM as well.
+    /// The first violation of basic causal consistency. It also violates the stronger variants, causal convergence and
+    /// causal memory.
     first_violation: Option<BadPattern>,
     conflicts: convergent::Conflicts,
     session_violations: sessions::FirstViolations,
@@ -278,8 +280,8 @@ impl CausalHistory {
         cause == effect || self.is_cause(cause, effect)
     }
 
-    /// Returns the write that `read` saw, if the read proves that this write won over all other writes of the key among
-    /// its causes.
+    /// Returns the single write that `read` saw. That write has won over all other writes of the key that causally
+    /// precede the read. Returns None if the read doesn't identify such a winner.
     fn winning_write(&self, read: OperationNumber) -> Option<OperationNumber> {
         let CausalNode {
             op: CausalOp::Read(values),

@@ -48,15 +48,15 @@ impl CausalHistory {
             if write == delete || !self.is_cause_or_same(write, previous) {
                 return false;
             }
-            // A `DeleteKnown` removes only what its session had observed. So the read must have seen it only if the
-            // deleting and the reading session had both observed this write.
+            // A `DeleteKnown` removes only the values that its session had observed. So we can't conclude that the read
+            // saw such a delete unless both the deleting and the reading session had observed this write.
             self.node(delete).op != CausalOp::DeleteKnown
                 || (self.had_observed_before(delete, write) && self.has_observed(previous, write))
         });
         has_removed_known_value.then_some(delete)
     }
 
-    /// Whether `last`, or an earlier operation of its session, is `write` or has read from it.
+    /// Whether the session of `last` had made `write` or read its value, in any operation up to and including `last`.
     fn has_observed(&self, last: OperationNumber, write: OperationNumber) -> bool {
         let mut operations = core::iter::once(last).chain(self.earlier_in_session(last));
         operations.any(|operation| operation == write || self.node(operation).sources.contains(&write))

@@ -35,7 +35,8 @@ impl CausalHistory {
         self.verdict(self.session_violations.0[guarantee as usize].clone())
     }
 
-    /// Records the guarantees that a stale read is the first to break.
+    /// Finds the session guarantees that a stale `read` breaks, and records a violation for each one that wasn't
+    /// already broken.
     pub(super) fn check_sessions(&mut self, read: OperationNumber) {
         // The check borrows the whole history, so move the violations out while it adds to them.
         let violations = core::mem::take(&mut self.session_violations);
@@ -85,8 +86,8 @@ impl StaleReadCheck<'_> {
         }
     }
 
-    /// Checks that the read reflects what another session wrote or saw before it made the write `seen`, which the
-    /// reading session saw in its `earlier` read.
+    /// Checks the guarantees that involve a second session. The read `earlier` saw that session's write `seen`, so
+    /// `self.read` has to reflect everything that the writer wrote or saw before `seen`.
     fn compare_with_writer(&mut self, seen: OperationNumber, earlier: OperationNumber) {
         let history = self.history;
         for cause in history.earlier_in_session(seen) {

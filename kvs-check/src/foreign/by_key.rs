@@ -18,12 +18,12 @@ use crate::linearizable::{Linearizability, NotLinearizable};
 use crate::model::{CounterOp, Model, ObservedText, TextFingerprint, TextOp};
 use crate::{Budget, CheckProgress, Datum, Verdict};
 
-/// Marks a value that is not a string, so that the number 1 differs from `"1"`. This is a Unicode noncharacter, which
-/// real strings are not expected to contain.
+/// The prefix that is added when a non-string value is converted to a string, so that the number 1 differs from `"1"`.
+/// It is a Unicode noncharacter, which real strings are not expected to contain.
 const NON_TEXT_PREFIX: char = '\u{10ffff}';
 
-/// Searches for an order of the operations on each key. `translate` returns None for an operation that says nothing
-/// about the data.
+/// Checks whether the history is linearizable, one key at a time. `translate` turns a call into an operation of the
+/// model, or returns None if the call can be ignored.
 pub(super) fn judge<M: Model>(
     history: &ForeignHistory,
     keys: KeySource,
@@ -82,7 +82,7 @@ impl TextTranslator {
         }
     }
 
-    /// Returns None for a `get` without an answer.
+    /// Converts a call into a `TextOp`. Returns None for a `get` without an answer, which can be ignored.
     pub(super) fn translate(&mut self, call: &ModelCall<'_>) -> Result<Option<TextOp>, Error> {
         if call.operation.function == Function::Get {
             let Some(answer) = call.answer else { return Ok(None) };

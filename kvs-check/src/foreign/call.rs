@@ -90,8 +90,8 @@ impl<'a> ModelCall<'a> {
         self.answer.map(|answer| answer.datum)
     }
 
-    /// Fails if a write returned anything but an acknowledgment. It would be unclear whether the argument or the
-    /// returned value was written.
+    /// Checks that a write returned only an acknowledgment, such as `ok`. With any other answer, it would be unclear
+    /// whether the argument or the answer was written.
     pub(super) fn check_acknowledgment(&self) -> Result<(), Error> {
         if let Some(answer) = self.answer
             && !self.is_acknowledgment(answer)

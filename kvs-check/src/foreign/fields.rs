@@ -116,7 +116,8 @@ impl OperationFields<'_> {
         name.parse().map_err(|_| FieldError::UnknownFunction(excerpt(name)))
     }
 
-    /// Whether the event counts as a transaction even if its `f` is missing or is not `txn`.
+    /// Whether to treat the event as a transaction based on its value and the history so far, even if its field `f` is
+    /// missing or is not `txn`.
     fn is_transaction_by_value(&self, syntax: Syntax, kind: EventType, history: &ForeignHistory) -> bool {
         if let Some(function) = self.function {
             // The value of a batch can look just like that of a transaction.

@@ -27,7 +27,7 @@ pub struct ForeignHistory {
     /// For each process that is waiting for a return, the index of its operation.
     pending_calls: BTreeMap<DatumId, u32>,
     pub(super) datums: DatumTable,
-    /// The model that a comment in the file names.
+    /// The model to check the history against, if a comment in the file declares one.
     pub(super) declared_model: Option<ModelName>,
     pub(super) transactions: Transactions,
 }
@@ -109,13 +109,14 @@ impl ForeignHistory {
         }
     }
 
-    /// Whether an operation with an unknown outcome either took effect before its return or never will. A history says
-    /// so with the error `maybe-closed`. Without it, the operation could still take effect at any later time.
+    /// Whether the operation ended with the error `maybe-closed`, which means that it either took effect before its
+    /// return or never will. Any other operation with an unknown outcome could still take effect later.
     pub(super) fn is_settled_at_return(&self, operation: &ForeignOperation) -> bool {
         self.error_name(operation) == Some("maybe-closed")
     }
 
-    /// Appends a call or a return. Fails if it doesn't fit the previous event of its process.
+    /// Appends a call or a return. Fails if, for example, the process calls again before it has returned, or a return
+    /// doesn't match its call.
     pub(super) fn add(&mut self, mut event: RawEvent, line: u64) -> Result<(), Error> {
         let process = self.datums.intern(event.process.clone());
         if event.kind == EventType::Invoke {

@@ -40,7 +40,8 @@ impl<'a> InitialValues<'a> {
         value == initial || matches!(initial, Datum::List(elements) if elements.contains(value))
     }
 
-    /// Whether a request read `nil` from a key that has an initial value, or a list without its initial elements.
+    /// Whether `request` is a read that failed to see its key's initial value: it returned `nil`, or a list that
+    /// doesn't begin with the initial elements.
     pub(super) fn is_missed_by(&self, request: &MicroOp) -> bool {
         match (request, self.get(request.key())) {
             (MicroOp::Read { value: None, .. }, initial) => *initial != Datum::Nil,

@@ -20,7 +20,8 @@ use crate::model::{Counter, TextModel};
 use crate::transactions::{IsolationLevel, MicroOp, Transaction};
 use crate::{Budget, CheckProgress, Datum, Verdict};
 
-/// With this budget, a search gives up right after translating the operations, which shows whether they are valid.
+/// A budget of zero, for validating a history. A search with this budget translates the operations into those of the
+/// model, reports any that are invalid, and then gives up.
 pub(super) const TRANSLATE_ONLY: Budget = Budget {
     steps: 0,
     configurations: 0,
@@ -29,11 +30,14 @@ pub(super) const TRANSLATE_ONLY: Budget = Budget {
 /// Settings for a check, which supply what the history itself doesn't say.
 #[derive(Clone, Debug, Default)]
 pub struct CheckOptions {
-    /// The model. Default: the one that the history names, or else the first that has all its operations.
+    /// The model to check against. Default: the model that the file declares, or else the first model that supports
+    /// every operation in the history.
     pub model: Option<ModelName>,
-    /// The initial value of each register or list. For transactions, a map gives each key its own. Default: none.
+    /// The initial value of each register or list. For transactions, this can also be a map from keys to their initial
+    /// values. Default: none.
     pub initial: Option<Datum>,
-    /// Where the keys are written. Default: detected from the operations.
+    /// Whether the history has its keys in a separate field or inside its values. Default: detected from the
+    /// operations.
     pub keys: Option<KeySource>,
     /// The isolation level that transactions must have. Default: strict serializability.
     pub level: Option<IsolationLevel>,
@@ -60,7 +64,7 @@ impl ForeignHistory {
     ///
     /// # Errors
     ///
-    /// Fails like [`report`](Self::report), and for a history of transactions.
+    /// Fails in the same cases as [`report`](Self::report), and also if the history consists of transactions.
     pub fn judge(
         &self,
         options: &CheckOptions,
@@ -139,7 +143,7 @@ impl ForeignHistory {
         Ok(transactions)
     }
 
-    /// Fails if the model lacks an operation of the history.
+    /// Checks that the model supports every type of operation in the history.
     fn check_functions(&self, model: ModelName) -> Result<(), Error> {
         let Some(operation) = self.first_unsupported(model) else {
             return Ok(());
@@ -159,7 +163,7 @@ impl ForeignHistory {
             .find(|operation| !model.functions().contains(&operation.function))
     }
 
-    /// Fails if the model lacks a request of some transaction. Assumes that all operations are transactions.
+    /// Checks that the model supports every request in every transaction. Assumes that all operations are transactions.
     fn check_requests(&self, model: ModelName) -> Result<(), Error> {
         for (operation, transaction) in self.operations().iter().zip(&self.transactions.all) {
             if let Some(request) = transaction
@@ -187,7 +191,7 @@ impl ForeignHistory {
 fn supports_request(model: ModelName, request: &MicroOp) -> bool {
     let has_lists = model == ModelName::ListAppend;
     match request {
-        // A missing key reads as nil in both models.
+        // A missing key reads as nil, whether the model stores lists or registers.
         MicroOp::Read { value: None, .. } => true,
         MicroOp::Append { .. } | MicroOp::ReadList { .. } => has_lists,
         MicroOp::Write { .. } | MicroOp::Read { .. } => !has_lists,

@@ -13,12 +13,12 @@ use super::history::ForeignHistory;
 use super::model::ModelName;
 use crate::Datum;
 
-/// Where a history contains its keys.
+/// Where to find the key of each operation in a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeySource {
-    /// In the values, which are `[key value]`, as written by Jepsen's independent generator and Maelstrom's `lin-kv`.
+    /// Each value has the form `[key value]`, as written by Jepsen's independent generator and Maelstrom's `lin-kv`.
     InValues,
-    /// In a field of their own, or there are no keys.
+    /// Keys are in a separate `key` field, or the history has no keys at all.
     Apart,
 }
 
@@ -32,7 +32,8 @@ impl KeySource {
         }
     }
 
-    /// Detects where the keys are. Fails if the calls disagree, or if they are ambiguous in a way that matters.
+    /// Detects whether the history writes its keys inside its values. Fails if some calls do and others don't, or if
+    /// the only evidence is reads that could be understood either way.
     pub(super) fn detect(history: &ForeignHistory, model: ModelName) -> Result<Self, Error> {
         if history.operations().iter().any(|operation| operation.key.is_some()) {
             return Ok(Self::Apart);
@@ -70,8 +71,8 @@ impl KeySource {
     /// Extends an error of [`detect`](Self::detect) with advice on how to set the option `keys`. `validate` checks
     /// whether the history can be read with a given setting.
     ///
-    /// If neither setting works, the advice wouldn't help, so this returns the error for [`InValues`](Self::InValues)
-    /// instead.
+    /// If the history can't be read with either setting, no advice would help. In that case, this returns the error
+    /// that `validate` gave for [`InValues`](Self::InValues).
     pub(super) fn add_suggestion(mut error: Error, validate: impl Fn(Self) -> Result<(), Error>) -> Error {
         let results = Self::ALL.map(validate);
         if let [Err(in_values_error), Err(_)] = results {
@@ -112,9 +113,10 @@ enum KeyEvidence {
     HasKey,
     /// The argument contains no key, as in a `write` of `5`.
     HasNoKey,
-    /// A `read` of `[3 5]` can be understood either way, and the verdict may depend on the choice.
+    /// The argument of a read, such as `[3 5]`, could be either `[key value]` or a plain pair, and the verdict may
+    /// depend on which.
     AmbiguousRead,
-    /// The call fits whatever the other calls do, like a `write` of `[3 5]`.
+    /// The argument reveals nothing. For example, a `write` of `[3 5]` is valid whether or not values contain keys.
     Neutral,
 }
 
@@ -152,7 +154,8 @@ impl KeyEvidence {
     }
 }
 
-/// Fails if only some operations have a field `key`. The others would be judged as if they shared an extra key.
+/// Checks that if any operation has a `key` field, all single-key operations do. Otherwise, the operations without the
+/// field would be judged as if they all used one extra key.
 pub(super) fn check_key_fields(history: &ForeignHistory) -> Result<(), Error> {
     let operations = history.operations();
     let with_key = operations.iter().find(|operation| operation.key.is_some());

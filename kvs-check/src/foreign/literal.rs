@@ -1,7 +1,7 @@
 //! Converts the text of a single number, word or string in EDN or JSON into its value.
 //!
-//! The [`Scanner`](super::syntax::Scanner) finds where such a token ends. Different spellings of an integer, such as `1`
-//! and `1.0`, become the same [`Datum`], so that a history gets the same verdict in both notations.
+//! The [`Scanner`](super::syntax::Scanner) finds where such a token ends. Different spellings of an integer, such as
+//! `1` and `1.0`, become the same [`Datum`], so that a history gets the same verdict in both notations.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -41,7 +41,8 @@ fn parse_integer(syntax: Syntax, word: &str) -> Option<Datum> {
     } else {
         word
     };
-    // JSON has only one type of number, so 1.0 equals 1. EDN follows suit, to get the same verdicts.
+    // JSON has only one type of number, so 1.0 equals 1. We treat EDN the same way, so that both formats get the same
+    // verdicts.
     let word = match word.split_once('.') {
         Some((whole, decimals)) if !decimals.is_empty() && decimals.bytes().all(|digit| digit == b'0') => whole,
         _ => word,

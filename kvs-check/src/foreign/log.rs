@@ -25,10 +25,11 @@ pub(super) const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
 const EXPECTED_OPERATION: &str = "expected an operation such as `0 :invoke :write 3`";
 
-/// Parses a file line by line. The variant is the kind of file, as far as the lines so far have revealed it.
+/// A line-by-line parser for Jepsen's logs and `history.txt` files. The variant says which of the two the file has
+/// turned out to be.
 #[derive(Clone, Copy)]
 pub(super) enum LineParser {
-    /// The file may still be of either kind.
+    /// It isn't known yet whether the file is a log or a `history.txt`.
     Undecided {
         /// The first line that was not an operation. It is an error if the file turns out to be a `history.txt`.
         first_stray_line: Option<u64>,
@@ -159,7 +160,7 @@ fn looks_like_operation(process: &str, kind: &str) -> bool {
 
 /// Returns the message of a log line, if one of the [`LOGGERS`] wrote it.
 fn log_message(line: &str) -> Option<&str> {
-    // The message may mention a logger, too, so the leftmost name counts.
+    // Use the leftmost logger name in the line, because the message itself may also mention a logger.
     let (_, after) = LOGGERS
         .iter()
         .filter_map(|logger| line.split_once(logger))

@@ -53,7 +53,7 @@ impl MapParser {
         }
     }
 
-    /// Whether the operations are in a list, even an empty one.
+    /// Whether the parser has found a list around the operations. An empty list counts.
     pub(super) fn has_list(&self) -> bool {
         matches!(
             self.nesting,
@@ -117,7 +117,8 @@ impl MapParser {
         }
     }
 
-    /// Reads the next operation map. Returns None if it has consumed a piece of the surrounding structure instead.
+    /// Reads the next operation map. Returns None if it consumed something else instead, such as a bracket of the list
+    /// around the operations.
     fn read_element<'a>(
         &mut self,
         scanner: &mut Scanner<'a>,

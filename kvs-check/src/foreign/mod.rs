@@ -26,17 +26,17 @@
 //!   lines is the order in time. Tags such as `#jepsen.history.Op` are skipped.
 //! - In a log: color codes, and all lines other than the operations that `jepsen.util` or `jepsen.print` logged. Any
 //!   text after the value of an operation is taken as its `error`.
-//! - The return value of a write, if it is nothing, `true`, `ok` or the argument of the call. Any other value is an
-//!   error.
+//! - The return value of a write, provided that it is missing, `true`, `ok` or the argument of the call. Any other
+//!   return value is an error.
 //!
 //! # Semantics
 //!
 //! - The format of a file never changes a verdict.
 //! - A **process** is a number or a name, and runs one operation at a time.
-//! - `type` is `invoke`, then `ok`, `fail` or `info`. An operation with an `info` or without a return is open: it may
-//!   take effect at any later time, or never.
-//! - A **`fail`** means that the operation did not happen. An `info` with the `error` `maybe-closed` took effect
-//!   before its return or never, unless it is a transaction.
+//! - A call has the `type` `invoke`, and a return has the `type` `ok`, `fail` or `info`. An operation that ends with
+//!   `info`, or never returns, is *open*: it may take effect at any later time, or never.
+//! - A **`fail`** means that the operation did not happen. An `info` with the `error` `maybe-closed` means that the
+//!   operation either took effect before its return or never will. Transactions don't support `maybe-closed`.
 //! - **Values** are equal if they are written alike: the number 1 differs from the string `"1"`. The keyword `:x`
 //!   equals the symbol `x`. Numbers may have any length, and 1.0 is 1.
 //!
@@ -56,13 +56,13 @@
 //! | `list-append` | `txn`: transactions such as `[[:r 3 [1 2]] [:append 3 4]]` |
 //! | `rw-register` | `txn`: transactions such as `[[:r 3 1] [:w 3 4]]` |
 //!
-//! - If one operation has a `key`, all operations on a single key need one.
-//! - `mget` returns `{key value}`. A key that it omits has no value. JSON can't write the key 1 in a map, so in a
-//!   history with `mget` or `getall`, it is the same key as `"1"`.
+//! - If any operation has a `key` field, every single-key operation must have one.
+//! - `mget` returns a map `{key value}`, and a key that is missing from the map has no value. JSON allows only strings
+//!   as map keys, so in a history with `mget` or `getall`, `1` and `"1"` count as the same key.
 //! - `map`: `mget` reads each key at a separate instant. `getall` is not judged: it returns the data of one server,
 //!   which may be stale.
-//! - `versioned`: a `put` may return the version that it made. A `fail` with the `error` `version`, or `[version 3]`,
-//!   found another version; one with `no-key` found no key.
+//! - `versioned`: a `put` may return the version that it created. If a `put` fails with the `error` `version` (or
+//!   `[version 3]`), the key didn't have the expected version. If it fails with `no-key`, the key didn't exist.
 //! - `store`: every operation is atomic. A `put-for` writes a value that may expire. A `batch` is a list
 //!   such as `[[:put "a" 1] [:get "b" nil]]`. Writing `nil` deletes the key.
 //! - `list-append` and `rw-register`: as in Jepsen's checker Elle, any operation whose value looks like a transaction
@@ -75,10 +75,10 @@
 //! 2. The model that the file names in a [comment](MODEL_COMMENT), as the exports of this project do.
 //! 3. `counter`, if the history has an `add`.
 //! 4. `list-append` or `rw-register`, if the history has transactions.
-//! 5. The first of `cas-register`, `kv`, `map` and `store` that has all operations of the history.
+//! 5. The first of `cas-register`, `kv`, `map` and `store` that supports every operation in the history.
 //!
-//! It is an error if the model lacks an operation, or if the model was guessed and reads return sets or maps although
-//! none were written.
+//! It is an error if the history uses an operation that the model doesn't support. A guessed model is also rejected if
+//! reads return sets or maps although none were written.
 //!
 //! A read of `nil` means that there was no value. But if the register has an initial value ([`CheckOptions::initial`]),
 //! it means that the result is unknown, as in Jepsen's checker Knossos. This exception doesn't apply to transactions.

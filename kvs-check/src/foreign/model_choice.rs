@@ -11,11 +11,12 @@ use super::judge::{CheckOptions, TRANSLATE_ONLY};
 use super::model::ModelName;
 use crate::Datum;
 
-/// The models to try for a history that names none, in order of preference.
+/// The models to try, in order of preference, if neither the options nor the file specify one.
 const DEFAULT_MODELS: [ModelName; 4] = [ModelName::CasRegister, ModelName::Kv, ModelName::Map, ModelName::Store];
 
 impl ForeignHistory {
-    /// Returns the model. Fails if an option doesn't apply to it, or if the workload is unknown.
+    /// Returns the model to judge the history by. Fails if an option doesn't apply to that model, or if the model was
+    /// guessed and the results of the reads don't fit it.
     pub(super) fn checked_model(&self, options: &CheckOptions) -> Result<ModelName, Error> {
         let model = self.model(options);
         if options.initial.is_some() && !model.allows_initial_value() {
@@ -58,8 +59,8 @@ impl ForeignHistory {
             return model;
         }
 
-        // No model has all operations, so the check will fail. Go by the first operation, so that the error points to
-        // the place where the history departs from its apparent model.
+        // No model supports every operation, so the check is going to fail. Pick a model that supports the first
+        // operation, so that the error points to the first line that doesn't fit with it.
         let Some(first) = self.operations().first() else {
             return ModelName::Store;
         };

@@ -52,7 +52,8 @@ impl<'a> OperationMap<'a> {
             "message" => &mut self.message,
             _ => return,
         };
-        // A duplicate is not an error yet, because the map may turn out not to be a client's operation.
+        // Remember a duplicate field, but don't fail yet. The map is ignored anyway if it turns out not to be a
+        // client's operation.
         if field.is_some() {
             self.fields.duplicate.get_or_insert(name);
         }

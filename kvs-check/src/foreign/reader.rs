@@ -45,7 +45,8 @@ impl Reader {
     ///
     /// # Errors
     ///
-    /// Fails like [`read`](Self::read), and if the text is cut off or doesn't look like a history at all.
+    /// Fails in the same cases as [`read`](Self::read), and also if the text is cut off or doesn't look like a history
+    /// at all.
     pub fn finish(mut self) -> Result<ForeignHistory, Error> {
         self.parse_pending(TextEnd::Final)?;
 
@@ -73,8 +74,8 @@ impl Reader {
                 let valid = str::from_utf8(&pending[..error.valid_up_to()]).unwrap_or_default();
                 let is_split_character = end == TextEnd::MayContinue && error.error_len().is_none();
                 if !is_split_character {
-                    // Parse the text before the invalid byte first, so that the same error is reported wherever the
-                    // text was split.
+                    // Parse the text before the invalid byte first, so that the reported error doesn't depend on how
+                    // the input was split into pieces.
                     self.parse(valid, TextEnd::MayContinue)?;
                     return Err(Error::new(
                         self.current_line() + count_newlines(valid),

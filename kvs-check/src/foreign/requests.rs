@@ -14,7 +14,7 @@ use super::transactions::encode_value;
 use crate::Datum;
 use crate::transactions::MicroOp;
 
-/// The number of elements to reserve for a list that was read, so that short lists don't have to grow.
+/// The initial capacity for the list that a read returned, so that short lists need no reallocation.
 const INITIAL_LIST_CAPACITY: usize = 16;
 
 /// Parses the next value if it is a non-empty, well-formed list of requests. Otherwise, leaves the scanner where it is.
@@ -30,7 +30,8 @@ pub(super) fn try_parse(scanner: &mut Scanner<'_>, history: &mut ForeignHistory)
     Some(requests)
 }
 
-/// Parses a list of requests. Interns their keys and values in `history`, and notes which model their writes imply.
+/// Parses the requests of a transaction, and interns their keys and values in `history`. The first write in the history
+/// also sets the implied model: registers for a `w`, lists for an `append`.
 pub(super) fn parse(scanner: &mut Scanner<'_>, history: &mut ForeignHistory) -> Result<Vec<MicroOp>, ScanError> {
     let outer = open_list(scanner)?;
     let mut requests = Vec::new();

@@ -214,7 +214,7 @@ impl<'a> Scanner<'a> {
                     }
                 }
                 DataToken::Text(_) | DataToken::Atom(_) if closing_brackets.is_empty() => values_left -= 1,
-                // A discarded value doesn't count, so the value after it must be skipped too.
+                // A prefix such as `#_` comments out one value, so there is now one more value to skip.
                 DataToken::Discard if closing_brackets.is_empty() => values_left += 1,
                 DataToken::Text(_) | DataToken::Atom(_) | DataToken::Tag | DataToken::Discard => {}
             }
@@ -310,7 +310,8 @@ impl<'a> Scanner<'a> {
     #[inline]
     fn token(&mut self) -> Result<DataToken<'a>, ScanError> {
         let bytes = self.text.as_bytes();
-        // Only JSON has a third separator. Repeating the space for EDN keeps the syntax check out of the loops.
+        // Spaces and commas are separators in both syntaxes, and JSON adds the colon. For EDN, we use a second space in
+        // place of the colon, so that the loops below don't have to check the syntax.
         let separator = if self.syntax == Syntax::Json { b':' } else { b' ' };
         let is_separator = |byte: u8| byte == b' ' || byte == b',' || byte == separator;
         let mut start = self.position;

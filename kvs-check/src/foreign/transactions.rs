@@ -20,7 +20,7 @@ use crate::transactions::{CommitStatus, MicroOp, Transaction, to_u32};
 /// is interned, and its code is this limit plus its [`DatumId`].
 const FIRST_INTERNED_CODE: u32 = 1 << 31;
 
-/// A code that no value of a history has.
+/// A code that `encode_value` never returns, so it differs from every value in the history.
 pub(super) const UNUSED_CODE: u32 = u32::MAX;
 
 #[derive(Default)]
@@ -111,7 +111,8 @@ impl Transactions {
     }
 }
 
-/// Returns the code of a value. Small natural numbers, the common case, need no lookup in the table.
+/// Encodes a value as a 32-bit code. Small non-negative integers, the common case, are their own code. Any other value
+/// is interned in `datums`.
 #[inline]
 pub(super) fn encode_value(value: Datum, datums: &mut DatumTable) -> u32 {
     if let Datum::Int(number) = value

@@ -31,8 +31,8 @@ pub(super) struct EventList {
     events: Vec<LinkedEvent>,
     first: u32,
     last: u32,
-    /// Events that were at the end of the list when they were unlinked. The next new event becomes their successor, so
-    /// that they are relinked in front of it.
+    /// The events that were last in the list when they were unlinked. `push` points their `next` at the new event, so
+    /// that relinking puts them back in front of that event.
     unlinked_tails: Vec<u32>,
 }
 

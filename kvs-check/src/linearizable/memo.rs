@@ -6,9 +6,11 @@ use core::hash::{Hash, Hasher};
 use hashbrown::HashTable;
 use hashbrown::hash_table::Entry;
 
-/// The set of configurations that a search has visited: the operations taken, and the state of the store.
+/// The set of configurations that a search has visited. A configuration consists of the operations ordered so far and
+/// the resulting state of the store.
 ///
-/// Stores fingerprints of 128 bits. Among 2³⁰ configurations, two have the same fingerprint with a probability of 2⁻⁶⁹.
+/// Only a 128-bit fingerprint of each configuration is stored. Among 2³⁰ configurations, the probability of a collision
+/// is 2⁻⁶⁹.
 #[derive(Clone, Default)]
 pub struct Memo(HashTable<u128>);
 
@@ -49,7 +51,7 @@ pub(super) struct RevertibleMemo {
     memo: Memo,
     /// The configurations that may have to be forgotten, oldest first.
     recent: Vec<u128>,
-    /// Divides `recent` by how long the history was when the configurations were added.
+    /// Splits `recent` into groups of configurations that were added while the history had the same length.
     batches: Vec<MemoBatch>,
 }
 
@@ -58,12 +60,12 @@ pub(super) struct RevertibleMemo {
 struct MemoBatch {
     /// The index of the first configuration in [`RevertibleMemo::recent`].
     start: usize,
-    /// The number of events in the history at the time.
+    /// The number of events that the history had when these configurations were added.
     events: u32,
 }
 
 impl RevertibleMemo {
-    /// Adds a configuration that was found in a history of this many events. Returns false if it was already there.
+    /// Adds a configuration, and returns whether it is new. `events` is the current number of events in the history.
     pub(super) fn insert(&mut self, configuration: u128, events: u32) -> bool {
         if !self.memo.insert(configuration) {
             return false;
@@ -78,7 +80,7 @@ impl RevertibleMemo {
         true
     }
 
-    /// Forgets the configurations that were found after this event.
+    /// Forgets the configurations that were inserted after `event` was added to the history.
     pub(super) fn forget_after(&mut self, event: u32) {
         while let Some(batch) = self.batches.pop_if(|batch| batch.events > event) {
             for configuration in self.recent.drain(batch.start..) {
@@ -125,9 +127,9 @@ pub fn fingerprint(value: &(impl Hash + ?Sized)) -> u128 {
     u128::from(hasher.high) << 64 | u128::from(hasher.low)
 }
 
-/// The initial values of the lanes: the first 128 bits of the fractional part of π.
+/// The initial values of the two 64-bit halves of the hash: the first 128 bits of the fractional part of π.
 const SEEDS: [u64; 2] = [0x243f_6a88_85a3_08d3, 0x1319_8a2e_0370_7344];
-/// The multipliers of the lanes, which are the constants of MurmurHash3's 64-bit finalizer.
+/// The multipliers for the two 64-bit halves of the hash. They are the constants of MurmurHash3's 64-bit finalizer.
 const MULTIPLIERS: [u64; 2] = [0xff51_afd7_ed55_8ccd, 0xc4ce_b9fe_1a85_ec53];
 /// The word that is hashed after each value: the fractional part of the golden ratio.
 const PADDING: u64 = 0x9e37_79b9_7f4a_7c15;

@@ -20,7 +20,8 @@ use search::{OrderSearch, ReturnStatus, SearchStatus};
 use crate::model::Model;
 use crate::{Budget, CheckProgress, Undecided, Verdict};
 
-/// The parts of a history are searched in rounds. Each gets this many steps in the first round.
+/// The number of search steps that each independent part of a history, such as a key, gets in the first round. Parts
+/// that are still undecided get more steps in later rounds.
 const FIRST_ROUND_STEPS: u64 = 10_000;
 /// The factor by which the steps per part grow from one round to the next.
 const ROUND_GROWTH: u64 = 4;
@@ -33,7 +34,8 @@ pub type OperationNumber = u32;
 pub struct NotLinearizable {
     /// Operations that contradict each other whatever the others did, in order of their calls.
     pub operations: Vec<OperationNumber>,
-    /// Whether each of the `operations` is needed. If false, the budget ran out before that was known.
+    /// Whether each of the `operations` is known to be needed for the contradiction. False if the budget ran out before
+    /// that could be checked.
     pub is_minimal: bool,
     /// The operation whose return reveals the violation: until then, the operations on its part of the store (such as
     /// its key) had a valid order. Another part may have an earlier violation.
@@ -41,8 +43,8 @@ pub struct NotLinearizable {
 }
 
 impl NotLinearizable {
-    /// Replaces the numbers of operations. `number` must keep their order, and may give several operations the same
-    /// number.
+    /// Maps each operation number through `number`. The mapping must preserve the order of the operations, but may give
+    /// several of them the same number.
     pub(super) fn renumbered(self, number: impl Fn(OperationNumber) -> u32) -> Self {
         let mut operations: Vec<u32> = self.operations.into_iter().map(&number).collect();
         operations.dedup();
@@ -54,7 +56,8 @@ impl NotLinearizable {
     }
 }
 
-/// The part of an operation, and its number within that part.
+/// Locates an operation: the independent part of the store (such as a key) that it belongs to, and its number within
+/// that part.
 #[derive(Clone, Copy)]
 struct PartIndex {
     part: u32,
@@ -81,7 +84,8 @@ struct Part<M: Model> {
 }
 
 impl<M: Model> Linearizability<M> {
-    /// Creates an empty history of a store whose parts each behave like the model.
+    /// Creates an empty history. Each independent part of the store, such as a key, is checked against its own copy of
+    /// `model`.
     pub fn new(model: M) -> Self {
         Self {
             model,
@@ -91,7 +95,8 @@ impl<M: Model> Linearizability<M> {
         }
     }
 
-    /// Adds the call of an operation on a part. Parts should be numbered from 0 without gaps: a gap costs memory.
+    /// Adds the call of an operation on one independent part of the store, such as a key. Number the parts
+    /// consecutively from 0, because unused numbers still take up memory.
     ///
     /// An operation that never returns may take effect at any time after its call, or never.
     pub fn call(&mut self, part: u32, op: M::Op) -> OperationNumber {
@@ -160,7 +165,8 @@ impl<M: Model> Linearizability<M> {
             return Verdict::Broken(proof.clone());
         }
 
-        // Work in rounds: a part that is hard to decide must not delay one that is easy to refute.
+        // Let the parts of the history take turns, so that a part that is hard to decide doesn't keep us from finding
+        // an obvious violation in another.
         let mut undecided = self.undecided_parts();
         let mut spent = 0;
         let mut round_steps = FIRST_ROUND_STEPS;
@@ -197,7 +203,7 @@ impl<M: Model> Linearizability<M> {
                 }
             }
             undecided = still_undecided;
-            // Progress is only reported between two searches, so none may run longer than the reporting interval.
+            // Progress is only reported between calls of `run`, so limit each call to the reporting interval.
             round_steps = CheckProgress::INTERVAL.min(round_steps * ROUND_GROWTH);
             if !can_more_steps_help {
                 break;
@@ -229,7 +235,8 @@ impl<M: Model> Linearizability<M> {
         }
     }
 
-    /// Builds the proof for a part that has no order up to `event`.
+    /// Finds the operations of `part` that contradict each other, given that its history up to `event` is not
+    /// linearizable.
     fn prove(&self, part: usize, event: u32) -> NotLinearizable {
         let Part { search, operations } = &self.parts[part];
         let event = search.first_broken_event(event);

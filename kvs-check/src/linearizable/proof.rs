@@ -14,22 +14,24 @@ use super::search::{OrderSearch, ReturnStatus, SearchStatus};
 use crate::model::Model;
 use crate::{Budget, Undecided};
 
-/// The budget of a single attempt.
+/// The budget for checking whether one subset of the operations is contradictory.
 const ATTEMPT_BUDGET: Budget = Budget {
     steps: 30_000,
     configurations: 30_000,
 };
-/// The budget of all attempts together, in comparisons of two operations and steps of the model.
+/// The total budget for shrinking a proof. Comparing two operations costs one unit, and so does each step of the model.
 const TOTAL_BUDGET: u64 = 200_000_000;
 
 /// Operations that contradict each other, by number and in order of their calls.
 pub(super) struct ShrunkProof {
     pub(super) operations: Vec<u32>,
-    /// Whether each operation is known to be needed. If false, the budget ran out before that was known.
+    /// Whether each operation is known to be needed for the contradiction. False if the budget ran out before that
+    /// could be checked.
     pub(super) is_minimal: bool,
 }
 
-/// Finds a minimal proof for a history that has no order up to the return event `last`.
+/// Finds a minimal set of operations that contradict each other, given that the history up to the return event `last`
+/// is not linearizable.
 pub(super) fn find<M: Model>(model: &M, search: &OrderSearch<M>, last: u32) -> ShrunkProof {
     let mut prover = Prover {
         model,
@@ -69,8 +71,8 @@ impl<'a, Op: Hash> Fingerprinted<'a, Op> {
 struct ProofOperation<'a, Op> {
     number: u32,
     with_outcome: Fingerprinted<'a, Op>,
-    /// The operation before its outcome was known. An attempt that doesn't keep the operation uses this form as a
-    /// helper.
+    /// The operation as it looked before its outcome was known. This form is used when the operation is left out of a
+    /// candidate proof, and so may happen at any time or never.
     as_called: Fingerprinted<'a, Op>,
     status: ReturnStatus,
     /// The indices of its call and its return among the events.
@@ -96,8 +98,8 @@ fn operations_up_to<M: Model>(search: &OrderSearch<M>, last: u32) -> Vec<ProofOp
             });
         } else {
             let operation = &mut operations[indices[&number]];
-            // The two forms differ only for a refused write, such as a failed compare-and-set. For any other operation,
-            // both are the same reference, and hashing it again would be wasted.
+            // `with_outcome` differs from `as_called` only for a refused write, such as a failed compare-and-set. For
+            // any other operation, both are the same reference, so there is no need to hash it again.
             if !core::ptr::eq(search.op(number), operation.as_called.op) {
                 operation.with_outcome = Fingerprinted::new(search.op(number));
             }
@@ -114,15 +116,16 @@ struct Prover<'a, M: Model> {
     operations: Vec<ProofOperation<'a, M::Op>>,
     /// What remains of [`TOTAL_BUDGET`].
     budget: u64,
-    /// Whether an attempt has run out of budget, which may have left unnecessary operations in the proof.
+    /// Whether checking some subset of the operations ran out of budget, which may have left unnecessary operations in
+    /// the proof.
     has_undecided_attempt: bool,
 }
 
 impl<M: Model> Prover<'_, M> {
     /// Returns a small, but not yet minimal, set of operations that contradict each other, the latest first.
     ///
-    /// The history breaks at its end, so this tries the last operation, then the last two, the last four, and so on.
-    /// Each set is also tried together with the earlier operations that could explain its answers.
+    /// The violation shows up at the end of the history, so this tries the last operation, then the last two, the last
+    /// four, and so on. Each set is also tried together with the earlier operations that could explain its answers.
     fn find_contradiction(&mut self) -> Vec<usize> {
         let mut latest: Vec<usize> = (0..self.operations.len()).collect();
         latest.sort_by_key(|index| {
@@ -185,7 +188,8 @@ impl<M: Model> Prover<'_, M> {
         needed
     }
 
-    /// Tries to drop each operation in turn, since an undecided attempt may have left unnecessary ones in the proof.
+    /// Tries removing each operation from the proof `kept`, one at a time. This catches unnecessary operations that
+    /// stayed in because an earlier check ran out of budget.
     fn drop_single_operations(&mut self, mut kept: Vec<usize>) -> ShrunkProof {
         let mut are_all_decided = true;
         let mut index = 0;
@@ -236,8 +240,8 @@ impl<M: Model> Prover<'_, M> {
         status
     }
 
-    /// Returns the other operations that matter: writes that a kept operation or another helper could see. None if the
-    /// budget runs out.
+    /// Returns the writes outside `kept` that could explain the outcome of a kept operation, either directly or by
+    /// enabling another such write. Returns None if the budget runs out.
     fn helpers(&mut self, kept: &[usize]) -> Option<Vec<usize>> {
         let Self {
             model,
@@ -271,7 +275,8 @@ impl<M: Model> Prover<'_, M> {
         Some(helpers)
     }
 
-    /// Builds a history of the kept operations in which the helpers may happen at any time or never.
+    /// Builds a search over the `kept` operations. The writes in `helpers` are added as calls that never return, so
+    /// they may take effect at any time or never.
     fn build_search(&self, kept: &[usize], helpers: &[usize]) -> OrderSearch<M> {
         let Self { model, operations, .. } = self;
         let mut search = OrderSearch::new((*model).clone());
@@ -316,10 +321,10 @@ impl<M: Model> Prover<'_, M> {
     }
 }
 
-/// The helpers with one fingerprint that have been added to a search.
+/// Tracks how many copies of the same helper (a write from outside the candidate proof) have been added to a search.
 #[derive(Default)]
 struct HelperCopies {
     count: usize,
-    /// The number that the search gave to the latest of them.
+    /// The operation number of the most recently added copy.
     latest: Option<u32>,
 }

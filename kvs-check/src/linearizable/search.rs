@@ -11,8 +11,8 @@
 //! - *Open* operations, which have not returned, are tried last and never have to be taken. An open operation is never
 //!   followed directly by an operation that erases its effect, since leaving it out gives the same state.
 //! - When the history grows, the search continues where it stopped. A dead end remains a dead end, since no new
-//!   operation can come before a return that has already happened. When an operation returns, only the ones taken
-//!   since its call are undone.
+//!   operation can come before a return that has already happened. When an operation returns, the search undoes only
+//!   what it has taken since that operation was called.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -23,7 +23,7 @@ use super::memo::{RevertibleMemo, fingerprint, member_fingerprint};
 use crate::model::{FutureEvent, Lookahead, Model};
 use crate::{Budget, Undecided};
 
-/// The budget for checking one prefix of a history, when looking for the shortest prefix that has no order.
+/// The budget for checking one prefix of a history, when looking for the shortest prefix that is not linearizable.
 const PREFIX_BUDGET: Budget = Budget {
     steps: 2_000_000,
     configurations: 1_000_000,
@@ -50,29 +50,29 @@ struct SearchedOperation<Op> {
     returned: u32,
     is_read: bool,
     is_taken: bool,
-    /// An operation that must be taken before this one, or [`NONE`]. See [`OrderSearch::call_after`].
+    /// An operation that must come before this one in the order, or [`NONE`]. See [`OrderSearch::call_after`].
     predecessor: u32,
 }
 
 /// The operations that the search tries next in the current configuration.
 #[derive(Clone, Copy)]
 enum Candidates {
-    /// Reads that fit the state.
+    /// Reads whose results match the current state.
     Reads,
-    /// The writes of one pass, starting at the event `from`.
+    /// Writes, starting at the event `from`. `pass` selects either those that have returned or those that haven't.
     Writes { pass: WritePass, from: u32 },
     /// Nothing is left to try, so the search must backtrack.
     Exhausted,
 }
 
-/// The search scans the writes twice: first for those that have returned, then for the open ones.
+/// Which writes the search is trying. It first tries those that have returned, and then those that are still open.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum WritePass {
     Returned,
     Open,
 }
 
-/// An operation that the search has taken, with what is needed to undo it.
+/// An operation that the search has appended to its order, with the information needed to undo that.
 #[derive(Clone)]
 struct TakenOperation<State> {
     operation: u32,
@@ -86,7 +86,7 @@ struct TakenOperation<State> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SearchStatus {
     Holds,
-    /// The history up to this event, which is a return, has no order.
+    /// The history up to the return event with this index is not linearizable.
     Broken(u32),
     Undecided(Undecided),
 }
@@ -96,19 +96,20 @@ pub(super) enum SearchStatus {
 pub(super) struct OrderSearch<M: Model> {
     model: M,
     operations: Vec<SearchedOperation<M::Op>>,
-    /// All calls and returns. The events of taken operations are unlinked.
+    /// All calls and returns. An operation's events are unlinked from the list while the operation is in `path`.
     events: EventList,
     /// The order built so far.
     path: Vec<TakenOperation<M::State>>,
     state: M::State,
     /// The fingerprint of the set of operations on the path.
     taken_fingerprint: u128,
-    /// The last operation on the path, if it is open. The next operation must not erase its effect.
+    /// The last operation in `path`, if it hasn't returned yet. The search never follows it with an operation that
+    /// erases its effect, because leaving it out would give the same state.
     last_open: Option<u32>,
     visited: RevertibleMemo,
     /// The number of operations that have not returned.
     open_count: u32,
-    /// The number of operations that have returned and are not taken.
+    /// The number of operations that have returned but aren't in `path` yet.
     unordered: u32,
     candidates: Candidates,
     /// The latest return event that the search reached but couldn't get past. If the whole search fails, the events up
@@ -185,14 +186,15 @@ impl<M: Model> OrderSearch<M> {
         self.events[event].operation
     }
 
-    /// Returns the last event of the shortest prefix that has no order, given that the prefix up to `last` has none.
+    /// Returns the last event of the shortest non-linearizable prefix of the history. The prefix up to `last` must
+    /// already be known to be non-linearizable.
     pub(super) fn first_broken_event(&self, mut last: u32) -> u32 {
         if !self.refused_writes.is_empty() {
             // A refused write can explain other answers until its return shows that it had no effect, so the violation
             // may only become certain after `last`.
             last = self.events.len() - 1;
         } else if !self.has_pruned {
-            // The search got past every return before `last`, so all shorter prefixes have an order.
+            // The search got past every return before `last`, so all shorter prefixes are linearizable.
             return last;
         }
 
@@ -203,7 +205,7 @@ impl<M: Model> OrderSearch<M> {
         returns.get(shortest).or(returns.last()).copied().unwrap_or(last)
     }
 
-    /// Whether a new search proves that the history up to the event `last` has no order.
+    /// Runs a fresh search on the history up to the event `last`, and returns whether it finds a violation.
     fn is_broken_up_to(&self, last: u32) -> bool {
         let mut search = Self::new(self.model.clone());
         for (operation, kind) in self.events_up_to(last) {
@@ -222,7 +224,7 @@ impl<M: Model> OrderSearch<M> {
         self.call_after(op, None)
     }
 
-    /// Adds the call of an operation that may only be taken after `predecessor`.
+    /// Adds the call of an operation that the search may only place after `predecessor` in its order.
     ///
     /// Equal operations that never return are interchangeable. Chaining them keeps the search from trying all of their
     /// permutations.
@@ -256,7 +258,8 @@ impl<M: Model> OrderSearch<M> {
         let returned = self.events.push(operation, EventKind::Return);
         self.open_count -= 1;
         if self.open_count == 0 {
-            // Any future return belongs to a future call, so it will never undo what has been visited up to now.
+            // A return only makes the search forget what it has visited since the matching call. No call is pending, so
+            // everything visited so far can be kept for good.
             self.visited.commit();
         }
 
@@ -326,7 +329,8 @@ impl<M: Model> OrderSearch<M> {
         self.events.relink(call);
     }
 
-    /// Takes an operation, unless the resulting configuration was seen before or can't lead to an order.
+    /// Appends an operation to the order, unless the resulting configuration was already visited or isn't worth
+    /// exploring. Returns whether the operation was appended.
     fn try_to_take(&mut self, operation: u32, state: M::State, alternative: Candidates) -> bool {
         let is_open = self.operations[operation as usize].status == ReturnStatus::Open;
         let last_return = Cell::new(0);
@@ -357,7 +361,7 @@ impl<M: Model> OrderSearch<M> {
         is_new
     }
 
-    /// Returns the events that would remain after taking `operation`.
+    /// Returns the events that would still have to be ordered once `operation` is appended to the order.
     ///
     /// The iterator keeps the index of the latest return that it has yielded in `last_return`. When the model stops
     /// iterating to report a dead end, this tells the caller which return was the reason.
@@ -418,7 +422,8 @@ impl<M: Model> OrderSearch<M> {
         }
     }
 
-    /// Undoes operations until one has an alternative, which it returns. If none has, the history is broken.
+    /// Undoes operations until it reaches a point with untried candidates, and returns those. If there is no such
+    /// point, marks the history as not linearizable.
     fn backtrack(&mut self) -> Candidates {
         while let Some(taken) = self.path.pop() {
             let alternative = taken.alternative;
@@ -431,7 +436,8 @@ impl<M: Model> OrderSearch<M> {
         Candidates::Exhausted
     }
 
-    /// Takes all completed reads that may come next and fit the state. Returns what to try next.
+    /// Appends to the order every completed read that may come next and whose result matches the current state. Returns
+    /// what to try next.
     fn take_reads(&mut self, budget: &mut Budget) -> Candidates {
         let mut event = self.events.first();
         while event != NONE {
@@ -453,7 +459,8 @@ impl<M: Model> OrderSearch<M> {
             budget.charge(1);
             if let Some(state) = self.model.step(&self.state, &entry.op) {
                 self.take(operation, state, None);
-                // The operation's return may have been the next event, which is unlinked now.
+                // `next` may have been this read's own return, which `take` has just unlinked, so look up the next
+                // event again.
                 event = if previous == NONE {
                     self.events.first()
                 } else {
@@ -467,8 +474,8 @@ impl<M: Model> OrderSearch<M> {
         }
     }
 
-    /// Takes the first possible write that was called between the event `from` and the first remaining return. Returns
-    /// what to try next.
+    /// Appends the first write that is possible in the current state to the order. Only writes that were called between
+    /// the event `from` and the first return in the event list are considered. Returns what to try next.
     fn take_write(&mut self, pass: WritePass, from: u32, budget: &mut Budget) -> Candidates {
         let mut event = from;
         while event != NONE {
@@ -509,8 +516,9 @@ impl<M: Model> OrderSearch<M> {
         }
     }
 
-    /// Handles the first remaining return after all calls before it have been tried. This is a dead end, unless the
-    /// returning operation has an unknown outcome.
+    /// Tries to get past the return `event` of an operation that isn't in the order yet, once every call before that
+    /// return has been tried. This is only possible if the operation's outcome is unknown. Otherwise, the search is at
+    /// a dead end.
     fn try_to_pass_return(&mut self, event: u32) -> Candidates {
         let operation = self.operation_of(event);
         if self.operations[operation as usize].status == ReturnStatus::Unknown {

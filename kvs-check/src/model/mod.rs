@@ -37,7 +37,7 @@ pub enum FutureEvent<'a, Op> {
 /// What the rest of the history reveals about a state. See [`Model::look_ahead`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lookahead<State> {
-    /// The state is possible, and its value matters.
+    /// The state can't be ruled out, and a later operation may observe it.
     Possible(State),
     /// The state will be overwritten before any operation can see it. The contained state is a placeholder for all such
     /// states, so that the search treats them as equal.
@@ -81,7 +81,8 @@ pub trait Model: Clone {
 
     /// Compares a state with the `remaining` events of the history, so that the search can skip dead ends early.
     ///
-    /// The answer need not anticipate the outcomes of open operations: the search asks again when they return.
+    /// An implementation doesn't need to anticipate the outcomes of operations that haven't returned. The search calls
+    /// this method again when they do.
     fn look_ahead<'a>(
         &self,
         state: Self::State,

@@ -10,8 +10,8 @@ use core::hash::{Hash, Hasher};
 
 use super::{Id, Model, Version};
 
-/// The version of an entry whose put didn't report one. It matches version 1 of any [generation](Version::generation).
-/// No existing key has the version `ABSENT`, so that value is free for this purpose.
+/// A placeholder for the version of an entry whose put didn't report one. It matches version 1 of any
+/// [generation](Version::generation). `ABSENT` can serve as the placeholder because no existing key has that version.
 const UNREPORTED_VERSION: Version = Version::ABSENT;
 
 /// A key-value store. Its keys are independent of each other as long as no operation uses several of them.
@@ -51,7 +51,7 @@ pub struct Access {
 /// What an operation found under a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Observed {
-    /// Unknown: fits every state.
+    /// The operation reveals nothing about the key, so any state is possible.
     Anything,
     /// No value.
     Nothing,
@@ -59,15 +59,16 @@ pub enum Observed {
     Something,
     /// This value.
     Value(Id),
-    /// A value other than this one, or no value.
+    /// A value other than the given one, or no value.
     NotValue(Id),
     /// This value, with this version.
     ValueAt(Id, Version),
     /// A value with this version.
     Version(Version),
-    /// A value with a version other than this one.
+    /// A value whose version differs from the given one.
     NotVersion(Version),
-    /// This value, written by a [`Modification::PutExpiring`]. This is the condition under which an expiry can happen.
+    /// The given value, written by a [`Modification::PutExpiring`]. An expiry uses this as its condition, so that it
+    /// can only remove a value that is allowed to expire.
     Expiring(Id),
     /// An answer that no store can give, such as two values at once.
     Impossible,
@@ -220,7 +221,8 @@ impl StoreOp {
 }
 
 impl Access {
-    /// Returns the read that finds what this access has written. None if it has written nothing.
+    /// Returns a read of the same key that observes the result of this access. Returns None if this access changes
+    /// nothing.
     pub fn read_after(self) -> Option<Self> {
         let found = match self.change {
             Modification::None => return None,
@@ -373,7 +375,8 @@ impl Model for StoreModel {
         match (helper, op) {
             (StoreOp::Batch(helpers), _) => helpers.iter().any(|helper| self.helps(helper, op)),
             (_, StoreOp::Batch(ops)) => ops.iter().any(|op| self.helps(helper, op)),
-            // A read can't help, and an operation whose outcome is possible in every state needs no help.
+            // A read changes nothing, so it can't explain another operation's outcome. And an outcome that is possible
+            // in every state needs no explanation.
             (StoreOp::Size(_) | StoreOp::List(_), _) | (_, StoreOp::Clear) => false,
             (StoreOp::One(helper), _) if helper.change == Modification::None => false,
             (_, StoreOp::One(op)) if op.found == Observed::Anything => false,

@@ -31,12 +31,12 @@ pub enum TextOp {
 pub struct TextFingerprint {
     length: u32,
     digests: [u64; 2],
-    /// The bases to the power of the length.
+    /// Each of the two hash bases raised to the power of `length`, for computing the fingerprint of a concatenation.
     powers: [u64; 2],
 }
 
 const PRIME: u64 = (1 << 61) - 1;
-/// Nothing-up-my-sleeve numbers: the fractional parts of √2 and √3.
+/// The bases of the two polynomial hashes. They are arbitrary constants, taken from the fractional parts of √2 and √3.
 const BASES: [u64; 2] = [0x6a09_e667_f3bc_c908 % PRIME, 0xbb67_ae85_84ca_a73b % PRIME];
 
 #[expect(
@@ -69,7 +69,7 @@ impl TextFingerprint {
         powers: [1; 2],
     };
 
-    /// Stands for any text that no operation reads. It differs from the fingerprint of every text.
+    /// A placeholder for any text that is overwritten before an operation reads it. No real text has this fingerprint.
     const UNSEEN: Self = Self {
         length: u32::MAX,
         digests: [0; 2],
@@ -123,7 +123,8 @@ struct IndexedText {
     prefix_digests: Vec<[u64; 2]>,
 }
 
-/// The distance in bytes between stored prefixes. Testing any other prefix hashes fewer than this many bytes.
+/// An `ObservedText` stores the digest of its prefix every this many bytes. The digest of any other prefix is computed
+/// from the nearest shorter one.
 const STRIDE: usize = 16;
 
 impl ObservedText {
@@ -184,8 +185,8 @@ impl Model for TextModel {
         matches!(op, TextOp::Put(_))
     }
 
-    /// Appends only extend the text. So every later read must begin with the current text, or with the text of a put
-    /// that was called before the read returned.
+    /// Checks the current text against the upcoming reads. Appends only extend the text, so the result of every later
+    /// read must begin with either the current text or the text of a put that was called before the read returned.
     fn look_ahead<'a>(
         &self,
         state: TextFingerprint,
@@ -211,7 +212,8 @@ impl Model for TextModel {
                         continue;
                     }
 
-                    // A put must have replaced the current text before this read.
+                    // The read's result doesn't begin with the current text, which is only possible if a put replaced
+                    // that text first.
                     if !puts.iter().any(|text| observed.begins_with(text)) {
                         return Lookahead::DeadEnd;
                     }
@@ -232,7 +234,7 @@ impl Model for TextModel {
     fn helps(&self, helper: &TextOp, op: &TextOp) -> bool {
         match (helper, op) {
             (TextOp::Get(_), _) | (_, TextOp::Put(_) | TextOp::Append(_)) => false,
-            // A read returns at least as many bytes as each put or append that it includes.
+            // A put or append can only be part of a read's result if its text is no longer than that result.
             (TextOp::Put(text) | TextOp::Append(text), TextOp::Get(observed)) => {
                 text.length <= observed.0.fingerprint.length
             }

@@ -103,7 +103,7 @@ pub enum Phenomenon {
     AbortedRead,
     /// A transaction read a value that its writer then replaced itself (G1b).
     IntermediateRead,
-    /// Each transaction read what another one had written, in a circle (G1c).
+    /// Transactions read each other's writes in a cycle (G1c).
     CircularFlow,
     /// Two transactions read the same value, and both changed it (P4).
     LostUpdate,
@@ -111,19 +111,19 @@ pub enum Phenomenon {
     ReadSkew,
     /// Two transactions saw the changes of others in different orders.
     LongFork,
-    /// Transactions read what the others then changed, and none saw these changes (G2).
+    /// Each transaction read a key that another one then changed, and none of them saw the others' changes (G2).
     WriteSkew,
-    /// A transaction missed a change, although it began after the writer, or a transaction that depends on the writer,
-    /// had ended.
+    /// A transaction missed a change that it should have seen, because the writer (or a transaction that depends on the
+    /// writer) had ended before the reader began.
     StaleRead,
-    /// The transactions have an order, but not the one in which they happened.
+    /// The transactions can be ordered, but only in a way that contradicts real time.
     WrongOrder,
     /// The search found that no order explains all replies, but there is no single cycle to show for it.
     NoOrder,
 }
 
 impl Phenomenon {
-    /// The usual name, with Adya's in parentheses.
+    /// Returns the common name of the anomaly. Some names include Adya's label, as in "dirty write (G0)".
     pub fn title(self) -> &'static str {
         match self {
             Self::Invented => "invented value",
@@ -163,7 +163,7 @@ impl Phenomenon {
 }
 
 impl IsolationLevel {
-    /// Whether a history with this anomaly can't have this level.
+    /// Whether `anomaly` violates this isolation level.
     pub fn forbids(self, anomaly: &IsolationAnomaly) -> bool {
         self.implies(anomaly.level)
     }
@@ -197,7 +197,7 @@ pub(super) fn report_cycle(anomalies: &mut Vec<IsolationAnomaly>, kind: Phenomen
 }
 
 impl IsolationAnomaly {
-    /// The maximum number of witnesses that a description lists by name.
+    /// The maximum number of transactions from `witnesses` that a description lists by name.
     pub(crate) const NAMED_WITNESSES_MAX: usize = 12;
 
     /// Creates the anomaly that a cycle shows.
@@ -354,8 +354,9 @@ fn has_adjacent_anti_dependencies(cycle: &[Dependency]) -> bool {
 
 /// Shortens a cycle until it visits each transaction only once.
 ///
-/// With snapshots, a cycle can visit a transaction twice: at its start and at its commit. It then splits into two
-/// shorter cycles. At least one of them has no adjacent anti-dependencies, so it still violates snapshot isolation.
+/// Under snapshot isolation, a cycle can visit a transaction twice: at its start and at its commit. Such a cycle splits
+/// into two shorter ones. We keep one that has no adjacent anti-dependencies, because that one still violates snapshot
+/// isolation. At least one of the two always qualifies.
 fn without_repetitions(mut steps: Vec<Dependency>) -> Vec<Dependency> {
     while let Some(detour) = find_detour(&steps) {
         let inner: Vec<Dependency> = steps.drain(detour).collect();
@@ -366,7 +367,7 @@ fn without_repetitions(mut steps: Vec<Dependency>) -> Vec<Dependency> {
     steps
 }
 
-/// Returns a part of a cycle that leads from one visit of a transaction to the next, if any is visited twice.
+/// If the cycle visits a transaction twice, returns the range of `steps` between the two visits.
 fn find_detour(steps: &[Dependency]) -> Option<Range<usize>> {
     let mut visits: Vec<(u64, u32)> = steps.iter().map(|step| u64::from(step.from)).zip(0..).collect();
     visits.sort_unstable();

@@ -13,8 +13,8 @@ use super::versions::VersionTable;
 use super::{IsolationLevel, Transaction, cycles, search};
 use crate::{Budget, CheckProgress, Undecided, Verdict};
 
-/// Once a level is known to be broken, the search for a weaker level only adds detail. It is then limited to this many
-/// steps, plus [`FOLLOW_UP_STEPS_PER_TRANSACTION`] for each transaction.
+/// The step limit for checking a weaker isolation level once a stronger one is known to be broken, since that check
+/// only adds detail. The limit grows by [`FOLLOW_UP_STEPS_PER_TRANSACTION`] for each transaction.
 const FOLLOW_UP_STEPS: u64 = 1_000_000;
 const FOLLOW_UP_STEPS_PER_TRANSACTION: u64 = 200;
 
@@ -43,7 +43,7 @@ impl IsolationFindings {
     }
 }
 
-/// Checks one level. If it holds, this is faster than [`analyze`].
+/// Checks whether the transactions satisfy one isolation level. When they do, this is faster than [`analyze`].
 pub fn check(transactions: &[Transaction], level: IsolationLevel, budget: Budget) -> Verdict<IsolationAnomaly> {
     let checker = IsolationChecker::new(transactions, level);
     if !checker.is_broken(level)
@@ -122,8 +122,9 @@ struct IsolationChecker<'a> {
 impl<'a> IsolationChecker<'a> {
     /// Matches reads with writes, and derives the dependencies.
     ///
-    /// All that matters about `level` is whether it is read uncommitted, which [treats transactions without a reply
-    /// differently](Self::judge_read_uncommitted). The other levels can share one checker.
+    /// `level` only matters if it is read uncommitted, which [treats transactions without a reply
+    /// differently](Self::judge_read_uncommitted). A checker that was created for any other level works for all the
+    /// others.
     fn new(transactions: &'a [Transaction], level: IsolationLevel) -> Self {
         let mut anomalies = Vec::new();
         let reads_uncommitted = level == IsolationLevel::ReadUncommitted;
@@ -133,8 +134,9 @@ impl<'a> IsolationChecker<'a> {
             versions.report_lost_update_of_invented_value(&mut anomalies);
         }
 
-        // These anomalies may assume that a transaction committed because its values were read, which doesn't follow at
-        // read uncommitted. So they count only against read committed until `judge_read_uncommitted` confirms them.
+        // The anomalies found above may assume that a transaction committed because its values were read, which is not
+        // a valid assumption at read uncommitted. So count them only against read committed and stronger levels, until
+        // `judge_read_uncommitted` confirms them.
         if !reads_uncommitted {
             for anomaly in anomalies.iter_mut().filter(|anomaly| anomaly.kind.breaks_every_level()) {
                 anomaly.level = IsolationLevel::ReadCommitted;
@@ -157,7 +159,7 @@ impl<'a> IsolationChecker<'a> {
         mut budget: Budget,
         watch: &mut dyn FnMut(CheckProgress),
     ) -> Vec<(IsolationLevel, Verdict<()>)> {
-        // This comes first, because the anomalies that it records break all other levels, too.
+        // Judge read uncommitted first, because any anomaly that breaks it also breaks every other level.
         let read_uncommitted = self.judge_read_uncommitted();
 
         // Go from strong to weak, since a level that holds settles all levels that it implies.
@@ -229,9 +231,9 @@ impl<'a> IsolationChecker<'a> {
 
     /// Records the anomaly that the search for `level` has found.
     ///
-    /// To avoid reporting one problem twice, this drops the anomalies of stronger levels that most likely have the same
-    /// cause: those that other searches found, those of the same kind, and those that only strict serializability
-    /// forbids.
+    /// To avoid reporting one problem twice, this drops known anomalies of stronger levels that most likely have the
+    /// same cause. Such an anomaly is dropped if a search found it, if it is of the same kind as the new one, or if
+    /// only strict serializability forbids it.
     fn add_search_anomaly(&mut self, level: IsolationLevel, anomaly: IsolationAnomaly) {
         self.anomalies.retain(|known| {
             let is_related = known.kind == anomaly.kind || known.level == IsolationLevel::StrictSerializable;
@@ -255,13 +257,15 @@ impl<'a> IsolationChecker<'a> {
     fn record_cycles(&mut self) {
         for level in IsolationLevel::ALL {
             let is_broken = self.is_broken(level);
-            // No kind of cycle is typical of strict serializability, so the filter below would keep none.
+            // For a level that is already broken, the code below only keeps cycles whose `usual_level` is that level.
+            // Strict serializability has no such cycles, so skip it.
             if is_broken && level == IsolationLevel::StrictSerializable {
                 continue;
             }
 
-            // The cycle may include a transaction that only counts as committed because its values were read. That
-            // doesn't follow at read uncommitted, so leave that level to `judge_read_uncommitted`.
+            // A cycle may include a transaction that we assume has committed because its values were read. That
+            // assumption isn't valid at read uncommitted, so report the cycle against read committed, and let
+            // `judge_read_uncommitted` decide the weaker level.
             let reported_level = if level == IsolationLevel::ReadUncommitted {
                 IsolationLevel::ReadCommitted
             } else {
@@ -269,8 +273,8 @@ impl<'a> IsolationChecker<'a> {
             };
             let found = cycles::find(&Graph::new(&self.dependencies, level), level, reported_level);
 
-            // Keep the kinds of cycles that are typical of this level. Keep other kinds only if nothing else shows that
-            // the level is broken.
+            // Keep a cycle if this is the weakest level that forbids its kind. Keep other cycles only if nothing else
+            // shows that the level is broken.
             let is_typical = |anomaly: &IsolationAnomaly| anomaly.kind.usual_level() == level;
             let needs_any = !is_broken && !found.iter().any(is_typical);
             for anomaly in found {
@@ -287,8 +291,8 @@ impl<'a> IsolationChecker<'a> {
 
     /// Judges read uncommitted, and records the anomalies that break even this weakest level.
     ///
-    /// It needs an analysis of its own, because at this level, a transaction without a reply may have been rolled back
-    /// even though others have read its values.
+    /// This level needs a separate analysis, because here, a transaction without a reply may have been rolled back even
+    /// though others have read its values.
     fn judge_read_uncommitted(&mut self) -> Verdict<()> {
         let may_be_broken = self.anomalies.iter().any(|anomaly| anomaly.kind.breaks_every_level());
         if !may_be_broken && !self.versions.is_ambiguous {

@@ -9,19 +9,21 @@ use core::cmp::Reverse;
 use super::NONE;
 use super::graph::{Edge, Graph};
 
-/// When the search follows an edge.
+/// How soon the search for a cycle should follow an edge.
 pub(super) enum EdgePriority {
-    /// Before all queued edges. This is for edges that don't count toward the length of a path.
+    /// Follow the edge before all queued edges. This is for edges that don't count toward the length of a path.
     Immediate,
-    /// After the edges that are already queued.
+    /// Follow the edge after those that are already queued.
     Queued,
-    /// Only when the queue is empty. Deferred edges are followed in the order in which they were added to the graph.
+    /// Follow the edge only once the queue is empty. Deferred edges are followed in the order in which they were added
+    /// to the graph.
     Deferred,
-    /// Not at all.
+    /// Don't follow the edge.
     Never,
 }
 
-/// Searches for cycles. It remembers which nodes the latest search reached, and reuses that memory for the next search.
+/// Searches a graph for cycles. It records which nodes the latest search reached, and reuses its buffers between
+/// searches.
 pub(super) struct CycleFinder {
     /// For each node, the edge by which the search reached it, or [`NONE`].
     reached_by: Vec<u32>,
@@ -67,7 +69,8 @@ impl CycleFinder {
             }
 
             for (index, edge) in graph.edges_from(node) {
-                // Ask about every edge, even one that leads to a known node: the caller may be counting them.
+                // Call `priority` even for an edge to a node that was already reached, because the caller may use it to
+                // count edges.
                 let priority = priority(index, edge);
                 if reached_by[edge.to as usize] != NONE {
                     continue;

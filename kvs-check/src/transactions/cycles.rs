@@ -10,9 +10,9 @@ use super::cycle_finder::{CycleFinder, EdgePriority};
 use super::graph::{Edge, Edges, Graph};
 use super::{IsolationLevel, NONE, to_u32};
 
-/// The number of edges that the searches may examine in any component, however small.
+/// The base limit on how many edges the cycle searches may examine in each strongly connected component.
 const BASE_EFFORT: u64 = 20_000;
-/// The number of further edges that the searches may examine for each node of the component.
+/// How many more edges the cycle searches may examine for each node in a component, on top of `BASE_EFFORT`.
 const EFFORT_PER_NODE: u64 = 16;
 
 /// Returns the shortest cycle found for each kind of anomaly in the graph of `level`. The anomalies are marked as

@@ -21,7 +21,8 @@ use super::{IsolationLevel, NONE, to_u32};
 pub(super) struct Edge {
     pub(super) from: u32,
     pub(super) to: u32,
-    /// The dependency that the edge stands for. None for the edge from a start to its commit, and at the horizon.
+    /// The dependency that the edge stands for. None for the edge from a transaction's start to its commit, and for
+    /// edges to or from `Graph::horizon`.
     pub(super) why: Option<DependencyKind>,
     /// The previous edge from the same node.
     previous: u32,
@@ -33,7 +34,7 @@ pub(super) struct Edge {
 /// level has snapshots.
 pub(super) struct Graph {
     transaction_count: u32,
-    /// The node after all transactions that took effect.
+    /// The node that marks the end of the execution. Every transaction that took effect is ordered before it.
     pub(super) horizon: u32,
     /// What to add to a transaction's number to get the node of its commit.
     commit_offset: u32,
@@ -88,8 +89,8 @@ impl Graph {
         self.last_edge.len()
     }
 
-    /// Returns the node at which a transaction commits, given the node of its `start`, which is also the transaction's
-    /// number. A junction has only one node, so it is returned unchanged.
+    /// Returns the commit node of a transaction, given its `start` node, which is also the transaction's number. A node
+    /// that belongs to no transaction is returned unchanged.
     pub(super) fn commit(&self, start: u32) -> u32 {
         if start < self.transaction_count {
             start + self.commit_offset
@@ -127,7 +128,7 @@ impl Graph {
         });
     }
 
-    /// Removes the latest edges, so that this many remain.
+    /// Keeps the first `edges` edges, and removes all that were added later.
     pub(super) fn truncate(&mut self, edges: u32) {
         for edge in self.edges.drain(edges as usize..).rev() {
             self.last_edge[edge.from as usize] = edge.previous;

@@ -2,8 +2,8 @@
 
 use alloc::vec::Vec;
 
-/// Numbered groups of numbers. All members are stored back to back, so even millions of groups need only two
-/// allocations.
+/// A list of groups, each of which is a list of `u32`s. All members are stored back to back, so even millions of groups
+/// need only two allocations.
 pub(super) struct Groups {
     /// For each group, the index of its first member. The last entry is the number of members.
     offsets: Vec<u32>,

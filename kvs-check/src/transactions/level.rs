@@ -8,13 +8,13 @@ use core::str::FromStr;
 pub enum IsolationLevel {
     /// Committed transactions don't overwrite each other's changes in different orders.
     ReadUncommitted,
-    /// In addition, a transaction reads only the final values of transactions that committed before it.
+    /// Like read uncommitted, but a transaction reads only the final values of transactions that committed before it.
     ReadCommitted,
     /// Each transaction reads from one snapshot, and two that overlap don't write the same key.
     Snapshot,
     /// The result is that of some serial order.
     Serializable,
-    /// Snapshot isolation in which a snapshot contains all transactions that ended before its own began.
+    /// Snapshot isolation in which a transaction's snapshot includes all transactions that ended before it began.
     StrongSnapshot,
     /// The result is that of a serial order that agrees with real time.
     #[default]

@@ -61,7 +61,7 @@ pub struct Transaction {
     pub outcome: CommitStatus,
     /// The commit timestamp, if the store reports one. Timestamps give the order of a register's versions.
     pub timestamp: Option<u64>,
-    /// The requests, in order, without the reads whose result is unknown.
+    /// The transaction's reads and writes, in order. Reads whose result is unknown are left out.
     pub requests: Vec<MicroOp>,
 }
 
@@ -80,8 +80,8 @@ pub enum CommitStatus {
     Unknown,
 }
 
-/// A request of a transaction. A key holds either a register or a list. Keys should be numbered from 0: a gap costs
-/// memory.
+/// A read or write within a transaction. Each key holds either a register (a single value) or a list. Number the keys
+/// consecutively from 0, because unused numbers still take up memory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MicroOp {
     /// Sets a register.

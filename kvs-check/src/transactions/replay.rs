@@ -14,8 +14,8 @@ use super::{IsolationLevel, NONE};
 /// A reason why the replay can't continue in the current order.
 #[derive(Clone, Copy)]
 pub(super) enum Mismatch<'a> {
-    /// A read would not get its recorded result, but the value of `latest_writer`. That is None if no write is in the
-    /// way, and the read only lacks an earlier write of the right value.
+    /// In the current order, a read wouldn't return its recorded result. `latest_writer` is the transaction whose value
+    /// it would return instead. That is None if the only problem is that the right value hasn't been written yet.
     Value {
         reader: u32,
         read: &'a ExternalRead,
@@ -105,7 +105,8 @@ impl<'a> Replay<'a> {
                 .find(|read| !self.fits(graph, transaction, read))
         {
             let latest_writer = match self.level {
-                // This level may read any earlier version, so the latest write is never in the way.
+                // At read committed, a read may see any earlier version, so the latest write is never the cause of a
+                // mismatch.
                 IsolationLevel::ReadCommitted => None,
                 _ => versions.writer(self.latest_writes[read.key as usize]),
             };

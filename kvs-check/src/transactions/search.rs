@@ -23,13 +23,14 @@ use crate::{Budget, CheckProgress, Undecided, Verdict};
 /// Shifting nodes within the order is cheap, so this many positions count as one step of the budget.
 const POSITIONS_PER_STEP: u64 = 8;
 
-/// An assumption about the execution that avoids a mismatch.
+/// An assumption about the execution that the search can make to resolve a `Mismatch` between its current order and the
+/// history.
 #[derive(Clone, Copy)]
 enum Constraint {
     /// The transaction, which got no reply, did not commit.
     Abort(u32),
-    /// `reader` sees the value of `writer`. So `writer` must commit before the read, but after `latest_writer`, whose
-    /// value the read got in the replay.
+    /// `reader` sees the value of `writer`. This requires `writer` to commit before the read, but after
+    /// `latest_writer`, whose value the read would get in the current order.
     ReadFrom {
         writer: u32,
         reader: u32,
@@ -40,16 +41,17 @@ enum Constraint {
     Order(Dependency),
 }
 
-/// A mismatch at which the search has to choose a constraint.
+/// A point at which the current order contradicts the history, so that the search has to choose one of several ways to
+/// fix it.
 struct ChoicePoint<'a> {
     mismatch: Mismatch<'a>,
     /// The constraints that have not been tried yet. The last one is tried next.
     constraints: Vec<Constraint>,
     /// The index of the first edge that this choice adds to the graph.
     first_edge: u32,
-    /// The indices of the earlier choices that made the constraints tried so far fail.
+    /// The indices of the earlier choices that conflicted with the constraints tried here so far.
     blamed: Vec<u32>,
-    /// The transactions involved in those failures.
+    /// The transactions that were involved when a constraint of this choice failed.
     witnesses: Vec<u32>,
 }
 
@@ -65,7 +67,7 @@ struct ExecutionSearch<'a> {
     versions: &'a VersionTable<'a>,
     level: IsolationLevel,
     graph: Graph,
-    /// The number of edges that were there before any choice.
+    /// The number of edges that the graph had before the search added any.
     fixed_edges: u32,
     replay: Replay<'a>,
     /// The choices that are in effect, oldest first.
@@ -92,7 +94,8 @@ pub(super) fn run(
     while let Some(mismatch) = search.replay.advance(&search.graph) {
         search.push_choice(mismatch);
 
-        // Try constraints, jumping back to earlier choices if necessary, until one fits into the graph.
+        // Try constraints until one can be added without creating a cycle, jumping back to earlier choices if
+        // necessary.
         loop {
             if search.steps >= next_report {
                 next_report = search.steps + CheckProgress::INTERVAL;
@@ -124,8 +127,9 @@ pub(super) fn run(
 
 impl<'a> ExecutionSearch<'a> {
     fn new(versions: &'a VersionTable<'a>, level: IsolationLevel, mut graph: Graph, order: Vec<u32>) -> Self {
-        // The search aborts a transaction by moving it past the horizon, together with all that depends on it. An edge
-        // from each committed transaction to the horizon makes sure that none of them is aborted in this way.
+        // To treat a transaction as aborted, the search moves it, and everything that depends on it, past the `horizon`
+        // node that ends the execution. An edge from each committed transaction to that node keeps committed ones from
+        // being moved there.
         if versions.evidence.contains(&CommitEvidence::Possible) {
             for transaction in 0..to_u32(versions.transactions.len()) {
                 if versions.has_committed(transaction) {
@@ -157,7 +161,7 @@ impl<'a> ExecutionSearch<'a> {
         }
     }
 
-    /// Opens a choice among all constraints that avoid `mismatch`.
+    /// Pushes a choice point that lists every constraint that could resolve `mismatch`.
     fn push_choice(&mut self, mismatch: Mismatch<'a>) {
         let constraints = match mismatch {
             Mismatch::Value {
@@ -197,8 +201,8 @@ impl<'a> ExecutionSearch<'a> {
         // A read that missed its own transaction's write is wrong in any order. Only read committed tolerates it.
         let can_reordering_help = !read.misses_own_write || self.level == IsolationLevel::ReadCommitted;
         if can_reordering_help {
-            // Try this constraint last. If it fails too, the reported cycle then includes the change that the read
-            // missed, which is needed to classify the anomaly.
+            // Push this constraint first, so that it is tried last. If every constraint fails, the reported cycle then
+            // includes the change that the read missed, which is needed to classify the anomaly.
             if let Some(to) = latest_writer {
                 constraints.push(Constraint::Order(Dependency::missed(reader, to, key)));
             }
@@ -278,8 +282,9 @@ impl<'a> ExecutionSearch<'a> {
             return true;
         }
 
-        // Look for a path back to `from`, which can't lead through any later position. Prefer fixed edges, and then
-        // those of the oldest choices: the older the choices in a cycle, the further the search can jump back.
+        // Look for a path back to `from`, skipping nodes that come after `from` in the order, since they can't lead to
+        // it. Prefer the graph's original edges, and then those of the oldest choices: the older the choices in a
+        // cycle, the further the search can jump back.
         let cycle = self.cycle_finder.cycle_through(&self.graph, edge, |index, next| {
             if self.replay.position(next.to) > last {
                 return EdgePriority::Never;
@@ -304,7 +309,8 @@ impl<'a> ExecutionSearch<'a> {
         true
     }
 
-    /// Notes the cycle that an edge of the latest choice has closed, and the choices and transactions in it.
+    /// Records why the latest choice failed: the cycle of `edges` that it created, the transactions on that cycle, and
+    /// the earlier choices that added edges to it.
     fn blame(&mut self, edges: &[u32]) {
         let Self {
             graph, choices, cycle, ..
@@ -320,7 +326,7 @@ impl<'a> ExecutionSearch<'a> {
             if let Some(transaction) = graph.transaction(edge.from) {
                 choice.witnesses.push(transaction);
             }
-            // Blame the earlier choice that added this edge. Fixed edges predate all choices.
+            // Blame the earlier choice that added this edge, unless the edge was in the graph from the start.
             if index < choice.first_edge
                 && let Some(owner) = earlier
                     .partition_point(|other| other.first_edge <= index)
@@ -363,7 +369,8 @@ impl<'a> ExecutionSearch<'a> {
         let Some(latest) = blamed.pop() else {
             return Backjump::Refuted { witnesses };
         };
-        // Removing edges can't invalidate the order, so keep it, with all repairs that the dropped choices made.
+        // Drop the later choices and their edges. The node order can stay as it is, because removing edges never
+        // invalidates a topological order.
         self.choices.truncate(latest as usize + 1);
         let choice = &mut self.choices[latest as usize];
         choice.blamed.append(&mut blamed);
@@ -375,7 +382,8 @@ impl<'a> ExecutionSearch<'a> {
     /// Turns the last cycle into an anomaly. The choices involved had no alternatives left, so the history implies each
     /// edge of the cycle.
     fn explain(&self, mut witnesses: Vec<u32>) -> IsolationAnomaly {
-        // An edge from the horizon stands for an abort, so a cycle through it can't be shown as a list of dependencies.
+        // An edge from the `horizon` node means that a transaction is assumed to have aborted. That is not a
+        // dependency, so a cycle with such an edge can't be shown.
         let has_abort = self.cycle.iter().any(|edge| edge.from == self.graph.horizon);
         let dependencies = if has_abort {
             Vec::new()

@@ -55,7 +55,7 @@ pub(super) struct Arguments {
     timeout: u32,
 }
 
-/// A test, preceded by the number of the part of the lab that it belongs to.
+/// The number of a part of the lab, and one of that part's tests.
 type NumberedTest = (usize, &'static Test);
 
 /// What the grader's thread reports about a test. See [`TestGrade`] for the fields.
@@ -75,7 +75,7 @@ struct TestGrade {
     /// The section that explains the requirement, as a path within the book.
     link: &'static str,
     passed: bool,
-    /// A description of the runs that the solution has passed, if this is a test with random runs.
+    /// A description of the random runs that the solution passed. `None` if the test failed or has no random runs.
     #[serde(rename = "tested")]
     coverage: Option<String>,
     /// If the test has failed, what went wrong.
@@ -176,7 +176,8 @@ impl Arguments {
             };
             let result = TestGrade::new(test, verdict);
             if format == OutputFormat::Text {
-                // The heading waits for the first verdict, so that a file that can't be loaded gets only an error.
+                // Print the heading only once the first verdict has arrived, so that a file that can't be loaded
+                // produces just an error.
                 if results.is_empty() {
                     say!("== {}", escaped(file))?;
                 }
@@ -245,7 +246,8 @@ impl Arguments {
         }) = first_failure
         {
             say!("\nThe first failure is {name}. {requirement} See {link} in the book.\n")?;
-            // The report may quote the solution. The prefix keeps such text from passing for the grader's own output.
+            // The report may quote text from the student's solution. Prefix each line, so that such text can't be
+            // mistaken for the grader's own output.
             report.lines().try_for_each(|line| say!("| {line}"))?;
         }
         say!("\n{file}: {passed} of {} tests pass, with seed {seed}", results.len())

@@ -18,7 +18,7 @@ use crate::{Result, error, log, print};
 
 /// The number of clients that send random requests.
 const CLIENTS: usize = 20;
-/// How long the store may take to reply to each of the final reads.
+/// How long to wait for each reply when all keys are read one last time at the end of the test.
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
 const AFTER_HELP: &str = "\

@@ -89,7 +89,7 @@ enum KvsCommand {
     },
 }
 
-/// Runs the command `kvs` with these stores, and with the arguments of the process.
+/// Runs the `kvs` command with this process's command-line arguments. `library` provides the available stores.
 ///
 /// Call it first in `main`: `kvs serve` starts the same executable again for each process of a cluster. The example
 /// `my_kvs` adds a store of its own to the built-in ones.

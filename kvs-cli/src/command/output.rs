@@ -44,8 +44,10 @@ pub(super) enum OutputFormat {
 }
 
 impl OutputFormat {
-    /// Prints an error in place of a result. `file` is the input that caused it, if any. JSON goes to standard output
-    /// like any other result; if that fails, or if the format is text, the error goes to standard error.
+    /// Prints an error, and returns `Status::Error`. `file` is the input that caused it, if any.
+    ///
+    /// In JSON format, the error goes to standard output like any other result. In text format, or if standard output
+    /// can't be written, it goes to standard error.
     pub(super) fn fail(self, file: Option<&str>, why: impl Display) -> Status {
         if self == Self::Json {
             let printed = say!("{}", json!({ "file": file, "error": why.to_string() }));
@@ -64,7 +66,7 @@ pub(super) enum Status {
     Success = 0,
     /// A guarantee or an expectation is broken, or a request has failed.
     Failure = 1,
-    /// The command could not give an answer.
+    /// The command couldn't produce a result, for example because of invalid input or an undecided check.
     Error = 2,
     KeyNotFound = 3,
 }
@@ -81,7 +83,8 @@ impl From<Status> for ExitCode {
     }
 }
 
-/// Styles a text for standard output, unless that is not a terminal or `NO_COLOR` is set.
+/// Applies `style` to text that will be printed to standard output. The text stays plain if standard output is not a
+/// terminal or `NO_COLOR` is set.
 pub(super) fn paint(style: Style, text: impl Display) -> String {
     paint_if(AutoStream::choice(&io::stdout()), style, text)
 }
@@ -110,7 +113,7 @@ pub(super) fn warn(text: impl Display) {
     ));
 }
 
-/// Shows a progress bar on standard error, if that is a terminal. It disappears when it is dropped.
+/// Shows a progress bar on standard error, if that is a terminal. The bar disappears when dropped.
 pub(super) fn progress(length: u64, template: &str) -> ProgressBar {
     let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
     let bar = ProgressBar::new(length).with_style(style);

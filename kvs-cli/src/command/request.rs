@@ -22,7 +22,7 @@ use crate::{Result, error};
 /// The addresses at which `kvs serve` starts its processes by default.
 const DEFAULT_SERVERS: &str = "127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003";
 
-/// Where the cluster is. These options can stand before or after the command.
+/// The options for connecting to a cluster. They can be given before or after the subcommand.
 #[derive(Args)]
 #[command(about = None, long_about = None)]
 pub(super) struct ConnectionOptions {
@@ -40,8 +40,8 @@ impl ConnectionOptions {
         self.server.is_some() || self.secret.is_some()
     }
 
-    /// Merges these options, which follow the subcommand, with the ones `before` it. Returns the server addresses and
-    /// the secret.
+    /// Returns the server addresses and the secret to use. `self` holds the options that were given after the
+    /// subcommand, and `before` holds those given before it.
     pub(super) fn resolve(self, before: Self) -> Result<(Vec<String>, Option<Secret>)> {
         let servers =
             at_most_once("--server", self.server, before.server)?.or_else(|| std::env::var("KVS_SERVER").ok());
@@ -280,7 +280,7 @@ fn parse_version(text: &str) -> Result<Version> {
         .ok_or_else(|| error("expected a version that `kvs get` has printed, such as v3"))
 }
 
-/// Returns the operations of a line of a schedule. A transaction has several.
+/// Parses one line of the schedule language into the operations to send. A transaction yields several.
 fn parse_line(line: &str, config: &ClusterConfig) -> Result<Vec<KVSOperation>> {
     if line.starts_with("txn") && !config.has_transactions() {
         return Err(error(

@@ -89,8 +89,8 @@ fn scenes_at(path: &Path) -> Result<Vec<ScheduleSource>> {
     Ok(scenes)
 }
 
-/// Returns the scenes of our own book that switch off an option, such as a safety rule. Such a scene shows what breaks
-/// without the rule, so its run is a good extra test case for a suggestion that may have left the rule out.
+/// Returns the scenes of our own book that switch off an option, such as a safety rule. These scenes show what breaks
+/// without the rule, so they make good extra test cases for a suggested solution that may have left the rule out.
 fn attacks_of_book() -> Vec<String> {
     static SCENES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../book/src/scenes");
     let is_attack = |text: &&str| {
@@ -107,7 +107,7 @@ fn attacks_of_book() -> Vec<String> {
 }
 
 impl SceneChecks {
-    /// Returns the mistakes of all scenes, and prints the warnings.
+    /// Checks all scenes, and returns the mistakes found in them. Warnings are printed directly.
     pub(super) fn mistakes(&self, scenes: &[ScheduleSource], library: &Library) -> Vec<LocatedMistake> {
         let attacks = attacks_of_book();
         let bar = progress(scenes.len() as u64, "{wide_bar} {pos} of {len} scenes");
@@ -124,7 +124,8 @@ impl SceneChecks {
         mistakes
     }
 
-    /// Plays a scene, and returns the mistakes in its suggestions. Fails if the scene itself has a mistake.
+    /// Plays a scene, and checks that the solutions that it suggests to the reader pass or fail as marked. Returns the
+    /// mistakes in those suggestions, or `Err` if the scene itself has a mistake.
     fn check(&self, scene: &ScheduleSource, attacks: &[String], library: &Library) -> Result<Vec<Mistake>, Mistake> {
         let review = Review::new(&scene.link(library)?, library)?;
         if let Some(warning) = review.unchecked_listing() {

@@ -78,7 +78,8 @@ pub(super) fn read(name: &str, library: &Library) -> Result<String> {
     }
 }
 
-/// Strips an opening of what only makes sense in the playground: buttons, bold markup, and all captions but the first.
+/// Adapts a store's built-in schedule for the terminal by removing what only makes sense in the playground: buttons,
+/// bold markup, and all captions but the first.
 fn for_terminal(opening: &str) -> String {
     let mut text = String::new();
     let mut has_caption = false;
@@ -97,7 +98,8 @@ fn for_terminal(opening: &str) -> String {
 pub(super) fn read_and_link(name: &str, library: &Library) -> Result<String> {
     let mut source = ScheduleSource::new(Path::new(name), read(name, library)?);
     if is_rust_file(name) {
-        // The generated schedule contains the whole path, which must not be resolved against the file's own folder.
+        // For a Rust file, `read` generates a schedule that contains the path exactly as the user gave it. That path
+        // already includes the file's folder, so don't resolve it against that folder again.
         source.folders.clear();
     }
     // Also look in the working directory: a schedule from `kvs hunt` refers to its store by the path that was given on

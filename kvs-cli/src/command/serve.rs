@@ -183,7 +183,7 @@ impl Arguments {
         Err(error("all processes have exited"))
     }
 
-    /// Prints where the processes run, which of them must not die, and how to send a request.
+    /// Prints the address of each process, warnings about single points of failure, and an example request.
     fn announce(&self, cluster: &LocalCluster, data: &Path, format: OutputFormat) -> Result<()> {
         print_processes(cluster, format)?;
         self.warn_about_single_points_of_failure(cluster.config());
@@ -197,7 +197,8 @@ impl Arguments {
         Ok(())
     }
 
-    /// Warns about each process that the store can't do without, and says so if one more process would fix that.
+    /// Warns about each process whose failure the store can't tolerate. If adding one more process would fix that,
+    /// suggests doing so.
     fn warn_about_single_points_of_failure(&self, config: &ClusterConfig) {
         let warnings = survival::warnings(config, &assign_servers(config, self.local.cluster.into()));
         warnings.iter().for_each(warn);
@@ -207,7 +208,7 @@ impl Arguments {
         }
     }
 
-    /// Returns the arguments of `kvs` for a first write to this cluster.
+    /// Returns example `kvs` arguments that write to this cluster, such as `put x 1`.
     fn example_request(&self, cluster: &LocalCluster) -> String {
         let mut request = String::from(if cluster.config().workload().has_keys() {
             "put x 1"
@@ -259,7 +260,8 @@ fn check_restart(config: &ClusterConfig, data: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Waits for all processes to start. If some don't, warns about them, or fails if the store can't run without them.
+/// Waits for all processes to start. A process that doesn't start causes an error if the store can't run without it,
+/// and a warning otherwise.
 fn wait_for_start(cluster: &mut LocalCluster) -> Result<()> {
     let failures: Vec<_> = (0..cluster.size())
         .filter_map(|member| cluster.wait_for(member).err())

@@ -1,4 +1,5 @@
-//! `kvs stress`: clients put overlapping keys of the versioned store while requests and replies are lost.
+//! `kvs stress`: a stress test of the versioned store, in which clients write to the same keys while requests and
+//! replies get lost.
 
 use std::thread;
 use std::time::Duration;

@@ -12,7 +12,7 @@ use super::output::{BOLD, DIM, OutputFormat, Status, paint, progress, say};
 use super::source;
 use crate::Result;
 
-/// The number of runs for each store and scenario. The worst one counts.
+/// The number of runs for each store and scenario. The survey reports the worst of them.
 const RUNS: u64 = 3;
 
 const LEGEND: &str = "\

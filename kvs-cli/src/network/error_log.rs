@@ -7,8 +7,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::log;
 
-/// How many subjects are tracked. Errors about further subjects aren't logged, so that an attacker with many addresses
-/// can't fill the log.
+/// The maximum number of subjects, such as `connection to 127.0.0.1:7001`, whose errors are logged. Errors about any
+/// further subjects are dropped, so that an attacker with many addresses can't fill the log.
 const SUBJECTS_MAX: usize = 1_000;
 
 #[derive(Default)]
@@ -32,7 +32,8 @@ impl ErrorLog {
         }
     }
 
-    /// Forgets the last error about a subject that has recovered, so that its next failure is logged again.
+    /// Forgets the last error about `subject`, so that its next failure is logged again. Call this when a connection
+    /// has recovered.
     pub(super) fn forget(&self, subject: &str) {
         self.lock().remove(subject);
     }

@@ -58,7 +58,7 @@ pub enum FaultInjection {
 /// An item in the queue of the thread that writes to a connection.
 enum WriterCommand {
     Send(Frame),
-    /// Ends the writing, because the reading thread has lost the connection.
+    /// Tells the writing thread to stop, because the reading thread has lost the connection.
     Stop,
 }
 
@@ -221,7 +221,8 @@ impl TcpNetwork {
         thread::Builder::new().spawn(move || network.write_frames(outgoing, &commands))?;
         write_lock(&self.remote_nodes).extend(clients.into_iter().map(|client| (client, queue.clone())));
         let result = self.read_frames(&mut incoming);
-        // Remove only the routes over this connection, because a client may have reconnected in the meantime.
+        // Remove only the routes that still use this connection. A client may have reconnected in the meantime, and its
+        // new route has to stay.
         write_lock(&self.remote_nodes).retain(|_, other| !Arc::ptr_eq(other, &queue));
         result
     }
@@ -246,7 +247,8 @@ impl TcpNetwork {
 
             let result = attempt.and_then(|peer| self.run_outgoing(peer, queue, commands));
             if let Err(why) = result {
-                // Only servers log the error. A client tries another server, and tells its user if none replies.
+                // Only a server process logs the error. A client just tries another server, and tells its user if none
+                // replies.
                 if self.local_nodes.keys().any(|node| self.cluster.config.is_server(*node)) {
                     self.error_log.print(&name, &why);
                 }
@@ -265,7 +267,8 @@ impl TcpNetwork {
         }
     }
 
-    /// Tells [`reachable`](Self::reachable) how an attempt to connect has ended. Only the first per address counts.
+    /// Records the result of a connection attempt for [`reachable`](Self::reachable). Only the first attempt for each
+    /// address is kept.
     fn record_attempt(&self, address: &str, has_succeeded: bool) {
         self.first_attempts
             .lock()
@@ -353,7 +356,8 @@ impl TcpNetwork {
     fn read_frames(&self, incoming: &mut Incoming) -> io::Result<()> {
         loop {
             match read_frame(incoming, FRAME_BYTES_MAX)? {
-                // `OUTSIDE` is the user of this process, so no other process may send in its name.
+                // `NodeId::OUTSIDE` stands for this process's own user, so reject any message from the network that
+                // claims to come from it.
                 Frame::Envelope {
                     from: NodeId::OUTSIDE, ..
                 }

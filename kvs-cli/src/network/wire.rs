@@ -70,7 +70,8 @@ pub fn query_peer(address: &str, secret: Option<&Secret>) -> io::Result<PeerInfo
     Ok(connect(address, secret, Vec::new())?.info)
 }
 
-/// Changes the links of the process at `address`, which must have been started with `--allow-faults`.
+/// Tells the process at `address` to cut or heal network links. That process must have been started with
+/// `--allow-faults`.
 pub fn inject_faults(address: &str, secret: Option<&Secret>, faults: &[LinkFault]) -> io::Result<()> {
     let mut outgoing = connect(address, secret, Vec::new())?.outgoing;
     for &fault in faults {

@@ -16,7 +16,7 @@ use serde_json::{Map, Value as Json};
 /// The configuration of a stress run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StressConfig {
-    /// The period in which clients start operations.
+    /// How long the clients keep starting new operations.
     pub duration: Span,
     /// The probability that the server drops a reply.
     pub server_packet_loss: Probability,
@@ -89,8 +89,8 @@ impl StressConfig {
     }
 }
 
-/// Deserializes from any JSON in which no object has the same field twice. On its own, `serde_json` would silently keep
-/// the last value.
+/// A marker type for validating JSON: deserializing into it fails if any object has the same field twice. On its own,
+/// `serde_json` would silently keep the last value.
 struct NoDuplicateFields;
 
 impl<'de> Deserialize<'de> for NoDuplicateFields {
@@ -342,7 +342,8 @@ fn field_path(path: &str, name: &str) -> String {
     }
 }
 
-/// Formats a value for an error message: scalars up to 40 characters, lists and objects by their type.
+/// Formats a JSON value for an error message. A scalar is cut off after 40 characters, and anything else is shown as "a
+/// list" or "an object".
 fn describe(json: &Json) -> String {
     const CHARS_MAX: usize = 40;
     match json {

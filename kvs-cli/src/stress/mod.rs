@@ -20,11 +20,11 @@ use kvs_sim::{HistoryEvent, Input, Operation, Recording, Runner};
 
 /// The time after which a client counts a reply as lost. Requests and replies take at most 5 ms each.
 const REPLY_TIMEOUT: Span = Span::from_ms(20);
-/// The time limit for the operations that are still open at the end.
+/// How much simulated time operations get to finish once the test's duration is over.
 const FINISH_TIMEOUT: Span = Span::from_secs(24 * 3_600);
 /// The simulated time between two reports of progress.
 const PROGRESS_INTERVAL: Span = Span::from_ms(100);
-/// How often the final read of a key is attempted.
+/// How many times to try reading each key at the end of the test.
 const READ_ATTEMPTS: u32 = 100;
 
 /// The results of one client.
@@ -106,9 +106,9 @@ pub struct StressRunner<'a> {
 
 struct ClientState {
     node: NodeId,
-    /// When the client starts its next operation; None while one is open.
+    /// When the client starts its next operation, or None while an operation is in progress.
     next_start: Option<Time>,
-    /// The number of puts that the client has started, which makes its values unique.
+    /// The number of puts that the client has started. Each written value includes this number, to make it unique.
     puts_started: u64,
     report: ClientReport,
 }
@@ -144,7 +144,7 @@ impl<'a> StressRunner<'a> {
         }
     }
 
-    /// Returns a fresh runner with one more option of the store set.
+    /// Sets an option of the store, and returns a new runner that starts over with that configuration.
     pub fn with_option(self, name: &str, value: &str) -> Result<Self, OptionError> {
         let mut config = self.runner.config().clone();
         config.set(name, value)?;
@@ -238,7 +238,8 @@ impl<'a> StressRunner<'a> {
         self.record_finished();
     }
 
-    /// Counts the operations that have ended, and starts the pause of each client.
+    /// Adds the operations that have just ended to their clients' reports, and schedules each of those clients' next
+    /// operation.
     fn record_finished(&mut self) {
         let events = self.runner.history().events();
         for event in events.get(self.counted_events..).unwrap_or_default() {

@@ -21,7 +21,7 @@ pub struct BackendKind {
     pub menu: MenuEntry,
     /// The built-in store that uses this backend.
     store: fn() -> Store,
-    /// If that store has several backends: the name and the value of the option that selects this backend.
+    /// The name and value of the option that selects this backend in `store`. None if no option has to be set.
     selected_by: Option<(&'static str, &'static str)>,
 }
 
@@ -163,7 +163,7 @@ impl ValueKind {
         })
     }
 
-    /// Replaces the value type of `config` with this one. The options of the values get their defaults.
+    /// Replaces the value type of `config` with this one, and resets the value type's options to their defaults.
     pub fn apply_to(self, config: ClusterConfig) -> ClusterConfig {
         match self {
             Self::KeyValue | Self::Versioned => config.with_values(KeyValue::default()),
@@ -173,7 +173,8 @@ impl ValueKind {
     }
 }
 
-/// The parts of a store, without its router and its options.
+/// The building blocks of a store: its value type, its backend and its number of shards. The router and the options are
+/// not included.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Composition {
     /// The value type.
@@ -185,7 +186,8 @@ pub struct Composition {
 }
 
 impl Composition {
-    /// Returns the parts of a store. None if one of them isn't built in.
+    /// Returns the value type, backend and number of shards of a store. Returns None if the store uses a custom value
+    /// type, backend or router.
     pub fn from_config(config: &ClusterConfig) -> Option<Self> {
         if config.custom.has_own_storage || config.custom.router.is_some() {
             return None;
@@ -199,7 +201,8 @@ impl Composition {
         })
     }
 
-    /// Returns the store that `KVSServer::new` builds from these parts. It may not be [valid](ClusterConfig::validate).
+    /// Returns the configuration that `KVSServer::new` builds for this composition. The result is not necessarily
+    /// [valid](ClusterConfig::validate).
     pub fn config(self) -> ClusterConfig {
         let unsharded = self.values.apply_to(self.backend.config());
         match self.shards {
@@ -208,7 +211,8 @@ impl Composition {
         }
     }
 
-    /// Changes the options of `config` so that it consists of these parts. None if options aren't enough for that.
+    /// Sets the options of `config` so that it has this composition's value type, backend and number of shards. Returns
+    /// None if that can't be done with options alone.
     pub fn select_in(self, mut config: ClusterConfig) -> Option<ClusterConfig> {
         if config.sharding.is_some() != self.shards.is_some() {
             return None;
@@ -231,8 +235,9 @@ impl Composition {
         (Self::from_config(&config) == Some(self)).then_some(config)
     }
 
-    /// Finds the store in `catalog` that needs the fewest changed options to consist of these parts, and returns it
-    /// with those changes. A shared link can then describe the composition as a store name plus options.
+    /// Finds the store in `catalog` that matches this composition with the fewest option changes, and returns its
+    /// configuration with those changes applied. A shared link can then describe the composition as a store name plus
+    /// options.
     pub fn find_in(self, catalog: &Catalog) -> Option<ClusterConfig> {
         let stores = catalog.stores().iter().chain(catalog.unlisted());
         let variants = stores.filter_map(|store| self.select_in(store.page_config()));
@@ -245,7 +250,7 @@ impl Composition {
         })
     }
 
-    /// Creates a store from these parts and names it after them, such as `sharded-abd`.
+    /// Creates a store for this composition, with a generated name such as `sharded-abd`.
     fn into_store(self) -> Store {
         let base = (self.backend.store)();
         let prefix = if self.shards.is_some() { "sharded-" } else { "" };
@@ -271,7 +276,8 @@ impl Composition {
     }
 }
 
-/// Sets the first option that has a choice with this name, if there is one.
+/// Finds the first option that offers `choice` as a value, and sets it to that value. Does nothing if there is no such
+/// option.
 fn choose(config: &mut ClusterConfig, choice: &str) {
     let offers_choice =
         |kind| matches!(kind, OptionKind::Choice(choices) if choices.iter().any(|(name, _)| *name == choice));
@@ -288,11 +294,12 @@ fn choose(config: &mut ClusterConfig, choice: &str) {
 /// [Adds](Catalog::add) a store for each composition that the catalog lacks, such as `sharded-abd`. A shared link can
 /// then name every store that `KVSServer` can compose from built-in parts.
 pub fn add_missing_compositions(catalog: &Catalog) {
-    /// Any number would do, because the option `shards` can change it.
+    /// The number of shards in a generated store. The exact value doesn't matter, because the option `shards` can
+    /// change it.
     const DEFAULT_SHARDS: u32 = 3;
 
     for &backend in BackendKind::ALL {
-        // One CRDT stands for all of them, because an option switches between CRDTs.
+        // It's enough to try one CRDT, because the option `values` can switch a store to any of the others.
         let values = [
             ValueKind::KeyValue,
             ValueKind::Crdt(CRDTS[0]),

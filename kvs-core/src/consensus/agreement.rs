@@ -16,8 +16,9 @@ use serde::Serialize;
 
 use super::ReplicaContext;
 
-/// A protocol by which servers agree on an order of requests. A [`ReplicatedLog`](crate::server::ReplicatedLog) adds
-/// the state machine, the client table and shards.
+/// A protocol by which servers agree on an order of requests. It runs inside a
+/// [`ReplicatedLog`](crate::server::ReplicatedLog), which provides the state machine, the deduplication of retries, and
+/// sharding.
 pub trait Agreement: Protocol<Message: Data, Timer: TimerName> + AgreementProgress + Clone + Debug + Serialize {
     /// Handles a client's request. The protocol answers or redirects it through `cx`, in this step or a later one.
     fn submit(&mut self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>);
@@ -40,7 +41,8 @@ pub trait AgreementProgress: Send + Sync + 'static {
     /// Returns the role, the term and the log.
     fn status(&self) -> ServerStatus<'_>;
 
-    /// Returns how many slots the machine has executed. None if it executes requests before they are decided.
+    /// Returns how many log slots the state machine has executed, or None if this protocol executes requests before
+    /// they are decided.
     fn applied(&self) -> Option<u64>;
 
     /// Returns how many of the most recently executed slots may still be undone, or None if the server doesn't know.
@@ -54,14 +56,14 @@ pub trait AgreementProgress: Send + Sync + 'static {
         true
     }
 
-    /// Whether this server is responsible for sending keys to their new shard when the shards change. Return true only
-    /// if the machine has executed nothing that could still be undone.
+    /// Whether this server is responsible for sending keys to their new shard when the shards change. An implementation
+    /// must return false while the state machine has executed anything that could still be undone.
     fn hands_over(&self) -> bool {
         self.orders_requests()
     }
 
-    /// Returns the server to which this server must send its own requests, such as the head of a chain. None if it
-    /// submits them locally.
+    /// Returns where this server has to send the requests that it issues itself, for example to the head of a chain.
+    /// None if it submits them locally.
     fn head(&self) -> Option<NodeId> {
         None
     }
@@ -71,19 +73,21 @@ pub trait AgreementProgress: Send + Sync + 'static {
         false
     }
 
-    /// Returns where to send the reply to a request that the client sent to a different server.
+    /// Returns where this server sends its reply after executing a request that the client had sent to a different
+    /// server.
     fn reply_route(&self) -> ReplyRoute<'_> {
         ReplyRoute::Discarded
     }
 }
 
-/// Where a server sends the reply to a request that the client sent to a different server.
+/// Where a server sends its reply after executing a request that the client had sent to a different server.
 #[derive(Clone, Copy, Debug)]
 pub enum ReplyRoute<'a> {
-    /// Nowhere: the other server replies.
+    /// The reply is dropped, because the server that the client contacted sends its own.
     Discarded,
     /// To the client.
     Client,
-    /// To these proxies. The reply doesn't wait for the disk, because other nodes have stored the decision.
+    /// The reply goes to these proxies. It is sent without waiting for a disk sync, because other nodes have already
+    /// stored the decision.
     Proxies(&'a [NodeId]),
 }

@@ -22,7 +22,7 @@ pub const FOREIGN_SNAPSHOT: Mark = Mark("can't decode a snapshot");
 /// The context of a replica: everything that a [`Context`] offers, and the machine that executes the requests.
 pub struct ReplicaContext<'a, R: Protocol> {
     node: Context<'a, R>,
-    /// The machine: the stored values and the client table.
+    /// The state machine, which holds the stored values and the last response to each client.
     pub machine: &'a mut Machine,
     replies: Vec<Reply>,
 }
@@ -53,8 +53,8 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
         cx.replies
     }
 
-    /// Lets a node that plays several roles, such as proposer and replica, run one of them: calls `act` with a context
-    /// for the role `Q`. Returns the IDs of the requests that were answered during the call.
+    /// Calls `act` with a context for the role `Q`. This is for nodes that combine several roles, such as proposer and
+    /// replica. Returns the IDs of the requests that were answered during the call.
     pub(crate) fn as_role<Q: Protocol<Message = R::Message, Timer = R::Timer>>(
         &mut self,
         act: impl FnOnce(&mut ReplicaContext<'_, Q>),
@@ -92,8 +92,8 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
         self.machine.begin_slot(slot_time, self.node.wall_clock());
     }
 
-    /// Installs a snapshot from another server. Returns false if the machine can't decode it. The replica must then
-    /// ignore the message.
+    /// Installs a snapshot from another server. Returns false if the state machine can't decode the snapshot, in which
+    /// case the caller must ignore the message that carried it.
     #[must_use]
     #[track_caller]
     pub fn install(&mut self, snapshot: &MachineSnapshot) -> bool {
@@ -104,8 +104,8 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
         is_installed
     }
 
-    /// Installs the snapshot from the replica's own disk. Refuses to start, and returns false, if the machine can't
-    /// decode it. The replica must then leave its disk as it is.
+    /// Installs a snapshot from the replica's own disk. If the state machine can't decode the snapshot, the node
+    /// refuses to start and this returns false. The caller must then leave the disk untouched.
     #[must_use]
     #[track_caller]
     pub fn restore(&mut self, snapshot: &MachineSnapshot) -> bool {
@@ -133,7 +133,7 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
         self.replies.push(Reply::Answer(response, SourceLine::caller()));
     }
 
-    /// Redirects a client to another server, if one is known.
+    /// Tells a client to send its request elsewhere. `to` is the server to try, if one is known.
     #[track_caller]
     pub fn redirect(&mut self, id: RequestId, to: Option<NodeId>) {
         self.replies.push(Reply::Redirect {

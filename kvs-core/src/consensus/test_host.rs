@@ -34,7 +34,7 @@ const CLIENT: ClientId = ClientId {
     session: 0,
 };
 
-/// The server's state outside the protocol.
+/// The environment of a protocol under test: its state machine, disk and clock.
 pub(crate) struct TestHost {
     pub(crate) machine: Machine,
     pub(crate) disk: Arc<Disk>,
@@ -66,7 +66,8 @@ impl TestHost {
         }
     }
 
-    /// Runs a step and returns the messages it sends. Panics if a message does not wait for the disk.
+    /// Runs `act` as one step of the protocol, and returns the messages that it sends. Panics if a message is sent
+    /// without waiting for the disk.
     pub(crate) fn step<A: Agreement>(
         &mut self,
         act: impl FnOnce(&mut ReplicaContext<'_, A>),

@@ -20,7 +20,8 @@ pub(super) const OBJECT: ObjectType = ObjectType {
     model: Some(ObjectModel::Counter),
 };
 
-/// Derives the amount of a generated request from its unique number: 1 to 7, negated for every third number.
+/// Returns the amount that a generated `add` request adds, derived from the request's unique `number`. The amount is
+/// between 1 and 7, and is negated if `number` is a multiple of 3.
 fn random_amount(number: u32) -> Value {
     let amount = i64::from(number % 7) + 1;
     let signed = if number.is_multiple_of(3) { -amount } else { amount };

@@ -8,9 +8,11 @@
 //! Implement [`Crdt`] in a file here, and add an entry to [`CRDTS`]. The option, the playground's menu and buttons,
 //! schedules and the search for bugs all use that entry.
 //!
-//! For Rust programs, export the type and its [`Crdt::Update`] in `src/values.rs`. A `KVSServer` keeps one value of the
-//! type under each key and takes typed updates, so an object's *verbs*, the names of its updates, are only for the
-//! playground and for schedules. The only verb that the `kvs` command can send to real processes is `add`.
+//! To make the type available to Rust programs, export it and its [`Crdt::Update`] in `src/values.rs`.
+//!
+//! An object's updates have names, called *verbs*, such as `add`. These are for the playground and for schedules. A
+//! `KVSServer` doesn't use them: it keeps one value of the type under each key and takes typed updates. The only verb
+//! that the `kvs` command can send to real processes is `add`.
 
 mod counter;
 mod registers;
@@ -151,12 +153,12 @@ pub const CRDTS: &[CrdtType] = &[
     },
 ];
 
-/// A built-in type of values that merge.
+/// Describes one of the built-in CRDTs, the value types that replicas can merge.
 #[derive(Clone, Copy, Debug)]
 pub struct CrdtType {
     /// The name that selects this type, as in `values=lww`.
     pub name: &'static str,
-    /// The label of that choice in the playground.
+    /// The label that the playground shows for this type in the option `values`.
     pub label: &'static str,
     /// The name of the Rust type, and a one-sentence description.
     pub menu: MenuEntry,
@@ -173,7 +175,7 @@ pub struct CrdtType {
 }
 
 impl CrdtType {
-    /// Returns the type that keeps a `V` under each key, if there is one.
+    /// Returns the entry of `CRDTS` that stores a `V` under each key, if there is one.
     pub fn for_register<V: Crdt>() -> Option<Self> {
         CRDTS
             .iter()
@@ -201,7 +203,7 @@ impl PartialEq for CrdtType {
     }
 }
 
-/// The names and labels of all types.
+/// The name and label of each built-in CRDT, as choices for the option `values`.
 const CHOICES: [(&str, &str); CRDTS.len()] = {
     let mut choices = [("", ""); CRDTS.len()];
     // A constant can't use an iterator.

@@ -83,10 +83,11 @@ pub enum LwwContent {
 /// The tombstone of a deleted key, so that older values do not reappear. Demers et al. 1987, section 2.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct DeathCertificate {
-    /// When the certificate was last activated. Reactivating it does not change the timestamp of the deletion.
+    /// When the certificate was created or last awakened. Its expiry is counted from this time, which is separate from
+    /// the timestamp of the deletion.
     pub activated: Time,
-    /// The replicas that keep a dormant copy after all others have dropped the certificate. None: all replicas keep it
-    /// forever.
+    /// The replicas that keep a dormant copy after all others have dropped the certificate. If this is None, the
+    /// certificate never expires.
     pub retained_by: Option<Arc<[NodeId]>>,
 }
 

@@ -58,7 +58,8 @@ impl EpidemicGossip {
         cx.send(from, Message::DigestReply { items, want });
     }
 
-    /// Merges the values that differ, and sends the requested ones.
+    /// Handles the reply to our digest: merges the peer's `items`, and sends back the values that the peer asked for in
+    /// `want`.
     pub(super) fn on_digest_reply(
         &mut self,
         from: NodeId,
@@ -67,8 +68,8 @@ impl EpidemicGossip {
         store: &mut LatticeKVSCore,
         cx: &mut Cx<'_>,
     ) {
-        // Read the requested values before merging. If they are not a lattice, the merge would overwrite them, and the
-        // sender would get its own values back.
+        // Read the requested values before merging. If the value type is not a lattice, the merge could overwrite them,
+        // and the peer would just get its own values back.
         let wanted: Arc<[Item]> = match (want, &self.updates) {
             (Want::Keys(keys), _) => keys.iter().filter_map(|key| Item::from_store(key, store)).collect(),
             (Want::Beyond(applied), Some(updates)) => updates.not_covered_by(applied),
@@ -87,7 +88,8 @@ struct StoreDifference {
     items: Arc<[Item]>,
     /// The values to request from the peer.
     want: Want,
-    /// The number of keys that `want` asks for. If it asks for updates instead: 1 if any are missing, and otherwise 0.
+    /// How much `want` asks for. For `Want::Keys`, this is the number of keys. For `Want::Beyond`, it is 1 if this
+    /// replica lacks any of the peer's updates, and 0 otherwise.
     wanted_count: usize,
 }
 

@@ -1,10 +1,11 @@
 //! Causal delivery: a replica applies an update only after the updates it depends on.
 //!
-//! Each write is an *update* with an ID (a [`Dot`]: the replica that took the write, and a number that it counts up)
-//! and its *dependencies*: all updates that this replica had applied before. A replica applies an update when it is the
-//! next one of its origin and all dependencies are applied; until then the update waits. Rumors and mail can deliver
-//! updates out of order. Anti-entropy exchanges logs and fills the gaps. After Ladin et al., *Providing high
-//! availability using lazy replication*, 1992.
+//! Each write is an *update*. Its ID is a [`Dot`], made of its *origin* (the replica that accepted the write) and a
+//! sequence number. Its *dependencies* are all updates that the origin had applied before. A replica holds an update
+//! back until it has applied the update's dependencies and all earlier updates from the same origin.
+//!
+//! Rumors and mail can deliver updates out of order. Anti-entropy exchanges logs and fills the gaps. After Ladin et
+//! al., *Providing high availability using lazy replication*, 1992.
 //!
 //! **Guarantee**: a replica that has applied an update has also applied its dependencies. For causal consistency with
 //! convergence, clients also send the updates they have seen, and servers delay a request until they have applied
@@ -26,7 +27,7 @@ use crate::storage::LatticeKVSCore;
 /// The updates that a replica has applied, and the ones that still wait for their dependencies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Updates {
-    /// How many updates of each origin are applied.
+    /// For each replica, how many of the updates that originated there have been applied here.
     applied: VectorClock,
     /// All applied updates, kept so that they can be sent to replicas that lack them.
     log: SortedMap<Dot, Item>,
@@ -38,7 +39,7 @@ pub struct Updates {
 }
 
 impl Updates {
-    /// Returns how many updates of each origin are applied.
+    /// Returns, for each replica, how many of the updates that originated there have been applied here.
     pub fn applied(&self) -> &VectorClock {
         &self.applied
     }
@@ -96,7 +97,8 @@ impl Updates {
         self.hot.keys().filter_map(|dot| self.log.get(dot)).cloned().collect()
     }
 
-    /// Replaces the misses of a rumor with the result of `next`. If that is None, stops the rumor and returns true.
+    /// Updates a rumor's miss count (how often it was sent needlessly) by applying `next` to it. If `next` returns
+    /// None, stops spreading the rumor and returns true.
     pub(super) fn update_misses(&mut self, dot: Dot, next: impl FnOnce(u32) -> Option<u32>) -> bool {
         let Some(misses) = self.hot.get_mut(&dot) else {
             return false;
@@ -120,7 +122,8 @@ impl Updates {
         !is_known
     }
 
-    /// Removes a waiting update that is the next one of its origin, and whose dependencies are applied.
+    /// Removes and returns a waiting update that can be applied now: its dependencies and all earlier updates from the
+    /// same replica have been applied.
     fn take_ready<R: Protocol>(&mut self, cx: &mut Context<'_, R>) -> Option<(Dot, Item)> {
         for (dot, item) in &self.waiting {
             if dot.count != self.applied.get(dot.replica) + 1 {

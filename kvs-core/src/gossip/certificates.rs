@@ -5,7 +5,8 @@
 //! certificate awakens: it spreads again as if it were new. It keeps its old timestamp, so writes made after the
 //! deletion survive.
 //!
-//! Limit: a replica that was disconnected for longer than both periods together can resurrect a deleted value.
+//! Limitation: a replica that stays disconnected until even the dormant copies have expired can resurrect a deleted
+//! value.
 //!
 //! This file has the options for expiry, and the methods of [`EpidemicGossip`] that implement it.
 
@@ -70,18 +71,18 @@ impl Certificates {
         Span::from_us(self.age.as_us() / SWEEPS_PER_AGE).max(INTERVAL_MIN)
     }
 
-    /// Returns how long a deletion is protected after its certificate was last activated.
+    /// Returns how long a certificate survives after its last activation, including the time that it is kept dormant.
     pub fn lifetime(&self) -> Span {
         self.age + self.dormant_age
     }
 }
 
-/// A certificate was dropped or became dormant.
+/// Logged when a death certificate expires, and is either dropped or kept as a dormant copy.
 pub const DROPPED: Mark = Mark("tombstone expired");
-/// A dormant certificate was awakened by an older value.
+/// Logged when an old value of a deleted key arrives, which makes the key's dormant death certificate spread again.
 pub const AWAKENED: Mark = Mark("dormant tombstone awakened");
 
-/// The dormant death certificates of a replica.
+/// The expired death certificates that a replica still keeps in case an old value of a deleted key shows up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Dormant(SortedMap<Key, LastWriteWins>);
@@ -99,8 +100,9 @@ impl Dormant {
 }
 
 impl EpidemicGossip {
-    /// Draws the retention sites for a key that is deleted here: this replica, which certainly has the certificate, and
-    /// random others. None if certificates never expire.
+    /// Chooses the replicas that will keep a dormant copy of a new death certificate after it expires. These are this
+    /// replica, which is sure to have the certificate, and randomly chosen others. Returns None if certificates never
+    /// expire.
     pub fn draw_retention_sites(&self, cx: &mut Cx<'_>) -> Option<Vec<NodeId>> {
         if !self.config.certificates.is_limited() {
             return None;
@@ -118,8 +120,8 @@ impl EpidemicGossip {
         Some(sites)
     }
 
-    /// Awakens the dormant certificate of a key if `item` is older than the deletion, which shows that some replica has
-    /// missed it. Returns true in that case, and the item must then not be merged.
+    /// Reactivates a key's dormant death certificate if `item` is older than the deletion, which shows that some
+    /// replica has missed the deletion. Returns true in that case, and the caller must then not merge the item.
     pub(super) fn awaken_against<R: Protocol>(
         &mut self,
         item: &Item,
@@ -177,8 +179,9 @@ impl EpidemicGossip {
         });
     }
 
-    /// Adapts a value that another shard has handed over. If it is a death certificate that can expire, its lifetime
-    /// restarts, and the replicas of this shard become its retention sites. Other values are returned unchanged.
+    /// Prepares a value that another shard has handed over. If it is a death certificate that can expire, its lifetime
+    /// restarts, and all replicas of this shard are assigned to keep a dormant copy afterward. Other values are
+    /// returned unchanged.
     pub(crate) fn renew_certificate<R: Protocol>(&self, stored: StoredCrdt, cx: &Context<'_, R>) -> StoredCrdt {
         let Some(lww) = stored.get::<LastWriteWins>() else {
             return stored;
@@ -209,7 +212,8 @@ impl EpidemicGossip {
         certificate.retained_by.is_some() && now.since(certificate.activated) >= self.config.certificates.age
     }
 
-    /// Drops expired certificates. A retention site keeps them as dormant until they expire there too.
+    /// Removes expired death certificates from the store. If this replica is one of a certificate's retention sites, it
+    /// keeps a dormant copy until `dormant_age` has passed too.
     pub(super) fn on_certificate_sweep(&mut self, store: &mut LatticeKVSCore, cx: &mut Cx<'_>) {
         cx.set_timer(Timer::DcSweep, self.config.certificates.sweep_interval());
         let now = cx.wall_clock();

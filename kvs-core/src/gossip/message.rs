@@ -25,12 +25,12 @@ pub enum Message {
     },
     /// All rumors that the sender spreads.
     Rumor {
-        /// The sender's round.
+        /// The number of the sender's current gossip round.
         round: u32,
         /// The rumors.
         items: Arc<[Item]>,
     },
-    /// The feedback on the rumors received.
+    /// The reply to `Rumor`, which says for each rumor whether it was new.
     RumorAck {
         /// The round in which the rumors were sent.
         round: u32,
@@ -42,7 +42,8 @@ pub enum Message {
         /// The fingerprints.
         digest: Digest,
     },
-    /// The reply to `Digest`: the values that differ, and a request for the receiver's.
+    /// The reply to `Digest`. It carries the sender's values for whatever differs, and asks for the receiver's values
+    /// in return.
     DigestReply {
         /// Values that the receiver lacks, or that differ from its own.
         items: Arc<[Item]>,
@@ -51,7 +52,7 @@ pub enum Message {
     },
     /// Ends anti-entropy: the requested values.
     MissingData {
-        /// The items.
+        /// The values that the `DigestReply` asked for.
         items: Arc<[Item]>,
     },
 }
@@ -187,7 +188,8 @@ fn write_items(f: &mut fmt::Formatter<'_>, items: &[Item]) -> fmt::Result {
 pub struct Item {
     /// The key, and the rumor or the causal update that the value belongs to, if any.
     pub id: RumorId,
-    /// The sender's value for the key. With causal delivery, the value at the replica that took the write.
+    /// The sender's value for the key. With causal delivery, this is instead the value right after the write, at the
+    /// replica that accepted it.
     pub value: StoredCrdt,
     /// With causal delivery: the updates that must be applied before this one.
     pub deps: Option<Arc<VectorClock>>,
@@ -239,7 +241,8 @@ pub struct Heard {
 pub enum Digest {
     /// A fingerprint of each value, sorted by key.
     Keys(Arc<[(Key, u64)]>),
-    /// How many updates of each origin are applied, with [`Delivery::Causal`](super::Delivery::Causal).
+    /// For each replica, how many of the updates that originated there have been applied. Used with
+    /// [`Delivery::Causal`](super::Delivery::Causal).
     Updates(VectorClock),
 }
 

@@ -109,8 +109,9 @@ impl EpidemicGossip {
         self.updates.as_deref()
     }
 
-    /// Returns the fields for the server's status display. With [`Delivery::Causal`], that is the vector clock: how
-    /// many updates of each replica are applied, summed over its incarnations.
+    /// Returns the fields for the server's status display. With [`Delivery::Causal`], the only field is the vector
+    /// clock: how many updates from each replica have been applied, added up across that replica's restarts. Otherwise,
+    /// there are no fields.
     pub(crate) fn fields(&self) -> Vec<Field> {
         let Some(updates) = self.updates() else {
             return Vec::new();
@@ -237,8 +238,10 @@ impl EpidemicGossip {
         }
     }
 
-    /// Merges values into the store. New ones become rumors for the next round. This sends no message and sets no
-    /// timer, so it works with the context of any protocol, such as that of sharding during a handoff.
+    /// Merges values into the store. Those that are new are spread as rumors in the next round.
+    ///
+    /// This sends no messages and sets no timers, so other protocols can call it with their own context, as sharding
+    /// does during a handoff.
     pub fn merge<R: Protocol>(&mut self, items: &[Item], store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) {
         for item in items {
             self.apply_item(item, store, cx);

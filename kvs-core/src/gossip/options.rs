@@ -7,7 +7,7 @@ use kvs_process::time::Span;
 
 use super::certificates::Certificates;
 
-// The settings that an option can require in order to have an effect.
+// Conditions for `only_with`: an option that names one of these has an effect only if the condition holds.
 const RUMORS: &[Condition] = &[Condition::Is("rumors", "on")];
 const COUNTER: &[Condition] = &[Condition::Is("rumors", "on"), Condition::Is("cooling", "counter")];
 const COIN: &[Condition] = &[Condition::Is("rumors", "on"), Condition::Is("cooling", "coin")];

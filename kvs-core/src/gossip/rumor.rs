@@ -36,11 +36,11 @@ impl RumorId {
     }
 }
 
-/// The state of the newest rumor about a key. Later states compare greater: a rumor goes cold, or a higher version
-/// replaces it.
+/// The state of the newest rumor about a key. States are ordered by time: a higher version is greater, and within one
+/// version, a removed rumor is greater than one that is still spreading.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rumor {
-    /// The number of the key's changes at this replica.
+    /// How many times the key has changed at this replica.
     pub version: u32,
     /// Whether the replica has stopped spreading it.
     pub is_removed: bool,
@@ -49,9 +49,9 @@ pub struct Rumor {
 /// The newest rumor about each key, identified by `(key, version)`. A rumor holds no value: that is read from the
 /// replica's store whenever the rumor is sent.
 ///
-/// The map has the hot rumors ("infective" in the paper), each with its number of misses. A rumor that goes cold
-/// ("removed") leaves a tombstone, so it never spreads from here again. The version is part of the ID so that a later
-/// change of the same key can still spread.
+/// The map holds the rumors that are still being spread ("infective" in Demers et al.), each with a count of how often
+/// it was sent needlessly. A rumor that goes cold ("removed") leaves a tombstone, so this replica never spreads it
+/// again. The version is part of the ID so that a later change of the same key can still spread.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub struct Rumors(MapUnionWithTombstones<(Key, u32), LwwWrapper<u32>>);
@@ -104,8 +104,9 @@ impl Rumors {
         }
     }
 
-    /// Replaces the misses of a rumor with the result of `next`. If that is None, stops the rumor and returns true.
-    /// Ignores a rumor that is already cold or was replaced by a newer one.
+    /// Updates a rumor's miss count (how often it was sent needlessly) by applying `next` to it. If `next` returns
+    /// None, stops spreading the rumor and returns true. Does nothing if the rumor was already stopped or replaced by a
+    /// newer one.
     fn update_misses(&mut self, id: &RumorId, next: impl FnOnce(u32) -> Option<u32>) -> bool {
         let id = (id.key.clone(), id.version);
         let Some(LwwWrapper(misses)) = self.0.map().get(&id) else {
@@ -122,7 +123,7 @@ impl Rumors {
 }
 
 impl EpidemicGossip {
-    /// Starts the next round, and sends all hot rumors to random peers.
+    /// Starts the next gossip round, and sends every rumor that is still being spread to random peers.
     pub(super) fn on_gossip_tick(&mut self, store: &LatticeKVSCore, cx: &mut Cx<'_>) {
         cx.set_timer(Timer::GossipTick, self.config.gossip_interval);
         self.round = self.round.wrapping_add(1);
@@ -144,7 +145,8 @@ impl EpidemicGossip {
             cx.send(peer, rumor);
         });
 
-        // Without feedback, each contact counts as a miss right away.
+        // In blind mode, peers don't report whether a rumor was new to them, so every send immediately counts toward
+        // stopping the rumor.
         if self.config.contacts == Contacts::Blind {
             for _ in 0..self.fanout() {
                 for item in items.iter() {
@@ -177,7 +179,8 @@ impl EpidemicGossip {
         items
     }
 
-    /// Applies rumors. With [`Contacts::Feedback`], replies which of them were new.
+    /// Applies the rumors that a peer has sent. With [`Contacts::Feedback`], also tells the peer which of them were
+    /// new.
     pub(super) fn on_rumor(
         &mut self,
         from: NodeId,
@@ -218,7 +221,8 @@ impl EpidemicGossip {
         }
     }
 
-    /// Handles a peer's feedback. If the peer needed a rumor, its misses are reset. Otherwise it gets another miss.
+    /// Handles a peer's feedback on our rumors. A rumor that the peer already knew counts as a miss, which may stop it
+    /// from spreading. A rumor that was new to the peer has its miss count reset.
     pub(super) fn on_rumor_ack(&mut self, heard: &[Heard], cx: &mut Cx<'_>) {
         for Heard { id, needed } in heard {
             if *needed {
@@ -229,7 +233,7 @@ impl EpidemicGossip {
         }
     }
 
-    /// Records a miss, which may make the rumor go cold.
+    /// Records that a rumor was sent needlessly (a miss), which may make this replica stop spreading it.
     fn count_miss(&mut self, id: &RumorId, cx: &mut Cx<'_>) {
         let GossipConfig {
             cooling,
@@ -249,7 +253,8 @@ impl EpidemicGossip {
         }
     }
 
-    /// Updates the misses of a rumor, whether it is about a causal update or a key. Returns true if it went cold.
+    /// Applies `next` to a rumor's miss count, which is kept in `updates` with causal delivery and in `rumors`
+    /// otherwise. Returns true if this stopped the rumor.
     fn update_misses(&mut self, id: &RumorId, next: impl FnOnce(u32) -> Option<u32>) -> bool {
         match (&mut self.updates, id.dot) {
             (Some(updates), Some(dot)) => updates.update_misses(dot, next),

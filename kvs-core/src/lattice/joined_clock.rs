@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::{Merge, VectorClock};
 
 /// A value with a vector clock. Of two concurrent values, the one with the lexicographically greater clock wins, but it
-/// gets the join of both clocks. **Not a lattice**: the clock then claims that the value includes writes that it does
-/// not.
+/// gets the join of both clocks. **Not a lattice**: the joined clock covers writes that the winning value doesn't
+/// actually include.
 ///
 /// Example: p has the clock {a: 1}, q has {b: 5} and r has {a: 1, b: 3, c: 1}, so r has overwritten p. Merging in the
 /// order p, q, r gives p, but p, r, q gives r. Both have the clock {a: 1, b: 5, c: 1}, so the replicas can't detect the

@@ -46,8 +46,8 @@ impl<T: Ord + Clone> Merge for Lww<T> {
 /// Last arrival wins: each merge overwrites the value. **Not a lattice**: the result depends on the order of arrival,
 /// so replicas can diverge permanently.
 ///
-/// This is correct for a single copy, which has only one order. Included among the replicated values to show this
-/// mistake.
+/// This is correct if there is only one copy, because there is then only one order of arrival. It is offered as a
+/// replicated value type to show what goes wrong with several copies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct LwwWrapper<T>(pub T);

@@ -35,7 +35,8 @@ impl<K: Ord + Clone, V: Merge + Clone> Merge for MapUnion<K, V> {
 /// A map of lattices from which keys can be removed **permanently**: a key that was removed on any replica never comes
 /// back.
 ///
-/// To write a key again after it was deleted, each write needs its own ID, as in [`MvRegister`](super::MvRegister).
+/// If a key has to be writable again after a delete, give each write its own ID instead, as
+/// [`MvRegister`](super::MvRegister) does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MapUnionWithTombstones<K: Ord, V> {
     map: MapUnion<K, V>,
@@ -72,7 +73,8 @@ impl<K: Ord + Clone, V: Merge + Clone> MapUnionWithTombstones<K, V> {
         self.tombstones.insert(key)
     }
 
-    /// Drops a key or its tombstone, to free memory. That is safe only if no later merge or insert has the key.
+    /// Drops a key or its tombstone, to free memory. This is only safe if the key never appears in a later merge or
+    /// insert.
     pub fn forget(&mut self, key: &K) {
         self.map.0.remove(key);
         self.tombstones.remove(key);

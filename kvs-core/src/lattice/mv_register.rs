@@ -15,16 +15,17 @@ use super::{Dot, MapUnion, Max, Merge, ReplicaId, VectorClock};
 /// combines the optimized observed-remove set of Bieniusa et al. 2012 with the dotted version vectors of Preguiça et
 /// al. 2010.
 ///
-/// A client runs one operation at a time, so each of its writes replaces all its earlier ones, on any replica. The
-/// context that the client has read can't express this: if it covers the second write of a replica, it also covers the
-/// first one, which may be another client's. That is why the register also tracks request IDs.
+/// The register also tracks request IDs, so that each write replaces all earlier writes of the same client, on any
+/// replica. (A client runs one operation at a time, so its writes are never concurrent.) A vector clock can't express
+/// this: a clock that covers a replica's second write also covers its first, which may be another client's.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MvRegister<T> {
     /// The current values, by the ID that the writing replica assigned.
     versions: SortedMap<Dot, Sibling<T>>,
     /// All writes seen so far. A write that is covered here but is missing from `versions` has been replaced.
     context: VectorClock,
-    /// For each sender, the first request whose write may still be valid. All its earlier writes have been replaced.
+    /// For each client, the ID of its oldest request whose write may still be current. All of that client's earlier
+    /// writes have been replaced.
     standing: MapUnion<Sender, Max<RequestId>>,
 }
 
@@ -95,7 +96,7 @@ impl<T: Clone> MvRegister<T> {
         &self.context
     }
 
-    /// Marks all writes that the sender of a request made before that request as replaced.
+    /// Marks as replaced every write that the same client made before the request `id`.
     fn replace_writes_before(&mut self, id: RequestId) {
         let first_valid = self.standing.0.entry(id.client.sender()).or_insert(Max(id));
         first_valid.merge(&Max(id));
@@ -131,8 +132,8 @@ impl<T: Clone + PartialEq> Merge for MvRegister<T> {
         let standing_changed = self.standing.merge(&other.standing);
         self.drop_replaced();
 
-        // An added value always changes the context. If nothing was added, values can only have been removed, which
-        // shows in their number.
+        // There is no need to compare the values themselves. Adding a value always changes the context, and if none was
+        // added, any removal changes their count.
         context_changed || standing_changed || self.versions.len() != old_len
     }
 }

@@ -61,7 +61,7 @@ pub fn checks_dependencies(config: &ClusterConfig) -> bool {
     config.causality_tracking() == Some(CausalityTracking::Dependencies) && config.sites() > 1
 }
 
-/// Creates a server that executes requests in the order on which a protocol agrees.
+/// Creates a server that uses the consensus protocol `agreement` to order requests before executing them.
 pub fn replicated_log<A: Agreement>(
     config: &ClusterConfig,
     me: NodeId,

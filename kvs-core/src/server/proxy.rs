@@ -1,8 +1,9 @@
 //! The proxy in front of the shards: forwards each request to the shard that owns its key, and returns the reply.
 //!
-//! A retry must reach the same server as the first copy, because only that server knows whether it has executed the
-//! request. So the proxy routes by the shard map of the request's epoch, and the client moves on to a newer epoch only
-//! after that server's refusal. The proxy thus needs no disk.
+//! A retry must reach the same server as the original request, because only that server knows whether it has executed
+//! the request. So the proxy routes each request by the shard map of the epoch that the request names, and the client
+//! switches to a newer epoch only after that server has refused it. As a result, the proxy doesn't need to keep
+//! anything on disk.
 //!
 //! **Limit**: there is one proxy. No request is served while it is down.
 
@@ -26,7 +27,7 @@ pub(super) struct ShardProxy {
     /// What is hashed to find the shard of a key.
     #[serde(skip)]
     hashed: HashInput,
-    /// The number of sites. Each shard starts with one replica at each site.
+    /// The number of sites (data centers). Each shard starts with one replica at each site.
     #[serde(skip)]
     sites: u32,
     /// The known shard maps. Never empty: it starts with the map of epoch 1.
@@ -111,7 +112,8 @@ impl ShardProxy {
         }
     }
 
-    /// Returns the parts of a request, each with its server. None if the shard map of its epoch is unknown.
+    /// Splits a request by shard, and pairs each piece with the server to send it to. Returns None if the proxy doesn't
+    /// have the shard map for the request's epoch.
     fn route(&self, request: &Arc<Request>, me: NodeId) -> Option<Vec<(NodeId, Arc<Request>)>> {
         let map = self.map_of(request.epoch)?;
         // Clients are numbered right after the proxy, and are assigned to the sites round-robin.
@@ -126,8 +128,8 @@ impl ShardProxy {
         Some(parts)
     }
 
-    /// Passes a server's refusal on to the client, if it guarantees that the client's latest attempt will never be
-    /// executed there. The refusal covers all attempts up to `epoch`.
+    /// Handles a `WrongShard` message, in which the server `from` refuses every attempt of the request `id` up to
+    /// `epoch`. The refusal is passed on to the client only if it covers the client's latest attempt.
     fn on_wrong_shard(
         &mut self,
         from: NodeId,

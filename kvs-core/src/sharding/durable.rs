@@ -20,7 +20,7 @@ use super::{Forwarded, Sharding};
 pub struct Durable {
     /// The epoch of the shard map that the server has entered.
     epoch: u32,
-    /// The views of all known shard maps.
+    /// All versions of the shard map that the server knows.
     known: Vec<Arc<ShardView>>,
     waiting_for: SortedSet<ShardName>,
     unacknowledged: Vec<NodeId>,
@@ -59,8 +59,8 @@ impl Sharding {
         }
     }
 
-    /// Restores the state after a crash. Without a journal, the values are gone, so the server asks for all handoffs of
-    /// this view again.
+    /// Restores the state after a crash. A server without a journal has lost its values, so it will ask the previous
+    /// owners to hand over their keys again.
     pub fn recover(&mut self, durable: Durable, has_journal: bool) {
         self.forwarded = durable.forwarded;
         self.learn_views(&durable.known);

@@ -23,7 +23,7 @@ use super::{Cx, GAVE_AWAY, HANDED_OVER, HostState, Ownership, STRAY, Sharding};
 use crate::gossip;
 use crate::storage::Entries;
 
-/// With [`HandoffEnds::AfterRetries`]: how often a handoff is sent before the server gives up.
+/// How many times a server sends a handoff before it gives up. Only applies with [`HandoffEnds::AfterRetries`].
 const TRIES_MAX: u32 = 3;
 
 /// What a server does about handoffs that it has not received yet.
@@ -59,8 +59,8 @@ impl Sharding {
 
     /// Sends a handoff to each server that hasn't acknowledged one. Returns true if it gave up on any of them instead.
     ///
-    /// That only happens with [`HandoffEnds::AfterRetries`], which is unsafe on purpose: the receiver then counts as
-    /// having the keys, so they can get lost.
+    /// A server only gives up with [`HandoffEnds::AfterRetries`], which is unsafe on purpose: the server then assumes
+    /// that the receiver has the keys, so they can get lost.
     fn send_unacknowledged(&mut self, cx: &mut Cx<'_>) -> bool {
         let mut has_given_up = false;
         let receivers: Vec<NodeId> = self
@@ -109,7 +109,8 @@ impl Sharding {
         cx: &mut Cx<'_>,
     ) {
         if epoch > self.epoch() {
-            // The sender will resend the handoff. By then this server may have entered that view.
+            // This server hasn't reached the handoff's epoch yet, so ignore the keys for now. The sender will resend
+            // them.
             self.ask_if_newer(from, epoch, cx);
             return;
         }
@@ -170,7 +171,8 @@ impl Sharding {
         if epoch != self.epoch() || !is_expected {
             return;
         }
-        // If keys were added or changed after the handoff was sent, it must be sent again.
+        // A different digest means that keys were added or changed after the handoff was sent. Ignore the
+        // acknowledgment, so that the handoff is sent again.
         if acknowledged_digest != digest(&self.parcels_for(from)) {
             return;
         }
@@ -192,8 +194,8 @@ impl Sharding {
         if epoch == self.epoch() {
             cx.durably().send_common(from, self.handoff_to(from));
         } else if epoch < self.epoch() {
-            // This server is past that view, so it has finished its handoff to the requester's shard. Send an empty
-            // one, so that the requester stops waiting.
+            // This server has moved on to a later epoch, so it has already finished its handoff to the requester's
+            // shard. Send an empty handoff, so that the requester stops waiting.
             let before = self.map_of(epoch.saturating_sub(1));
             let shard = before
                 .and_then(|map| map.view().shard_of(self.me))
@@ -223,15 +225,16 @@ impl Sharding {
         }
 
         let (mine, strays): (Vec<gossip::Item>, Vec<_>) = message.items().iter().cloned().partition(is_mine);
-        // If a newer view is pending, forward only direct mail, which is sent once. Other gossip repeats, and would
-        // keep starting new handoffs, so this server could never enter that view.
+        // A server can only enter a newer view once its handoffs are done, and forwarding other shards' keys starts new
+        // handoffs. So while a newer view is pending, forward only direct mail, which is sent once. Other gossip
+        // repeats, and could hold the server back forever.
         let has_pending_view = self.newest_map().view().epoch > self.epoch();
         if !has_pending_view || matches!(message, gossip::Message::Mail { .. }) {
             self.forward_strays(&strays, cx);
         }
 
-        // Rumors and anti-entropy make sense only within a shard. From other servers, only the values are accepted, as
-        // direct mail, which gets no reply.
+        // Rumors and anti-entropy make sense only within a shard. If the sender is outside this shard, keep just the
+        // values and treat them as direct mail, which gets no reply.
         let items: Arc<[gossip::Item]> = mine.into();
         if is_member {
             Some(message.with_items(items))
@@ -272,7 +275,8 @@ impl Sharding {
         self.parcels(|key| self.map.owns(node, key))
     }
 
-    /// Packs the leaving keys for which `is_wanted` returns true.
+    /// Packs the keys that wait to be handed over, with their values. Only includes keys for which `is_wanted` returns
+    /// true.
     pub(super) fn parcels<C: FromIterator<(Key, Parcel)>>(&self, is_wanted: impl Fn(&Key) -> bool) -> C {
         let pack = |key: Key| self.leaving.pack(&key).map(|parcel| (key, parcel));
         self.leaving()
@@ -297,7 +301,8 @@ impl Sharding {
     }
 }
 
-/// Returns a hash of the keys and values in a handoff, by which an acknowledgment says what it covers.
+/// Returns a hash of the keys and values in a handoff. An acknowledgment includes this hash to say exactly which data
+/// has arrived.
 pub fn digest(parcels: &[(Key, Parcel)]) -> u64 {
     xxh64(&to_bytes(&parcels), 0)
 }

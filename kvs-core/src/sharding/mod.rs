@@ -4,11 +4,11 @@
 //! it the events of sharding ([`step`](Sharding::step)), and keeps its state on disk ([`durable`](Sharding::durable)).
 //!
 //! Each version of the shard map is a *view*, numbered by its epoch. A server goes through all views in order:
-//! - When a server enters a view, it sends all keys that it keeps but no longer owns to their new owners. This is a
-//!   *handoff*. The server keeps its copy until the new owners have acknowledged it.
-//! - It waits for a handoff from each shard that owned some of its new keys before.
-//! - It enters the next view when these handoffs have arrived and at least one server of each receiving shard has
-//!   acknowledged the keys that it was sent.
+//! - When a server enters a view, it sends the keys that it no longer owns to their new owners. This is a *handoff*.
+//!   The server keeps its copy until the new owners have acknowledged the handoff.
+//! - The server waits for a handoff from each shard from which it takes over keys.
+//! - The server enters the next view once all incoming handoffs have arrived, and at least one server of each receiving
+//!   shard has acknowledged the outgoing ones.
 //!
 //! A new owner serves a key only after it has received the handoff. So **the handoff is the fence**: without
 //! replication, two servers never serve the same key at the same time. A server that sees a higher epoch in a message
@@ -17,7 +17,7 @@
 //! **Guarantee**: a view change never loses or duplicates a key, even if messages are lost, delayed or duplicated and
 //! links are cut.
 //!
-//! If the servers of each shard agree on an order, keys move through their logs instead: see
+//! Shards whose servers share a replicated log don't use these handoffs. They move keys through their logs: see
 //! [`Group`](crate::storage::Group).
 //!
 //! **Limits**: data that only a crashed server had is not restored. If all servers of a shard are gone forever, view
@@ -92,7 +92,7 @@ pub struct Forwarded {
 pub struct HostState<'a> {
     entries: &'a mut Entries,
     gossip: Option<&'a mut EpidemicGossip>,
-    /// Whether something has changed that must survive a crash. Then the server writes it to disk in the same step.
+    /// Whether something has changed that must survive a crash. If so, the server writes a checkpoint in the same step.
     pub needs_checkpoint: bool,
 }
 
@@ -126,9 +126,10 @@ pub struct Sharding {
     waiting_for: SortedSet<ShardName>,
     /// The servers that have not acknowledged their handoff, and how often it was sent to each.
     unacknowledged: SortedMap<NodeId, u32>,
-    /// The keys that this server keeps but does not own.
+    /// The keys that this server doesn't own, but keeps until they have been handed over to their owners.
     leaving: Entries,
-    /// The shards that were declared lost, each with the last epoch to which this applies.
+    /// The shards that an administrator has declared gone for good, each with the last epoch in which it counts as
+    /// lost.
     lost: SortedMap<ShardName, u32>,
     /// Whether the values are CRDTs, so that a late or repeated handoff can be merged without overwriting newer writes.
     #[serde(skip)]
@@ -137,8 +138,8 @@ pub struct Sharding {
     forwarded: SortedMap<ClientId, Forwarded>,
 }
 
-/// Sharding sends only the messages that all stores have in common, so it never uses its `Message` type. That is the
-/// server's own type only because [`Context::part`] needs one that converts into it.
+/// The `Message` type is unused, because sharding sends only the messages that all stores have in common. It is set to
+/// the server's message type because [`Context::part`] needs a type that converts into the server's.
 impl Protocol for Sharding {
     type Message = gossip::Message;
     type Timer = Timer;
@@ -192,7 +193,8 @@ impl Sharding {
         }
     }
 
-    /// Handles a message. Returns the forwarded request that the message refuses for good, if any.
+    /// Handles a message. If the message is another server's final refusal of a request that this server forwarded,
+    /// returns that request.
     fn on_message(
         &mut self,
         from: NodeId,
@@ -245,7 +247,7 @@ impl Sharding {
         self.waiting_for.iter()
     }
 
-    /// Returns the keys that this server keeps but does not own.
+    /// Returns the keys that this server doesn't own, but keeps until they have been handed over.
     pub fn leaving(&self) -> StorageRef<'_> {
         self.leaving.as_storage()
     }
@@ -310,7 +312,8 @@ impl Sharding {
         self.waiting_for.is_empty() && self.map.view().shards.iter().all(|shard| self.is_handoff_done(shard))
     }
 
-    /// Whether at least one other server of `shard` has acknowledged this server's handoff, or none has to.
+    /// Whether this server's handoff to `shard` is done: at least one of the shard's servers has acknowledged it, or no
+    /// acknowledgment is needed.
     fn is_handoff_done(&self, shard: &Shard) -> bool {
         if self.is_lost(&shard.name, self.epoch()) {
             return true;

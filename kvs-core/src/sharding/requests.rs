@@ -1,9 +1,9 @@
 //! How [`Sharding`] decides whether a server executes a request, lets it wait for a handoff, forwards it or refuses it.
 //!
-//! A client may send several *copies* of a request, each with the epoch of the shard map that it used. Only the server
-//! that has executed a request recognizes its retries, so two servers must never both execute a copy. Therefore a
-//! forwarding server sends all copies to the same owner, and a refusal promises that no copy up to some epoch will ever
-//! be executed here.
+//! A client may send several *copies* of a request, each with the epoch of the shard map that it used. A server only
+//! recognizes a retry if it has executed the request itself, so copies must never be executed on two different servers.
+//! Two rules ensure this. A server forwards all copies to the same owner. And a server that refuses a request promises
+//! never to execute a copy from a given epoch or earlier.
 
 use alloc::sync::Arc;
 
@@ -87,7 +87,8 @@ impl Sharding {
 
     /// Whether this server forwards a request that isn't for its own keys. Otherwise it refuses the request.
     fn may_forward(&self, request: &Request, source: RequestSource) -> bool {
-        // A read of several keys may have no single owner. After a refusal, its client divides it among the shards.
+        // A read of several keys is never forwarded, because the keys may have different owners. When it is refused,
+        // the client splits it up by shard.
         self.options.misrouted == Misrouted::Forwarded && source == RequestSource::Client && !request.op.is_splittable()
     }
 
@@ -158,8 +159,8 @@ impl Sharding {
 
         let keys = request.op.keys();
         let is_responsible = if self.may_forward(request, source) {
-            // All copies of the request come through this server, so it would know if one had been forwarded. The epoch
-            // doesn't matter.
+            // All copies of the request come through this server, so no other server can have executed it unless this
+            // one has forwarded it. The epoch doesn't matter.
             self.find_forwarded(request.id).is_none()
         } else {
             // If a key has had another owner since the request's epoch, that server may have executed a copy.
@@ -174,7 +175,8 @@ impl Sharding {
         let waits = if matches!(request.op, KVSOperation::GetAll) {
             !self.waiting_for.is_empty()
         } else if self.can_merge && request.op.is_write() {
-            // Values that can be merged may be written before the handoff arrives. They are merged with it later.
+            // If values can be merged, a write needn't wait for the handoff. The old value is merged in when it
+            // arrives.
             false
         } else {
             any_key_is(Ownership::Incoming)
@@ -192,9 +194,11 @@ impl Sharding {
         between.all(|map| map.owns(self.me, key))
     }
 
-    /// Returns the epoch for [`Message::WrongShard`]: this server will never execute a copy of the refused request that
-    /// was sent in this epoch or before. If the server owns the keys, it refused the request only because its epoch is
-    /// too old, and will execute a newer copy.
+    /// Returns the epoch to put in a [`Message::WrongShard`]. The server promises never to execute a copy of `request`
+    /// that was sent in that epoch or earlier.
+    ///
+    /// This is normally the server's current epoch. But a server that owns the keys has refused the request only for
+    /// being too old, and will execute a newer copy. Its promise then ends at the request's epoch.
     fn refused_until(&self, request: &Request) -> u32 {
         let owns_keys = request
             .op
@@ -209,7 +213,7 @@ impl Sharding {
         }
     }
 
-    /// Whether a later request of the same client has been forwarded.
+    /// Whether this server has forwarded a request that is from the same client as `id`, but newer.
     pub(crate) fn has_forwarded_after(&self, id: RequestId) -> bool {
         self.forwarded
             .get(&id.client)

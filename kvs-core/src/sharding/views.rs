@@ -20,7 +20,8 @@ use super::{Cx, HostState, INSTALLED, Sharding};
 use crate::storage::Entries;
 
 impl Sharding {
-    /// Learns announced views. If there is a gap before them, asks the sender for the missing ones.
+    /// Adds announced views to the known ones. If this server has missed earlier views, it asks the sender for them
+    /// instead.
     pub(super) fn on_views(
         &mut self,
         from: NodeId,
@@ -104,7 +105,7 @@ impl Sharding {
     /// Moves the keys that this server no longer owns from the store to `leaving`, and takes back any it owns again.
     fn repartition_keys(&mut self, host: &mut HostState<'_>) {
         let entries = &mut *host.entries;
-        // Dormant tombstones are kept outside the store, but the new owners need them, too.
+        // Move the dormant tombstones of the departing keys back into the store, so that they are handed over, too.
         if let Entries::Lattice(store) = entries
             && let Some(gossip) = &mut host.gossip
         {

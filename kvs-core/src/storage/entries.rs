@@ -7,7 +7,8 @@ use serde::Serialize;
 
 use super::{KVSCore, LatticeKVSCore};
 
-/// The keys and values of a server that executes requests as they arrive. They can move to another server, key by key.
+/// The keys and values of a server that executes requests as they arrive. Individual keys can be packed up and moved to
+/// another server.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub enum Entries {
     /// Plain values, for a store in which each key lives on a single server.

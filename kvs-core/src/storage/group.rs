@@ -1,8 +1,8 @@
 //! The keys that a group of replicas owns.
 //!
 //! Each shard is replicated by one group of servers, and a shard map assigns each key to a shard. When a new map takes
-//! effect, some keys change owners. [`Group`] keeps both maps and tracks the unfinished transfers, from which it knows
-//! the keys that it may serve. The steps of a transfer are in `moves.rs`.
+//! effect, some keys change owners. To know which keys it may serve, a [`Group`] keeps the old and the new map, and
+//! tracks the unfinished transfers. The steps of a transfer are in `moves.rs`.
 
 use alloc::sync::Arc;
 
@@ -14,8 +14,8 @@ use kvs_process::routing::view::{Shard, ShardName, ShardView};
 use kvs_process::store::component::group::MoveRules;
 use serde::{Deserialize, Serialize};
 
-/// The keys that a group of replicas owns, and those that move to or from it. A part of the
-/// [`Machine`](super::Machine): all replicas of the group agree on it.
+/// Tracks which keys a group of replicas owns, and which are moving to or from the group. This is a part of the
+/// replicated [`Machine`](super::Machine), so all replicas of the group agree on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Group {
     #[serde(skip)]
@@ -127,7 +127,7 @@ impl Group {
         }
     }
 
-    /// Switches to the next shard map, and works out which groups it must exchange keys with.
+    /// Switches to the next shard map, and works out which groups this one must exchange keys with.
     pub(super) fn enter(&mut self, view: Arc<ShardView>) {
         let next = Arc::new(self.map.with_view(view));
         self.previous_map = core::mem::replace(&mut self.map, next);

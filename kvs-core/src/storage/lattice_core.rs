@@ -27,7 +27,7 @@ pub struct LatticeKVSCore {
     /// The fixed key of the store's single object. None if the store is a map.
     #[serde(skip)]
     only_key: Option<Key>,
-    /// The value of a key before its first write. All values have its type.
+    /// The value of a key before its first write. It also determines the type of all values in the store.
     #[serde(skip)]
     initial: StoredCrdt,
     entries: SortedMap<Key, Digested>,
@@ -91,7 +91,7 @@ impl LatticeKVSCore {
         self.only_key.clone()
     }
 
-    /// Returns the values of the object, such as the elements of a set. None if the store keeps a map.
+    /// Returns the values of the store's single object, such as the elements of a set. None if the store is a map.
     pub fn object_values(&self) -> Option<Vec<Value>> {
         Some(self.get(&self.only_key()?).unwrap_or(&self.initial).values())
     }
@@ -120,8 +120,8 @@ impl LatticeKVSCore {
         self.clocks.latest = self.clocks.latest.max(to);
     }
 
-    /// Returns the timestamp to put into a response. The client sends it with later requests, so that its writes get
-    /// later timestamps at any replica. It is zero if timestamps come from wall clocks.
+    /// Returns the timestamp to put into a response, or zero if timestamps come from wall clocks. The client includes
+    /// it in later requests, so that any replica gives the client's writes a later timestamp.
     pub fn client_timestamp(&self) -> HybridTimestamp {
         match self.timestamps {
             Timestamps::Hybrid => self.clocks.latest,
@@ -145,8 +145,8 @@ impl LatticeKVSCore {
             self.observe(&other);
         }
 
-        // If the result equals `other`, store `other` itself. Both replicas then share one allocation, and the next
-        // merge of this state ends at the pointer comparison in `is_same`.
+        // If the merged state equals `other`, store `other` itself. Both replicas then share one allocation, so merging
+        // this state again only takes the pointer comparison in `is_same`.
         let merged = match mine {
             None => other,
             Some(mine) if mine == other => {
@@ -215,7 +215,7 @@ impl MergedValues for LatticeKVSCore {
 #[serde(transparent)]
 struct Digested {
     stored: StoredCrdt,
-    /// [`Self::NOT_COMPUTED`] until the first use.
+    /// The cached digest of `stored`, or [`Self::NOT_COMPUTED`] if it hasn't been needed yet.
     #[serde(skip)]
     digest: AtomicU64,
 }

@@ -24,7 +24,7 @@ use super::sessions::{RequestStatus, Sessions};
 pub struct Machine {
     /// The application's state machine, which holds the values.
     pub state: MachineState,
-    /// The client table.
+    /// The client table: the last response to each client.
     pub served: Sessions,
     /// Whether the client table is used to detect retries.
     #[serde(skip)]
@@ -87,9 +87,11 @@ impl Machine {
         self.dedupe && !matches!(request.op, KVSOperation::Transaction(_))
     }
 
-    /// Executes a request after all earlier ones. With deduplication, a duplicate gets the first response again, or
-    /// None if its client has already had a later request served. Also returns None for a step of a key move that the
-    /// group isn't ready for.
+    /// Executes the next request of the log, and returns its response. With deduplication, a retry just gets the
+    /// original response again.
+    ///
+    /// Returns None for a duplicate that is older than its client's last served request. Also returns None if the
+    /// request moves keys between shards, and the group isn't ready for that step.
     pub fn execute(&mut self, request: &Request) -> Option<Arc<Response>> {
         if let KVSOperation::Move(step) = &request.op {
             return Some(response_to(request, self.execute_step(step)?));
@@ -117,8 +119,8 @@ impl Machine {
         self.group.as_ref().is_none_or(|group| group.accepts(&request.op))
     }
 
-    /// Begins the next decided slot. `logged` is the time decided with it, `local` the server's own clock. A
-    /// deterministic state machine ignores `local`.
+    /// Begins the next decided slot of the log. `logged` is the time recorded in that slot, and `local` is the time on
+    /// this server's own clock. A deterministic state machine ignores `local`.
     pub fn begin_slot(&mut self, logged: Time, local: Time) {
         self.state.to_mut().next_slot(logged, local);
     }
@@ -138,8 +140,8 @@ impl Machine {
         self.respond(request, result)
     }
 
-    /// Completes the result of the state machine: answers the reads that it doesn't support from its stored values, and
-    /// leaves out the keys of other shards.
+    /// Turns the state machine's `result` into a response. A read that the state machine doesn't support is answered
+    /// from the stored values instead. A list of all keys is narrowed to those that this shard owns.
     fn respond(&self, request: &Request, mut result: KVSResponse) -> Arc<Response> {
         if matches!(result, KVSResponse::Refused(KVStoreError::Unsupported)) {
             result = self.storage().look_up(&request.op);
@@ -200,9 +202,9 @@ fn response_to(request: &Request, result: KVSResponse) -> Arc<Response> {
 /// A snapshot of a [`Machine`], to be sent to another server or written to disk.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct MachineSnapshot {
-    /// The values; None in the snapshot of a server that has not taken one yet.
+    /// The state machine's values. None in the empty snapshot that a server has before it takes its first one.
     pub state: Option<Snapshot>,
-    /// The client table.
+    /// The client table: the last response to each client.
     pub served: Sessions,
     /// The keys that the replicas own, if the keys are divided into shards.
     pub group: Option<GroupSnapshot>,
@@ -243,8 +245,8 @@ impl MachineSnapshot {
         Some(self.state.as_ref()?.get::<KeyValue>()?.iter().count())
     }
 
-    /// Whether the written key has the written value in this snapshot. Returns false if the values were deserialized,
-    /// because there is no `origin` to look at then.
+    /// Whether this snapshot has the value of `write` under its key. The lookup needs `origin`, so this returns false
+    /// if the snapshot's values were deserialized.
     pub fn carries(&self, write: &Write) -> bool {
         // An empty snapshot has no keys, so it only agrees with a deletion.
         if self.state.is_none() {

@@ -7,7 +7,7 @@
 //! Servers that execute requests as they arrive keep [`Entries`] instead: either plain values, or a [`LatticeKVSCore`]
 //! whose values are merged with those of other replicas.
 //!
-//! The [`engine`] module is independent of both. It keeps versioned values in memory or in files.
+//! The [`engine`] module is independent of `Machine` and `Entries`. It keeps versioned values in memory or in files.
 
 pub mod engine;
 mod entries;

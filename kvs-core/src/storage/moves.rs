@@ -73,12 +73,13 @@ impl Machine {
             MoveStep::Install => &group.waiting_for,
             MoveStep::Forget => &group.receivers,
         };
-        // The content of both steps begins with the name of the other shard.
+        // The content of `Install` and `Forget` begins with the name of the other shard.
         let is_pending = || decode_content::<ShardName>(step).is_some_and(|other| pending_shards.contains(&other));
         step.epoch < group.epoch() || (step.epoch == group.epoch() && !is_pending())
     }
 
-    /// Executes a step, unless it is done. Returns None if the group isn't ready for it.
+    /// Executes one step of moving keys, unless it was already executed. Returns None if the group isn't ready for that
+    /// step.
     pub(super) fn execute_step(&mut self, step: &KeyMove) -> Option<KVSResponse> {
         if self.has_executed(step) {
             return Some(KVSResponse::PutOk);
@@ -90,7 +91,7 @@ impl Machine {
                 group.enter(decode_content(step)?);
             }
             MoveStep::Enter => return None,
-            // This group has not entered that shard map yet.
+            // The step belongs to a shard map that this group hasn't entered yet.
             MoveStep::Install | MoveStep::Forget if step.epoch > group.epoch() => return None,
             MoveStep::Install => {
                 let (sender, moved, served): (ShardName, Snapshot, Sessions) = decode_content(step)?;

@@ -66,8 +66,10 @@ impl Bank {
         }))
     }
 
-    /// Takes the next call from the queue. A transfer is replaced with a `Begin`, followed by reads of both accounts.
-    /// `refuses_begin` says that another transaction is still open.
+    /// Takes the next call from the `waiting` queue. If that call is a transfer, returns a `Begin` instead and queues
+    /// reads of both accounts.
+    ///
+    /// `refuses_begin` means that a `Begin` would be refused because another transaction is still open.
     pub(super) fn next_call(&mut self, waiting: &mut VecDeque<Arc<Call>>, refuses_begin: bool) -> Option<Arc<Call>> {
         let next = waiting.pop_front()?;
         // A new transaction abandons any unfinished transfer.
@@ -78,8 +80,8 @@ impl Bank {
             return Some(next);
         };
 
-        // Issue only the `Begin`, so that the user sees it refused. The rest of the transfer would become part of the
-        // open transaction, and commit it.
+        // Another transaction is still open, so issue only the `Begin` and let the user see it refused. The transfer's
+        // other operations would join the open transaction and commit it.
         if refuses_begin {
             return Some(call(KVSOperation::Transaction(TransactionOp::Begin)));
         }
@@ -103,7 +105,8 @@ impl Bank {
                 // An account that was never written has its initial balance.
                 Some([]) => Some(Traffic::FIRST_BALANCE),
                 Some([value, ..]) => value.as_str().parse().ok(),
-                // Only reads return balances. The transfer's `Begin` ends up here.
+                // This is not the response to a read, so it has no balance. The response to the transfer's `Begin` is
+                // one example.
                 None => return,
             },
             _ => None,
@@ -125,7 +128,8 @@ impl Bank {
 }
 
 impl Transfer {
-    /// Returns the operations that complete the transfer. The amount is reduced so that neither balance overflows.
+    /// Returns the writes of both new balances, followed by a commit. The amount is reduced if it would overdraw the
+    /// payer's account or overflow the payee's.
     fn writes_and_commit(&self, payer_balance: u32, payee_balance: u32) -> Vec<KVSOperation> {
         let [payer, payee] = &self.accounts;
         let mut operations = Vec::new();

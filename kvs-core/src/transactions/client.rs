@@ -56,8 +56,8 @@ impl TransactionClient {
         }
     }
 
-    /// Carries out `action` and those that follow it, as long as they need no server. Returns the request to send next,
-    /// or None once the coordinator is idle.
+    /// Carries out `action` and the coordinator's next actions until one of them needs a server. Returns the request
+    /// for that server, or `None` if the coordinator becomes idle first.
     fn run_until_request(
         &mut self,
         mut action: NextAction,
@@ -89,7 +89,7 @@ impl TransactionClient {
         cx: &mut Context<'_, ClientNode>,
     ) {
         let server = match op.key() {
-            // Unless the user has named a server, this is None, and the router picks one.
+            // `call.to` is the server that the user has named. If it is `None`, the router picks a server for the key.
             Some(_) => call.to,
             None => Some(self.coordinator.timestamp_server()),
         };
@@ -177,7 +177,8 @@ impl ClientLibrary for TransactionClient {
         _connection: &mut Connection,
         cx: &mut Context<'_, ClientNode>,
     ) -> Vec<KVSOperation> {
-        // Random operations would become part of the transaction that is still open.
+        // Generate nothing while the user has a transaction open, because the random operations would become part of
+        // it.
         if self.coordinator.has_begun() {
             Vec::new()
         } else {
@@ -186,8 +187,8 @@ impl ClientLibrary for TransactionClient {
     }
 
     fn call(&self, connection: &Connection) -> Option<Call> {
-        // The client commits the remaining keys after it has reported the outcome. Those requests don't count as a call
-        // in progress.
+        // After reporting a transaction's outcome, the client still sends requests to commit or roll back the keys that
+        // remain locked. Those requests don't count as a call in progress.
         if self.coordinator.has_operation() {
             connection.call()
         } else {
@@ -216,8 +217,8 @@ impl ClientLibrary for TransactionClient {
 
 /// Waits a moment before the client checks on another transaction's lock again.
 ///
-/// The reply "still running" is treated much like no reply: the request stays pending, which keeps the user's next call
-/// from starting, and its retry timer is reset to the length of the pause.
+/// The request stays pending during the pause, as if it had not been answered, which keeps the user's next call from
+/// starting. The request's retry timer is reused to end the pause.
 fn pause_for_lock(cx: &mut Context<'_, ClientNode>) {
     let pause = Span::from_ms(LOCK_POLL_MIN_MS + u64::from(cx.random_below(LOCK_POLL_JITTER_MS)));
     cx.set_timer(ClientTimer::Retry, pause);

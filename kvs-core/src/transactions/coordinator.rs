@@ -1,12 +1,13 @@
 //! The client's half of the transaction protocol.
 //!
-//! A transaction reads as of its start timestamp, and keeps its writes to itself. To commit, the client locks each key
-//! that the transaction writes, asks for the commit timestamp, and then commits the first key, the primary: this is the
-//! moment at which the transaction happens. The other keys follow. The client has one command under way at a time.
+//! A transaction reads as of its start timestamp, and buffers its writes. To commit, the client locks each key that the
+//! transaction writes, asks for the commit timestamp, and then commits the first key, which is called the primary. At
+//! that moment, the whole transaction takes effect. The other keys are committed afterward. The client sends one
+//! command at a time.
 //!
-//! A client that meets a lock asks at the lock's primary key what became of the transaction, and then commits or rolls
-//! back the key itself. So a dead client's transaction is finished by others. While a client holds locks, it waits for
-//! no other transaction, so there is no deadlock.
+//! A client that runs into another transaction's lock looks up that transaction's outcome at its primary key, and then
+//! commits or rolls back the locked key accordingly. This is how other clients finish the transaction of a client that
+//! has crashed. A client never waits for another transaction while holding locks, so there is no deadlock.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -55,7 +56,8 @@ pub(super) struct Coordinator {
 struct OpenTransaction {
     /// Whether this is an implicit transaction around a single operation, for which the user has not called `Begin`.
     is_implicit: bool,
-    /// Whether the user has called `Begin` inside this transaction. That is refused, because it would drop the writes.
+    /// Whether the user has called `Begin` again inside this transaction. Such a call is refused, because starting over
+    /// would discard the buffered writes.
     #[serde(skip)]
     has_nested_begin: bool,
     /// The timestamp that identifies the transaction to the shards. None until it has been fetched.
@@ -105,9 +107,10 @@ struct BlockingLock {
 /// How far the client has come in resolving a [`BlockingLock`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 enum LockStatus {
-    /// The client must ask at the lock's primary key what became of the transaction.
+    /// The outcome of the transaction that holds the lock is unknown. The client must ask the shard of that
+    /// transaction's primary key.
     Unknown,
-    /// The transaction is still running, so the client pauses before it asks again.
+    /// The transaction that holds the lock is still running, so the client pauses before it checks again.
     Running,
     /// The transaction has committed at this timestamp, so the client commits the key on its behalf.
     Committed(Timestamp),
@@ -147,7 +150,7 @@ impl Coordinator {
         self.open.as_ref().is_some_and(|open| !open.is_implicit)
     }
 
-    /// Whether a begin would be refused, because it would drop the transaction that is open.
+    /// Whether a `Begin` would be refused now, because it would discard the open transaction.
     pub(super) fn refuses_begin(&self) -> bool {
         self.open.as_ref().is_some_and(OpenTransaction::is_in_use)
     }
@@ -171,7 +174,8 @@ impl Coordinator {
         match &op {
             KVSOperation::Transaction(TransactionOp::Begin) => match &mut self.open {
                 Some(open) if open.is_in_use() => open.has_nested_begin = true,
-                // After a begin that got no timestamp, nothing is lost by beginning again.
+                // Either no transaction is open, or the open one has no timestamp and no writes yet, so nothing is lost
+                // by starting a new one.
                 _ => self.open = Some(OpenTransaction::default()),
             },
             KVSOperation::Transaction(_) => {}
@@ -287,8 +291,8 @@ impl Coordinator {
         Some(shard_request(key, start, ShardAction::Commit { at }))
     }
 
-    /// Returns the index of the key that is committed before the user gets the reply. That is the primary key, unless
-    /// this safety rule is switched off.
+    /// Returns the index in `keys_to_lock` of the key to commit first, before the user gets the reply. That is the
+    /// primary key, or the last key if `commits_primary_first` is off.
     fn first_to_commit(&self, open: &OpenTransaction) -> usize {
         if self.options.commits_primary_first {
             0
@@ -305,7 +309,8 @@ impl Coordinator {
         result: &KVSResponse,
         now: Instant,
     ) -> Option<NextAction> {
-        // Without an operation, this answers a `cleanup` command, whose result doesn't matter.
+        // If no operation is in progress, the response is to a command from the `cleanup` queue, whose result doesn't
+        // matter.
         if self.op.is_none() || self.open.is_none() {
             return Some(self.next_action(now));
         }
@@ -483,8 +488,10 @@ impl Coordinator {
 }
 
 impl BlockingLock {
-    /// Returns the next command that resolves the lock, or `None` if the lock no longer matters. Asking about a running
-    /// transaction again ends the pause, so the status goes back to [`LockStatus::Unknown`].
+    /// Returns the next command to send in order to resolve the lock, or `None` if the lock no longer matters.
+    ///
+    /// If the lock's transaction was last seen running, the command asks for its outcome again, and the status goes
+    /// back to [`LockStatus::Unknown`].
     fn advance(&mut self, now: Instant, options: TransactionOptions) -> Option<ShardCommand> {
         let Lock { start, primary, .. } = &self.lock;
         let (key, action) = match self.status {

@@ -19,9 +19,11 @@ use super::{Isolation, TransactionOptions};
 /// The versions of a key, and its lock.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyRecord {
-    /// The values by the start timestamps of their transactions. None is a deletion.
+    /// The values written to the key, indexed by the start timestamp of the transaction that wrote them. `None` is a
+    /// deletion.
     pub values: SortedMap<Timestamp, Option<Value>>,
-    /// Maps the commit timestamp of each version to its start timestamp, under which `values` has the value.
+    /// The committed versions. Maps each commit timestamp to the transaction's start timestamp, which is the key to
+    /// look up in `values`.
     pub writes: SortedMap<Timestamp, Timestamp>,
     /// The start timestamps of transactions that were rolled back.
     pub rollbacks: SortedSet<Timestamp>,
@@ -177,7 +179,7 @@ impl KeyRecord {
         Some((*committed, self.values.get(start)?.as_ref()?))
     }
 
-    /// Whether a transaction is committed here or has the lock.
+    /// Whether the transaction that began at `start` has committed a write to this key or holds the key's lock.
     pub fn is_committed_or_locked_by(&self, start: Timestamp) -> bool {
         self.commit_timestamp(start).is_some() || self.is_locked_by(start)
     }
@@ -246,8 +248,8 @@ impl KeyRecord {
         }
     }
 
-    /// Reports the outcome of the transaction whose primary key this is. An uncommitted transaction is rolled back if
-    /// its lock is missing or has expired.
+    /// Reports the outcome of the transaction that began at `start`. This record must belong to that transaction's
+    /// primary key. If the transaction hasn't committed, and its lock is missing or has expired, it is rolled back.
     fn decide(&mut self, start: Timestamp, has_expired: bool, options: TransactionOptions) -> TransactionReply {
         match self.commit_timestamp(start) {
             Some(at) => TransactionReply::Committed(at),

@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use super::Rule;
 
-/// The timestamp server has written a higher bound to disk.
+/// The timestamp server has reserved a new range of timestamps by writing the range's upper bound to disk.
 pub const RESERVED: Mark = Mark("reserves the next timestamps on disk");
 
 /// How many timestamps one write to the disk reserves.

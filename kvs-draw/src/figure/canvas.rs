@@ -5,8 +5,8 @@
 //! several spots, and is left out if none of them is free.
 //!
 //! A *look* styles a shape or a text. It lists CSS classes from `styles/figures.css` without their prefix `f-`, as in
-//! `"stroke thick bad"`. A class that sets the color is called a *hue* if it stands for a client, term or shard, and a
-//! *tone* if it may also be a judgment, such as `good` or `bad`.
+//! `"stroke thick bad"`. A *hue* is the color class of a client, term or shard. A *tone* is any color class: either a
+//! hue, or a verdict such as `good` or `bad`.
 
 use super::Figure;
 use super::labels::{Clearance, Placer, Spot, TEXT_HEIGHT};
@@ -34,8 +34,8 @@ const PLACEHOLDER_PADDING: f64 = 40.0;
 const BASELINE_OFFSET: f64 = 4.3;
 /// How much narrower than its box a text must be.
 pub(super) const BOX_PADDING: f64 = 2.0;
-/// How much room a label would like beyond its own width before the next line. A label that begins at one arrow and
-/// reaches up to another might seem to describe either.
+/// The extra width, beyond a label's own, that should be free of lines if possible. A label that stretches from one
+/// arrow to another might seem to describe either.
 const OTHER_LINE_DISTANCE: f64 = 28.0;
 /// The width that labels keep free around a [reserved](Canvas::reserve) point.
 const RESERVED_WIDTH: f64 = 6.0;
@@ -43,11 +43,11 @@ const ARROWHEAD_LENGTH: f64 = 6.0;
 const ARROWHEAD_HALF_WIDTH: f64 = 2.6;
 const CORNER_RADIUS_MAX: f64 = 6.0;
 const CONTROL_CORNER_RADIUS: f64 = 8.0;
-/// How far the frame of a hint extends beyond its button.
+/// The gap between a button and the frame that highlights it as a hint.
 const HINT_OUTSET: f64 = 2.0;
 
-/// The width of an em for each class that changes the font. Bold fonts count as larger than they are, to allow for
-/// their wider letters.
+/// The size of one em in pixels, for each CSS class that changes the font. The sizes of bold fonts are overstated to
+/// allow for their wider letters.
 const EM_BY_CLASS: [(&str, f64); 4] = [("large", 21.0), ("strong", 14.5), ("bold", 12.5), ("small", 11.0)];
 const DEFAULT_EM: f64 = 12.0;
 
@@ -55,10 +55,10 @@ const DEFAULT_EM: f64 = 12.0;
 #[derive(Default)]
 pub(super) struct Canvas {
     pub(super) width: f64,
-    /// Whether all paths with the same look are merged into one element, below the other shapes. A browser updates
-    /// a few large shapes much faster than many small ones, but merged paths can't be clicked individually.
+    /// Whether all paths with the same CSS classes are merged into one element, below the other shapes. A browser
+    /// updates a few large shapes much faster than many small ones, but merged paths can't be clicked individually.
     pub(super) joins_paths: bool,
-    /// One path for each look that was used while `joins_paths` was set.
+    /// The merged paths: one for each look (list of CSS classes) that was used while `joins_paths` was set.
     joined: Vec<JoinedPath>,
     shapes: Vec<Element>,
     /// The shapes that lie above all others.
@@ -110,7 +110,8 @@ impl Canvas {
         self.rounded("hinted", button.shrunk(-HINT_OUTSET), radius + HINT_OUTSET / 2.0);
     }
 
-    /// Turns an area into a button, with a `name` for screen readers. A data attribute identifies it in clicks.
+    /// Turns an area into a button, with a `name` for screen readers. The button gets the data attribute `attribute`
+    /// with this `value`, so that a click handler can identify it.
     pub(super) fn button(&mut self, area: Area, name: String, (attribute, value): (&'static str, usize)) {
         let button = rect_element("target", area)
             .key(&*name)
@@ -232,8 +233,9 @@ impl Canvas {
         let first_text = self.texts.len();
         draw(self);
 
-        // A strict content security policy forbids passing the offset in a `style` attribute. Instead, two nested
-        // translations cancel out, and the CSS animation begins without the inner one.
+        // A strict content security policy forbids passing the offset in a `style` attribute. Instead, an outer group
+        // is translated by `offset` and an inner group by `-offset`. The CSS animation starts the inner translation at
+        // zero, so the content slides until the two cancel out.
         let translate = |by: Point| format!("translate({} {})", number(by.x), number(by.y));
         let inner = styled("g", "arriving")
             .with("transform", translate(-offset))
@@ -287,22 +289,24 @@ impl Canvas {
         self.texts.push(element);
     }
 
-    /// Centers a text in a box of this width. To fit, the text first loses its `strong` look, and is then shortened.
+    /// Centers a text in a box of this width. If the text is too wide, the class `strong` is removed from `look`. If it
+    /// still doesn't fit, it is shortened.
     pub(super) fn text_in(&mut self, look: &str, middle: Point, width: f64, text: &str) {
         let is_tight = text_width(look, text) > width - 2.0 * BOX_PADDING;
         let look = if is_tight { &look.replace("strong", "") } else { look };
         self.text(look, middle, MIDDLE, &fitted(look, text, width - BOX_PADDING));
     }
 
-    /// Writes a label at the spot where the fewest lines cross it, preferring earlier spots. Returns false, and writes
-    /// nothing, if the label would touch another text at every spot.
+    /// Writes a label at whichever of `spots` is crossed by the fewest lines, or the first such spot in a tie. Returns
+    /// false, and writes nothing, if the label would touch another text at every spot.
     pub(super) fn label(&mut self, look: &str, text: &str, spots: &[Spot]) -> bool {
         self.place(look, text, spots, Clearance::FewestCrossings).is_some()
     }
 
-    /// Like [`label`](Self::label), but adds a background with the look `plate`, which hides the lines under the text.
+    /// Like [`label`](Self::label), but adds a background that hides the lines under the text. `plate` lists the
+    /// background's CSS classes.
     pub(super) fn label_on(&mut self, plate: &str, look: &str, text: &str, spots: &[Spot]) -> bool {
-        // The text's width is only an estimate. Centering the text on its plate spreads the error over both sides.
+        // The text's width is only an estimate. Centering the text on its background spreads the error over both sides.
         let width = text_width(look, text);
         let centered = |spot: &Spot| Spot {
             at: self.area_at(*spot, width).middle(),
@@ -313,7 +317,8 @@ impl Canvas {
             return false;
         };
 
-        // Inverse text can only be read on its plate, so the plate gets a margin around it.
+        // Text in inverse colors is unreadable if it sticks out of its background, so enlarge the background by a
+        // margin.
         let area = if look.contains("inverse") {
             area.shrunk(-MARGIN)
         } else {
@@ -352,7 +357,8 @@ impl Canvas {
         self.texts.iter().any(|known| known.text == text)
     }
 
-    /// Writes a centered, wrapped sentence below `top`, and adds it to the description. Returns its bottom edge.
+    /// Writes a centered, wrapped sentence below `top`, and adds it to the description for screen readers. Returns the
+    /// y coordinate of the note's bottom edge.
     pub(super) fn note(&mut self, look: &str, top: f64, sentence: &str) -> f64 {
         self.describe(sentence);
 

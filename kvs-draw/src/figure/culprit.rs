@@ -9,7 +9,7 @@ use kvs_sim::check::{Anomaly, AnomalyKind};
 
 use super::{Figure, RunView, SEARCH_LIMIT};
 
-/// The note about an anomaly disappears once clients have called this many more operations.
+/// A figure stops describing an anomaly once clients have called this many more operations after the affected one.
 const NOTE_LIFETIME_OPERATIONS: usize = 8;
 
 /// Whether a figure should have a note below it that [describes the anomaly](describe_anomaly).
@@ -28,20 +28,21 @@ pub(super) fn needs_note(run: RunView<'_>, figure: Figure) -> bool {
     match figure {
         // These figures point out the anomaly on their own, so a note would repeat it.
         Figure::Time | Figure::Lanes => false,
-        // A read that returns several concurrent values counts as a wrong answer, but these figures exist to show just
-        // that. So they only complain about a read that misses a write.
+        // A read that returns several concurrent values counts as a wrong answer, but showing concurrent values is the
+        // point of these figures. So they only report a wrong answer if the read has missed a write.
         Figure::Versions | Figure::Lineage => anomaly.kind != AnomalyKind::WrongAnswer || missed_write(run).is_some(),
         _ => true,
     }
 }
 
-/// Describes the anomaly's subject, and what is wrong with it.
+/// Describes the operation that the run's anomaly is about, followed in parentheses by what is wrong with it.
 pub(super) fn describe_anomaly(run: RunView<'_>) -> Option<String> {
     let subject = run.player.history().operation(run.player.anomaly()?.subject)?;
     Some(format!("{} ({})", run.describe_operation(subject), verdict(run)?))
 }
 
-/// Says in a few words what is wrong with the anomaly's subject.
+/// Says in a few words what is wrong with the operation that the run's anomaly is about, such as "confirmed, then
+/// lost".
 pub(super) fn verdict(run: RunView<'_>) -> Option<String> {
     let anomaly = run.player.anomaly()?;
     let subject = run.player.history().operation(anomaly.subject)?;
@@ -70,7 +71,8 @@ fn explain_wrong_answer(run: RunView<'_>, anomaly: &Anomaly, subject: &Operation
     }
 }
 
-/// Whether an operation got a wrong answer. This is false for a write that was lost, or that a wrong read missed.
+/// Whether the operation with this number is the one that got a wrong answer. A write doesn't count as wrong just
+/// because it was lost or a read missed it.
 pub(super) fn is_wrong(run: RunView<'_>, number: usize) -> bool {
     wrong_answer(run).is_some_and(|anomaly| anomaly.subject == number)
 }
@@ -111,7 +113,8 @@ pub(super) fn missed_write(run: RunView<'_>) -> Option<(usize, &Operation)> {
     is_missed.then_some((number, write))
 }
 
-/// Returns a read from the proof that had returned a different result before the wrong read began, with its number.
+/// Returns an earlier read that contradicts the wrong read, and its number in the history. The earlier read is one of
+/// the operations that prove the anomaly, and it returned a different result before the wrong read began.
 pub(super) fn earlier_read(run: RunView<'_>) -> Option<(usize, &Operation)> {
     let anomaly = wrong_answer(run)?;
     let wrong = run.player.history().operation(anomaly.subject)?;

@@ -1,7 +1,7 @@
 //! Finds the faults of a run, so that figures can show where they struck and how long they lasted.
 //!
-//! A recording only has single inputs. This module pairs each input that begins a fault, such as a crash, with the
-//! input that ends it, such as a restart.
+//! A recording only lists individual inputs, without durations. This module pairs each input that begins a fault, such
+//! as a crash, with the input that ends it, such as a restart.
 
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
@@ -70,7 +70,7 @@ fn fault_begun_by(run: RunView<'_>, index: usize) -> Option<FaultSpan<'_>> {
         Input::Crash(node) => (FaultTarget::Node(*node), "crashed".into()),
         Input::Wipe(node) => (FaultTarget::Node(*node), "crashed, disk wiped".into()),
         Input::Pause(node) => (FaultTarget::Node(*node), "paused".into()),
-        // A delay or an offset of zero only ends an earlier fault.
+        // Setting a delay or a clock offset to zero ends a fault instead of beginning one.
         Input::Slow { node, by } if *by > Span::ZERO => (
             FaultTarget::Node(*node),
             format!("slow: +{} a message", format_duration(by.as_us())),

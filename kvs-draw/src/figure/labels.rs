@@ -20,7 +20,7 @@ const LINE_GAP: f64 = 2.0;
 /// A position for a text.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Spot {
-    /// A point at half the text's height.
+    /// The point that the text is aligned to. The text is vertically centered on it.
     pub(super) at: Point,
     /// The fraction of the text's width that lies to the left of `at`: [`START`], [`MIDDLE`] or [`END`].
     pub(super) anchor: f64,

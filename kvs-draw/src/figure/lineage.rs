@@ -62,7 +62,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     TITLE_HEIGHT + row_height * (rows - 1) as f64 + CARD_HEIGHT + MARGIN
 }
 
-/// The value and the clock that a client's write left on the server that handled it.
+/// A version of a key: the value and the vector clock that a server stored when it handled a client's write.
 struct WrittenVersion<'a> {
     stored: &'a StoredValue,
     client: NodeId,
@@ -83,7 +83,8 @@ fn written_versions<'a>(run: RunView<'_>, states: &'a [RecordedState], key: &str
                 .iter()
                 .find(|stored| stored.key == key && !stored.clock.is_empty())
         {
-            // A later state with the same clock came from a write to some other key, so keep only the earliest.
+            // This loop goes back in time. If a later state had the same clock, the request behind it didn't change
+            // this key, so keep only the earlier state.
             versions.retain(|later| later.stored.clock != stored.clock);
             versions.push(WrittenVersion {
                 stored,
@@ -127,7 +128,7 @@ fn link_to_parents(versions: &mut [WrittenVersion<'_>]) {
 struct LineageFigure<'a> {
     run: RunView<'a>,
     versions: Vec<WrittenVersion<'a>>,
-    /// The generation in the top row. Older ones don't fit.
+    /// The generation of versions that is shown in the top row. Older generations are left out because they don't fit.
     first_generation: usize,
     row_height: f64,
     width: f64,

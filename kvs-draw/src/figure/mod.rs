@@ -40,7 +40,8 @@ use self::run_view::{OutcomeLabel, RunView, SEARCH_LIMIT, Tone, restarted};
 use crate::markup::Element;
 use crate::player::Player;
 
-/// The styles of exported figures, with plain colors. `tests/scripts/styles.test.mjs` generates them.
+/// The style sheet that is embedded in exported figures, with its colors written out as literal values.
+/// `tests/scripts/styles.test.mjs` generates it.
 pub const STYLES: &str = include_str!("../../styles/plain/figures.css");
 /// Figures are never drawn narrower than this, in pixels.
 const WIDTH_MIN: f64 = 300.0;
@@ -61,7 +62,8 @@ pub struct FigureOptions<'a> {
     pub spare_drag: Option<(f64, f64)>,
     /// Where the figure will be shown.
     pub mode: DisplayMode<'a>,
-    /// The names of the fields that the space-time diagram shows for each server. If empty, it picks them itself.
+    /// The names of the state fields that the space-time diagram shows for each server. If empty, the diagram shows its
+    /// default fields.
     pub card_fields: &'a [String],
     /// The step that the space-time diagram circles.
     pub circle: Option<&'a Circle>,
@@ -154,7 +156,7 @@ pub fn draw(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Dra
     let anomaly = culprit::describe_anomaly(run);
     let has_note = anomaly.is_some() && culprit::needs_note(run, figure);
 
-    // The note goes below the figure. Shrink the figure, so that both together fit into the available height.
+    // A note about the anomaly will go below the figure. Shrink the figure, so that both fit into the available height.
     let mut options = *options;
     if has_note {
         options.height -= NOTE_HEIGHT;
@@ -180,7 +182,7 @@ pub fn draw(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Dra
     }
 }
 
-/// The measurements of a figure that has been drawn. They become the fields of the same names in its [`Drawing`].
+/// The height and the time axis of a figure that has been drawn. Both are copied into the resulting [`Drawing`].
 struct FigureGeometry {
     height: f64,
     axis: Option<Axis>,

@@ -30,7 +30,8 @@ pub struct WaitingMessage {
     pub label: String,
     /// The ballot of the message, or the term in which it was sent.
     pub term: Option<Term>,
-    /// Whether the receiver would neither change its state nor send anything.
+    /// Whether delivering the message would have no effect: the receiver would neither change its state nor send
+    /// anything.
     pub is_ignored: bool,
     /// Whether the receiver would send an answer that the reader can deliver.
     pub is_answered: bool,

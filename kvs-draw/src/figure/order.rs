@@ -20,7 +20,7 @@ const POINT_RADIUS: f64 = 9.0;
 const ARROW_GAP: f64 = POINT_RADIUS + 2.0;
 /// How far above and below a point its labels are.
 const LABEL_OFFSET: f64 = LINE + 3.0;
-/// The radius around a point in which it can be grabbed, large enough for a finger.
+/// The radius within which the reader can grab an operation's point to drag it. It is large enough for a finger.
 const GRIP_RADIUS: f64 = 22.0;
 
 /// Returns the fraction of the axis that lies to the left of `x`, in a figure of this width.
@@ -39,7 +39,8 @@ pub fn draw(game: &OrderGame, width: f64) -> Drawing {
         description.push_str(&format!(" {}.", figure.describe_bar(bar)));
     }
 
-    // The game is not a `Figure`, so finish it as an arbitrary one, and remove that figure's name and description.
+    // `finish` needs a `Figure`, but there is no variant for this game. Pass an arbitrary one, and then remove the name
+    // and description that it adds.
     let height = figure.key_row_top(game.puzzle.keys.len());
     let (mut root, _) = canvas.finish(Figure::Time, height);
     root.attributes
@@ -52,7 +53,8 @@ pub fn draw(game: &OrderGame, width: f64) -> Drawing {
     }
 }
 
-/// Draws a game with a slider on each point. A slider's attribute `data-point` is the index of its bar.
+/// Draws a game in which each operation's point is a slider that the reader can move. A slider's `data-point` attribute
+/// is the index of its operation.
 pub fn draw_with_sliders(game: &OrderGame, width: f64) -> Element {
     // Screen readers should announce the sliders, and skip the picture behind them.
     let mut root = draw(game, width).root;
@@ -93,7 +95,8 @@ impl<'a> OrderFigure<'a> {
         for key in 0..self.puzzle.keys.len() {
             self.draw_key_row(canvas, key);
         }
-        // A point may leave its own bar and lie on another, so all bars go first.
+        // Draw all bars before any points, because a point that has been dragged onto another operation's bar must stay
+        // visible.
         for index in 0..self.puzzle.bars.len() {
             self.draw_bar(canvas, index);
         }
@@ -102,7 +105,8 @@ impl<'a> OrderFigure<'a> {
         }
     }
 
-    /// Draws the values that a key holds, each from one write's point to the next.
+    /// Draws the values that a key holds over time. Each value lasts from the point where its write takes effect until
+    /// the next write does.
     fn draw_key_row(&self, canvas: &mut Canvas, key: usize) {
         let top = self.key_row_top(key);
         canvas.text(
@@ -147,7 +151,8 @@ impl<'a> OrderFigure<'a> {
         } else {
             self.puzzle.lanes[bar.lane].hue
         };
-        // Unless the order must respect real time, a point may leave its bar. The bar matters less then, so fade it.
+        // Fade the bar if the guarantee ignores real time. The operation may then take effect outside of its bar, so
+        // the bar matters less.
         let fill = if self.puzzle.is_in_real_time() || is_in_proof {
             "tint"
         } else {
@@ -160,7 +165,8 @@ impl<'a> OrderFigure<'a> {
         canvas.rect(&format!("{fill} {tone} {edge}"), top_left, size);
     }
 
-    /// Draws a bar's point, with a line down to the value that it writes or should read.
+    /// Draws the point at which an operation takes effect, with a line down to the value that the operation writes or
+    /// should read.
     fn draw_point(&self, canvas: &mut Canvas, index: usize) {
         let bar = &self.puzzle.bars[index];
         let center = self.point_of(index);
@@ -207,7 +213,7 @@ impl<'a> OrderFigure<'a> {
     }
 
     fn label_point(&self, canvas: &mut Canvas, bar: &OrderBar, center: Point, tone: &str) {
-        // If the point can leave its bar, the labels move with the point.
+        // Center the labels on the bar if the operation's point must stay within it. Otherwise, they follow the point.
         let x = if self.puzzle.is_in_real_time() {
             self.x_of(bar.middle())
         } else {

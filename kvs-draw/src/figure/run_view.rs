@@ -21,7 +21,8 @@ pub(super) struct RunView<'a> {
     pub(super) player: &'a Player,
     pub(super) options: &'a FigureOptions<'a>,
     pub(super) config: &'a ClusterConfig,
-    /// The player's world, unless this view comes from [`Self::for_cards`].
+    /// The world to draw. This is normally the player's current world, but [`Self::for_cards`] replaces it with the
+    /// world at the debugger's cursor.
     pub(super) world: &'a World,
 }
 
@@ -136,7 +137,7 @@ impl<'a> RunView<'a> {
 /// Strips the version from a formatted value, so that `red v3` becomes `red`.
 fn without_version(value: &str) -> &str {
     match value.rsplit_once(" v") {
-        // In a quoted value such as `"draft v2"`, the ending only looks like a version.
+        // Don't mistake the end of a quoted value, such as `"draft v2"`, for a version.
         Some((plain, version)) if version.starts_with(char::is_numeric) && !version.ends_with('"') => plain,
         _ => value,
     }
@@ -179,7 +180,8 @@ pub(super) struct OutcomeLabel {
 }
 
 impl OutcomeLabel {
-    /// Creates the label for an outcome, which is None while the client is waiting. Only a confirmation is green.
+    /// Creates the label for an operation's outcome. `outcome` is `None` while the client is still waiting. Only a
+    /// confirmation is green.
     pub(super) fn new(operation: &Operation, outcome: Option<&Outcome>) -> Self {
         let label = |tone, text: &str| Self {
             tone,

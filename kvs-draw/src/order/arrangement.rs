@@ -8,19 +8,22 @@
 
 use super::puzzle::{OrderBar, OrderPuzzle, sort_by_x};
 
-/// An order of all operations. It always satisfies the puzzle's constraints, but it may fail to explain some reads.
+/// An order of all operations. It always respects the ordering that the guarantee requires, but some reads may not
+/// match the latest write before them.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Arrangement {
-    /// The lane of the only client whose reads this order must explain. If None, it must explain all reads.
+    /// The client that this order belongs to, as an index into the puzzle's `lanes`. Only that client's reads are
+    /// checked against the order. If `None`, all reads are checked.
     pub(super) owner: Option<usize>,
-    /// The indices of the bars, from left to right.
+    /// The indices of the operations, in the order in which they take effect.
     pub(crate) order: Vec<usize>,
-    /// The x coordinate of each bar's point, indexed by bar.
+    /// The x coordinate at which each operation takes effect, indexed like the puzzle's `bars`.
     pub(crate) point_xs: Vec<i32>,
 }
 
 impl Arrangement {
-    /// Puts each point near the middle of its bar, regardless of what the reads returned.
+    /// Creates an order in which each operation takes effect about halfway between its call and its reply, regardless
+    /// of what the reads returned.
     pub(super) fn new(puzzle: &OrderPuzzle, owner: Option<usize>) -> Self {
         let must_explain = |_: &OrderBar| false;
         let order = puzzle.find_order(&must_explain);
@@ -33,17 +36,19 @@ impl Arrangement {
         arrangement
     }
 
-    /// Returns the index of a bar in the order.
+    /// Returns the position of the operation `bar` in the order.
     pub(crate) fn position(&self, bar: usize) -> usize {
         self.order.iter().take_while(|other| **other != bar).count()
     }
 
-    /// Whether the bar is a read that this order must explain.
+    /// Whether `bar` is a read whose result is checked against this order. If the order belongs to one client, only
+    /// that client's reads are checked.
     pub(crate) fn must_explain(&self, bar: &OrderBar) -> bool {
         !bar.is_write && self.owner.is_none_or(|lane| lane == bar.lane)
     }
 
-    /// Whether the operation at a position is a read that this order must explain, but doesn't.
+    /// Whether the operation at `position` is a read that didn't return the latest write before it in this order. Reads
+    /// that aren't checked against this order are never wrong.
     pub(crate) fn is_wrong_read(&self, position: usize, puzzle: &OrderPuzzle) -> bool {
         let bar = &puzzle.bars[self.order[position]];
         self.must_explain(bar) && !puzzle.explains(&self.order[..position], bar)
@@ -67,7 +72,8 @@ impl Arrangement {
         true
     }
 
-    /// Moves a bar's point to the left, past the nearest point that it may pass. The points in between move along.
+    /// Moves an operation earlier in the order, past the nearest operation that isn't required to precede it. Any
+    /// operations in between are required to precede it, so they move along.
     pub(super) fn move_earlier(&mut self, bar: usize, puzzle: &OrderPuzzle) {
         let end = self.position(bar);
         if let Some(start) = self.order[..end]
@@ -81,7 +87,8 @@ impl Arrangement {
         }
     }
 
-    /// Moves a bar's point to the right, past the nearest point that it may pass. The points in between move along.
+    /// Moves an operation later in the order, past the nearest operation that isn't required to follow it. Any
+    /// operations in between are required to follow it, so they move along.
     pub(super) fn move_later(&mut self, bar: usize, puzzle: &OrderPuzzle) {
         let start = self.position(bar);
         if let Some(between) = self.order[start + 1..]
@@ -95,7 +102,8 @@ impl Arrangement {
         }
     }
 
-    /// Moves a bar's point to a fraction of the axis, or as close to it as the constraints allow.
+    /// Moves the point at which an operation takes effect to `fraction` of the axis's length, or as close to that as
+    /// the guarantee allows.
     pub(super) fn drag(&mut self, bar: usize, fraction: f64, puzzle: &OrderPuzzle) {
         #[expect(clippy::cast_possible_truncation, reason = "the cast saturates")]
         let x = (fraction * f64::from(puzzle.width)) as i32;
@@ -105,7 +113,8 @@ impl Arrangement {
         sort_by_x(&mut self.order, &self.point_xs);
     }
 
-    /// Restores the constraints after a bar's point was dragged, by pushing along the points that it may not pass.
+    /// Restores the required ordering after an operation was dragged. Operations that must follow it are pushed to the
+    /// right, and those that must precede it to the left.
     fn push_aside(&mut self, bar: usize, puzzle: &OrderPuzzle) {
         // Work outward from the dragged point, so that each pushed point can push the next one.
         let (before, after) = self.order.split_at(self.position(bar));
@@ -129,7 +138,7 @@ impl Arrangement {
         self.order.swap(position, position + 1);
     }
 
-    /// Moves the points so that they appear in order, each within its allowed range and clear of its neighbors.
+    /// Adjusts `point_xs` to match `order`, keeping each point within its allowed range and clear of its neighbors.
     fn fit_points_to_order(&mut self, puzzle: &OrderPuzzle) {
         // Push each point to the right of its predecessor.
         let mut earliest = 0;

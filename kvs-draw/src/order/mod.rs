@@ -19,14 +19,15 @@ pub use self::puzzle::OrderPuzzle;
 #[derive(Clone, Debug, PartialEq)]
 pub struct OrderGame {
     pub(crate) puzzle: OrderPuzzle,
-    /// Under causal consistency, each client that reads has its own arrangement. Otherwise, all clients share one.
+    /// The orders in which the reader has put the operations. Under causal consistency, there is one for each client
+    /// that reads. Otherwise, all clients share one.
     arrangements: Vec<Arrangement>,
     /// The index of the arrangement that the reader sees and edits.
     selected: usize,
     status: OrderStatus,
 }
 
-/// How far the reader has come.
+/// The reader's progress in the ordering game.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OrderStatus {
     /// The reader is looking for an order.
@@ -39,16 +40,16 @@ pub enum OrderStatus {
     SolutionShown,
 }
 
-/// An action of the reader. Bars are identified by the index of their operation in the history.
+/// An action of the reader in the ordering game. Operations are identified by their index in the history.
 ///
-/// A moving point pushes along any points that the guarantee doesn't allow it to pass.
+/// If the guarantee requires two operations to stay in order, moving one into the other pushes the other along.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum OrderMove {
-    /// Drags a bar's point to a fraction of the axis, from 0 (left) to 1 (right).
+    /// Drags the point at which an operation takes effect to a position on the axis, from 0 (left) to 1 (right).
     Drag(usize, f64),
-    /// Moves a bar's point to the left, past the nearest point that it may pass.
+    /// Moves an operation earlier in the order, past the nearest operation that isn't required to precede it.
     Earlier(usize),
-    /// Moves a bar's point to the right, past the nearest point that it may pass.
+    /// Moves an operation later in the order, past the nearest operation that isn't required to follow it.
     Later(usize),
     /// Switches to the [`ClientOrder`] with this index.
     SelectClient(usize),
@@ -63,12 +64,13 @@ pub enum OrderMove {
 pub struct ClientOrder<'a> {
     /// The name of the client.
     pub name: &'a str,
-    /// Whether the order explains all of the client's reads.
+    /// Whether each of the client's reads returned the latest write before it in this order.
     pub is_valid: bool,
 }
 
 impl OrderGame {
-    /// Starts a game with each point near the middle of its bar, and selects the first order that needs work.
+    /// Starts a game in which each operation takes effect about halfway between its call and its reply. If clients have
+    /// their own orders, the first invalid one is selected.
     pub fn new(puzzle: OrderPuzzle) -> Self {
         let lanes = puzzle.lanes_with_own_order();
         let arrangements: Vec<Arrangement> = if lanes.is_empty() {
@@ -111,7 +113,8 @@ impl OrderGame {
         self.puzzle.proof.is_empty()
     }
 
-    /// Whether the points, as they are now, explain every read.
+    /// Whether the current order is valid, meaning that every read returned the latest write before it. If clients have
+    /// their own orders, all of them must be valid.
     pub fn is_valid(&self) -> bool {
         self.arrangements
             .iter()
@@ -143,7 +146,7 @@ impl OrderGame {
         &self.arrangement().order
     }
 
-    /// Describes the first read that the selected order doesn't explain.
+    /// Describes the first read in the selected order that didn't return the latest write before it, if there is one.
     pub fn describe_wrong_read(&self) -> Option<String> {
         let position = self.arrangement().first_wrong_read(&self.puzzle)?;
         let read = &self.puzzle.bars[self.order()[position]];
@@ -163,7 +166,8 @@ impl OrderGame {
         &self.arrangements[self.selected]
     }
 
-    /// Carries out an action. The puzzle is solved as soon as the points explain every read.
+    /// Carries out an action of the reader. The puzzle is solved as soon as every read matches the latest write before
+    /// it.
     pub fn play(&mut self, action: OrderMove) {
         let arrangement = &mut self.arrangements[self.selected];
         match action {
@@ -174,7 +178,8 @@ impl OrderGame {
             OrderMove::ClaimNoOrder => self.claim_no_order(),
             OrderMove::ShowSolution => self.show_solution(),
         }
-        // A wrong claim must not count as a solution, even if the points happen to be in a valid order.
+        // Mark the puzzle as solved if the order is valid, unless the reader has just claimed that no valid order
+        // exists.
         if !self.is_over() && action != OrderMove::ClaimNoOrder && self.is_valid() {
             self.status = OrderStatus::Solved;
         }
@@ -190,7 +195,8 @@ impl OrderGame {
         }
     }
 
-    /// Solves each arrangement. If one has no solution, selects it, so that the reader can see why.
+    /// Replaces each of the reader's orders with a valid one. If some client has no valid order, selects that client's
+    /// order, so that the reader can see why.
     fn show_solution(&mut self) {
         for (index, arrangement) in self.arrangements.iter_mut().enumerate() {
             let is_solved = arrangement.solve(&self.puzzle);

@@ -18,7 +18,7 @@ use crate::player::Player;
 
 /// The maximum number of operations. More wouldn't fit on a phone, or into [`OrderBar::predecessors`].
 const BARS_MAX: usize = 8;
-/// The room that one point needs on a bar, along the x axis.
+/// The room along the x axis for one point, the handle that shows when an operation takes effect.
 const POINT_WIDTH: i32 = 100;
 
 /// A history, the guarantee to check it against, and the checker's verdict.
@@ -57,7 +57,7 @@ pub(crate) struct OrderBar {
     /// The x coordinate of the reply, or the right edge if there was no reply.
     pub(crate) to: i32,
     pub(crate) is_answered: bool,
-    /// A bit set of the bars that must come before this one.
+    /// The operations that must come before this one, as a bit set of indices into `OrderPuzzle::bars`.
     predecessors: u8,
 }
 
@@ -74,9 +74,10 @@ impl OrderBar {
 impl OrderPuzzle {
     /// Creates a puzzle from a player's history, or returns None if the history isn't suitable.
     ///
-    /// It must have 2 to 8 operations, each of them a put, or a get that returned at most one value. The game's rules
-    /// must also lead to the same verdict as the consistency checker. They may not if a value is written twice, or if
-    /// a client continues after a write that got no reply.
+    /// The history must have 2 to 8 operations. Each must be a put, or a get that returned at most one value.
+    ///
+    /// The game must also reach the same verdict as the consistency checker. The two can disagree if a value is written
+    /// twice, or if a client continues after a write that got no reply.
     pub fn new(task: &OrderTask, player: &Player) -> Option<Self> {
         let run = player.checked_run()?;
         let operations = run.history.operations();
@@ -155,8 +156,9 @@ impl OrderPuzzle {
                     follows_call = true;
                 }
                 HistoryEvent::Returned(index) if self.bars[index].is_answered => {
-                    // All pending operations overlap between a call and the next reply, so leave room for all their
-                    // points there, plus a margin on either side.
+                    // If this reply directly follows a call, all pending operations overlap in the gap between the two.
+                    // The reader may put all of their points there, so leave room for that, plus a margin on either
+                    // side.
                     self.width += if follows_call {
                         (pending + 2) * POINT_WIDTH
                     } else {
@@ -170,7 +172,7 @@ impl OrderPuzzle {
             }
         }
 
-        // An operation without a reply may take effect after all others.
+        // Leave room at the right end, because an operation without a reply may take effect after all others.
         if pending > 0 {
             self.width += (pending + 1) * POINT_WIDTH;
         }
@@ -213,17 +215,20 @@ impl OrderPuzzle {
         }
     }
 
-    /// Whether the guarantee respects real time, so that each point must stay between its call and its reply.
+    /// Whether the guarantee respects real time, so that each operation must take effect between its call and its
+    /// reply.
     pub(crate) fn is_in_real_time(&self) -> bool {
         self.task.guarantee == Guarantee::Linearizability
     }
 
-    /// Whether each client has its own order, in which everyone's reads must follow the writes that they saw.
+    /// Whether the guarantee is causal consistency. Each client then has its own order of all operations, and in every
+    /// order a read must come after the write that it saw.
     pub(crate) fn is_causal(&self) -> bool {
         self.task.guarantee == Guarantee::CausalMemory
     }
 
-    /// Returns the lanes that each need an order of their own. The list is empty if one order must serve all.
+    /// Returns the clients that need their own order of the operations, as indices into `lanes`. The list is empty if
+    /// all clients share one order.
     pub(super) fn lanes_with_own_order(&self) -> Vec<usize> {
         if !self.is_causal() {
             return Vec::new();
@@ -241,7 +246,7 @@ impl OrderPuzzle {
         if self.is_in_real_time() {
             return POINT_WIDTH;
         }
-        // Points that can leave their bars take their labels with them, so they need more room.
+        // Without real-time constraints, an operation's labels move with its point, so the points need more room.
         #[expect(clippy::cast_possible_truncation, reason = "there are at most `BARS_MAX` bars")]
         let count = self.bars.len() as i32;
         self.width / (count + 1)
@@ -284,7 +289,8 @@ impl OrderPuzzle {
         self.value_after(order, read.key) == read.value.as_deref()
     }
 
-    /// Searches for an order that satisfies the constraints, and explains the reads that `must_explain` selects.
+    /// Searches for an order that satisfies the guarantee's constraints, and in which each read selected by
+    /// `must_explain` returned the latest write before it.
     pub(super) fn find_order(&self, must_explain: &dyn Fn(&OrderBar) -> bool) -> Option<Vec<usize>> {
         let mut order = Vec::new();
         let is_complete = self.complete_order(&mut order, must_explain);

@@ -12,7 +12,8 @@ use kvs_sim::{History, Recording};
 use super::timeline::{SeekTarget, Timeline};
 use super::{Changes, Player};
 
-/// The longest history that is checked again to confirm an anomaly. A longer one would take more than a frame.
+/// The maximum number of operations for which the full checker is run to confirm an anomaly. Checking a longer history
+/// would take more than a frame.
 const RECHECKED_OPERATIONS_MAX: usize = 40;
 /// How far the player rewinds at most to show how a violation came about.
 const REWIND_MAX: Span = Span::from_ms(300);
@@ -35,7 +36,7 @@ pub struct ViolationStop {
     pub progress: u64,
 }
 
-/// A violation that the reader has seen and played past.
+/// A violation at which the run paused, and after which the reader resumed it.
 #[derive(PartialEq)]
 pub(super) struct DismissedViolation {
     kind: AnomalyKind,
@@ -109,7 +110,8 @@ impl Player {
         }
     }
 
-    /// Pauses if the last step caused a violation that the reader hasn't played past yet. Returns whether it paused.
+    /// Pauses if the last step caused a violation and pausing at violations is enabled. Doesn't pause if the reader has
+    /// already dismissed the same kind of violation since the last input. Returns whether it paused.
     pub fn pause_at_violation(&mut self) -> bool {
         if !self.settings.pauses_at_violations {
             return false;
@@ -170,13 +172,14 @@ impl Player {
         breaks_claim
     }
 
-    /// Whether the anomaly breaks one of the store's guarantees. A guarantee doesn't count once the run has had faults
-    /// that it doesn't cover.
+    /// Whether the anomaly breaks a guarantee that the store claims. A claim no longer applies once the run has had a
+    /// fault that the claim doesn't cover.
     fn breaks_claim(&self, anomaly: &Anomaly) -> bool {
         let config = self.config();
         let mut judge = Judge::new(config);
 
-        // A very long run no longer has its whole history, but its inputs still show which faults there were.
+        // A very long run has discarded part of its history, so use an empty one instead. The inputs are enough to tell
+        // which faults occurred.
         let no_history = History::default();
         let run = self
             .checked_run()

@@ -18,7 +18,7 @@ use super::{Changes, CommandError, Player};
 /// The maximum number of replaced runs that undo can return to.
 const REPLACED_RUNS_MAX: usize = 50;
 
-/// What undo and redo would restore. Each of them takes the last item of its stack.
+/// The states that undo and redo would restore, as two stacks. The last item of each stack is restored first.
 pub(super) struct UndoStacks<T> {
     undo: Vec<T>,
     redo: Vec<T>,
@@ -33,7 +33,7 @@ impl<T> Default for UndoStacks<T> {
     }
 }
 
-/// An alternative end of the recording: `inputs` replace all of its inputs from the index `start` on.
+/// An alternative ending for a recording. `inputs` replaces the recording's inputs from the index `start` on.
 pub(super) struct RecordingTail {
     start: usize,
     inputs: Vec<(Moment, Input)>,
@@ -57,7 +57,8 @@ impl Player {
         !self.branches.redo.is_empty() || !self.replaced_runs.redo.is_empty()
     }
 
-    /// Whether there is a replaced run to return to.
+    /// Whether there is an earlier run to return to, such as the run from before a restart or a change of
+    /// configuration.
     pub fn can_restore_replaced(&self) -> bool {
         !self.replaced_runs.undo.is_empty()
     }
@@ -95,7 +96,8 @@ impl Player {
         }
 
         self.violation_stop = None;
-        // Forget the dismissed violations that belong to the discarded inputs.
+        // The later inputs have been discarded, so forget the violations that the reader dismissed in that part of the
+        // run.
         self.dismissed.retain(|violation| violation.inputs <= index);
         let hit_violation = self.pause_at_violation();
         Ok(Changes {
@@ -105,7 +107,8 @@ impl Player {
         })
     }
 
-    /// Switches to a recording with different inputs, which may include past ones, and seeks to `time` in it.
+    /// Switches to a recording with different inputs, and seeks to `time` in it. The two recordings may differ even
+    /// before the current moment.
     pub(super) fn change_recording(&mut self, recording: Recording, time: Time) -> Changes {
         let first_changed = common_inputs(self.recording(), &recording);
         let old_tail = self.tail_from(first_changed);
@@ -171,7 +174,7 @@ impl Player {
         changes
     }
 
-    /// Like [`open`](Self::open), but forgets all other runs.
+    /// Like [`open`](Self::open), but clears the undo and redo history.
     pub(super) fn load(&mut self, recording: Recording, time: Time) -> Changes {
         self.replaced_runs = UndoStacks::default();
         self.reset(recording);
@@ -208,7 +211,8 @@ impl Player {
         self.return_to(next)
     }
 
-    /// Saves the current run for later, and takes its undo history out of the player.
+    /// Returns everything that is needed to come back to the current run later. The run's undo history is moved out of
+    /// the player.
     fn leave_run(&mut self) -> ReplacedRun {
         let branches = mem::take(&mut self.branches);
         ReplacedRun {
@@ -225,7 +229,8 @@ impl Player {
         Changes::RUN
     }
 
-    /// Starts over with another recording, and keeps only the settings and the replaced runs.
+    /// Starts over with another recording. Keeps only the settings, and the other runs that undo and redo can return
+    /// to.
     fn reset(&mut self, recording: Recording) {
         let replaced_runs = mem::take(&mut self.replaced_runs);
         *self = Self {

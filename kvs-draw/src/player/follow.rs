@@ -13,8 +13,8 @@ use super::timeline::SeekTarget;
 use super::{Changes, LOSS_SHOWN, Player};
 use crate::command::Speed;
 
-// A step has three phases: the sender waits, its disk syncs, and the message flies. At the default speed, each phase
-// takes a fixed real time, however much simulated time it covers.
+// Each message of a followed request is played in three phases: the sender waits, its disk syncs, and the message
+// flies. At the default speed, each phase takes a fixed real time, however much simulated time it covers.
 
 /// The real time until the sender creates the message.
 const WAIT_MS: f64 = 900.0;
@@ -22,7 +22,7 @@ const WAIT_MS: f64 = 900.0;
 const DISK_MS: f64 = 400.0;
 /// The real time for which the message is in flight.
 const FLIGHT_MS: f64 = 1_000.0;
-/// The real time for which a step stays after its message has arrived, so that its caption can be read.
+/// The real time for which playback waits after a message has arrived, so that its caption can be read.
 const READING_MS: f64 = 1_500.0;
 /// The smallest unit of simulated time. It separates the end of one step from the beginning of the next.
 const TICK: Span = Span::from_us(1);
@@ -32,9 +32,10 @@ pub(super) struct FollowState {
     /// The index of the request's call among the recording's inputs.
     input: usize,
     path: RequestPath,
-    /// The step that the reader has asked for. The run pauses at its end.
+    /// The index of the step that the reader has chosen to play on its own, if any. The run pauses at the end of that
+    /// step.
     chosen_step: Option<usize>,
-    /// The real time for which the run has stood at the end of a step, in milliseconds.
+    /// How long playback has been waiting at the end of a step for its caption to be read, in real milliseconds.
     reading_ms: f64,
 }
 
@@ -54,9 +55,10 @@ impl FollowState {
 /// The request that the player follows, as of the current moment.
 #[derive(Clone, Copy)]
 pub struct FollowedRequest<'a> {
-    /// The whole path, including the steps that are still to come.
+    /// The whole chain of messages from the request's call to its reply, including those that are still to come.
     pub path: &'a RequestPath,
-    /// The index of the step that is shown, or the number of steps if the conclusion is shown.
+    /// The index of the current step in `path.steps`. After the last step, it equals `path.steps.len()`, and the path's
+    /// conclusion is shown.
     pub step_index: usize,
 }
 
@@ -95,7 +97,8 @@ fn end_of(path: &RequestPath, index: usize) -> Time {
         .map_or(extended, |next| extended.min(next.ready))
 }
 
-/// Returns the first instant at which a step is shown. The position after the last step stands for the conclusion.
+/// Returns the first instant at which the step with index `position` is shown. If `position` equals the number of
+/// steps, returns the instant right after the last step.
 fn beginning_of(path: &RequestPath, position: usize) -> Time {
     position
         .checked_sub(1)
@@ -103,7 +106,8 @@ fn beginning_of(path: &RequestPath, position: usize) -> Time {
 }
 
 impl Player {
-    /// Sets whether the player follows each new request that it gets as an input. By default, it doesn't.
+    /// Sets whether the player follows each new request, which means playing it one message at a time. By default, it
+    /// doesn't.
     pub fn set_follows_requests(&mut self, follows: bool) {
         self.settings.follows_requests = follows;
         if !follows {
@@ -111,12 +115,13 @@ impl Player {
         }
     }
 
-    /// Whether the player follows each new request.
+    /// Whether the player plays each new request one message at a time.
     pub fn follows_requests(&self) -> bool {
         self.settings.follows_requests
     }
 
-    /// Returns the request that the player follows. Returns None before its call, and after its client has given up.
+    /// Returns the request that is being played one message at a time. Returns `None` if there is none, if it hasn't
+    /// been called yet, or if its client has given up.
     pub fn followed(&self) -> Option<FollowedRequest<'_>> {
         let FollowState { input, path, .. } = self.following.as_ref()?;
         let now = self.now();
@@ -134,7 +139,8 @@ impl Player {
         })
     }
 
-    /// Follows the last request that was called by `until`, and returns its path. Returns None if following is off.
+    /// Starts following the last request that was called at or before `until`, and returns its chain of messages.
+    /// Returns `None` if there is no such request, or if `follows_requests` is off.
     pub fn follow_last_call(&mut self, until: Time) -> Option<&RequestPath> {
         let last_call = self
             .recording()
@@ -165,18 +171,20 @@ impl Player {
         });
     }
 
-    /// Recomputes the path after the inputs from the index `first_changed` on have changed.
+    /// Recomputes the followed request's chain of messages after the recording has changed. `first_changed` is the
+    /// index of the first input that differs.
     pub(super) fn update_followed_path(&mut self, first_changed: usize) {
         let Some(FollowState { input, .. }) = self.following.take() else {
             return;
         };
         if input >= first_changed {
-            // The call itself was replaced.
+            // The input that made the request was replaced, so there is nothing left to follow.
             return;
         }
         self.follow(input);
 
-        // If the request is already answered and fully played, the reader has moved on to something else.
+        // Stop following a request that is already answered and fully played, because the reader has moved on to
+        // something else.
         let now = self.destination().unwrap_or(self.now());
         if let Some(FollowState { path, .. }) = &self.following
             && is_answered(path)
@@ -186,7 +194,8 @@ impl Player {
         }
     }
 
-    /// Plays one step from its beginning, and pauses at its end. A position past the last step shows the conclusion.
+    /// Plays the step of the followed request that has the index `position`, and pauses at its end. If `position` is
+    /// past the last step, shows the request's closing caption instead.
     pub(super) fn show_step(&mut self, position: usize) -> Changes {
         let Some(following) = &mut self.following else {
             return Changes::default();
@@ -201,14 +210,15 @@ impl Player {
         Changes::TIME_AND_PLAYBACK
     }
 
-    /// Lets the run play on after the step that the reader has asked for.
+    /// Cancels the pause at the end of the step that the reader has chosen, so that the run keeps playing.
     pub(super) fn forget_chosen_step(&mut self) {
         if let Some(following) = &mut self.following {
             following.chosen_step = None;
         }
     }
 
-    /// Returns when the chosen step ends or, if none is chosen, the whole path. Returns None if no step is being shown.
+    /// Returns when playback of the followed request ends: after the step that the reader has chosen, or else after the
+    /// last step. Returns `None` if no step is being shown.
     pub(super) fn end_of_path_playback(&self) -> Option<Time> {
         self.followed()?.step()?;
         let FollowState { path, chosen_step, .. } = self.following.as_ref()?;
@@ -221,14 +231,14 @@ impl Player {
     /// Whether the run should pause at [`end_of_path_playback`](Self::end_of_path_playback).
     pub(super) fn pauses_on_path(&self) -> bool {
         let Some(following) = &self.following else { return false };
-        // If the request never gets a reply, pause at the end of its path, so that the reader can step in, for example
-        // by healing a link.
+        // If the followed request never gets a reply, pause after its last message, so that the reader can intervene,
+        // for example by healing a link.
         let gets_stuck = !is_answered(&following.path);
         following.chosen_step.is_some() || (gets_stuck && self.speed() < Speed::REAL_TIME)
     }
 
-    /// Returns the simulated time that should pass in `elapsed_ms` of real time, if the path sets the pace. That is the
-    /// case while one of its steps is shown, and the run plays slower than real time.
+    /// Returns the simulated time that should pass in `elapsed_ms` of real time while a request is played step by step.
+    /// Returns `None` if no step is being shown, or if the run is paused or plays at real time or faster.
     ///
     /// Call this once per frame, because it also counts how long the current caption has been shown.
     pub(super) fn simulated_time_on_path(&mut self, elapsed_ms: f64) -> Option<Span> {
@@ -250,8 +260,9 @@ impl Player {
     }
 }
 
-/// Returns how far the run should advance in `elapsed_ms` of real time, without leaving the current phase of a step.
-/// Returns None once all phases are over. The last one lasts until `end`.
+/// Returns how far the run should advance in `elapsed_ms` of real time, without going past the end of the step's
+/// current phase (waiting, syncing the disk, or flying). The flight lasts until `end`, and from then on this returns
+/// `None`.
 fn advance_within_step(step: &PathStep, end: Time, now: Time, elapsed_ms: f64) -> Option<Span> {
     let phases = [
         (step.start..step.ready, WAIT_MS),

@@ -7,8 +7,8 @@ use super::replay_state::ReplayState;
 
 /// The minimum distance between two keyframes. Replaying that many steps takes well under 5 ms.
 const SPACING_MIN: u64 = 512;
-/// In a long run, the spacing grows by [`SPACING_MIN`] per this many steps. Keyframes are not free: they share their
-/// state with the replay, which must then copy whatever it changes.
+/// In a long run, the spacing of keyframes grows by [`SPACING_MIN`] each time this many steps have passed. Keyframes
+/// slow the replay down, because it must copy any state that it shares with a keyframe before changing it.
 const STEPS_PER_SPACING_INCREASE: u64 = 5_000_000;
 const INITIAL_CAPACITY: usize = 160;
 /// The number of keyframes that are kept even when memory is short.
@@ -83,10 +83,11 @@ impl Keyframes {
         can_shrink
     }
 
-    /// Removes the keyframe that leaves the smallest gap, relative to its distance from the current step. The first and
-    /// the last keyframe always stay.
+    /// Removes the least useful keyframe, preferring one whose neighbors are close together and that is far from the
+    /// current step. The first and the last keyframe always stay.
     fn evict_one(&mut self, current_step: u64) {
-        // Without a cap, the gaps far from the current step would grow too long to replay.
+        // Cap the distance from the current step. Otherwise, distant keyframes would be thinned out until the gaps
+        // between them took too long to replay.
         let last_step = self.frames.last().map_or(0, ReplayState::progress);
         let distance_cap = last_step / DISTANCE_CAP_DIVISOR + SPACING_MIN;
 
@@ -102,10 +103,11 @@ impl Keyframes {
     }
 }
 
-/// Returns the distance that a keyframe of this state must keep from its neighbors.
+/// Returns the minimum number of steps between a keyframe saved at `state` and the neighboring keyframes.
 fn spacing_at(state: &ReplayState) -> u64 {
     let for_long_run = state.progress() / STEPS_PER_SPACING_INCREASE * SPACING_MIN;
-    // A keyframe copies all pending events, which must not cost more than replaying the steps between two keyframes.
+    // Saving a keyframe copies all pending events. Keep keyframes at least that many steps apart, so that copying
+    // doesn't cost more than replaying.
     let pending_events = state.replay.sim().world().pending_event_count() as u64;
     SPACING_MIN.max(for_long_run).max(pending_events)
 }

@@ -73,19 +73,21 @@ pub struct Player {
     names: Names,
     settings: PlayerSettings,
     is_playing: bool,
-    /// The inputs that each new branch has replaced, so that undo and redo can put them back.
+    /// The undo and redo history of this run. Each item holds the recorded inputs that an edit has replaced.
     branches: UndoStacks<RecordingTail>,
     /// The runs before and after this one, for undo and redo.
     replaced_runs: UndoStacks<ReplacedRun>,
     /// The violation at which the run is paused, if any.
     violation_stop: Option<ViolationStop>,
-    /// The violations that the reader has played past, which don't pause the run again.
+    /// The violations after which the reader has resumed the run. They don't pause it again.
     dismissed: Vec<DismissedViolation>,
-    /// Caches whether the latest anomaly breaks one of the store's guarantees, which pictures ask in every frame.
+    /// Caches whether the latest anomaly breaks one of the store's guarantees, because drawing needs the answer in
+    /// every frame.
     last_claim_check: RefCell<Option<ClaimCheck>>,
     /// The request that is played one message at a time, if any.
     following: Option<FollowState>,
-    /// Caches which messages in flight would change their receivers. Periodic messages that wouldn't are played faster.
+    /// Caches, for each message in flight, whether delivering it would change its receiver. Playback speeds up for
+    /// periodic messages that would change nothing.
     previews: RefCell<DeliveryPreviews>,
 }
 
@@ -142,8 +144,9 @@ impl Player {
             self.forget_chosen_step();
         }
 
-        // Most commands move away from the violation at which the run is paused. Pausing and setting the speed don't.
-        // Inputs, skips and forward steps update the stop themselves, because they can run into a new violation.
+        // If the run is paused at a violation, most commands should clear `violation_stop`. Pausing and setting the
+        // speed leave it as it is. Inputs, skips and forward steps update it themselves, because they can run into a
+        // new violation.
         let clears_violation_stop = !matches!(
             command,
             Command::Pause | Command::SetSpeed(_) | Command::Input(_) | Command::Skip | Command::StepForward
@@ -202,7 +205,7 @@ impl Player {
         self.timeline.free_memory()
     }
 
-    /// The simulation at the current moment: the world, and the user's rules for messages.
+    /// The simulation at the current moment: the world, and the user's rules for which messages to interfere with.
     pub fn sim(&self) -> &Sim {
         self.timeline.sim()
     }
@@ -290,7 +293,8 @@ impl Player {
         self.dropped_entries() + self.trace().len()
     }
 
-    /// Returns the trace from the entry with this number up to the current moment, without any dropped entries.
+    /// Returns the trace from entry `number` up to the current moment. Entries are numbered from the beginning of the
+    /// run, and any that have been dropped from memory are left out.
     pub fn entries_from(&self, number: usize) -> &[TraceEntry] {
         self.trace()
             .get(number.saturating_sub(self.dropped_entries())..)

@@ -49,7 +49,8 @@ impl Player {
         self.timeline.seek_target().is_some()
     }
 
-    /// The time at which the current seek will end. None if there is no seek, or if its target is a step.
+    /// The time at which the current seek will end. `None` if no seek is in progress, or if its target is a step count
+    /// instead of a time.
     pub fn destination(&self) -> Option<Time> {
         match self.timeline.seek_target()? {
             SeekTarget::Time(time) => Some(time),
@@ -114,13 +115,13 @@ impl Player {
         MessageClassifier::new(self, &RecentWrites::new(self)).network_activity()
     }
 
-    /// Finishes the current seek. If there is none and the run is playing, advances it at exactly the chosen speed.
+    /// Finishes the seek that is in progress, if any. Otherwise, advances a playing run at exactly the chosen speed.
     /// `elapsed_ms` is the real time since the last frame.
     pub fn advance(&mut self, elapsed_ms: f64) -> Changes {
         self.advance_by(self.speed().simulated_time(elapsed_ms), no_deadline)
     }
 
-    /// Continues the current seek. If there is none and the run is playing, advances it by `span` of simulated time.
+    /// Continues the seek that is in progress, if any. Otherwise, advances a playing run by `span` of simulated time.
     /// Stops early when `has_time` returns false.
     pub fn advance_by(&mut self, span: Span, has_time: impl FnMut() -> bool) -> Changes {
         if self.is_seeking() {

@@ -11,9 +11,10 @@ use super::Player;
 
 /// How many of the latest operations are searched for writes.
 const OPERATIONS_MAX: usize = 60;
-/// How far back that search goes, counting the operations of open traffic that it skips.
+/// The maximum number of operations to scan when looking for writes. Unlike `OPERATIONS_MAX`, this includes the
+/// generated background requests that the search skips.
 const SCANNED_OPERATIONS_MAX: usize = 3_000;
-/// How many of the latest writes are looked for in a message.
+/// How many of the latest writes a message is compared with, to find out which one it carries.
 const CARRIED_WRITES_MAX: usize = 8;
 /// How many servers are checked for whether they still have a value.
 const SERVERS_MAX: usize = 5;
@@ -27,7 +28,7 @@ pub(crate) struct ClientWrite {
 /// The latest writes before a player's current moment.
 pub(crate) struct RecentWrites<'a> {
     player: &'a Player,
-    /// Newest first. Refused writes and open traffic are left out.
+    /// The writes, newest first. Refused writes and generated background load are left out.
     writes: Vec<ClientWrite>,
     has_open_traffic: bool,
 }
@@ -91,7 +92,8 @@ impl<'a> RecentWrites<'a> {
         is_current.then_some(origin.client)
     }
 
-    /// Whether some server keeps this value beside others, as a set does, so that a later write hasn't replaced it.
+    /// Whether some server has this value as one of several for the key, as in a set. If so, a later write hasn't
+    /// replaced it.
     fn is_one_of_several(&self, key: &Key, value: &Value) -> bool {
         self.player
             .config()

@@ -95,7 +95,8 @@ impl ReplayState {
 
     /// Applies a new input now, and records it in place of all later inputs.
     ///
-    /// The caller must try the input on a copy first, because even a refused input is added to `window`.
+    /// The caller must first check on a copy of the simulation that the input is accepted, because even a refused input
+    /// is added to `window`.
     pub(super) fn apply_input(
         &mut self,
         recording: &mut Recording,

@@ -1,5 +1,5 @@
-//! One type for the two kinds of messages that the reader can see: those in flight, which the world has, and those
-//! that were just lost, which only the trace still has.
+//! A common type for the two kinds of messages that the reader can see. Messages in flight come from the world, and
+//! messages that were just lost come from the trace.
 
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;

@@ -27,7 +27,7 @@ use super::routed_message::{LostMessage, RoutedMessage, recent_losses};
 const ENTRIES_MAX: usize = 300;
 /// With more messages in flight than this, the network counts as busy, whatever the messages are.
 const IN_FLIGHT_MAX: usize = 100;
-/// The cache of previews is cleared when it grows beyond this size.
+/// The maximum size of the `DeliveryPreviews` cache. The cache is cleared when it grows beyond this.
 const PREVIEWS_MAX: usize = 2 * IN_FLIGHT_MAX;
 
 /// How much there is to see on the network, from least to most.
@@ -49,7 +49,7 @@ pub(super) type DeliveryPreviews = SortedMap<Sequence, DeliveryPreview>;
 /// The result of delivering a message to a copy of its receiver.
 #[derive(Clone)]
 pub(super) struct DeliveryPreview {
-    /// The state of the receiver for which the answer is valid.
+    /// The state that the receiver was in. `changes_receiver` is only valid while it is still in that state.
     receiver: Weak<Node>,
     changes_receiver: bool,
 }
@@ -98,8 +98,9 @@ impl<'a> MessageClassifier<'a> {
             return false;
         }
 
-        // A cached answer is valid until the receiver takes a step, which comparing pointers detects: nodes are copied
-        // on write, and while the cache holds a weak reference to a node, any write moves it to a new allocation.
+        // A cached result is valid until the receiver takes a step. Comparing pointers detects that: nodes are
+        // copy-on-write, so while the cache holds a weak reference to a node, any change moves the node to a new
+        // allocation.
         let before = world.node(routed.to);
         let receiver = Arc::downgrade(before);
         let mut previews = self.player.previews.borrow_mut();
@@ -162,8 +163,8 @@ impl<'a> MessageClassifier<'a> {
         self.player.trace().iter().rev().take(ENTRIES_MAX)
     }
 
-    /// Rates the network by its most interesting message. Stops at the first one that makes it busy, because
-    /// classifying a message can be expensive.
+    /// Returns the activity level of the most interesting message on the network. Stops as soon as that level is
+    /// `Busy`, because classifying a message can be expensive.
     pub(super) fn network_activity(&self) -> NetworkActivity {
         let in_flight = self.player.world().in_flight();
         if in_flight.len() > IN_FLIGHT_MAX {

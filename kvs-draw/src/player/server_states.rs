@@ -15,14 +15,16 @@ use super::stamp::Stamp;
 use super::stats::TRACKED_SERVERS_MAX;
 use super::stored_value::StoredValue;
 
-/// How many steps before the current one a new replay aims to start.
+/// When the recorder starts over, it tries to begin this many steps before the current one, so that figures have some
+/// history to show.
 const LOOK_BACK_STEPS: u64 = 2_000;
 /// How many steps the recorder looks past the current one. It only does so after a rewind, through steps that the
 /// player has already simulated.
 const LOOK_AHEAD_STEPS: u64 = 1_000;
-/// The most steps that are replayed to reach the current one. A replay that is further behind is abandoned.
+/// The most steps that the recorder replays to catch up with the player. If it is further behind, it starts over.
 const CATCH_UP_STEPS_MAX: u64 = 3_000;
-/// With more states than this, the recorder starts over. The limit must exceed what one catch-up can add.
+/// The recorder starts over once it holds more states than this. The limit must exceed the number of states that one
+/// call of `catch_up` can add.
 const STATES_MAX: usize = 6_000;
 
 /// The state of a server after a step that changed it.
@@ -36,9 +38,9 @@ pub(crate) struct RecordedState {
     /// The sender of the message that caused the change.
     pub(crate) from: Option<NodeId>,
     pub(crate) is_up: bool,
-    /// Empty while the server is down.
+    /// The server's keys and values. Empty while the server is down.
     pub(crate) values: Vec<StoredValue>,
-    /// None while the server is down.
+    /// The server's role, term and log. `None` while the server is down, or if it reports no status.
     pub(crate) status: Option<StatusSnapshot>,
     /// The variables that the server reports for display, such as whom it voted for.
     pub(crate) fields: Vec<Field>,
@@ -82,7 +84,7 @@ impl RecordedState {
 /// Replays a part of the run, and records each change of a server.
 #[derive(Default)]
 pub(super) struct StateRecorder {
-    /// None if the next catch-up has to start over.
+    /// The recorder's own replay of the run, or `None` if the next call of `catch_up` has to start a new one.
     replay: Option<Replay>,
     /// The step at which the replay started.
     first_step: u64,
@@ -123,8 +125,8 @@ impl StateRecorder {
         self.replay = Some(replay);
     }
 
-    /// Takes out the replay from the last catch-up if it is still useful. Otherwise, discards the recorded states, and
-    /// returns a new replay that starts at or before `current`.
+    /// Returns the replay to continue recording with. That is the one in `self.replay`, if it is still usable.
+    /// Otherwise, discards the recorded states, and returns a new replay that starts at or before `current`.
     fn resume_or_start_over(
         &mut self,
         recording: &Recording,
@@ -144,8 +146,9 @@ impl StateRecorder {
         }
 
         let keyframe = keyframes.at_or_before(now.saturating_sub(LOOK_BACK_STEPS));
-        // Starting at an earlier keyframe gives the figures some history. But a run that plays too fast for the
-        // recorder makes it start over in every frame, and replaying that history each time would be too slow.
+        // Start at an earlier keyframe if possible, so that figures have some history. Don't if the run plays faster
+        // than the recorder can follow, because the recorder then starts over in every frame, and replaying the history
+        // each time would be too slow.
         let is_outpaced = is_playing && has_fallen_behind;
         let can_look_back = !is_outpaced && now - keyframe.progress() <= CATCH_UP_STEPS_MAX;
         let start = if can_look_back { &keyframe.replay } else { current };
@@ -153,7 +156,8 @@ impl StateRecorder {
         start.clone()
     }
 
-    /// Abandons the replay if it has gone past `step`, after which the run has changed.
+    /// Tells the recorder that the run has changed after `step`. If the recorder's replay has already gone past that
+    /// step, it is discarded.
     pub(super) fn invalidate_after(&mut self, step: u64) {
         self.replay.take_if(|replay| replay.progress() > step);
     }
@@ -201,7 +205,7 @@ impl Observer for StepActor {
     }
 }
 
-/// Returns a server's term as text. If it has no terms, returns what it reports instead, such as `slot 3`.
+/// Returns a server's term as text. If the server has no term, returns its current activity instead, such as `slot 3`.
 pub(crate) fn term_or_activity(status: &StatusSnapshot) -> Option<String> {
     match status.term {
         Some(term) => Some(term.to_string()),

@@ -4,7 +4,8 @@
 //! generated preamble, and for executing, to the run's past inputs. Line numbers in errors are then shifted back, so
 //! that they refer to the caller's text.
 //!
-//! [`parse_highlight`] resolves the name of a node, a link or a kind of message, and uses the same parser for the last.
+//! [`parse_highlight`] resolves the name of a node, a link or a kind of message. It uses the schedule parser for
+//! message patterns.
 
 use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
@@ -16,7 +17,8 @@ use kvs_sim::{Pattern, Recording};
 use super::Player;
 use crate::command::Command;
 
-/// A statement that ends the schedule's header, so that the caller's text can't contain `zoo`, `seed` or `title`.
+/// A statement that is inserted before the caller's text to end the schedule's header. It keeps that text from using
+/// header lines such as `zoo`, `seed` or `title`.
 const END_OF_HEADER: &str = "at 0s\n";
 /// The line number of all statements that don't come from the caller's text.
 const GENERATED_LINE: u32 = 0;
@@ -95,7 +97,8 @@ fn schedule_so_far(player: &Player) -> Schedule {
 }
 
 struct ParsedStatements {
-    /// The number that the parser gave to the text's first line, which follows the preamble.
+    /// The line number that the parser gave to the first line of the caller's text. It isn't 1, because a generated
+    /// preamble comes first.
     first_line: u32,
     lines: Vec<Line>,
 }

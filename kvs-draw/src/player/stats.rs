@@ -100,7 +100,7 @@ pub(crate) struct LoadSample {
     step: u64,
     pub(crate) time: Time,
     pub(crate) requests: RequestCounts,
-    /// Indexed by node.
+    /// The load on each server, indexed by node ID.
     pub(crate) servers: Vec<ServerLoad>,
 }
 

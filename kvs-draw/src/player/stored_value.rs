@@ -19,7 +19,7 @@ pub(crate) struct StoredValue {
     pub(crate) held_back: Option<String>,
     /// The parts of `value`, if it has several: concurrent versions (siblings), or the elements of a set.
     pub(crate) siblings: Vec<String>,
-    /// Empty if the store has no vector clocks.
+    /// The value's vector clock. Empty if the store has no vector clocks.
     pub(crate) clock: VectorClock,
     /// The timestamp of the write, in a store in which the last write wins.
     pub(crate) timestamp: Option<Time>,
@@ -40,7 +40,8 @@ impl StoredValue {
             .collect()
     }
 
-    /// Like [`Self::per_key`], but if the server lists its siblings separately, returns one item for each sibling.
+    /// Like [`Self::per_key`], but if the server lists its concurrent values (siblings) separately, returns one item
+    /// for each of them.
     pub(crate) fn per_sibling(node: &Node) -> Vec<Self> {
         let Some(siblings) = node.as_server().and_then(Server::siblings) else {
             return Self::per_key(node);
@@ -88,7 +89,8 @@ impl StoredValue {
         self.held_back.as_ref().unwrap_or(&self.value)
     }
 
-    /// Whether the two are the same version, regardless of whether either is held back.
+    /// Whether both have the same newest value, clock and timestamp. It doesn't matter whether a server still hides
+    /// that value from clients.
     pub(crate) fn is_same_version(&self, other: &Self) -> bool {
         self.newest() == other.newest() && self.clock == other.clock && self.timestamp == other.timestamp
     }

@@ -18,8 +18,8 @@ use super::server_states::{RecordedState, StateRecorder};
 use super::stats::RunStats;
 use super::window::TraceWindow;
 
-/// When a seek leaves the trace window, the new window starts at least this many steps before the target, so that
-/// figures have some history to show.
+/// When a seek leaves the part of the trace that is in memory, the trace is recorded again, starting at least this many
+/// steps before the target. That gives figures some history to show.
 const WINDOW_LEAD_STEPS: u64 = 3_000;
 /// [`Timeline::steps_to_end_of_instant`] stops counting at this number.
 const STEPS_PER_INSTANT_MAX: u32 = 1_000;
@@ -33,14 +33,16 @@ pub(super) struct Timeline {
     keyframes: Keyframes,
     window: TraceWindow,
     stats: RunStats,
-    /// Catches up only when a figure asks for the states of the servers, which it does through a shared reference.
+    /// Records the servers' states for figures. It is in a `RefCell` because it is updated lazily, when a figure asks
+    /// for the states through `&self`.
     state_recorder: RefCell<StateRecorder>,
     /// The latest time that has been simulated.
     horizon: Time,
     seek_target: Option<SeekTarget>,
     /// How many steps to go back once the current seek has reached its target.
     queued_steps_back: u32,
-    /// The anomaly, such as a stale read, that the step just executed has caused. None after a jump to a keyframe.
+    /// The anomaly, such as a stale read, that the last executed step caused, if any. Always `None` right after a jump
+    /// to a keyframe.
     last_step_anomaly: Option<Anomaly>,
 }
 
@@ -86,8 +88,8 @@ impl Timeline {
         &self.stats
     }
 
-    /// Returns the states that the servers go through around the current moment, and first records any that are
-    /// missing.
+    /// Returns the states that the servers go through around the current moment, replaying part of the run if they
+    /// aren't recorded yet.
     pub(super) fn server_states(&self, is_playing: bool) -> Ref<'_, [RecordedState]> {
         // Borrowing fails if the caller still holds the result of an earlier call. In that case, the timeline can't
         // have moved since that call, so the recorder is already up to date.
@@ -232,7 +234,7 @@ impl Timeline {
 
     /// Executes the next event or input. Returns false if there is none.
     pub(super) fn step(&mut self) -> bool {
-        // After a rewind, the window already has the next steps, and must not record them twice.
+        // After a rewind, the trace already has the next steps, so only record a step that is new.
         let is_new = self.progress() >= self.window.last_step();
         let has_stepped = self.current.step(&self.recording, is_new.then_some(&mut self.window));
         if has_stepped {
@@ -289,7 +291,8 @@ impl Timeline {
         }
     }
 
-    /// Jumps to a keyframe. If it lies outside the trace window, jumps further back and starts a new window there.
+    /// Jumps to a keyframe. If the trace in memory doesn't cover that keyframe, jumps to an earlier one instead, and
+    /// starts recording a new trace from there.
     fn restore(&mut self, keyframe: ReplayState) {
         let step = keyframe.progress();
         if (self.window.first_step()..=self.window.last_step()).contains(&step) {
@@ -358,8 +361,8 @@ impl Timeline {
         Ok(())
     }
 
-    /// Switches to a recording with different inputs. Rewinds to before the first difference, and starts a seek back to
-    /// the current time.
+    /// Switches to a recording with different inputs. Rewinds to before the first input that differs, and starts a seek
+    /// that returns to the current time.
     pub(super) fn replace_recording(&mut self, recording: Recording) {
         let now = self.now();
 
@@ -386,7 +389,8 @@ impl Timeline {
         self.keyframes.discard_after(step);
     }
 
-    /// Halves the limits on trace entries and keyframes. Returns false if the latter was already at its minimum.
+    /// Halves the limits on trace entries and keyframes. Returns false if the limit on keyframes was already at its
+    /// minimum.
     pub(super) fn free_memory(&mut self) -> bool {
         self.window.halve_capacity();
         self.keyframes.halve_capacity(self.current.progress())

@@ -19,7 +19,7 @@ const CAPACITY_MIN: usize = 1_000;
 pub(super) struct TraceWindow {
     trace: Trace,
     history: RecentHistory,
-    /// The lengths after each step, beginning with `first_step`.
+    /// The lengths of the trace and the history after each step, beginning with `first_step`.
     steps: Vec<TraceLengths>,
     first_step: u64,
     /// The number of trace entries that precede the window.
@@ -74,7 +74,8 @@ impl TraceWindow {
         self.first_step + self.steps.len().saturating_sub(1) as u64
     }
 
-    /// Returns the lengths after a step, or None if the step lies outside the window.
+    /// Returns the lengths that the trace and the history had after `step`, or `None` if that step lies outside the
+    /// window.
     pub(super) fn lengths_at(&self, step: u64) -> Option<TraceLengths> {
         let offset = step.checked_sub(self.first_step)?;
         self.steps.get(usize::try_from(offset).ok()?).copied()
@@ -84,7 +85,8 @@ impl TraceWindow {
         self.trace.record_input(time, input);
     }
 
-    /// Records the lengths at the end of a step, and drops old entries if there are too many.
+    /// Records the lengths of the trace and the history at the end of a step, and drops old entries if there are too
+    /// many.
     pub(super) fn finish_step(&mut self) {
         let entries = self.dropped_entries + self.trace.entries().len();
         self.steps.push(TraceLengths {

@@ -32,10 +32,10 @@ const CROWN_WIDTH: f64 = 26.0;
 const CROWN_HEIGHT: f64 = 16.0;
 /// How far a leader's term is moved from the middle of the heading, to make room for the crown.
 const TERM_SHIFT: Point = point(16.0, 1.0);
-/// A leader with a smaller radius shows its crown without the term.
+/// The smallest server radius at which a leader's term is shown beside its crown.
 const TERM_RADIUS_MIN: f64 = 28.0;
 
-/// A heading or a footnote, with its CSS class.
+/// A short text above or below a server, with its CSS class.
 struct StatusText {
     class: &'static str,
     words: String,
@@ -90,11 +90,13 @@ impl Stage<'_> {
         }
     }
 
-    /// Returns the heading of a server that doesn't lead: its votes, or its role if that is worth showing.
+    /// Returns the text to show above a server that isn't the leader: the number of votes that it has, or else its role
+    /// if that is worth showing.
     fn heading(&self, status: &StatusSnapshot) -> Option<StatusText> {
         if let Some((votes, _)) = status.votes {
             let noun = if votes == 1 { "vote" } else { "votes" };
-            // Without its term, a candidate that loses one election after another would seem to do nothing.
+            // Show a candidate's term too. Otherwise, a candidate that loses one election after another would seem to
+            // do nothing.
             let shows_term = status.role == ServerRole::Candidate && self.layout.has_large_servers();
             let words = match status.term {
                 Some(term @ Term::Election(_)) if shows_term => format!("{term}: {votes} {noun}"),
@@ -107,8 +109,8 @@ impl Stage<'_> {
         }
 
         let is_ordinary = matches!(status.role, ServerRole::Follower | ServerRole::Replica);
-        // A scene can show a card with the server's state above it. The card leaves a gap for the heading only if the
-        // server has a term, and would otherwise cover the role.
+        // Leave out the role if a card with the server's state would cover it. Such a card sits above the server, and
+        // only leaves room for this text if the server has a term.
         let is_covered_by_card = status.term.is_none() && !self.options.card_fields.is_empty();
         let is_in_box_title = self.layout.has_role_columns();
         if is_ordinary || is_covered_by_card || is_in_box_title {
@@ -120,7 +122,8 @@ impl Stage<'_> {
         })
     }
 
-    /// Draws the footnote. It shows `activity`, such as `3 waiting`, unless there is something more important to say.
+    /// Draws the text below a server. It shows `activity`, such as `3 waiting`, unless there is something more
+    /// important to say, such as a fault.
     pub(super) fn draw_footnote(
         &self,
         server: NodeId,
@@ -151,7 +154,8 @@ impl Stage<'_> {
         if let Some(words) = self.describe_fault(server) {
             return Some(StatusText { class: "fault", words });
         }
-        // Runs with several servers are rarely about the disk, so only a lone server mentions it.
+        // Only mention unsynced writes if there is a single server, because runs with several servers are rarely about
+        // the disk.
         if self.config.servers == 1 && self.has_unsynced_values(server) {
             return Some(StatusText {
                 class: "role",

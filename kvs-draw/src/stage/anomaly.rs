@@ -31,7 +31,7 @@ const CROSS_PATH: &str = "M-8-8L8 8M8-8L-8 8";
 /// The messages that explain an anomaly.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AnomalyHighlight {
-    /// The messages, sent or missing, in order.
+    /// The messages in order, including those that should have arrived but didn't.
     pub legs: Vec<Hop>,
 }
 
@@ -73,7 +73,8 @@ impl Stage<'_> {
             .collect()
     }
 
-    /// Draws one arrow. Its badge avoids the positions in `badges`, and is added to them.
+    /// Draws the numbered arrow for one message. `badges` holds the positions of the numbers drawn so far. The new
+    /// number avoids them, and its position is added to the list.
     fn draw_hop(&self, index: usize, hop: &Hop, badges: &mut Vec<Point>) -> Option<Element> {
         let lane = self.lane(hop.from, hop.to, LANE_OFFSET)?;
         let direction = lane.direction();

@@ -40,7 +40,7 @@ impl Stage<'_> {
             format!("Shard {name}")
         };
         let x = if self.layout.has_shard_rows() {
-            // The first server of a row occupies the corner, so center the title.
+            // If each shard is a row, its first server sits in the box's top left corner, so center the title instead.
             area.middle().x
         } else {
             area.left + SHARD_TITLE_INSET.x + text_width(&title, TITLE_SIZE) / 2.0

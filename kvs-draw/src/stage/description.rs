@@ -31,8 +31,8 @@ fn describe_resharding(config: &ClusterConfig, server: NodeId, shards: ShardStat
     }
 
     let view = shards.map.view();
-    // If each shard is a consensus group, the map lists only the servers that clients talk to. The others would wrongly
-    // count as spares, so check whether the map has their shard instead.
+    // A server is a spare if it isn't in the shard map. But if each shard is a consensus group, the map lists only the
+    // servers that clients talk to, so look for the server's shard in the map instead.
     let shard = if config.has_groups() {
         view.shard(&config.home_shard(server)?)
     } else {

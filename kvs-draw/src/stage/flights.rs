@@ -29,13 +29,16 @@ const LOSSES_MAX: usize = 24;
 const ENTRIES_MAX: usize = 2_000;
 /// How many pixels messages keep to the right of their link, so that the two directions don't collide.
 const LANE_OFFSET: f64 = 7.0;
-/// Messages that the reader holds back line up on their link. This is the progress of the first one in the line.
+/// Where the first held-back message on a link waits, as a fraction of the way to its receiver. Further messages line
+/// up behind it.
 const FIRST_HELD_PROGRESS: f64 = 0.62;
-/// Each further held message waits at this fraction of the previous message's progress.
+/// The spacing of held-back messages on a link. Each one's distance from the sender is this fraction of the previous
+/// one's.
 const HELD_PROGRESS_RATIO: f64 = 0.6;
-/// A message that is lost as it is sent still flies for this fraction of [`LOSS_SHOWN`] before it bursts.
+/// A message that is lost as soon as it is sent is still shown flying for this fraction of [`LOSS_SHOWN`], before it
+/// turns into a small star that marks the loss.
 const FLIGHT_BEFORE_BURST: f64 = 0.5;
-/// The progress at which a lost message bursts if nothing says where it was lost.
+/// Where a message's loss is shown if the real place is unknown, as a fraction of the way to the receiver.
 const DEFAULT_BURST_PROGRESS: f64 = 0.5;
 
 /// A message on the stage.
@@ -62,9 +65,9 @@ impl MessageFlight<'_> {
 pub(super) enum FlightState {
     /// The message is on its link, or waits for its sender's disk.
     InTransit(MessageStatus),
-    /// The message is lost, but is still shown flying to the place where it bursts.
+    /// The message is lost, but is still shown flying to the place where its loss will be marked.
     BeforeBurst,
-    /// The message is lost, and is shown as a burst.
+    /// The message is lost, and is shown as a small star.
     Burst,
 }
 
@@ -78,11 +81,12 @@ enum Detail {
 /// How much a message stands out.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum MessageEmphasis {
-    /// A faint dot, as for a heartbeat.
+    /// The message is routine, such as a heartbeat, and is drawn as a faint dot.
     Routine,
-    /// A dot. The message belongs to the request that the reader follows, but is not its current step.
+    /// The message belongs to the request that is being played step by step, but isn't the current step. It is drawn as
+    /// a dot.
     Related,
-    /// A label that says what the message is.
+    /// The message is drawn as a label that says what it is.
     Normal,
     /// A large dot. The message is the current step of the request that the reader follows.
     CurrentStep,
@@ -117,7 +121,8 @@ impl<'a> Stage<'a> {
                     FIRST_HELD_PROGRESS * HELD_PROGRESS_RATIO.powi(messages_ahead)
                 }
             };
-            // A message waits at a cut instead of bursting, because it still arrives if the link heals in time.
+            // On a cut link, stop the message at the cut instead of showing it as lost, because it still arrives if the
+            // link heals in time.
             let limit = if self.world.is_cut(from, to) {
                 self.cut_position(from, to, curve)
             } else {
@@ -140,7 +145,8 @@ impl<'a> Stage<'a> {
         flights
     }
 
-    /// Places a lost message at the point where it bursts, or on its way there. Returns None if it isn't shown.
+    /// Positions a lost message at the point where its loss is marked, or on its way there. Returns `None` if the
+    /// message isn't shown.
     fn lost_flight(
         &self,
         LostMessage { routed, reason }: LostMessage<'a>,
@@ -156,8 +162,8 @@ impl<'a> Stage<'a> {
             progress_at_loss.unwrap_or(DEFAULT_BURST_PROGRESS)
         };
 
-        // A message that was lost on its way bursts at once. One that the simulator dropped as it was sent first flies
-        // briefly, to show where it was going.
+        // If the message was lost in flight, show the loss at once. If it was dropped as soon as it was sent, let it
+        // fly briefly first, to show where it was going.
         let flown = match progress_at_loss {
             Some(_) => 1.0,
             None => fraction(self.player.now().since(routed.at), LOSS_SHOWN) / FLIGHT_BEFORE_BURST,
@@ -193,7 +199,7 @@ impl<'a> Stage<'a> {
             LANE_OFFSET
         };
         let link = self.link_curve(from, to, offset)?;
-        // The steps of a followed request fly along their numbered arrows instead of their links.
+        // While a request is played step by step, its messages fly along their numbered arrows instead of their links.
         if self.shows_step()
             && let Some(arrow) = self.arrow_of(routed.id)
         {
@@ -217,7 +223,7 @@ impl<'a> Stage<'a> {
             return MessageEmphasis::Related;
         }
 
-        // Specks all look alike, so they skip the costly test for routine messages.
+        // If there are so many messages that all are drawn as tiny dots, skip the costly `is_routine` test.
         let classifier = MessageClassifier::new(self.player, &self.recent_writes);
         if detail == Detail::Specks || classifier.is_routine(routed) {
             MessageEmphasis::Routine
@@ -226,7 +232,8 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// Returns the progress that a message had at `time`, or None if the recent trace doesn't say when it was sent.
+    /// Returns how much of its way a message had covered at `time`, from 0 to 1. Returns `None` if the recent trace
+    /// doesn't say when the message was sent.
     fn progress_at(&self, message: Sequence, time: Time) -> Option<f64> {
         self.player
             .trace()

@@ -31,7 +31,7 @@ const HAND_LENGTH: f64 = 11.0;
 const TICKS_PATH: &str = "M0-15v3M0 15v-3M-15 0h3M15 0h-3";
 /// The clock offset that a full turn of the hand stands for.
 const FULL_TURN_US: f64 = 4e6;
-/// A hand that is dragged snaps to multiples of this offset.
+/// When the reader drags a clock's hand, the clock's offset snaps to multiples of this many microseconds.
 const SNAP_US: i64 = 100_000;
 
 impl Stage<'_> {

@@ -14,9 +14,9 @@ use super::tokens::StageToken;
 use crate::colors::{ELECTION_HUE, GOOD_HUE, MUTED_HUE};
 use crate::player::ClientWrite;
 
-/// The greatest width of a token, in pixels. Longer texts are shortened.
+/// The maximum width of a message's label, in pixels. Longer texts are shortened.
 const WIDTH_MAX: f64 = 200.0;
-/// The font size of a token on a link.
+/// The font size of a message's label.
 const FONT_SIZE: f64 = 12.5;
 /// How many of the latest operations are searched for the one that a response belongs to.
 const OPERATIONS_MAX: usize = 60;
@@ -29,7 +29,7 @@ impl Stage<'_> {
             .map_or(MUTED_HUE, |token| token.hue)
     }
 
-    /// Returns alternative tokens for a message, from the most detailed to the shortest.
+    /// Returns alternative labels for a message, from the most detailed to the shortest.
     pub(super) fn tokens_of_message(&self, message: &Message, receiver: NodeId) -> Vec<StageToken> {
         let tokens = if let Some(request) = message.as_request() {
             self.request_tokens(&request.op, self.hue_of(request.id.client.node))
@@ -95,8 +95,8 @@ impl Stage<'_> {
         StageToken::solid(result.to_string(), MUTED_HUE)
     }
 
-    /// Returns the tokens for a message between servers. If the message's summary is too long, as `Debug` output often
-    /// is, the name of its kind replaces the summary.
+    /// Returns alternative labels for a message between servers. If the message's summary is too long, as `Debug`
+    /// output often is, the name of its kind is used instead.
     fn peer_tokens(&self, message: &Message, receiver: NodeId) -> Vec<StageToken> {
         let summary = self.message_summary(message);
         let kind = message.kind();

@@ -1,5 +1,5 @@
-//! The methods of [`Stage`] that draw the bar above the cluster that breaks down the latency of the request that the
-//! reader follows.
+//! The methods of [`Stage`] that draw the latency bar. While the reader follows a request step by step, this bar above
+//! the cluster shows where the request's time goes.
 //!
 //! Each step of the request has at most three spans, as in a distributed trace: the sender's wait before it creates the
 //! message, the wait for its disk, and the flight of the message. All lengths are in pixels.
@@ -21,10 +21,10 @@ const SPAN_HEIGHT: f64 = 18.0;
 const SPAN_WIDTH_MIN: f64 = 1.0;
 const SPAN_GAP: f64 = 1.5;
 const CORNER_RADIUS: f64 = 3.0;
-/// A span shows its label only if more than this much width is left over.
+/// How much wider than its label a segment of the bar must be for the label to be shown.
 const LABEL_PADDING: f64 = 2.0;
 
-/// A part of the time between the call and the reply.
+/// One segment of the latency bar: a part of the time between a request's call and its reply.
 struct TimeSpan {
     /// The index of the step that the span belongs to.
     step: usize,
@@ -35,7 +35,8 @@ struct TimeSpan {
 }
 
 impl Stage<'_> {
-    /// Draws the bar if a request is followed, and adds its area to `taken`, so that messages don't cover it.
+    /// Draws the latency bar, if a request is being played step by step. Adds the bar's area to `taken`, so that
+    /// messages don't cover it.
     pub(super) fn draw_latency_bar(&self, taken: &mut Vec<Area>) -> Vec<Element> {
         let Some(followed) = self.followed else {
             return Vec::new();

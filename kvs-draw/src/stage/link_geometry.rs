@@ -11,9 +11,10 @@ use crate::geometry::{Curve, Point, Segment};
 /// Where a cut is marked, as a fraction of the link's length. It is off center, because links often cross in the
 /// middle.
 pub(super) const CUT_POSITION: f64 = 0.41;
-/// How far the middle of a person's link may bend downward, in server radii and in order of preference.
+/// The bends to try when a client's link must curve around a server, in order of preference. Each is the offset of the
+/// link's middle in server radii, where positive means downward.
 const DETOURS: [f64; 8] = [0.5, -0.5, 1.0, -1.0, 1.5, -1.5, 2.0, -2.0];
-/// The room between a detour and the server that it avoids.
+/// The minimum gap between a curved link and a server that it passes.
 const CLEARANCE: f64 = 10.0;
 
 impl Stage<'_> {
@@ -24,7 +25,8 @@ impl Stage<'_> {
         let end = self.layout.position_of(to)?;
         let direction = start.direction_to(end);
         let shift = direction.perpendicular() * offset;
-        // Without this limit, the line between two close nodes would point backward.
+        // Shorten each end by at most half the distance. Otherwise, the line between two close nodes would point
+        // backward.
         let inset_max = start.distance(end) / 2.0;
         Some(Segment {
             from: start + shift + direction * self.layout.radius_of(from).min(inset_max),
@@ -35,7 +37,7 @@ impl Stage<'_> {
     /// Like [`Self::lane`], but bends a person's link around the servers in its way.
     pub(super) fn link_curve(&self, from: NodeId, to: NodeId, offset: f64) -> Option<Curve> {
         let lane = self.lane(from, to, offset)?;
-        // Servers have lower IDs than people.
+        // `detour` takes the server first, and servers have lower IDs than clients.
         let Some(control) = self.detour(from.min(to), from.max(to)) else {
             return Some(Curve::straight(lane));
         };
@@ -51,14 +53,16 @@ impl Stage<'_> {
         })
     }
 
-    /// Returns where a message on a cut link hits the partition's wall or the cut's mark, as a fraction of `curve`.
+    /// Returns where a message stops on a cut link, as a fraction of `curve`. It stops at the line drawn between the
+    /// sides of a partition, or else at the bar drawn across the link.
     pub(super) fn cut_position(&self, from: NodeId, to: NodeId, curve: Curve) -> f64 {
         let mark_position = if from < to { CUT_POSITION } else { 1.0 - CUT_POSITION };
         self.wall.first_crossing(curve.chord()).unwrap_or(mark_position)
     }
 
-    /// Returns the control point that bends a person's link around the other servers, so that it doesn't seem to end at
-    /// one of them. Returns None if the link should stay straight, because nothing is in its way or no bend helps.
+    /// Returns the Bézier control point that bends a client's link around the other servers, so that the link doesn't
+    /// seem to end at one of them. Returns `None` if the link should stay straight, because nothing is in its way or no
+    /// bend helps.
     fn detour(&self, server: NodeId, person: NodeId) -> Option<Point> {
         if self.config.is_server(person) || self.layout.servers_are_dots() {
             return None;

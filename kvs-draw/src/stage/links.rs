@@ -17,7 +17,7 @@ use crate::geometry::Curve;
 use crate::markup::{Element, element};
 use crate::player::statements::Highlight;
 
-/// How many of the latest trace entries are searched for the server that answered a person.
+/// How many of the latest trace entries are searched for the server that last answered a client.
 const ENTRIES_MAX: usize = 1_000;
 /// The radius of the dot at the server's end of a person's link.
 const PLUG_RADIUS: f64 = 4.0;
@@ -50,8 +50,9 @@ impl Stage<'_> {
             .collect()
     }
 
-    /// Returns the server that a person's link leads to. Unless there is a proxy, this is the server that the person is
-    /// waiting for, or else the server that answered last, or else the server that will get the next request.
+    /// Returns the server to which a client's link is drawn. This is the first of the following that exists: the proxy,
+    /// the server that the client is waiting for, the server that answered it last, or the server that will get its
+    /// next request.
     pub(super) fn server_of(&self, person: NodeId) -> Option<NodeId> {
         let client = self.world.node(person).as_client()?;
         if let Some(proxy) = self.config.proxy() {
@@ -104,7 +105,8 @@ impl Stage<'_> {
             links.extend(peers.map(|other| (one, *other)));
         }
 
-        // Every cut has to be visible, either as the wall of a partition or as a mark on its link.
+        // Every cut has to be visible. So add each cut link, unless the wall drawn for a partition already separates
+        // its two nodes.
         let cuts = self.world.cuts().filter(|(from, to)| !self.wall.is_between(*from, *to));
         links.extend(cuts.map(|(from, to)| (from.min(to), from.max(to))));
         links
@@ -113,14 +115,14 @@ impl Stage<'_> {
     /// Whether two servers talk to each other regularly enough to get a link. `one` must have the lower ID.
     fn are_peers(&self, one: NodeId, other: NodeId) -> bool {
         if self.config.proxy() == Some(other) {
-            // The proxy forwards each request to a server at the same site as its client. The nth client is at the nth
-            // site, so the sites beyond the number of clients get no requests.
+            // The proxy forwards each request to a server at the client's site, so link it only to servers whose site
+            // has a client. The nth client is at the nth site.
             let site = one.0 % self.config.sites();
             return site < self.config.clients;
         }
 
-        // Servers of different shards only talk when keys move. Link them only if each shard is a single server and
-        // there is no proxy, because the servers would otherwise have no links to each other at all.
+        // Servers of different shards only talk when keys move, so they normally get no link. The exception is a store
+        // with one server per shard and no proxy, whose servers would otherwise have no links at all.
         let has_other_links = self.layout.has_shard_boxes() || self.config.proxy().is_some();
         if self.config.shard_index(one) != self.config.shard_index(other) && has_other_links {
             return false;

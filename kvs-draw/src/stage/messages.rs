@@ -21,22 +21,23 @@ use crate::player::statements::Highlight;
 /// On a stage that is narrower than this, a message that replicates a write shows only the written value.
 const PHONE_WIDTH_MAX: f64 = 440.0;
 const TRAIL_LENGTH: f64 = 70.0;
-/// When there are too many messages, each is only a speck. This is the color of those that carry no recent write.
+/// The color of a message that carries no recent write, when there are so many messages that each is only a tiny dot.
 const PLAIN_SPECK_HUE: &str = "rule";
 
 const DOT_RADIUS: f64 = 5.0;
 const ROUTINE_RADIUS: f64 = 3.0;
 const CURRENT_STEP_RADIUS: f64 = 8.0;
 const HIT_RADIUS: f64 = 16.0;
-/// How far the clickable area extends beyond a token.
+/// How far the clickable area extends beyond a message's label.
 const TOKEN_HIT_MARGIN: f64 = 8.0;
-/// A token starts and stops short of the ends of its curve, so that it doesn't cover the nodes. This is the largest
-/// fraction that it skips at each end. At one half, a long token wouldn't move at all.
+/// The largest fraction of its route that a message's label skips at each end, to avoid covering the sender and the
+/// receiver. It must be below one half, or a long label wouldn't move at all.
 const TOKEN_INSET_MAX: f64 = 0.42;
-/// How far a token may step to the right to avoid a text or an oncoming token, in order of preference.
+/// The sideways offsets to try when a message's label would cover another text, in order of preference. Positive is to
+/// the right of its direction of travel.
 const SIDESTEPS: [f64; 5] = [0.0, 8.0, 16.0, 26.0, -22.0];
 
-/// Eight rays around the origin.
+/// The symbol for a lost message: eight rays around the origin.
 const BURST_PATH: &str =
     "M6 0h7M-6 0h-7M0 6v7M0-6v-7M4.5 4.5l4.5 4.5M-4.5-4.5l-4.5-4.5M4.5-4.5l4.5-4.5M-4.5 4.5l-4.5 4.5";
 const SMALL_BURST_SCALE: f64 = 0.55;
@@ -64,7 +65,7 @@ impl Stage<'_> {
         line(&class, trail).key(flight.id.0.to_string())
     }
 
-    /// Draws the messages. Each token avoids the areas in `taken`, and adds its own.
+    /// Draws the messages. Each message's label avoids the areas in `taken`, and its own area is added to that list.
     pub(super) fn draw_messages(
         &self,
         flights: &[MessageFlight<'_>],
@@ -194,7 +195,8 @@ impl Stage<'_> {
         format!("message {state}{emphasis}{picked}{lit} f-{hue}")
     }
 
-    /// Returns the most detailed token that there is room for, and its position. Returns None to draw a dot instead.
+    /// Returns the most detailed label for a message that there is room for, and its position. Returns `None` if the
+    /// message should be drawn as a dot instead.
     fn choose_token(&self, flight: &MessageFlight<'_>, taken: &[Area]) -> Option<(StageToken, Point)> {
         let stands_out = flight.emphasis == MessageEmphasis::Normal && !self.shows_step();
         if !stands_out
@@ -208,7 +210,8 @@ impl Stage<'_> {
         let mut tokens = self.tokens_of_message(message, to);
         let replicates_write = message.as_request().is_none() && self.recent_writes.write_in(message, to).is_some();
         if replicates_write && self.layout.whole.width() < PHONE_WIDTH_MAX {
-            // A longer token would cover most of the link, and make the link hard to tap.
+            // Use the shortest label on a phone. A longer one would cover most of the link, and make the link hard to
+            // tap.
             let shortest = tokens.pop()?;
             tokens = vec![shortest];
         }
@@ -217,14 +220,15 @@ impl Stage<'_> {
             .find_map(|token| self.free_position(&token, flight, taken).map(|at| (token, at)))
     }
 
-    /// Looks for a position near the message at which a token overlaps none of the areas in `taken`.
+    /// Looks for a position near a message at which its label, `token`, overlaps none of the areas in `taken`.
     fn free_position(&self, token: &StageToken, flight: &MessageFlight<'_>, taken: &[Area]) -> Option<Point> {
         let size = token.area_at(Point::ORIGIN);
         let keep_on_stage = |at: Point| self.layout.whole.keep_inside(at, size.width(), size.height());
         let chord = flight.curve.chord();
         let direction = chord.direction();
 
-        // Skip half of the token's length at each end of the curve, so that it doesn't cover the sender or receiver.
+        // Skip half of the label's length at each end of the curve, so that the label doesn't cover the sender or
+        // receiver.
         let half_length = (size.width() * direction.x.abs() + size.height() * direction.y.abs()) / 2.0;
         let inset = (half_length / chord.length().max(1.0)).min(TOKEN_INSET_MAX);
         let ideal = keep_on_stage(flight.curve.at(inset + flight.progress * (1.0 - 2.0 * inset)));

@@ -87,7 +87,7 @@ pub struct Interaction {
     pub inspects: bool,
     /// The line that the reader is dragging to create a partition.
     pub stroke: Option<Segment>,
-    /// The explanation of an anomaly. Everything else is dimmed.
+    /// The messages to highlight because they explain an anomaly. While this is set, everything else is dimmed.
     pub anomaly: Option<AnomalyHighlight>,
 }
 
@@ -171,7 +171,7 @@ impl<'a> Stage<'a> {
         }
         let latency_bar = self.draw_latency_bar(&mut taken);
 
-        // Labels and messages then look for room between those texts.
+        // Now place the movable labels and messages, which avoid the areas in `taken`.
         let path_labels = self.draw_path_labels(&mut taken);
         let flights = self.flights(interaction.selection);
         let messages = self.draw_messages(&flights, interaction, &mut taken);
@@ -211,7 +211,8 @@ impl<'a> Stage<'a> {
             .child(layer("legs", anomaly_arrows))
     }
 
-    /// Draws the stage with the path of the followed request, but without the messages that happen to be in flight.
+    /// Draws the stage with the numbered arrows of the request that is being played step by step, but without the
+    /// messages that happen to be in flight.
     pub fn draw_path(&self) -> Element {
         let mut picture = self.draw(&Interaction::default());
         picture
@@ -249,7 +250,8 @@ impl<'a> Stage<'a> {
         self.player.names().name(node)
     }
 
-    /// Returns a layer in the color of the followed request's client, or None if no request is followed.
+    /// Returns an SVG layer for the request that is being played step by step, in the color of its client. Returns
+    /// `None` if there is no such request.
     fn request_layer(&self, name: &'static str, children: Vec<Element>) -> Option<Element> {
         let hue = self.hue_of(self.followed?.path.client);
         Some(
@@ -280,7 +282,8 @@ fn layer(name: &'static str, children: Vec<Element>) -> Element {
     element("g").key(name).with("class", name).children(children)
 }
 
-/// Tells screen readers how to reach all parts of a layer, because Tab stops at only one of them.
+/// Adds a label that tells screen reader users to use the arrow keys within a layer, because Tab stops at only one of
+/// its elements.
 fn with_arrow_keys(layer: Element, parts: &str) -> Element {
     layer.with("role", "group").with(
         "aria-label",

@@ -12,7 +12,7 @@ use kvs_sim::Input;
 
 use crate::player::Player;
 
-/// How many people get buttons when there is no scene to choose them.
+/// How many clients get request buttons by default, when no scene specifies the buttons.
 const PEOPLE_WITH_BUTTONS: usize = 2;
 
 /// What a stage shows. The default shows all nodes, without buttons.
@@ -20,9 +20,9 @@ const PEOPLE_WITH_BUTTONS: usize = 2;
 pub struct StageOptions {
     /// The names of the nodes and of the kinds of messages to leave out.
     pub hidden: Vec<String>,
-    /// The buttons below the people.
+    /// The request buttons to show below the clients.
     pub buttons: Vec<RequestButton>,
-    /// Short texts to show below servers, or above people.
+    /// Short texts to show below servers, or above clients.
     pub notes: Vec<(NodeId, String)>,
     /// Whether the servers that answered the last write and the last read are outlined.
     pub shows_quorums: bool,
@@ -50,13 +50,13 @@ pub struct RequestButton {
     pub client: NodeId,
     /// The request to send.
     pub call: Arc<Call>,
-    /// The text on the button. If None, the button is labeled with its request, and a button that puts a number counts
-    /// up with every click.
+    /// The text on the button. If `None`, the button is labeled with its request. In that case, a button that writes a
+    /// number also writes a higher one with each click.
     pub label: Option<String>,
 }
 
 impl StageOptions {
-    /// Returns the options for experimenting freely with a store: the first two people can write and read.
+    /// Returns the options for experimenting freely with a store: the first two clients get buttons to write and read.
     pub fn for_free_play(player: &Player) -> Self {
         let requests = default_requests(player);
         let mut buttons = Vec::new();
@@ -162,8 +162,8 @@ impl RequestButton {
     }
 }
 
-/// Counts up: 2 follows 1, and for values that look like a PIN, 2222 follows 1111. Returns None if the value is not a
-/// number.
+/// Returns the number to write after `value`. Normally that is `value + 1`, but a PIN-like value such as 1111 is
+/// followed by 2222. Returns `None` if the value is not a number.
 fn next_number(value: &Value) -> Option<Value> {
     let number: u64 = value.as_str().parse().ok()?;
     let digits = value.as_str().as_bytes();

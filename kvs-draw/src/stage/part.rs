@@ -10,13 +10,13 @@ use crate::player::Player;
 
 /// How far a click sets a clock back.
 const CLOCK_STEP_US: i64 = 500_000;
-/// A click that would put a clock further behind than this resets it to the correct time.
+/// How far behind clicks can set a clock. A click that would exceed this resets the clock to the correct time.
 const CLOCK_BEHIND_MAX_US: i64 = 1_500_000;
 
 /// A part of the stage that the reader can click.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StagePart {
-    /// A server or a person.
+    /// A server or a client.
     Node(NodeId),
     /// The button for a server's menu.
     Menu(NodeId),

@@ -19,7 +19,7 @@ use crate::geometry::{Curve, Point};
 use crate::markup::{Element, element};
 use crate::player::FollowedRequest;
 
-/// The distance between a side message's arrow and its link.
+/// The distance between a link and the thin arrow of a *side message*, such as a copy that goes to another replica.
 const SIDE_OFFSET: f64 = 4.0;
 /// The head of an arrow that points right.
 const HEAD_PATH: &str = "M1 0L-10-5.5V5.5Z";
@@ -31,13 +31,14 @@ impl Stage<'_> {
         self.followed.is_some_and(|followed| followed.step().is_some())
     }
 
-    /// Returns the arrow of a message, if it is on the path.
+    /// Returns the arrow for a message, if that message is one of the steps of the request that the reader follows.
     pub(super) fn arrow_of(&self, id: Sequence) -> Option<Curve> {
         let index = self.followed?.path.steps.iter().position(|step| step.id == id)?;
         self.arrows[index]
     }
 
-    /// Draws a thin arrow for each side message of the steps so far.
+    /// Draws a thin arrow for each *side message* of the followed request so far. A side message is one that isn't a
+    /// step itself, such as a copy that goes to another replica.
     pub(super) fn draw_side_arrows(&self) -> Vec<Element> {
         let mut elements = Vec::new();
         for (from, to) in self.followed.map(side_messages).unwrap_or_default() {
@@ -80,7 +81,7 @@ impl Stage<'_> {
         elements
     }
 
-    /// Returns the arrow of a step up to the place at which its message is lost.
+    /// Returns the arrow for a step. If the step's message is lost on the way, the arrow ends at the place of the loss.
     pub(super) fn visible_arrow(&self, index: usize, step: &PathStep) -> Option<Curve> {
         let curve = self.arrows[index]?;
         Some(match step.loss {
@@ -91,8 +92,8 @@ impl Stage<'_> {
     }
 }
 
-/// Returns the sender and receiver of each side message up to the current step, except where a step's own arrow already
-/// connects them.
+/// Returns the sender and receiver of each side message, such as a copy to another replica, up to the current step.
+/// Leaves out the pairs that a step's own arrow already connects.
 fn side_messages(followed: FollowedRequest<'_>) -> SortedSet<(NodeId, NodeId)> {
     let steps = || followed.path.steps.iter().take(followed.step_index + 1);
     let is_on_path = |ends: &(NodeId, NodeId)| steps().any(|step| (step.from, step.to) == *ends);

@@ -23,7 +23,8 @@ use crate::markup::Element;
 
 /// The gap between a label and the badge or node that it belongs to.
 const LABEL_GAP: f64 = 2.0;
-/// How far a label above or below a badge may slide sideways, where 1 is entirely beside the badge.
+/// The sideways shifts to try for a label above or below a step's numbered badge. At 0, the label is centered on the
+/// badge, and at 1, it would be entirely to the right of it.
 const LABEL_SHIFTS: [f64; 3] = [0.0, 0.6, -0.6];
 const BADGE_RADIUS: f64 = 10.0;
 pub(super) const BADGE_DIAMETER: f64 = 2.0 * BADGE_RADIUS;
@@ -32,8 +33,8 @@ const BADGE_FONT_SIZE: f64 = 12.0;
 const BADGE_POSITIONS: [f64; 7] = [0.5, 0.38, 0.62, 0.27, 0.73, 0.17, 0.83];
 
 impl Stage<'_> {
-    /// Draws the badges of all steps, and the labels of the current step. They avoid the areas in `taken` where they
-    /// can, and add their own.
+    /// Draws a numbered badge for each step of the followed request, and the labels of the current step. They avoid the
+    /// areas in `taken` where possible, and their own areas are added to that list.
     pub(super) fn draw_path_labels(&self, taken: &mut Vec<Area>) -> Vec<Element> {
         let Some(followed) = self.followed else {
             return Vec::new();
@@ -123,7 +124,7 @@ impl Stage<'_> {
         self.draw_note(step.to, &token, "answers", taken)
     }
 
-    /// Draws a token beside a node.
+    /// Draws the label `token` beside a node.
     fn draw_note(&self, node: NodeId, token: &StageToken, key: &str, taken: &mut Vec<Area>) -> Option<Element> {
         let size = token.area_at(Point::ORIGIN);
         let at = self.take_room(&self.places_around(node, size), size.width(), size.height(), taken)?;
@@ -147,8 +148,9 @@ impl Stage<'_> {
             .collect()
     }
 
-    /// Chooses the first of the `places` where a rectangle overlaps `taken` the least, and adds the rectangle to
-    /// `taken`. The path's labels are the point of the picture, so they are drawn even if no place is free.
+    /// Returns the one of `places` at which a rectangle of this size overlaps `taken` the least, preferring earlier
+    /// places, and adds the rectangle to `taken`. A place is chosen even if none is free, because these labels are too
+    /// important to leave out.
     fn take_room(&self, places: &[Point], width: f64, height: f64, taken: &mut Vec<Area>) -> Option<Point> {
         let covered = |at: Point| -> f64 {
             let area = Area::around(at, width, height);

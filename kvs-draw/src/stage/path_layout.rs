@@ -10,8 +10,8 @@ use super::layout::StageLayout;
 use super::path_labels::BADGE_DIAMETER;
 use crate::geometry::{Curve, Point};
 
-/// How far the middle of an arrow may bend to the right of the straight line, in order of preference. Because arrows
-/// prefer the right, a message and its reply pass each other.
+/// The offsets to try for the middle of an arrow, in order of preference. Positive is to the right of the arrow's
+/// direction. Preferring the right keeps the arrows of a message and its reply apart.
 const BENDS: [f64; 13] = [
     12.0, 28.0, -12.0, 44.0, -28.0, 62.0, -44.0, -62.0, 85.0, -85.0, 115.0, -115.0, 150.0,
 ];
@@ -36,8 +36,8 @@ pub(super) fn lay_out(path: &RequestPath, layout: &StageLayout, servers: &[NodeI
                 .collect()
         };
 
-        // Choose the bend that overlaps the least. Adding its index in `BENDS` to its overlap in pixels makes the
-        // preferred bends win when the overlaps are similar.
+        // Choose the bend with the lowest cost, which is its overlap in pixels plus its index in `BENDS`. The index
+        // makes the preferred bends win when the overlaps are similar.
         let best = BENDS
             .into_iter()
             .filter_map(|bend| bent_arrow(step, bend, layout))

@@ -31,7 +31,7 @@ const ICON_ROOM: f64 = 34.0;
 const HIT_RADIUS: f64 = 30.0;
 const NAME_SIZES: RangeInclusive<f64> = FONT_SIZE_MIN..=14.0;
 const MARGIN: f64 = 2.0;
-/// A narrower seat has no room for a speech bubble, or for the name beside the icon.
+/// The width that a client needs on the stage to have a speech bubble, and to have its name beside its icon.
 const FULL_SEAT_WIDTH_MIN: f64 = 84.0;
 
 const BUTTON_TEXT_SIZES: RangeInclusive<f64> = 10.5..=14.0;
@@ -144,8 +144,8 @@ impl Stage<'_> {
             .children(drawing.elements)
     }
 
-    /// Whether the reader is following a request that began after this client's last reply. The old reply would only
-    /// distract from that request.
+    /// Whether a client's last reply is older than the request that the reader is following. Such a reply is hidden,
+    /// because it would be a distraction.
     fn has_outdated_reply(&self, client: NodeId) -> bool {
         let Some(followed) = self.followed else { return false };
         let ended = self
@@ -169,7 +169,8 @@ impl Stage<'_> {
                 let size = fitting_size(&label, area.width() - 2.0 * BUTTON_PADDING, BUTTON_TEXT_SIZES);
                 let visible_label = shortened(&label, ems_in(area.width() - 2.0 * BUTTON_PADDING_MIN, size));
 
-                // Writes stand out: a person's other buttons are hollow, unless the person has no button that writes.
+                // Make write buttons stand out by drawing a client's other buttons hollow. If the client has no write
+                // button, all its buttons are solid.
                 let fill = if can_write && !op.is_write() { "hollow" } else { "solid" };
                 let action = element("g")
                     .key(index.to_string())
@@ -219,7 +220,7 @@ fn draw_bubble(speech: &Speech, tip: Point, width_max: f64, drawing: &mut NodeDr
     let width = widest_line + 2.0 * BUBBLE_PADDING.x;
     let height = lines.len() as f64 * line_height(size) + 2.0 * BUBBLE_PADDING.y;
 
-    // Center the bubble above its tip, as far as it stays within the seat.
+    // Center the bubble above the tip of its tail, but keep it within `width_max`.
     let seat_column = Area::around(point(0.0, tip.y), width_max, f64::MAX);
     let x = seat_column.keep_inside(tip, width, height).x;
     let area = Area::around(point(x, tip.y - TAIL_HEIGHT - height / 2.0), width, height);

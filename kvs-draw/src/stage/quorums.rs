@@ -14,13 +14,14 @@ use super::shapes::{path, path_command, text, text_area};
 use crate::geometry::{Area, Point, Segment, convex_hull, point};
 use crate::markup::{Element, element, number};
 
-/// The height of the line with the labels, at the bottom of the stage.
+/// The height of the row of quorum labels at the bottom of the stage.
 pub(super) const LABELS_HEIGHT: f64 = 18.0;
 const LABEL_SIZE: f64 = 13.0;
 const LABEL_BOTTOM_MARGIN: f64 = 4.0;
 /// The greatest horizontal distance of a label from the middle of the stage.
 const LABEL_OFFSET_MAX: f64 = 130.0;
-/// How many trace entries after the start of an operation are searched for answers.
+/// The maximum number of trace entries, from the start of an operation, that are searched for the servers that answered
+/// its coordinator.
 const ENTRIES_MAX: usize = 4_000;
 
 const WRITE_STYLE: QuorumStyle = QuorumStyle {
@@ -34,18 +35,20 @@ const READ_STYLE: QuorumStyle = QuorumStyle {
     label_side: 1.0,
 };
 
-/// What sets the quorum of a write apart from that of a read.
+/// How a quorum is drawn. There is one style for writes and one for reads.
 struct QuorumStyle {
-    /// What the label says that the servers did.
+    /// The verb in the quorum's label, such as `stored` in `3 stored x=1`.
     verb: &'static str,
-    /// The distance between the outline and its servers. It differs, so that neither outline covers the other.
+    /// The distance between the outline and its servers. Reads and writes use different distances, so that neither
+    /// outline covers the other.
     padding: f64,
     /// -1 puts the label to the left of the middle, and 1 to the right.
     label_side: f64,
 }
 
 impl Stage<'_> {
-    /// Draws both quorums, and adds the areas of their labels to `taken`, so that messages don't cover them.
+    /// Draws the quorums of the last write and the last read. Adds the areas of their labels to `taken`, so that
+    /// messages don't cover them.
     pub(super) fn draw_quorums(&self, taken: &mut Vec<Area>) -> Vec<Element> {
         if !self.options.shows_quorums {
             return Vec::new();
@@ -122,7 +125,8 @@ impl Stage<'_> {
         server.is_some_and(|server| server.storage().contains_key(key))
     }
 
-    /// Returns an operation's coordinator, followed by the servers that answered it before it replied to the client.
+    /// Returns the server that coordinated an operation, followed by the servers whose answers arrived before the
+    /// coordinator replied to the client.
     fn participants(&self, operation: &Operation) -> Vec<NodeId> {
         // Each protocol has its own messages, so answers are recognized by the color category of their labels.
         let answer_color = if operation.op().is_write() {

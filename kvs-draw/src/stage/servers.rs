@@ -18,38 +18,39 @@ use crate::geometry::{Area, Point, point};
 use crate::markup::{Element, element};
 use crate::player::queue_length;
 
-/// The range of the base font size inside a server, which grows with the radius.
+/// The smallest base font size inside a server. The size grows with the server's radius, up to `BASE_SIZE_MAX`.
 const BASE_SIZE_MIN: f64 = 10.5;
 const BASE_SIZE_MAX: f64 = 15.0;
 /// The space between the rows of text inside a server.
 const ROW_GAP: f64 = 10.0;
-/// How far the name moves down toward the row below it, if there is one.
+/// How far a server's name is shifted down when there is another row of text below it.
 const NAME_NUDGE: f64 = 1.0;
 const NAME_SIZE_MIN: f64 = 10.0;
 const NAME_SIZE_MAX: f64 = 14.5;
 const CRASHED_SIZE_MAX: f64 = 13.0;
 const CRASHED_WIDTH_RADII: f64 = 1.7;
-/// A token shrinks down to this font size to stay inside the circle.
+/// The smallest font size to which a label such as `x=1` shrinks to fit inside a server's circle.
 const TOKEN_SIZE_MIN: f64 = 11.5;
 /// The space between a token's text and the circle, on each side.
 const TOKEN_INSET: f64 = 9.0;
 const TOKEN_WIDTH_MAX_RADII: f64 = 2.6;
 /// How much larger the clickable area of a dot is than the dot itself.
 const DOT_HIT_SCALE: f64 = 1.7;
-/// A shorter queue isn't drawn, because it would flicker with every request.
+/// The shortest request queue that is drawn. A shorter one would flicker with every request.
 const QUEUE_LENGTH_MIN: usize = 2;
-/// The distance between the requests in a queue's pile.
+/// The distance between the dots that stand for a server's queued requests.
 const PILE_SPACING: f64 = 9.0;
 
-/// The color of a server that has no term to take its color from.
+/// The color of a server that reports no election term. Other servers are colored by their term.
 const DEFAULT_HUE: &str = "hue0";
 
-/// The proportions of the texts in a server that shows at most one token.
+/// The text proportions for a server that shows at most one label, such as `x=1`, below its name.
 const ROOMY: TextProportions = TextProportions {
     font_size: 0.34,
     name_width: 1.65,
 };
-/// Two tokens need a smaller font, and push the name up to where the circle is narrower.
+/// The text proportions for a server that shows two labels below its name. The labels need a smaller font, and push the
+/// name up to where the circle is narrower.
 const CROWDED: TextProportions = TextProportions {
     font_size: 0.29,
     name_width: 1.3,
@@ -232,7 +233,8 @@ impl Stage<'_> {
 
         for (row, token) in (1..).zip(tokens) {
             let middle = point(0.0, name_y - NAME_NUDGE + row_height * f64::from(row));
-            // A long value gets a smaller font first, then it juts out of the circle, and only then is it shortened.
+            // If a value is too long, first shrink its font. If that isn't enough, let it stick out of the circle.
+            // Shorten the text only as a last resort.
             let width = circle_width_at(radius, middle.y) - 2.0 * TOKEN_INSET;
             let size = fitting_size(&token.words, width, size.min(TOKEN_SIZE_MIN)..=size);
             let token = token.fitted(TOKEN_WIDTH_MAX_RADII * radius, size);
@@ -241,7 +243,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Draws the texts for a cluster of dots: how many servers have a current value, and the author's notes.
+    /// Draws the texts for a cluster whose servers are shown as dots: how many servers have a current value of
+    /// `latest_key`, and the scene author's notes.
     fn draw_dot_texts(&self, latest_key: Option<&Key>, taken: &mut Vec<Area>) -> Element {
         let mut drawing = NodeDrawing {
             origin: Point::ORIGIN,

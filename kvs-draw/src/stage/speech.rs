@@ -17,7 +17,8 @@ use crate::player::is_open_traffic;
 
 /// How many of the latest operations are searched for a person's requests.
 const OPERATIONS_MAX: usize = 5_000;
-/// The width of text that fits into the two lines of a bubble, as a multiple of the width of the person's seat.
+/// The total width of text that fits into the two lines of a speech bubble, as a multiple of the width reserved for the
+/// speaker (their `Seat`).
 const BUBBLE_CAPACITY: f64 = 1.2;
 
 /// The contents of a speech bubble.
@@ -46,7 +47,8 @@ impl Speech {
 }
 
 impl Stage<'_> {
-    /// Describes the latest request of the person in a seat. Returns None if the person has made no recent request.
+    /// Returns the speech bubble that describes the latest request of the client drawn at `seat`, or None if that
+    /// client has made no recent request.
     pub(super) fn speech(&self, seat: &Seat) -> Option<Speech> {
         let now = self.player.now();
         let mut operations = self
@@ -82,7 +84,7 @@ impl Stage<'_> {
             // A reply with several values counts as an anomaly, because a single server would never give it. Don't mark
             // it as bad, though: stores that keep concurrent values do so on purpose.
             Some(AnomalyKind::WrongAnswer) if !has_siblings(&ended.outcome) => {
-                // A check mark would suggest that all is well.
+                // Replace the check mark, because it would suggest that all is well.
                 Speech::bad(speech.words.replace(" ✓", " went through"))
             }
             _ => speech,

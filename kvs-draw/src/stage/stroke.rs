@@ -7,15 +7,17 @@ use kvs_sim::{Input, Links};
 use super::Stage;
 use crate::geometry::{Curve, Segment};
 
-/// A stroke of fewer pixels is ignored, because it was probably meant as a click.
+/// The minimum length of a line that the reader drags, in pixels. A shorter line is ignored, because it was probably
+/// meant as a click.
 const STROKE_LENGTH_MIN: f64 = 24.0;
 
 impl Stage<'_> {
-    /// Returns the inputs that replace all existing cuts with the partition that a stroke draws. Returns no inputs if
-    /// the stroke is too short or separates nothing.
+    /// Returns the inputs that heal all cut links and then partition the network along `stroke`, a line that the reader
+    /// has dragged. Returns no inputs if the stroke is too short or separates nothing.
     ///
-    /// The line through the stroke divides servers and people, except that people stay connected to the servers that
-    /// they always use. If all servers are on one side, the stroke cuts off the people whose links it crosses.
+    /// The stroke, extended in both directions, divides the servers and clients into two sides. A client that always
+    /// uses certain servers stays connected to them, though. If all servers are on one side, the stroke cuts off the
+    /// clients whose links it crosses.
     pub fn partition_by(&self, stroke: Segment) -> Vec<Input> {
         if stroke.length() < STROKE_LENGTH_MIN {
             return Vec::new();
@@ -63,8 +65,8 @@ impl Stage<'_> {
             .any(|piece| piece.crossed_by(stroke).is_some())
     }
 
-    /// Returns the nodes whose positions decide which side a person joins: the servers that the person always uses or,
-    /// if there are none, the person.
+    /// Returns the nodes whose positions decide which side of a partition the client `person` joins. These are the
+    /// servers that the client always uses. If there are none, the client's own position decides.
     fn anchors_of(&self, person: NodeId) -> Vec<NodeId> {
         let button_targets: Vec<NodeId> = self.options.servers_of(person).collect();
         if !button_targets.is_empty() {

@@ -20,7 +20,8 @@ const FONT_SIZE_MIN: f64 = 10.5;
 /// The space on each side of the text.
 const PADDING_X: f64 = 6.0;
 const PADDING_Y: f64 = 4.5;
-/// A text is shortened if even the smallest font leaves less space than this on each side.
+/// The minimum space on each side of the text. If the text doesn't leave this much even in the smallest font, it is
+/// shortened.
 const PADDING_X_MIN: f64 = 5.5;
 /// A token is at least this much wider than it is high.
 const EXTRA_WIDTH_MIN: f64 = 4.0;
@@ -96,7 +97,8 @@ impl Stage<'_> {
         }
     }
 
-    /// Returns a token in the writer's color. It is gray if the writer is unknown or has since replaced the value.
+    /// Returns a token that shows a value in the color of the client who wrote it. The token is gray if that client is
+    /// unknown or has since replaced the value.
     pub(super) fn value_token(&self, key: &Key, value: &Value) -> StageToken {
         let hue = self
             .recent_writes

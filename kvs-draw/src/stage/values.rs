@@ -28,8 +28,8 @@ impl Stage<'_> {
         if self.layout.has_large_servers() { 2 } else { 1 }
     }
 
-    /// Returns the tokens of a running server: its values and, if there is room, a write that is still undecided.
-    /// If not all values fit, those of `latest_key`, which clients used last, take priority.
+    /// Returns the labels to show inside a running server: its values and, if there is room, a write that is still
+    /// undecided. If not all values fit, those of `latest_key`, the key that clients used last, take priority.
     pub(super) fn server_tokens(
         &self,
         server: NodeId,
@@ -78,7 +78,7 @@ impl Stage<'_> {
             return vec![StageToken::solid(format!("{} keys", keys.len()), MUTED_HUE)];
         }
 
-        // If the key that the scene is about has siblings, they matter more than any other key.
+        // If the key that the scene is about has several concurrent values, show only that key.
         let mut entries = self.tokens_by_key(server, &keys);
         let is_main = |entry: &KeyTokens<'_>| self.options.is_main_key(entry.key);
         if entries.iter().any(|entry| is_main(entry) && entry.tokens.len() > 1) {
@@ -104,8 +104,8 @@ impl Stage<'_> {
         entries
     }
 
-    /// Returns a hollow token for the last write in the server's log that it doesn't know to be decided. An acceptor
-    /// has no values to show, so it shows its last write even if that is decided.
+    /// Returns an unfilled token for the last write in the server's log that is still undecided, as far as the server
+    /// knows. An acceptor has no stored values to show, so its last write is returned even if it is decided.
     fn undecided_token(&self, server: NodeId, status: &StatusSnapshot) -> Option<StageToken> {
         let has_values = self.world.node(server).as_server().is_some();
         let request = status
@@ -129,7 +129,7 @@ fn fit_into_rows(mut entries: Vec<KeyTokens<'_>>, rows: usize, latest_key: Optio
         return entries.into_iter().flat_map(|entry| entry.tokens).collect();
     }
 
-    // Move the latest key to the front, so that it is cut off last.
+    // Move the most recently used key to the front, so that its values are the last to be left out.
     entries.sort_by_key(|entry| Some(entry.key) != latest_key);
     let mut tokens: Vec<StageToken> = entries.into_iter().flat_map(|entry| entry.tokens).collect();
     tokens.truncate(rows - 1);

@@ -30,14 +30,16 @@ const CURVE_CLEARANCE: f64 = 13.0;
 /// The angle that a curved wall spans, unless it is a closed loop.
 const OPEN_CURVE_ANGLE: f64 = TAU * 0.6;
 
-/// The distance from a person's center to a wall above them, in addition to the height of their speech bubble.
+/// How far above a client's center the wall that isolates the client is drawn. The height of the speech bubble is added
+/// to this.
 const ABOVE_PERSON_OFFSET: f64 = 22.0;
-/// The length of a wall above a person, as a fraction of their seat's width.
+/// The length of the wall above an isolated client, as a fraction of the width reserved for that client.
 const ABOVE_PERSON_SHARE: f64 = 0.8;
 const BESIDE_PERSON_GAP: f64 = 2.0;
 const BESIDE_PERSON_LENGTH: f64 = 160.0;
 
-/// How far walls stay inside the servers' area, to leave room for the button at their end.
+/// The margin between a wall and the edge of the servers' area. It leaves room for the heal button at the end of the
+/// wall.
 const EDGE_MARGIN: f64 = 7.0;
 const BUTTON_RADIUS: f64 = 11.0;
 const BUTTON_HIT_RADIUS: f64 = 20.0;
@@ -237,7 +239,8 @@ fn curved_walls(sides: &[Vec<Point>], layout: &StageLayout) -> Vec<Segment> {
     pieces
 }
 
-/// Returns the pieces of a curve around the servers of one side. `middle` is the middle of the whole cluster.
+/// Returns the straight segments that form a curved wall around the servers on one side of a partition. `middle` is the
+/// middle of the whole cluster.
 fn curve_around(side: &[Point], middle: Point, server_radius: f64) -> impl Iterator<Item = Segment> {
     // The wall is open toward the outside of the cluster, where the people are. A side in the middle of the cluster
     // has no outside, so it gets a closed loop.
@@ -248,7 +251,8 @@ fn curve_around(side: &[Point], middle: Point, server_radius: f64) -> impl Itera
         OPEN_CURVE_ANGLE
     };
 
-    // Sweep through that angle. In each direction, pass just beyond the server that sticks out the farthest.
+    // Compute the corners of the wall by sweeping through `angle`. Each corner lies just beyond the server that sticks
+    // out the farthest in that direction.
     let corner = move |index: u32| {
         let from_middle = f64::from(index) / f64::from(CURVE_PIECES) - 0.5;
         let direction = Point::at_angle(inward.angle() + angle * from_middle);

@@ -55,8 +55,8 @@ impl<'a> TypeChecker<'a> {
         })
     }
 
-    /// Refuses an item in the block at `at` that has the name of an outer variable. In Rust the item would shadow the
-    /// variable, but this checker always looks at variables first.
+    /// Fails if the block at `at` declares an item, such as a function, with the same name as an outer variable. In
+    /// Rust the item would shadow the variable, but this checker always looks at variables first.
     fn expect_no_shadowing_item(&self, at: SourcePosition) -> Result<()> {
         let has_items = at != SourcePosition::HIDDEN && self.items.modules.iter().any(|module| module.id == at);
         if !has_items {
@@ -103,8 +103,8 @@ impl<'a> TypeChecker<'a> {
         let closure_count = self.body.closures.len();
         let target_count = self.body.targets.len();
         match self.check_statement(statement) {
-            // Skip the statement, unless the work budget is spent, or this error may only be a consequence of skipping
-            // an earlier statement.
+            // Record the error and skip the statement. Give up instead if the checker has used up its work budget, or
+            // if the error could be a side effect of skipping an earlier statement.
             Err(error) if !self.types.is_exhausted() && (error.is_independent() || !self.body.has_errors) => {
                 self.errors.push(error);
                 self.body.has_errors = true;
@@ -112,7 +112,7 @@ impl<'a> TypeChecker<'a> {
                 self.body.variables.truncate(variable_count);
                 self.body.closures.truncate(closure_count);
                 self.body.targets.truncate(target_count);
-                // The statement may have been a `return`, so the block needs no value.
+                // The skipped statement may have been a `return`, so don't require the block to end in a value.
                 self.body.diverges = true;
                 Ok(Expr::UNIT)
             }
@@ -213,8 +213,8 @@ impl<'a> TypeChecker<'a> {
         })
     }
 
-    /// Declares the variables of a pattern for the value in `slot`, and returns the code that sets them. A plain name
-    /// needs no code, because it takes over the slot.
+    /// Declares the variables of a pattern for the value in `slot`, and returns the code that sets them. Returns `None`
+    /// if the pattern is a plain name, because that variable can use `slot` directly.
     pub(super) fn bind_slot(&mut self, pattern: &'a syntax::Pattern, slot: Slot, ty: &Type) -> Result<Option<Expr>> {
         if let PatternKind::Binding {
             name,

@@ -61,7 +61,7 @@ impl<'a> Obligation<'a> {
     }
 }
 
-/// Obligations.
+/// Methods for obligations: trait bounds that have to be proved.
 impl<'a> TypeChecker<'a> {
     /// Registers the obligation that `ty` implements the library trait called `name`.
     pub(super) fn require_trait(
@@ -86,7 +86,8 @@ impl<'a> TypeChecker<'a> {
         for Bound { subject, constraint } in &generics.bounds {
             let ty = self.lower_type(subject, scope, 0)?;
             let Some(mut obligation) = self.lower_bound(&ty, constraint, scope, at, 0)? else {
-                // An `Fn` or `Iterator` bound is modeled as a type, so it is proved by unification.
+                // The checker models `Fn` and `Iterator` as types instead of traits, so it proves such a bound by
+                // unifying `ty` with that type.
                 let expected = self.lower_type(constraint, scope, 0)?;
                 self.expect_type(&ty, &expected, at)?;
                 continue;
@@ -118,7 +119,8 @@ impl<'a> TypeChecker<'a> {
             return Ok(None);
         };
 
-        // Hide the bounds. Otherwise, looking up `T::Part` in `T: From<T::Part>` would lower this same bound again.
+        // Lower the trait's arguments in a scope without bounds. Otherwise, looking up `T::Part` in `T: From<T::Part>`
+        // would lower this same bound again.
         let unbounded_scope = TypeScope {
             bounds: &[],
             ..scope.clone()
@@ -153,9 +155,10 @@ impl<'a> TypeChecker<'a> {
     }
 }
 
-/// Assumptions.
+/// Methods for assumptions: trait bounds that the body of a generic function can rely on.
 impl<'a> TypeChecker<'a> {
-    /// Makes the bounds of the current function its assumptions, and returns its updated scope.
+    /// Records the trait bounds of the current function as facts that its body can rely on, and returns the updated
+    /// `scope`.
     pub(super) fn assume_bounds(
         &mut self,
         generics: &'a Generics,
@@ -203,8 +206,11 @@ impl<'a> TypeChecker<'a> {
             .filter(move |assumed| parameter.is_some() && assumed.ty.parameter == parameter)
     }
 
-    /// Returns `concrete`, the associated type `name` of `owner`, as generic code sees it. To rustc, `T::Item` is as
-    /// opaque as `T` itself, unless a bound such as `T: IntoIterator<Item = u8>` spells it out.
+    /// Returns an associated type such as `T::Item` as generic code sees it. Here `owner` is `T`, `name` is `Item`, and
+    /// `concrete` is the actual type.
+    ///
+    /// To rustc, `T::Item` is as opaque as `T` itself, unless a bound such as `T: IntoIterator<Item = u8>` spells it
+    /// out.
     pub(super) fn as_projected(&self, owner: &Type, name: &str, concrete: &Type) -> Type {
         let binding = self
             .assumptions_about(owner)
@@ -226,7 +232,8 @@ fn arguments_as_stated(stated: &Type, concrete: &Type) -> Rc<[Type]> {
     let pairs = stated.arguments.iter().zip(&*concrete.arguments);
     pairs
         .map(|(stated, concrete)| match stated.head {
-            // The bound omits this argument, as `I: Iterator` omits the item, so it is known only as `I::Item`.
+            // The bound doesn't specify this argument, so it is opaque. With a plain `I: Iterator`, for example, the
+            // item type is known only as `I::Item`.
             TypeHead::Variable(_) => Type {
                 parameter: Some(Parameter::Projected),
                 ..concrete.clone()

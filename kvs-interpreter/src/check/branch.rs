@@ -26,7 +26,8 @@ impl<'a> TypeChecker<'a> {
     /// Checks code that may not run. Even if it diverges, the code around it is not marked as diverging.
     pub(super) fn check_branch(&mut self, expr: &'a syntax::Expr, expected: &Type) -> Result<CheckedBranch<Expr>> {
         let outer_diverges = take(&mut self.body.diverges);
-        // If a pattern guards the branch, it has matched by now, so its bindings and moves take effect.
+        // If the branch depends on a pattern, as in `if let`, the pattern has matched by now. So its variables are
+        // bound, and the values that it takes count as moved.
         let probes = self.probe_declared();
         self.body.moves.commit_pending();
 
@@ -94,7 +95,8 @@ impl<'a> TypeChecker<'a> {
         let place = scrutinee.place;
         self.note_match(place, arms.iter().map(|arm| &arm.pattern));
 
-        // A `ref mut` needs the address of the scrutinee, so match on a `&mut` to it, which each arm dereferences.
+        // A `ref mut` binding needs the address of the matched value. So match on a `&mut` to the value, and wrap each
+        // arm's pattern in a dereference.
         let is_borrowed = ty.head != MUT_REF && arms.iter().any(|arm| has_ref_mut(&arm.pattern));
         if is_borrowed {
             scrutinee = self.borrow(scrutinee.untracked(), Mutability::Mutable, at)?;
@@ -105,8 +107,8 @@ impl<'a> TypeChecker<'a> {
         // The end of the `match` counts as unreachable until an arm reaches it.
         let moved_before = self.body.moves.diverge();
         for arm in arms {
-            // Each arm starts with the moves from before the `match`, and its own are then joined with those of the
-            // earlier arms.
+            // Check each arm as if no other arm had moved any values. Afterward, merge the values that it moved with
+            // those that the earlier arms moved.
             let after_earlier_arms = replace(&mut self.body.moves.moved, moved_before.clone());
             let CheckedBranch {
                 code: mut arm,
@@ -145,8 +147,8 @@ impl<'a> TypeChecker<'a> {
             body,
         } = arm;
 
-        // Rust retries a guard for each way in which the pattern matches. The interpreter does so only for a
-        // top-level `|`.
+        // If a guard fails, Rust tries it again with each other `|` alternative that matches. The interpreter does that
+        // only for a top-level `|`, so it rejects a guard on a pattern whose nested `|` binds variables.
         let has_nested_alternatives = match &*pattern.kind {
             PatternKind::Either(alternatives) => alternatives.iter().any(has_binding_alternatives),
             _ => has_binding_alternatives(pattern),

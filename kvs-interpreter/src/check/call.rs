@@ -92,7 +92,8 @@ impl<'a> TypeChecker<'a> {
         }
     }
 
-    /// Computes the signature of an instance, and registers its bounds as obligations.
+    /// Prepares a call of `instance`: computes its parameter and result types, and records its trait bounds to be
+    /// proved later.
     pub(super) fn instantiate(&mut self, instance: FnInstance<'a>) -> Result<Callee<'a>> {
         let scope = self.scope_of(&instance)?;
         let Signature { parameters, result } = self.lower_signature(instance.function.syntax, &scope)?;
@@ -122,8 +123,9 @@ impl<'a> TypeChecker<'a> {
         })
     }
 
-    /// Tries to unify the type of an expression with the expected type, before its operands are checked. Skips
-    /// references and iterators, because a different type may be coerced to them.
+    /// Tries to unify `result`, the type of an expression, with the expected type `hint`, before the expression's
+    /// operands are checked. Does nothing if `hint` is a reference or an iterator, because other types can be coerced
+    /// to those.
     pub(super) fn apply_hint(&mut self, result: &Type, hint: &Type) {
         if !matches!(self.types.head(hint), TypeHead::Reference(_) | ITERATOR) {
             self.types.unify(result, hint);

@@ -15,7 +15,7 @@ use crate::syntax;
 
 /// A closure that is being checked.
 pub(super) struct ClosureScope {
-    /// The slot of the closure's first variable. All earlier slots belong to the enclosing code.
+    /// The slot of the closure's first variable. Variables in earlier slots are declared outside the closure.
     first_slot: Slot,
     is_move: bool,
     captures: Captures,
@@ -83,7 +83,8 @@ impl<'a> TypeChecker<'a> {
         }
     }
 
-    /// Records a mutation of a variable in the enclosing closures that capture it.
+    /// Records that the variable in `slot` is mutated. The enclosing closures that borrow it must then share the outer
+    /// stack frame instead of working on a copy.
     pub(super) fn capture_mutably(&mut self, slot: Slot, at: SourcePosition) -> Result<()> {
         let innermost_first = self.body.closures.iter_mut().rev();
         for closure in innermost_first.take_while(|closure| slot < closure.first_slot) {
@@ -92,8 +93,9 @@ impl<'a> TypeChecker<'a> {
             } else if self.body.scope.is_library {
                 break;
             } else {
-                // Copies of a closure share their captured variables in the interpreter, but not in Rust. The library
-                // is exempt because it never copies such a closure.
+                // Reject a `move` closure that mutates a captured variable: copies of the closure would share that
+                // variable in the interpreter, but not in Rust. The interpreter's library is exempt because it never
+                // copies such a closure.
                 return Err(at.not_covered("a `move` closure that changes its variables"));
             }
         }

@@ -24,7 +24,8 @@ pub(super) enum MutationKind {
 impl<'a> TypeChecker<'a> {
     /// Records that a value is moved or copied out of its place.
     pub(super) fn consume(&mut self, value: &TypedExpr<'_>) {
-        // This move happens right away, but the moves of a pattern that hasn't matched yet must stay pending.
+        // Commit only this move. Moves that are waiting for a pattern to match must stay pending, so set them aside
+        // meanwhile.
         let pattern_moves = take(&mut self.body.moves.pending);
         self.add_pending_move(value.place, &value.ty);
         self.body.moves.commit_pending();
@@ -128,7 +129,8 @@ impl<'a> TypeChecker<'a> {
 
         self.expect_mutable(&value, MutationKind::Borrow, at)?;
         let expr = match value.expr {
-            // The code for `&x` is the same as for `x`. The block forces a copy, so that `&mut &x` can't modify `x`.
+            // `&x` compiles to the same code as `x`. Wrap a temporary in a block to force a copy, so that a write
+            // through `&mut &x` can't modify `x`.
             temporary if value.base == PlaceBase::Temporary => Expr::Borrow(Expr::Block(vec![temporary]).into()),
             Expr::Deref(reference) => *reference,
             place => Expr::Borrow(place.into()),
@@ -148,8 +150,9 @@ impl<'a> TypeChecker<'a> {
                     }
                 }
 
-                // An earlier branch such as `&[]` may have set the expected type to an array or a `Vec`, although the
-                // branches have only a slice in common. Accept any list with the same items.
+                // An earlier branch of an `if` or `match`, such as `&[]`, may have set the expected type to an array or
+                // a `Vec`, when the common type of all branches is really a slice. So accept any list with the same
+                // item type.
                 let target = self.types.shallow_resolve(expected.inner());
                 if matches!((expected.head, target.head), (SHARED_REF, ARRAY | VEC))
                     && self.types.unify(&value.ty, &SLICE.wrap(target.inner()))

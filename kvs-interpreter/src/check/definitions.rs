@@ -1,7 +1,8 @@
 //! The part of the [`TypeChecker`] that checks the structs and enums of user code.
 //!
 //! A type must not contain itself, even behind a `Box` or a `Vec`, because the interpreter doesn't support recursive
-//! types. Its derives must also be valid: each needs its supertraits, and fields that implement the derived trait.
+//! types. For each trait that a type derives, the type must implement the supertraits, and its fields must implement
+//! the trait itself.
 
 use super::TypeChecker;
 use super::types::{DefinitionId, Type, TypeHead};
@@ -32,8 +33,9 @@ impl<'a> TypeChecker<'a> {
         let definition = self.items.definitions[id].syntax;
         let ty = TypeHead::Named(id).with_arguments(&self.types.fresh_many(definition.generics.names.len()));
 
-        // Computing a layout detects recursion. For a generic type, `()` stands in for the arguments, which may cause
-        // other errors. Those are ignored, because the type is checked again wherever a value of it is constructed.
+        // Compute the type's layout, which fails if the type contains itself. For a generic type, use `()` for each
+        // type argument, and ignore any other errors that this causes. The type is checked with its real arguments
+        // wherever a value of it is constructed.
         let example = TypeHead::Named(id).with_arguments(&vec![Type::unit(); definition.generics.names.len()]);
         if let Err(error) = self.layout(&example)
             && (definition.generics.names.is_empty() || self.types.is_exhausted())
@@ -60,7 +62,8 @@ impl<'a> TypeChecker<'a> {
 
         for variant in &definition.variants {
             let types = self.field_types(ty, variant)?;
-            // A derived `Default` constructs only the default variant.
+            // Every field must implement each derived trait. The exception is `Default`, which only the fields of the
+            // default variant need.
             for name in definition
                 .derives
                 .iter()

@@ -15,7 +15,8 @@ use crate::error::{Error, SourcePosition, counted};
 use crate::operator::ComparisonOp;
 use crate::syntax::{self, ExprKind};
 
-/// The maximum number of nodes that are printed of one type. The rest is abbreviated to `…`.
+/// The maximum number of parts of a type that are printed. For example, `Vec<u8>` has two parts. The rest is
+/// abbreviated to `…`.
 const PRINTED_NODES_MAX: usize = 30;
 
 impl<'a> TypeChecker<'a> {
@@ -75,7 +76,8 @@ impl<'a> TypeChecker<'a> {
             return at.not_covered("the machine's clock; a server has `cx.now()`");
         }
 
-        // All items of a user type are known, except for those that blanket `impl` blocks of `std` add.
+        // If a user type lacks an item here, it lacks it in real Rust too, unless `std` would add the item through a
+        // blanket `impl`.
         let is_certainly_missing = self.items.is_user_type(owner.head) && !matches!(name, "borrow" | "try_from");
         let caveat = if is_certainly_missing {
             ""

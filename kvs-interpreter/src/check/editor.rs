@@ -15,8 +15,8 @@ use crate::error::{Error, Result, SourcePosition};
 use crate::suggestion::{Completion, QuickFix};
 use crate::syntax::{self, CURSOR, File};
 
-/// The charge to the work budget for each error that is ignored during completion. It makes the checker give up on a
-/// function after at most 100 errors.
+/// How much of the checker's work budget is used up by each error that it ignores during completion. At this rate, the
+/// checker gives up on a function after at most 100 errors.
 const ERROR_WORK: u32 = 5_000;
 
 /// What a check is meant to produce.
@@ -80,7 +80,8 @@ impl<'a> TypeChecker<'a> {
         self.mode == CheckMode::Complete
     }
 
-    /// Replaces an error with `substitute` while looking for completions, so that the check can reach the cursor.
+    /// Returns `result`, except that an error becomes `Ok(substitute)` while the checker is looking for completions.
+    /// That lets the check continue to the cursor.
     pub(super) fn recover<T>(&self, result: Result<T>, substitute: T) -> Result<T> {
         if result.is_ok() || !self.is_completing() || self.types.is_exhausted() {
             return result;
@@ -96,7 +97,8 @@ impl<'a> TypeChecker<'a> {
         }
     }
 
-    /// Handles a failed lookup: lists completions if the name is the cursor, or suggests fixes if it may be a typo.
+    /// Handles a name that wasn't found. If `name` is the placeholder for the editor's cursor, lists the completions.
+    /// If it may be a typo, suggests fixes.
     pub(super) fn note_unknown_name(&mut self, name: &str, at: SourcePosition, namespace: Namespace<'_, 'a>) {
         match self.mode {
             CheckMode::Complete if name == CURSOR => self.analysis.completions = self.completions(namespace),

@@ -76,7 +76,8 @@ impl<'a> TypeChecker<'a> {
         }
     }
 
-    /// Suggests `outer.name` if `name` is a field of the field `outer` of `owner`.
+    /// Suggests a fix for a field that is nested one level deeper: if `owner` has a field `outer`, which in turn has
+    /// the field `name`, suggests `outer.name`.
     fn suggest_nested_field(&mut self, name: &str, span: SourceSpan, prefix: &str, owner: &Type) {
         for (outer, ty) in self.visible_fields(owner) {
             if self.has_field(&ty, name) {
@@ -155,7 +156,7 @@ impl TypeChecker<'_> {
 
         let template = match (found.head, expected.head) {
             (TypeHead::Integer(_), TypeHead::Integer(integer)) => {
-                // Suggest both forms, because a cast needs parentheses if a `<` follows it.
+                // Suggest the cast both with and without parentheses, because it needs them if a `<` follows.
                 self.suggest(QuickFix::new(expr.span, &format!("{operand} as {integer}")));
                 format!("({operand} as {integer})")
             }
@@ -208,7 +209,8 @@ impl TypeChecker<'_> {
         }
     }
 
-    /// Picks the operand to convert: the narrower integer, the side that lacks a `Some`, or the side with more `&`.
+    /// Whether a suggested fix should convert the left operand rather than the right one. It should convert the
+    /// narrower integer, the operand that isn't an `Option`, or the operand with more `&`.
     fn should_convert_left(&self, left: &Type, right: &Type) -> bool {
         let left = self.types.deep_resolve(left);
         let right = self.types.deep_resolve(right);
@@ -251,7 +253,8 @@ impl TypeChecker<'_> {
     }
 }
 
-/// Returns what the reader probably means by a name from another language or another type, or else `name` itself.
+/// Maps a name from another language or type to what was probably meant, such as `null` to `None` or `contains` to
+/// `contains_key`. Other names are returned unchanged.
 fn translate_name(name: &str) -> &str {
     match name {
         "null" | "nil" | "NULL" | "undefined" => "None",
@@ -286,7 +289,7 @@ fn is_similar(one: &str, other: &str) -> bool {
     let one = one.replace('_', "").to_ascii_lowercase();
     let other = other.replace('_', "").to_ascii_lowercase();
 
-    // Skip the common prefix, so that the edit has to be at the start of what remains.
+    // Skip the common prefix. If the names differ by a single edit, it must come right after that prefix.
     let start = one
         .bytes()
         .zip(other.bytes())

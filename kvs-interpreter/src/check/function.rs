@@ -38,8 +38,9 @@ impl<'a> TypeChecker<'a> {
 
         let checked = self.check_body(&syntax.parameters, &parameters, block, &result);
         if let Some(first) = self.errors.get(earlier_errors) {
-            // A faulty statement was skipped, which may leave types unknown, so the later phases would report spurious
-            // errors. If there is no new error to return, repeat the first: only one error per line is shown.
+            // Stop here: a statement with an error was skipped, which may leave types unknown and cause spurious errors
+            // in later phases. If there is no new error to return, return the first one again. The duplicate is
+            // harmless, because only one error per line is shown.
             return Err(match checked {
                 Err(error) if error.is_independent() => error,
                 _ => first.clone(),
@@ -134,7 +135,8 @@ impl<'a> TypeChecker<'a> {
             (Some(ty), None) if native.is_none_or(Native::needs_layout) => self.layout(ty)?,
             _ => Layout::Opaque,
         };
-        // In user code, only a required trait method has no body.
+        // A function without a body in user code isn't a built-in. It can only be a required trait method that wasn't
+        // implemented.
         if !function.is_library {
             return Err(at.error(format!("not all trait items implemented, missing: `{name}`")));
         }

@@ -86,12 +86,13 @@ impl<'a> TypeChecker<'a> {
                 .at
                 .not_covered(&format!("an `impl` of `{name}` with another type")));
         }
-        // Lowering the header reports any unknown types in it.
+        // Resolve the types in the `impl` header, only to get an error if one of them is unknown.
         self.fresh_impl_header(trait_impl, 0)?;
         self.check_impl_members(block, trait_ref, name)
     }
 
-    /// Checks that `block` has all required methods of its trait, and no unknown ones. Errors call the trait `name`.
+    /// Checks that `block` has all required methods of its trait, and no unknown ones. `name` is the trait's name for
+    /// error messages.
     fn check_impl_members(&self, block: &'a Impl, trait_ref: Trait<'a>, name: &str) -> Result<()> {
         self.types.charge_for_search(self.items.functions.len());
         let members = |block| {

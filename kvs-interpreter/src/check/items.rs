@@ -24,7 +24,7 @@ pub(super) struct ItemRef<'a, T> {
     pub(super) is_library: bool,
 }
 
-// A derive would require `T: Clone`.
+// Implemented by hand, because `#[derive(Clone)]` would require `T: Clone`.
 impl<T> Clone for ItemRef<'_, T> {
     fn clone(&self) -> Self {
         *self
@@ -44,7 +44,7 @@ pub(super) enum Resolution<'a> {
     Module(ModuleId),
     /// A module of another crate, identified by the last segment of its path.
     ForeignModule(&'a str),
-    /// An item of another crate that the library lacks.
+    /// An item from another crate, such as `std`, that the interpreter's library doesn't provide.
     Foreign(&'a str),
 }
 
@@ -122,7 +122,8 @@ impl<'a> Items<'a> {
             items.add(file)?;
         }
 
-        // `true`, `Some`, `Ok` and their counterparts can be named without their enum.
+        // The variants of `bool`, `Option` and `Result` can be used without the name of their enum, as in `Some` for
+        // `Option::Some`.
         for head in [BOOL, OPTION, RESULT] {
             let TypeHead::Named(id) = head else { continue };
             for variant in &items.definitions[id].syntax.variants {
@@ -227,7 +228,8 @@ impl<'a> Items<'a> {
             .filter(move |module| module.span.contains(at))
     }
 
-    /// Whether code at `use_site` may use the item that `module` defines at `item`.
+    /// Whether an item of `module` is visible to the code at `use_site`. `item` is the position of the item's
+    /// definition.
     pub(super) fn is_visible(&self, module: ModuleId, item: SourcePosition, use_site: SourcePosition) -> bool {
         module == ROOT
             || self.modules_around(use_site).any(|around| around.id == module)

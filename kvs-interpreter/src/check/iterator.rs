@@ -19,7 +19,8 @@ impl<'a> TypeChecker<'a> {
         }
         let ty = self.types.shallow_resolve(&items.ty);
         self.consume(&items);
-        // The move is recorded now, so the calls below must not record it again.
+        // `consume` has recorded the move of `items`. Clear its place, so that the calls below don't record the move
+        // again.
         items.place = None;
 
         let method = match ty.head {
@@ -55,7 +56,8 @@ impl<'a> TypeChecker<'a> {
         self.items.is_user_type(self.types.head(ty)) && self.has_impl_named(ty, ITERATOR_TRAIT)
     }
 
-    /// Converts a value through an `impl IntoIterator` or an `impl Iterator` in user code.
+    /// Converts `items` into a built-in iterator, using the `impl IntoIterator` or `impl Iterator` that user code
+    /// defines for its type.
     fn iterator_over_user_type(&mut self, mut items: TypedExpr<'a>, at: SourcePosition) -> Result<TypedExpr<'a>> {
         if self.has_impl_named(&items.ty, "IntoIterator") {
             items = self.call_library(self.trait_function("into_iter", at)?, vec![items], at)?;

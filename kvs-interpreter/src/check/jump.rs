@@ -18,7 +18,7 @@ use crate::suggestion::QuickFix;
 use crate::syntax;
 use crate::value::Discriminant;
 
-// The tags of these variants follow their order in `library/std/types.rs`.
+// The tags of `Some`, `Ok` and `Err`. They must match the order of the variants in `library/std/types.rs`.
 const SOME_TAG: Discriminant = 1;
 const OK_TAG: Discriminant = 0;
 const ERR_TAG: Discriminant = 1;
@@ -27,13 +27,15 @@ const ERR_TAG: Discriminant = 1;
 pub(super) struct JumpTarget<'a> {
     /// The label in the source, as in `'outer: loop`.
     name: Option<&'a str>,
-    /// Whether this is a loop. If so, the next target on the stack is its body, which `continue` leaves.
+    /// Whether this target is a loop. If so, the next entry on the stack of targets is the loop's body, which is what
+    /// `continue` jumps out of.
     is_loop: bool,
     /// The type of the value that a jump has to provide.
     ty: Type,
-    /// Whether anything jumps to this target. A loop that nothing leaves diverges.
+    /// Whether any jump has this target. A loop that no jump leaves never ends.
     is_used: bool,
-    /// The moves that may have happened before any of the jumps seen so far.
+    /// The values that may have been moved when control jumps to this target, combined over all such jumps checked so
+    /// far.
     moved: MoveSet,
 }
 
@@ -55,9 +57,11 @@ struct ForHeader {
     create_iterator: Expr,
     /// The code that starts each iteration: it binds the next item, or leaves the loop.
     next_item: Expr,
-    /// The moves that may have happened if the iterator is empty, so that the body never runs.
+    /// The values that may have been moved before the first iteration. This is also the state after the loop if the
+    /// iterator is empty.
     moved_if_empty: MoveSet,
-    /// The point at which each iteration starts, for the move check.
+    /// A snapshot of the move tracker at the start of an iteration, for finding values that the next iteration would
+    /// move again.
     start: MoveSnapshot,
 }
 
@@ -149,7 +153,8 @@ impl<'a> TypeChecker<'a> {
         let item_type = self.types.fresh();
         let items = self.coerce(items, &ITERATOR.wrap(&item_type), at)?;
 
-        // The iterable is evaluated only once, but the pattern is bound in each iteration.
+        // Take the snapshot for the start of an iteration here: after the iterable, which is evaluated only once, and
+        // before the pattern, which is bound in each iteration.
         let moved_if_empty = self.body.moves.moved.clone();
         let start = self.body.moves.snapshot(self.body.slots);
         let iterator = self.new_slot();
@@ -272,7 +277,8 @@ impl<'a> TypeChecker<'a> {
 
     /// Returns code that converts the `Err` in `slot` from the error type `error` to `wanted`, with `From` if needed.
     fn convert_error(&mut self, slot: Slot, error: &Type, wanted: &Type, at: SourcePosition) -> Result<Expr> {
-        // Don't assume that an unknown error type is `wanted`. After `text.parse()?`, a later line may determine it.
+        // If the type `error` isn't inferred yet, don't assume that it equals `wanted`. With `text.parse()?`, for
+        // example, a later line may determine it.
         let may_differ = self.try_resolve_type(error)?.head.is_unknown() && !self.types.head(wanted).is_unknown();
         if !may_differ && self.types.unify(error, wanted) {
             return Ok(Expr::Variable(slot));

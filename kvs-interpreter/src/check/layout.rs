@@ -17,7 +17,8 @@ use crate::error::{Result, SourcePosition};
 use crate::layout::{self, Layout};
 use crate::syntax::{Function, Variant};
 
-/// The charge to the work budget for each node of a layout. It is high because layouts stay in memory.
+/// How much of the checker's work budget each node of a layout uses up. The cost is high because layouts stay in
+/// memory.
 const WORK_PER_NODE: u32 = 30;
 
 /// A trait whose handwritten `impl` blocks replace the derived behavior.
@@ -26,7 +27,7 @@ struct Overrides<'a> {
     trait_ref: Trait<'a>,
     /// The generic library function that calls the `impl` for one type.
     adapter: ItemRef<'a, Function>,
-    /// Where errors in the adapter are reported.
+    /// The source position at which errors inside the `adapter` function are reported.
     at: SourcePosition,
 }
 
@@ -47,7 +48,8 @@ impl<'a> TypeChecker<'a> {
         self.layout_at_depth(ty, None, 0)
     }
 
-    /// Returns a layout in which each part that has an `impl` of the `overridable` trait is a [`Layout::Override`].
+    /// Returns the layout of `ty`, with a [`Layout::Override`] for each type in it that has a handwritten `impl` of the
+    /// trait in `overridable`.
     pub(super) fn layout_with_overrides(
         &mut self,
         ty: &Type,
@@ -79,7 +81,8 @@ impl<'a> TypeChecker<'a> {
 
         match ty.head {
             TypeHead::Integer(integer) => Ok(Layout::Integer(integer)),
-            // The library's `length_of::<N>()` reads the length from this layout.
+            // Represent the `N` of `[T; N]` as a list of that length, which is where the library's `length_of::<N>()`
+            // looks for it.
             TypeHead::Length(length) => Ok(Layout::List(Layout::Opaque.into(), Some(length))),
             CHAR => Ok(Layout::Char),
             STR | STRING => Ok(Layout::Text),

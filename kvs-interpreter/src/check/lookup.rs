@@ -14,7 +14,8 @@ use super::types::{Type, Unifier};
 use crate::error::{Result, SourcePosition};
 use crate::syntax::{Import, ModuleId, Path, PathRoot, ROOT, Variant};
 
-/// The library's names that a standalone file has to import, grouped by the module to import them from.
+/// The library names that a file must import if it also has to compile with cargo, grouped by the module to import them
+/// from.
 const REQUIRED_IMPORTS: [(&str, &[&str]); 11] = [
     (
         "kvs_zoo::lattice",
@@ -66,10 +67,12 @@ const UNSUPPORTED_PRELUDE: [&str; 12] = [
     "size_of",
 ];
 
-/// The modules of `std` that must not resolve to the library. For example, `atomic::Ordering` is not its `Ordering`.
+/// The modules of `std` whose items are never looked up in the interpreter's library. Otherwise `atomic::Ordering`, for
+/// example, would be mistaken for `cmp::Ordering`.
 const UNSUPPORTED_MODULES: [&str; 4] = ["atomic", "io", "ptr", "sync"];
 
-/// The kind of item that the context of a name calls for. In Rust, items of different kinds can share a name.
+/// The kind of item that a name must refer to, judging by where it appears. In Rust, items of different kinds can share
+/// a name.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum NameKind {
     Module,
@@ -78,7 +81,7 @@ pub(super) enum NameKind {
     /// A struct or a variant before `{`.
     Braced,
     Value,
-    /// A value before `(`.
+    /// A value that is called, such as the `f` in `f(…)`.
     Function,
 }
 
@@ -109,9 +112,11 @@ pub(super) enum Namespace<'t, 'a> {
 }
 
 impl<'a> TypeChecker<'a> {
-    /// Resolves `name`, the first segment of `path` after its modules, in the scope at `at`.
+    /// Resolves `name` in the scope at `at`. `name` is the first segment of `path` that isn't a module, such as
+    /// `Ordering` in `std::cmp::Ordering::Less`.
     ///
-    /// Returns `None` for an unknown name, or an error if there is more to say, such as which import is missing.
+    /// If the name is unknown, returns an error when there is a specific explanation, such as a missing import, and
+    /// `None` otherwise.
     pub(super) fn lookup_name(
         &self,
         path: &'a Path,
@@ -178,7 +183,7 @@ fn import_path(name: &str) -> Option<&'static str> {
 /// The state of one search through modules and imports.
 struct NameResolver<'s, 'a> {
     items: &'s Items<'a>,
-    /// Holds the work budget, which ends the search if the imports are too tangled.
+    /// Used only for the checker's work budget, which ends the search if following the imports takes too long.
     types: &'s Unifier,
     /// The imports that are being resolved, innermost last. The search skips them, so that it can't run in a cycle.
     import_stack: Vec<&'a Import>,
@@ -200,7 +205,8 @@ impl<'a> NameResolver<'_, 'a> {
         self.resolve_member(owner, name, kind)
     }
 
-    /// Resolves `prefix::name` as the module or enum before another `::`. An unknown module is assumed to be foreign.
+    /// Resolves `prefix::name` where it is followed by another `::`, so that it names a module or an enum. An unknown
+    /// module is assumed to belong to another crate.
     fn resolve_owner(&mut self, prefix: &'a [String], name: &'a str, at: SourcePosition) -> Option<Resolution<'a>> {
         let kind = NameKind::before_colons(name);
         match (self.resolve_path(prefix, name, kind, at), kind) {
@@ -351,12 +357,14 @@ impl<'a> NameResolver<'_, 'a> {
         kind: NameKind,
         at: SourcePosition,
     ) -> Option<Resolution<'a>> {
-        // An enum contains no modules or types. Skipping its import keeps the search short.
+        // A glob import from an enum can't provide a module or a type, so save time by skipping it when looking for one
+        // of those.
         if NameKind::before_colons(last) == NameKind::Type && matches!(kind, NameKind::Module | NameKind::Type) {
             return None;
         }
         match self.resolve_owner(prefix, last, at)? {
-            // The library is flat, so a glob finds only the names that are known to belong to the imported module.
+            // The interpreter's library has no modules, so ask `import_path` whether `name` belongs to the module that
+            // the glob imports.
             Resolution::ForeignModule(module) if import_path(name).is_some_and(|source| source.ends_with(module)) => {
                 self.find_in_library(name)
             }

@@ -18,8 +18,8 @@ use crate::syntax::{
     PathSegment, TypeKind, Variant,
 };
 
-/// The cost of lowering one field's type, which counts toward the checker's work budget. It is expressed as the length
-/// of a linear search that costs the same.
+/// How much of the checker's work budget it costs to lower the type of one field: as much as a linear search through
+/// this many items.
 const SEARCH_LENGTH_PER_FIELD: usize = 400;
 
 /// The types of a function's parameters and of its result.
@@ -123,7 +123,8 @@ impl<'a> TypeChecker<'a> {
         }
     }
 
-    /// Lowers the `<…>` of a segment, and fills in defaults. If that yields no arguments, they are left to inference.
+    /// Lowers the type arguments (`<…>`) of a path segment, and fills in defaults for omitted ones. If that leaves the
+    /// list empty, returns a fresh inference variable for each type parameter.
     fn lower_type_arguments(
         &mut self,
         segment: &'a PathSegment,
@@ -134,13 +135,14 @@ impl<'a> TypeChecker<'a> {
     ) -> Result<Vec<Type>> {
         let Generics { names, defaults, .. } = generics;
         let mut arguments = self.lower_types(&segment.arguments, scope, depth)?;
-        // The library models `Iterator<Item = T>` as the type `Iterator<T>`, so a binding counts as an argument.
+        // The library models `Iterator<Item = T>` as the type `Iterator<T>`, so treat `Item = T` as an ordinary type
+        // argument.
         for (_, ty) in &segment.bindings {
             arguments.push(self.lower_type(ty, scope, depth + 1)?);
         }
 
-        // In an expression, a name without any arguments leaves them all to inference. Otherwise, the defaults fill in
-        // for the last parameters, provided that every parameter without a default has an argument.
+        // Use the defaults for omitted type arguments, provided that all of them have one. The exception is a name
+        // without any `<…>` in an expression, whose type arguments are all inferred.
         let count = names.len();
         let uses_defaults = segment.is_in_type || !arguments.is_empty();
         if uses_defaults && let Some(first_default) = (arguments.len() + defaults.len()).checked_sub(count) {
@@ -189,7 +191,8 @@ impl<'a> TypeChecker<'a> {
             return self.lower_type(&alias.ty, scope, depth + 1);
         }
 
-        // A type may implement several traits that have an `Output`. Prefer the trait that the path or a bound names.
+        // A type may implement several traits with an associated type of this name, such as `Output`. Prefer the trait
+        // that is named in the path or in a bound.
         let bound_traits = scope
             .bounds
             .iter()
@@ -205,14 +208,15 @@ impl<'a> TypeChecker<'a> {
         self.project(Obligation::new(&ty, None, at), name, depth)
     }
 
-    /// Lowers a path such as `Process::Message`, by which the library names a type of the user's `impl Process`.
+    /// Lowers a path such as `Process::Message`, which library code uses to refer to an associated type of the user's
+    /// `impl Process`.
     fn lower_exported_type(&mut self, trait_name: &str, name: &'a str, at: SourcePosition, depth: u32) -> Result<Type> {
         if let Some(alias) = self.items.exported_alias(&format!("{trait_name}::{name}")) {
             return self.expand_alias(alias, &[], depth);
         }
 
-        // The associated types of a generic `impl` may depend on its parameters, so the parser exports only `Self`.
-        // Treat the path as `<Self as Process>::Message`.
+        // For a generic `impl`, the parser generates an alias only for `Self`, because the associated types may depend
+        // on the type parameters. So resolve a path such as `Process::Message` as `<Self as Process>::Message`.
         if let Some(self_alias) = self.items.exported_alias(&format!("{trait_name}::Self"))
             && self
                 .items

@@ -43,11 +43,12 @@ enum LookupMode {
 /// A function that a call may refer to, with fresh inference variables as its type arguments.
 struct MethodCandidate<'a> {
     instance: FnInstance<'a>,
-    /// The type to match: the type of the `self` parameter for a method call, or `Self` for a path.
+    /// The type that this function can be called on. For `receiver.name(…)` it is the type of the `self` parameter, and
+    /// for `Type::name(…)` it is `Self`.
     ty: Type,
 }
 
-/// The kinds of candidates, in the order in which they are tried.
+/// The kinds of methods, in the order in which method lookup tries them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum MethodRank {
     /// A method of an `impl Process` or an `impl Crdt`, when called from the library. It ranks first so that an
@@ -71,7 +72,8 @@ impl<'a> TypeChecker<'a> {
         let receiver = self.infer_expr(receiver_syntax)?;
         let owner = self.resolve_type(&self.types.peel_shared_refs(&receiver.ty), at)?;
 
-        // `into_iter` has built-in rules, except on a user type that isn't an iterator itself.
+        // Handle `into_iter` with the same built-in conversion as a `for` loop. Only a user type that isn't an iterator
+        // goes through normal method lookup.
         let is_user_type = self.items.is_user_type(self.types.peel_refs(&owner).head);
         if method.name == "into_iter"
             && given.is_empty()
@@ -89,7 +91,8 @@ impl<'a> TypeChecker<'a> {
             self.note_unknown_name(&method.name, at, Namespace::Members(&owner));
         })?;
         let callee = self.with_turbofish(callee, method)?;
-        // The receiver may determine the type of a parameter through a bound, as a map does for the key in `get`.
+        // Solve pending trait bounds before checking the arguments, because they may determine a parameter's type. In
+        // `map.get(key)`, for example, a bound ties the type of `key` to the map.
         if !given.is_empty() {
             self.solve_pending()?;
         }
@@ -154,7 +157,8 @@ impl<'a> TypeChecker<'a> {
                 let Some(instance) = self.pick_candidate(&candidates, &adjusted, LookupMode::MethodCall)? else {
                     continue;
                 };
-                // A `&mut self` method would advance a temporary iterator, and leave the range itself unchanged.
+                // Reject a `&mut self` method such as `next` on a range that is stored in a variable. It would advance
+                // a temporary iterator, and leave the range itself unchanged.
                 if is_stored_range && borrow == Some(Mutability::Mutable) {
                     return Err(at.not_covered("advancing a range in a variable: add `.into_iter()` to the range"));
                 }
@@ -170,7 +174,8 @@ impl<'a> TypeChecker<'a> {
             }
             if ty.head == RANGE {
                 is_stored_range = receiver.base != PlaceBase::Temporary;
-                // In Rust, a range is an iterator by itself, so this step moves nothing.
+                // Convert the range to an iterator without recording a move, because in Rust a range already is an
+                // iterator.
                 receiver = self.iterator_over(receiver.untracked(), at)?;
             } else if self.is_user_iterator(&ty) {
                 receiver = self.wrap_user_iterator(receiver, &candidates, at)?;
@@ -237,7 +242,8 @@ impl<'a> TypeChecker<'a> {
             }
         }
 
-        // If a bound names a user trait with this method, ignore library methods that have the same name.
+        // If `owner` is a type parameter, and one of the current function's bounds names a user trait with this method,
+        // ignore library methods of the same name.
         let is_from_bound = |function| {
             Trait::declaring(function).is_some_and(|trait_ref| !trait_ref.is_library && self.is_assumed(trait_ref))
         };
@@ -252,8 +258,8 @@ impl<'a> TypeChecker<'a> {
         ranked
     }
 
-    /// Returns the rank of a candidate, or `None` if the current function can't call it. `is_generic` says whether the
-    /// lookup is on a type parameter.
+    /// Returns the priority of `function` in method lookup, or `None` if the code being checked can't call it.
+    /// `is_generic` says whether the method is called on a type parameter.
     fn rank(&self, function: ItemRef<'a, Function>, is_generic: bool) -> Option<MethodRank> {
         let is_called_by_library = self.body.scope.is_library;
         let rank = match function.syntax.owner.as_ref()?.kind {
@@ -268,7 +274,8 @@ impl<'a> TypeChecker<'a> {
         let is_visible = if function.is_library {
             function.syntax.is_public || is_called_by_library
         } else if rank == MethodRank::Inherent {
-            // Generic code that calls `max` means the trait method, even if the concrete type has an inherent `max`.
+            // Hide a user type's inherent methods from generic code and from the library, except for its entry points.
+            // There, a call such as `max` means the trait method, even if the concrete type has an inherent `max`.
             self.body.is_entry || !(is_called_by_library || is_generic)
         } else {
             !is_called_by_library
@@ -282,7 +289,8 @@ impl<'a> TypeChecker<'a> {
         ty.parameter.is_some() || (matches!(ty.head, TypeHead::Reference(_)) && self.is_generic(ty.inner()))
     }
 
-    /// Picks the candidate that fits `ty`, and unifies the two. In a method call, `ty` is the adjusted receiver's type.
+    /// Picks the candidate that can be called on `ty`, and unifies its type with `ty`. In a method call, `ty` is the
+    /// receiver's type after automatic borrowing and dereferencing.
     fn pick_candidate(
         &mut self,
         candidates: &[MethodCandidate<'a>],
@@ -319,7 +327,8 @@ impl<'a> TypeChecker<'a> {
         let is_method_call = mode == LookupMode::MethodCall;
         let borrows_self = is_method_call && matches!(candidate.ty.head, TypeHead::Reference(_));
         let consumes_self = is_method_call && !borrows_self;
-        // A type parameter that happens to be a reference matches `Self`, and not `&Self`.
+        // A method that borrows `self` needs a reference of the same kind. A type parameter `T` doesn't count as a
+        // reference, even if its concrete type is one.
         if borrows_self && (candidate.ty.head != ty.head || ty.parameter.is_some()) {
             return Ok(false);
         }
@@ -357,8 +366,9 @@ impl<'a> TypeChecker<'a> {
         Ok(true)
     }
 
-    /// Chooses among the methods of several traits. rustc would take the trait that is in scope. The checker is sure of
-    /// that only for the trait of the current `impl`, and for the bounds of a type parameter.
+    /// Chooses a method when several traits have one that fits. rustc would take the trait that is in scope, but the
+    /// checker only knows that a trait is in scope if the current `impl` or a type parameter's bound names it. Fails
+    /// unless exactly one such trait fits.
     fn break_tie<'c>(&self, fitting: &[&'c MethodCandidate<'a>], ty: &Type) -> Result<&'c MethodCandidate<'a>> {
         let is_current = |block| {
             self.body

@@ -131,10 +131,10 @@ struct Body<'a> {
     slots: usize,
     /// The position of the most recently checked expression.
     at: SourcePosition,
-    /// The number of expressions around the current one.
+    /// How deeply the expression being checked is nested in other expressions.
     depth: u32,
-    /// What a `return`, `break` or `continue` can leave from here: first the innermost function or closure, and then
-    /// the enclosing loops and labeled blocks inside it.
+    /// The stack of constructs that a `return`, `break` or `continue` can jump out of. The first entry is the innermost
+    /// function or closure, followed by the loops and labeled blocks in it that enclose the current code.
     targets: Vec<JumpTarget<'a>>,
     /// The closures that enclose the current expression, innermost last.
     closures: Vec<ClosureScope>,
@@ -228,7 +228,8 @@ impl<'a> TypeChecker<'a> {
             .position(|instance| instance.function.syntax.at == at)
     }
 
-    /// Returns the layout of the result of an [`add_entry_point`](Self::add_entry_point).
+    /// Returns the layout of the return type of `entry`, a function that was added with
+    /// [`add_entry_point`](Self::add_entry_point).
     pub(crate) fn result_layout(&mut self, entry: FunctionId) -> Result<Layout> {
         let instance = self.instances[entry].clone();
         let scope = self.scope_of(&instance)?;
@@ -262,7 +263,7 @@ impl<'a> TypeChecker<'a> {
             if let Err(error) = &checked {
                 self.errors.push(error.clone());
             }
-            // Move any errors in code that the reader can't see to the call site.
+            // Report errors in code that the reader can't see, such as the library, at the call site instead.
             for error in &mut self.errors[earlier_errors..] {
                 *error = error.clone().or_at(instance.at);
             }

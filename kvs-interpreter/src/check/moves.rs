@@ -24,7 +24,8 @@ pub(super) type PlaceId = usize;
 /// An index into [`MoveTracker::move_outs`].
 type MoveId = usize;
 
-// Limits on the moves and the suspect uses that are tracked in one function. The work grows with their product.
+// The maximum numbers of moves and of possible uses after a move that are tracked in one function. The work grows with
+// their product.
 const MOVES_MAX: usize = 500;
 const USES_MAX: usize = 2_000;
 
@@ -34,7 +35,7 @@ const VARIANT_SEPARATOR: &str = ".#";
 /// One mention of a variable, of a part of a variable, or of the target of a reference.
 #[derive(Clone)]
 struct TrackedPlace {
-    /// A path such as `entry.op`. Empty if it doesn't begin with a variable.
+    /// The place's name, such as `entry.op`. Empty if the expression doesn't begin with a variable.
     name: String,
     root: PlaceRoot,
     at: SourcePosition,
@@ -55,7 +56,8 @@ impl TrackedPlace {
     }
 }
 
-/// What a place is a part of. Only a variable can be moved out of.
+/// Where a place lives: in a variable, behind a reference, or in an indexed collection. Rust allows a move only out of
+/// a variable.
 #[derive(Clone, PartialEq)]
 enum PlaceRoot {
     Variable(Slot),
@@ -64,7 +66,7 @@ enum PlaceRoot {
     Index(Type),
 }
 
-/// A value that is taken out of a place. It is only a copy if `ty` turns out to be `Copy`.
+/// A possible move of a value out of a place. If `ty` turns out to be `Copy`, the value was only copied.
 struct MoveOut {
     place: PlaceId,
     ty: Type,
@@ -83,9 +85,10 @@ struct SuspectUse {
 pub(super) enum UseKind {
     Value,
     Borrow,
-    /// The place is matched against a pattern. A moved field is an error only if the pattern binds that field.
+    /// The place is matched against a pattern. If one of its fields has been moved, that is an error only if the
+    /// pattern binds that field.
     Match,
-    /// The next iteration of a loop runs the same move again.
+    /// The value is moved inside a loop, so the next iteration would move it again.
     Repeated,
     /// The old value isn't needed, as on the left side of an `=`.
     Unread,
@@ -121,8 +124,8 @@ impl MoveSet {
     }
 }
 
-/// How many slots, moves and assignments existed at the start of a loop or an assignment. All three are numbered
-/// consecutively, so these counts tell what came before that point from what came after it.
+/// A point in a function, such as the start of a loop, given as the numbers of slots, moves and assignments up to
+/// there. All three are numbered consecutively, so anything with a lower index came before that point.
 pub(super) struct MoveSnapshot {
     slots: Slot,
     moves: usize,
@@ -132,7 +135,8 @@ pub(super) struct MoveSnapshot {
 /// The places, moves and uses of one function.
 #[derive(Default)]
 pub(super) struct MoveTracker {
-    /// False in code that the reader can't see, such as the library, which may copy values of any type.
+    /// Whether moves are tracked. They aren't in code that the reader can't see, such as the library, which is allowed
+    /// to copy values of any type.
     is_enabled: bool,
     /// The moves that may have happened before the code that is being checked.
     pub(super) moved: MoveSet,
@@ -145,7 +149,7 @@ pub(super) struct MoveTracker {
     assignments: Vec<Slot>,
 }
 
-/// Places. These methods return `None` for a place that isn't tracked.
+/// Methods that create and name places, such as `x`, `x.field` and `*x`. `None` stands for a place that isn't tracked.
 impl MoveTracker {
     pub(super) fn new(is_enabled: bool) -> Self {
         Self {
@@ -257,7 +261,7 @@ impl MoveTracker {
     }
 }
 
-/// Uses and control flow.
+/// Methods that record the uses of places, and follow moves through branches and loops.
 impl MoveTracker {
     /// Records a use of a place if anything may have been moved out of the same variable.
     pub(super) fn note_use(&mut self, place: PlaceId, kind: UseKind) {
@@ -333,8 +337,8 @@ impl MoveTracker {
         }
     }
 
-    /// Records the jump back to the `start` of a loop. A move in the body then conflicts with itself, if its variable
-    /// is declared outside the loop and is never assigned inside it.
+    /// Records that a loop's body jumps back to `start`. If the body moves a variable that is declared outside the
+    /// loop, and never assigns to it, then the next iteration uses a moved value.
     pub(super) fn note_back_edge(&mut self, start: &MoveSnapshot) {
         for id in self.postpone(start) {
             let place = self.move_outs[id].place;
@@ -358,7 +362,8 @@ impl TypeChecker<'_> {
         let Some(place) = place else { return };
         let tracker = &mut self.body.moves;
         let is_harmless = match self.types.head(ty) {
-            // A `&mut` is usually reborrowed. Some closures and ranges are `Copy`, but their types don't say so.
+            // Don't track types that are or may be `Copy`. That includes closures and ranges, whose types here don't
+            // tell. Don't track a `&mut` either, because it is usually reborrowed rather than moved.
             TypeHead::Integer(_)
             | TypeHead::IntegerVariable(_)
             | BOOL
@@ -374,7 +379,8 @@ impl TypeChecker<'_> {
         }
 
         tracker.move_outs.push(MoveOut { place, ty: ty.clone() });
-        // Only a move out of a variable affects later uses. Any other move is an error in itself, unless it is a copy.
+        // Only a move out of a variable affects later uses. A move out of a reference or an indexed collection is
+        // already an error, unless the type is `Copy`.
         if matches!(tracker.places[place].root, PlaceRoot::Variable(_)) {
             tracker.pending.push(tracker.move_outs.len() - 1);
         }

@@ -180,8 +180,8 @@ impl<'a> TypeChecker<'a> {
         let trait_ref = Trait::declaring(function);
         let types = [ty.clone(), right.ty.clone()];
         let mut fitting = self.matching_impls(&types[..1], 0, &|_, candidate| Some(candidate.trait_ref) == trait_ref);
-        // If the left type has a single `impl`, a reference on the right may be coerced, such as `&String` to `&str`.
-        // Otherwise, the right type has to match exactly.
+        // If the left operand's type has only one `impl` of this operator, a reference on the right can be coerced to
+        // fit it, such as `&String` to `&str`. Otherwise, look for an `impl` that matches both types exactly.
         if fitting.len() != 1 || !matches!(self.types.head(&right.ty), TypeHead::Reference(_)) {
             fitting = self.matching_impls(&types, 0, &|_, candidate| Some(candidate.trait_ref) == trait_ref);
         }
@@ -236,10 +236,11 @@ impl<'a> TypeChecker<'a> {
             _ => self.check_expr_with_hint(right_syntax, &left.ty)?,
         };
 
-        // Errors name the types as they were before their references were removed.
+        // Save the original types for error messages, because the code below strips their references.
         let left_type = left.ty.clone();
         let right_type = right.ty.clone();
-        // This only helps inference, so it may fail: `String` and `&str` differ, but can be compared.
+        // Unify the two types only to help inference. A failure isn't an error: `String` and `&str` differ, but can be
+        // compared.
         self.types.unify(&left.ty, &right.ty);
         let left_depth = self.follow_references(&mut left)?;
         let right_depth = self.follow_references(&mut right)?;
@@ -270,9 +271,11 @@ impl<'a> TypeChecker<'a> {
         ))
     }
 
-    /// Unifies two types as far as a comparison requires: a `Vec<String>` can be compared with a `[&str; 2]`.
+    /// Whether values of two types can be compared, unifying the types as far as needed. They don't have to be equal: a
+    /// `Vec<String>` can be compared with a `[&str; 2]`.
     ///
-    /// The caller has removed the outer references. `have_same_depth` says whether both sides had equally many.
+    /// The caller must strip the outer references from both types. `have_same_depth` says whether it stripped the same
+    /// number from each.
     fn are_comparable(&mut self, left: &Type, right: &Type, have_same_depth: bool) -> bool {
         let is_mixed = left.head != right.head;
         match (left.head, right.head) {

@@ -164,7 +164,8 @@ impl<'a> TypeChecker<'a> {
         let scope = self.body.scope.clone();
         let mut resolution = self.lookup_name(path, name, name_kind, scope.is_library, at)?;
         if resolution.is_none() {
-            // Also find a struct that is written without its braces, to report that instead of an unknown name.
+            // Try the name as a type, too. A struct that is written without its braces then gets a more helpful error
+            // than "cannot find".
             resolution = self.lookup_name(path, name, NameKind::Type, scope.is_library, at)?;
         }
 
@@ -196,7 +197,8 @@ impl<'a> TypeChecker<'a> {
 
         self.note_unknown_name(name, path.last.at, Namespace::Scope);
         let kind = if name.starts_with(char::is_uppercase) {
-            // A capitalized name could be one of many kinds of item, so the message names none.
+            // A capitalized name could be a type, a variant or a constant, so the error doesn't say which kind of item
+            // is missing.
             ""
         } else if name_kind == NameKind::Function {
             "function "
@@ -206,8 +208,8 @@ impl<'a> TypeChecker<'a> {
         Err(at.error(format!("cannot find {kind}`{name}` in this scope")))
     }
 
-    /// Applies the `::<…>` of a segment to the type parameters that the function declares, skipping
-    /// those of its `impl`.
+    /// Applies the explicit type arguments (`::<…>`) of `segment` to the function's own type parameters, which come
+    /// after those of its `impl`.
     pub(super) fn with_turbofish(&mut self, callee: Callee<'a>, segment: &'a PathSegment) -> Result<Callee<'a>> {
         if let CalleeKind::Function(FnInstance {
             function, arguments, ..

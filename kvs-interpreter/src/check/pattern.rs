@@ -23,7 +23,8 @@ use crate::syntax::{self, Mutability, Path, PatternKind, Variant};
 struct PatternContext {
     /// The default binding mode: `None` to bind by value, or else the kind of reference that a plain name becomes.
     by_reference: Option<Mutability>,
-    /// The index of the whole pattern's first variable. The alternatives of a `|` share the variables from there on.
+    /// The index in `body.variables` at which the variables of the whole pattern start. In `A(x) | B(x)`, the second
+    /// `x` finds the first by searching from there.
     first_variable: usize,
     /// The place of the matched value, if moves out of it are tracked.
     place: Option<PlaceId>,
@@ -100,9 +101,9 @@ impl<'a> TypeChecker<'a> {
                 let inner = self.check_subpattern(inner, &ty, context)?;
                 Ok(Pattern::Both([binding, inner].into()))
             }
-            // The parser takes every capitalized name for a path. But a single letter that names no item is a new
-            // variable, as in `let N = 3`. A longer unknown name is more likely a variant without its enum, so it
-            // remains an error.
+            // The parser treats every capitalized name as a path. Accept an unknown single letter as a new variable
+            // anyway, as in `let N = 3`. A longer unknown name remains an error, because it is probably a variant that
+            // lacks its `Enum::` prefix.
             PatternKind::Path(path)
                 if let Some(name) = path.as_name()
                     && name.len() == 1
@@ -115,7 +116,8 @@ impl<'a> TypeChecker<'a> {
             PatternKind::Literal(literal) => Ok(Pattern::Equal(self.check_expr(literal, &ty)?)),
             PatternKind::Reference(inner) => self.check_reference_pattern(inner, &ty, context, at),
 
-            // All patterns below this arm look through references.
+            // All remaining kinds of patterns dereference the value automatically, as when `Some(x)` matches a
+            // `&Option<T>`.
             _ if let TypeHead::Reference(mutability) = ty.head => {
                 self.check_behind_reference(pattern, ty.inner(), mutability, context)
             }
@@ -176,8 +178,8 @@ impl<'a> TypeChecker<'a> {
         self.check_subpattern(inner, &target, context)
     }
 
-    /// Checks a pattern without a `&` against a reference to `target`. Its variables become references, so they move
-    /// nothing.
+    /// Checks a pattern that has no `&` against a reference to `target`, such as `Some(x)` against a `&Option<T>`. The
+    /// pattern's variables become references, so nothing is moved.
     fn check_behind_reference(
         &mut self,
         pattern: &'a syntax::Pattern,
@@ -259,7 +261,8 @@ impl<'a> TypeChecker<'a> {
         let mut first_counts = None;
         for alternative in alternatives {
             checked.push(self.check_subpattern(alternative, ty, context)?);
-            // An alternative binds the same names as the first if it binds equally many, and declares no new variable.
+            // All alternatives must bind the same names. It is enough to check that each binds as many variables as the
+            // first one, and declares no new ones.
             let counts = (count_bindings(alternative), self.body.variables.len());
             let expected_counts = *first_counts.get_or_insert(counts);
             if counts != expected_counts {
@@ -274,8 +277,8 @@ impl<'a> TypeChecker<'a> {
         let name = &path.last.name;
         let callee = self.resolve_path(path, NameKind::Value, at);
         if name == syntax::CURSOR {
-            // The failed lookup of the cursor has just listed the completions. Keep only the capitalized names, because
-            // any other name in a pattern would declare a new variable.
+            // The editor's cursor is here, so `resolve_path` has just collected the completions. Keep only the
+            // capitalized names, because any other name in a pattern would declare a new variable.
             self.analysis
                 .completions
                 .retain(|completion| completion.label.starts_with(char::is_uppercase));
@@ -376,7 +379,7 @@ impl<'a> TypeChecker<'a> {
             self.expect_type(&ARRAY.with_arguments(&[ty.inner().clone(), length]), ty, at)?;
         }
 
-        // `rest @ ..` binds a slice even in an array, because the array's own type would have the wrong length.
+        // Give `rest @ ..` a slice type even when matching an array. The array's own type would have the wrong length.
         let rest_type = SLICE.wrap(ty.inner());
         let mut checked = Vec::new();
         for (index, part) in parts.iter().enumerate() {
@@ -416,7 +419,7 @@ fn children(pattern: &syntax::Pattern) -> Vec<&syntax::Pattern> {
     }
 }
 
-/// Counts the variables that a pattern binds. Of a `|`, only the first alternative is counted.
+/// Counts the variables that a pattern binds. In `A(x) | B(x)`, only the first alternative is counted.
 fn count_bindings(pattern: &syntax::Pattern) -> usize {
     let mut counts = children(pattern).into_iter().map(count_bindings);
     match &*pattern.kind {
@@ -436,7 +439,8 @@ pub(super) fn has_ref_mut(pattern: &syntax::Pattern) -> bool {
     ) || children(pattern).into_iter().any(has_ref_mut)
 }
 
-/// Whether a pattern contains a `|` that binds variables. `(x, _) | (_, x)` can match the same value in two ways.
+/// Whether a pattern contains a `|` whose alternatives bind variables. Such a pattern may match one value with
+/// different bindings, as `(x, _) | (_, x)` does.
 pub(super) fn has_binding_alternatives(pattern: &syntax::Pattern) -> bool {
     (matches!(*pattern.kind, PatternKind::Either(_)) && count_bindings(pattern) > 0)
         || children(pattern).into_iter().any(has_binding_alternatives)

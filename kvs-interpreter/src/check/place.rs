@@ -107,7 +107,8 @@ impl<'a> TypeChecker<'a> {
             }
         })?;
 
-        // Behind a `&`, completions must not offer methods that take `&mut self`.
+        // If the value is behind a `&`, look up completions on a `&T`, so that they leave out methods that take
+        // `&mut self`.
         let ty = if value.base == PlaceBase::Deref(Mutability::Shared) {
             SHARED_REF.wrap(&value.ty)
         } else {
@@ -187,7 +188,8 @@ impl<'a> TypeChecker<'a> {
         if self.is_completing() {
             self.note_unknown_name(name, at, Namespace::Fields(ty, variant));
         }
-        // If the name is a nested field, a quick fix will show the path to it, so don't list the other fields.
+        // The error normally lists the fields that do exist. Skip that list if `name` is a field of one of those
+        // fields, because a quick fix will show the full path.
         let is_nested = self
             .visible_fields(ty)
             .iter()

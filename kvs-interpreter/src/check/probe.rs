@@ -19,15 +19,18 @@ use crate::program::{Expr, OwnLines, Probe, ProbeRole, Tracing};
 use crate::syntax::{self, BlockLines, ExprKind, Operator, PathRoot};
 use crate::value::Value;
 
-/// The checker's state for adding line markers and probes.
+/// The checker's state for instrumenting code. It adds line markers, which report that the reader's lines were reached,
+/// and probes, which record values.
 #[derive(Default)]
 pub(super) struct Instrumentation<'a> {
     is_traced: bool,
-    /// The lines of the current function that a marker already covers, in ascending order.
+    /// The lines of the current function that are already covered by a line marker (`Expr::OwnLine`), in ascending
+    /// order.
     marked: Vec<u32>,
-    /// The variables that are declared and have no probe yet, with their lines.
+    /// Newly declared variables that still need a probe to record their value, each with the line of its declaration.
     declared: Vec<(Variable<'a>, u32)>,
-    /// The type of each probe in the current function. These become layouts once inference has finished.
+    /// The type of the value that each probe in the current function records. The types are converted to layouts once
+    /// inference has finished.
     types: Vec<Type>,
     /// A cache that lets probes of the same type share a layout.
     layouts: Vec<(Type, Arc<Layout>)>,
@@ -43,7 +46,8 @@ impl Instrumentation<'_> {
 }
 
 impl<'a> TypeChecker<'a> {
-    /// Makes the program report when it reaches `own_lines`. With tracing, it also records the values it computes.
+    /// Makes the program report when it reaches `own_lines`, the lines that the reader wrote. If `tracing` is on, the
+    /// program also records the values that it computes.
     pub(crate) fn enable_instrumentation(&mut self, own_lines: OwnLines, tracing: Tracing) {
         self.program.own_lines = own_lines;
         self.instrumentation.is_traced = tracing == Tracing::On;
@@ -53,7 +57,8 @@ impl<'a> TypeChecker<'a> {
         self.instrumentation.is_traced && line != SourcePosition::HIDDEN.line
     }
 
-    /// Wraps an expression in a probe if its line is traced.
+    /// Wraps an expression in a probe, which records its value at run time. Returns the expression unchanged if `line`
+    /// isn't traced.
     pub(super) fn probe(&mut self, role: ProbeRole, line: u32, expr: Expr, ty: &Type) -> Expr {
         if !self.is_line_traced(line) {
             return expr;
@@ -91,7 +96,8 @@ impl<'a> TypeChecker<'a> {
         )
     }
 
-    /// Records that the newest variable is declared at `at`, so that it gets a probe once it has a value.
+    /// Notes that the most recently added variable is declared at `at`, so that `probe_declared` later emits code to
+    /// record its value.
     pub(super) fn note_declaration(&mut self, at: SourcePosition) {
         if self.is_line_traced(at.line)
             && let Some(variable) = self.body.variables.last()
@@ -100,7 +106,7 @@ impl<'a> TypeChecker<'a> {
         }
     }
 
-    /// Returns probes for the variables that were declared since the last call.
+    /// Returns code that records the values of the variables declared since the last call.
     pub(super) fn probe_declared(&mut self) -> Vec<Expr> {
         let mut probes = Vec::new();
         for (Variable { name, slot, ty, .. }, line) in take(&mut self.instrumentation.declared) {
@@ -120,7 +126,8 @@ impl<'a> TypeChecker<'a> {
         Expr::UNIT.after(steps)
     }
 
-    /// Adds line markers and probes to the steps of a block. The last step is the block's value, of the type `ty`.
+    /// Instruments the `steps` of a block to report which of the reader's lines run, and to record values. The last
+    /// step computes the block's value, which has the type `ty`.
     pub(super) fn instrument_block(&mut self, steps: Vec<Expr>, lines: &BlockLines, ty: &Type) -> Vec<Expr> {
         if lines.inside.end == SourcePosition::HIDDEN.line {
             return steps;
@@ -132,8 +139,8 @@ impl<'a> TypeChecker<'a> {
         let last_code_line = lines.statements.last().map_or(start, |statement| *statement.start());
         for (index, mut step) in steps.into_iter().enumerate() {
             if let Some(statement) = lines.statements.get(index) {
-                // A marker covers the statement and any comments above it. The line of the closing brace is left to the
-                // statement around the block.
+                // The line marker before a statement stands for the statement's lines and any comments above it.
+                // Exclude the line of the block's closing brace, which belongs to the enclosing statement.
                 let end = lines.inside.end.min(statement.end() + 1);
                 if let Some(marker) = self.line_marker(start..=end - 1, *statement.start()) {
                     instrumented.push(marker);
@@ -157,10 +164,11 @@ impl<'a> TypeChecker<'a> {
         instrumented
     }
 
-    /// Returns a marker for those of `lines` that the reader wrote, and records them as covered. Returns `None` if
-    /// earlier markers cover them all.
+    /// Returns a line marker: code that reports that control has reached `lines`. It covers only the lines that the
+    /// reader wrote and that have no marker yet. Returns `None` if there are no such lines.
     ///
-    /// The marker reports `code_line` if the reader wrote that line, because the first of `lines` may be a comment.
+    /// The marker reports the line number `code_line` if the reader wrote that line. Otherwise, it reports the first
+    /// line that it covers, which may be a comment.
     fn line_marker(&mut self, lines: RangeInclusive<u32>, code_line: u32) -> Option<Expr> {
         let mut first = None;
         for line in lines.filter(|&line| self.program.own_lines.contains(line)) {

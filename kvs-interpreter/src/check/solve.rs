@@ -19,8 +19,8 @@ use super::types::{
 use crate::error::{Result, SourcePosition};
 use crate::program::Expr;
 
-/// The charge to the work budget for selecting an `impl`. The bounds of an `impl` can require that same `impl` again,
-/// and this charge makes such a cycle run out of budget.
+/// How much of the checker's work budget it costs to select an `impl`. The bounds of an `impl` can require that same
+/// `impl` again, and this cost ends such a cycle by using up the budget.
 const WORK_PER_IMPL: u32 = 200;
 
 impl<'a> TypeChecker<'a> {
@@ -56,7 +56,7 @@ impl<'a> TypeChecker<'a> {
         Ok(())
     }
 
-    /// Solves what it can, and returns whether the remaining obligations may still hold.
+    /// Proves as many pending trait bounds as possible, and returns whether all the others could still hold.
     pub(super) fn may_meet_obligations(&mut self) -> bool {
         if self.solve_pending().is_err() {
             return false;
@@ -69,7 +69,8 @@ impl<'a> TypeChecker<'a> {
         })
     }
 
-    /// Checks right away that a type may implement a trait, without registering an obligation.
+    /// Fails if `ty` is already known not to implement the trait. This checks immediately, instead of recording a bound
+    /// to prove later.
     pub(super) fn expect_trait(&mut self, ty: &Type, trait_ref: Trait<'a>, at: SourcePosition) -> Result<()> {
         if self.implements(ty, trait_ref) {
             Ok(())
@@ -86,7 +87,7 @@ impl<'a> TypeChecker<'a> {
         result
     }
 
-    /// Tries to solve an obligation. Returns false if it has to stay pending.
+    /// Tries to prove a trait bound. Returns false if it can't be decided yet, and has to be tried again later.
     pub(super) fn try_solve(&mut self, obligation: &Obligation<'a>, depth: u32) -> Result<bool> {
         self.with_depth_limit(|checker| checker.try_solve_inner(obligation, depth))
             .unwrap_or(Ok(false))
@@ -95,8 +96,8 @@ impl<'a> TypeChecker<'a> {
     fn try_solve_inner(&mut self, obligation: &Obligation<'a>, depth: u32) -> Result<bool> {
         let ty = self.types.shallow_resolve(&obligation.ty);
         let at = obligation.at;
-        // A bound that can't help inference is left for the end of the function, and a bound on an unknown type has to
-        // wait for that type.
+        // Postpone the bound if its type isn't inferred yet. Also postpone a bound that can't help inference, such as
+        // `T: Clone`, which is checked at the end of the function.
         if !self.types.try_visit(depth)
             || !obligation.may_infer_types()
             || self.types.peel_shared_refs(&ty).head.is_unknown()
@@ -203,9 +204,11 @@ impl<'a> TypeChecker<'a> {
     fn solve_or_report(&mut self, obligation: &Obligation<'a>) -> Result<()> {
         let Obligation { ty, at, .. } = obligation;
         match (obligation.library_name(), &obligation.arguments[..]) {
-            // Nothing has called for a borrowed form, so assume that both types are the same.
+            // Inference hasn't shown that one type is a borrowed form of the other, as `str` is of `String`, so assume
+            // that they are the same.
             (Some("CopyOf" | "Borrow"), [other]) => return self.expect_type(ty, other, *at),
-            // The error type of a `?` that can't fail is unconstrained, so let it be the target type.
+            // The source type of this conversion is still unknown, as happens with the error of a `?` that can't fail.
+            // Assume that it equals the target type.
             (Some("From"), [source]) if self.types.head(source).is_unknown() => {
                 return self.expect_type(source, ty, *at);
             }
@@ -252,7 +255,7 @@ impl<'a> TypeChecker<'a> {
     }
 }
 
-/// Built-in rules.
+/// Built-in rules that prove bounds on library traits, such as `FromIterator`, `Borrow` and `From`.
 impl TypeChecker<'_> {
     /// Proves `ty: FromIterator<item>` for a library type, from the signature of its `from_iter`.
     fn expect_collection(&mut self, ty: &Type, item: &Type, at: SourcePosition) -> Result<()> {
@@ -307,7 +310,8 @@ impl TypeChecker<'_> {
         Ok(is_list)
     }
 
-    /// Accepts the conversions that need no `impl` because the interpreter represents both values in the same way.
+    /// Checks that `from` converts into `to` without an `impl From`. That works if the interpreter represents both
+    /// types in the same way, as with `u8` and `u32`, or `&str` and `String`.
     fn expect_conversion(&mut self, from: &Type, to: &Type, at: SourcePosition) -> Result<()> {
         let source = self.types.peel_shared_refs(from);
         let target = self.resolve_type(to, at)?;

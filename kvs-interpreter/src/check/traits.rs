@@ -16,7 +16,8 @@ use super::{FnInstance, TypeChecker};
 use crate::error::{Result, SourcePosition};
 use crate::syntax::{self, Bound, Generics, TypeKind};
 
-/// The derivable traits that affect what a program may do, and so are always enforced.
+/// The derivable traits that affect what a program may do. Using one on a type that doesn't implement it is always an
+/// error.
 pub(super) const DERIVES: [&str; 8] = [
     "Clone",
     "Copy",
@@ -28,14 +29,16 @@ pub(super) const DERIVES: [&str; 8] = [
     "Hash",
 ];
 
-/// The derivable traits that the interpreter can do without. They are enforced only in a file that also has to compile
-/// with cargo on its own.
+/// The derivable traits that the interpreter doesn't need. A missing derive of one is an error only in a file that also
+/// has to compile with cargo on its own.
 pub(super) const CARGO_ONLY_DERIVES: [&str; 3] = ["Debug", "Serialize", "Deserialize"];
 
-/// The library's name for the trait `Iterator`. It uses the name `Iterator` for the type of all built-in iterators.
+/// What the interpreter's library calls the trait `Iterator`. The name `Iterator` itself is taken by the type of all
+/// built-in iterators.
 pub(super) const ITERATOR_TRAIT: &str = "OwnIterator";
 
-/// The library traits that any type may implement. For some of them, `solve` applies stricter rules afterward.
+/// The library traits that every type is assumed to implement. For some of them, the `solve` module applies stricter
+/// rules afterward.
 const UNIVERSAL_TRAITS: [&str; 9] = [
     "Borrow",
     "CopyOf",
@@ -178,7 +181,8 @@ impl<'a> TypeChecker<'a> {
             .is_ok_and(|trait_ref| self.has_impl(ty, trait_ref, 0))
     }
 
-    /// Returns the function that runs for a call whose types are all known.
+    /// Resolves a call of a trait method to the method of the matching `impl`, if there is one. Other calls are
+    /// returned unchanged. All type arguments must already be inferred.
     pub(super) fn dispatch(&mut self, called: FnInstance<'a>) -> Result<FnInstance<'a>> {
         let Some(trait_ref) = Trait::declaring(called.function) else {
             return Ok(called);
@@ -186,9 +190,10 @@ impl<'a> TypeChecker<'a> {
         let name = &called.function.syntax.name;
         let (header, method_arguments) = called.arguments.split_at(1 + trait_ref.arity());
         let impls = self.matching_impls(header, 0, &|_, candidate| candidate.trait_ref == trait_ref);
-        // The library's blocks come first, so a block in user code takes precedence.
+        // Take the last matching `impl`. The library's are listed first, so one in user code takes precedence.
         let Some(&chosen) = impls.last() else {
-            // Without an `impl`, a library trait runs its own method, which acts as the derived code.
+            // No `impl` matches. For a library trait, call the method in the trait's declaration, which does what
+            // `derive` would generate.
             return if trait_ref.is_library {
                 Ok(called)
             } else {
@@ -242,7 +247,7 @@ impl<'a> TypeChecker<'a> {
 
 /// Deciding whether a type implements a trait.
 impl<'a> TypeChecker<'a> {
-    /// Whether a type may implement a trait. The parts of the type that aren't inferred yet are assumed to do so.
+    /// Whether `ty` could implement a trait. Any parts of `ty` that aren't inferred yet are assumed to implement it.
     pub(super) fn implements(&mut self, ty: &Type, trait_ref: Trait<'a>) -> bool {
         self.implements_at_depth(ty, trait_ref, 0)
     }
@@ -270,7 +275,8 @@ impl<'a> TypeChecker<'a> {
         }
     }
 
-    /// Applies derives and built-in rules to a type that has no explicit `impl` of the library trait called `name`.
+    /// Decides whether `ty` implements the library trait `name` through a derive or a built-in rule, given that it has
+    /// no explicit `impl`.
     fn implicit_impl(&self, ty: &Type, name: &str) -> ImplicitImpl {
         use ImplicitImpl::{Always, IfArgumentsDo, Never};
 
@@ -280,7 +286,8 @@ impl<'a> TypeChecker<'a> {
             .definition(ty.head)
             .is_some_and(|definition| definition.derives(name));
         if CARGO_ONLY_DERIVES.contains(&name) {
-            // If the file is only a part of a store, an `impl Debug` may be in a file that the checker doesn't see.
+            // If the file is only a part of a store, assume that the trait is implemented: an `impl Debug`, for
+            // example, may be in a file that the checker doesn't see.
             if !self.items.is_standalone {
                 return Always;
             }

@@ -50,8 +50,8 @@ const ENTRIES_PER_WORK_UNIT: usize = 16;
 pub(super) struct Type {
     pub(super) head: TypeHead,
     pub(super) arguments: Rc<[Type]>,
-    /// The type parameter of the current function that this type was substituted for, if any. Method lookup needs to
-    /// know, because rustc finds only the methods of a parameter's bounds. Equality ignores this field.
+    /// The type parameter, such as `T`, that this concrete type stands for in the current function, if any. Method
+    /// lookup needs this, because on a `T`, rustc finds only the methods of its bounds. Equality ignores this field.
     pub(super) parameter: Option<Parameter>,
 }
 
@@ -95,7 +95,7 @@ pub(super) enum TypeHead {
     Named(DefinitionId),
     Reference(Mutability),
     Tuple,
-    /// A closure or a function. Its last argument is its result.
+    /// A closure or a function. The type's `arguments` are the parameter types, followed by the return type.
     Function,
 }
 
@@ -168,7 +168,7 @@ impl Unifier {
         self.work.set(self.work.get().saturating_add(work));
     }
 
-    /// Charges for a linear search through a list of this length.
+    /// Deducts the cost of a linear search through `length` entries from the work budget.
     pub(super) fn charge_for_search(&self, length: usize) {
         self.charge(u32::try_from(length / ENTRIES_PER_WORK_UNIT).unwrap_or(WORK_MAX));
     }
@@ -178,7 +178,8 @@ impl Unifier {
         self.work.set(WORK_MAX - EDITOR_WORK_MAX);
     }
 
-    /// Charges for one step of a recursion, and returns whether it may go on. Going too deep uses up the whole budget.
+    /// Deducts one recursion step from the work budget, and returns whether any budget is left. A `depth` above
+    /// `DEPTH_MAX` uses up the whole budget.
     pub(super) fn try_visit(&self, depth: u32) -> bool {
         self.charge(if depth > DEPTH_MAX { WORK_MAX } else { 1 });
         !self.is_exhausted()

@@ -1,8 +1,8 @@
 //! The part of the [`TypeChecker`] that writes the inferred types of a function into the program.
 //!
-//! Code is emitted before inference has finished: at `a + b`, the integer type may still be unknown. Such an expression
-//! holds an index into one of the tables of the [program](crate::program::CheckedProgram), and the entry waits in
-//! [`Writeback`] until the end of the function. Checks that need final types wait there, too.
+//! Code is emitted before inference has finished: at `a + b`, the integer type may still be unknown. So such an
+//! expression only holds an index into a table of the [program](crate::program::CheckedProgram), and the table entry is
+//! filled in at the end of the function. [`Writeback`] collects these entries, and the checks that need final types.
 
 use alloc::string::ToString;
 use alloc::vec::Vec;
@@ -16,7 +16,8 @@ use crate::integer::Integer;
 use crate::operator::ComparisonOp;
 use crate::program::{Expr, FunctionId};
 
-/// The table entries and checks that wait for the final types of the current function.
+/// The work that is put off until the types of the current function are fully inferred: entries to add to the program's
+/// tables, and checks to run.
 #[derive(Default)]
 pub(super) struct Writeback<'a> {
     callees: Vec<FnInstance<'a>>,
@@ -24,7 +25,8 @@ pub(super) struct Writeback<'a> {
     integers: Vec<(Type, SourcePosition)>,
     comparisons: Vec<PendingComparison>,
     pub(super) literals: Vec<IntegerLiteral>,
-    /// The generic user types that the function constructs. They must not contain themselves.
+    /// The generic user types that the function constructs, to be checked for recursion once their type arguments are
+    /// known.
     pub(super) constructed: Vec<(Type, SourcePosition)>,
 }
 
@@ -70,7 +72,8 @@ impl<'a> TypeChecker<'a> {
         self.program.comparisons.len() + self.body.writeback.comparisons.len() - 1
     }
 
-    /// Runs the waiting checks, and fills in the reserved entries. `caller` is where the current function is called.
+    /// Finishes the current function once its types are inferred: runs the deferred checks, and fills in the entries
+    /// reserved in the program's tables. `caller` is the position at which the function is called.
     pub(super) fn write_back(&mut self, caller: SourcePosition) -> Result<()> {
         for IntegerLiteral { value, ty, at } in &self.body.writeback.literals {
             if let TypeHead::Integer(integer) = self.types.finalize(ty).head
@@ -139,9 +142,10 @@ impl<'a> TypeChecker<'a> {
         }))
     }
 
-    /// Adds the function that a call runs to the program, and returns its ID.
+    /// Resolves `callee` to the function that will actually run, adds that function to the program, and returns its ID.
     fn require_call(&mut self, mut callee: FnInstance<'a>, caller: SourcePosition) -> Result<FunctionId> {
-        // The reader can't see this call, so errors in the callee are reported further up the call chain.
+        // If the call is in code that the reader can't see, such as the library, report errors in the callee at the
+        // position `caller` instead.
         if callee.at == SourcePosition::HIDDEN {
             callee.at = caller;
         }
@@ -149,7 +153,7 @@ impl<'a> TypeChecker<'a> {
         self.require_instance(callee)
     }
 
-    /// Returns an instance with the final types of its arguments.
+    /// Returns a copy of `instance` with all inference variables in its type arguments replaced by their final types.
     pub(super) fn finalize_instance(&self, instance: &FnInstance<'a>) -> FnInstance<'a> {
         FnInstance {
             arguments: instance.arguments.iter().map(|ty| self.types.finalize(ty)).collect(),

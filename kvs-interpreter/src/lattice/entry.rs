@@ -32,7 +32,8 @@ const DEFAULTS: &str = "impl<T> T {
 /// The signature of the wrapper around a method that checks a replica's state against the updates it has received.
 const CHECK_SIGNATURE: &str = "(value: &Crdt::Self, all: &[Crdt::Update], latest: &[Crdt::Update]) -> Option<String>";
 
-/// An entry point that every lattice has.
+/// The operations that can be called on every interpreted CRDT. Each has a generated wrapper function as its entry
+/// point.
 #[derive(Clone, Copy, VariantArray)]
 pub(super) enum LatticeEntry {
     Bottom,
@@ -82,7 +83,7 @@ pub(super) struct LatticeCode {
     pub(super) program: CheckedProgram,
     /// The wrapper for each [`LatticeEntry`], in declaration order.
     entries: Vec<FunctionId>,
-    /// The wrapper for each check method, in the order given to [`Self::new`].
+    /// The wrapper function for each method named in the `checks` argument of [`Self::new`], in the same order.
     pub(super) checks: Vec<FunctionId>,
     /// The layout of the type that implements `Crdt`.
     pub(super) layout: Layout,
@@ -127,7 +128,8 @@ impl LatticeCode {
     }
 }
 
-/// Returns the library for code that has no server. It is parsed on first use.
+/// Returns the interpreter's library, plus a placeholder server for code that doesn't define one. The files are parsed
+/// on first use.
 pub(crate) fn library_files() -> Result<&'static [File]> {
     static FILES: OnceBox<Vec<File>> = OnceBox::new();
     FILES

@@ -87,7 +87,8 @@ pub struct Lattice {
     /// The names of the methods that [`Self::run_check`] can call.
     checks: Vec<String>,
     updates: Vec<NamedUpdate>,
-    /// The fuel that all calls have burned, plus the encoded size of all states that they have produced.
+    /// The total work done so far: the fuel used by all calls of interpreted code, plus the encoded size of all states
+    /// that they produced.
     work: AtomicUsize,
     /// The first error that was caused by a resource limit.
     limit_error: OnceBox<Error>,
@@ -96,8 +97,8 @@ pub struct Lattice {
 impl Lattice {
     /// Type-checks `text`, an edited version of `listing`, and runs its tests.
     ///
-    /// `own_lines` are the lines that the reader has written, starting at 1. `checks` names the methods that
-    /// [`Self::run_check`] can call.
+    /// `own_lines` are the ranges of lines that the reader has written, where the first line of the file is 1. `checks`
+    /// names the methods that [`Self::run_check`] can call.
     ///
     /// # Errors
     ///
@@ -133,7 +134,7 @@ impl Lattice {
             work: AtomicUsize::new(0),
             limit_error: OnceBox::new(),
         };
-        // Listing the updates runs interpreted code, which needs the rest of the lattice.
+        // Fill in `updates` last, because listing them runs interpreted code, which needs the other fields.
         lattice.updates = lattice.list_updates()?;
         Ok(lattice)
     }
@@ -168,8 +169,8 @@ impl Lattice {
         self.work.load(Ordering::Relaxed)
     }
 
-    /// Returns the first error caused by a resource limit, as in an endless loop. After such an error, more calls may
-    /// be slow.
+    /// Returns the first error that was caused by a resource limit, such as an endless loop running out of fuel. If
+    /// there is one, further calls may be slow.
     pub fn limit_error(&self) -> Option<&Error> {
         self.limit_error.get()
     }
@@ -234,8 +235,9 @@ impl Lattice {
         )
     }
 
-    /// Runs the method named `check`, and returns its error message if it fails. `all` and `latest` are indexes into
-    /// [`Self::updates`]; see [`LatticeListing`] for their meaning.
+    /// Runs the method named `check` on `state`, and returns its error message if it fails. `all` are the updates that
+    /// have reached the replica, and `latest` are those that no later update has seen (see [`LatticeListing`]). Both
+    /// hold indexes into [`Self::updates`].
     pub fn run_check(
         &self,
         check: &str,
@@ -271,7 +273,8 @@ impl Lattice {
         let own_lines = self.code.program.own_lines.clone();
         let traced = File::parse(&self.text, SourceOrigin::Reader)
             .and_then(|file| LatticeCode::new(&file, &[], own_lines, Tracing::On));
-        // The text has been checked before, but the extra code for tracing can push it over the checker's limits.
+        // This can fail even though the source has passed the checker before, because the extra code for tracing can
+        // exceed the checker's limits.
         let Ok(code) = traced else { return Vec::new() };
 
         let mut calls = Vec::new();
@@ -373,11 +376,13 @@ impl Lattice {
             .encode(value, &mut Fuel::new(SIZE_MAX))
             .map_err(|_| too_large())?;
         self.work.fetch_add(bytes.len(), Ordering::Relaxed);
-        // Keep a decoded copy instead of `value`, in which a short slice could keep a long list alive.
+        // Keep a decoded copy instead of `value`. A short slice inside `value` could keep the whole list that it came
+        // from in memory.
         self.decode(&bytes).ok_or_else(too_large)
     }
 
-    /// Converts a trap to an error at a visible line, and remembers the error if a resource limit caused it.
+    /// Converts a trap to an error at a line that the reader can see. The first error caused by a resource limit is
+    /// also saved in `limit_error`.
     fn report_trap(&self, trap: Trap) -> Error {
         let fallback = self.code.program.own_lines.start().unwrap_or(SourcePosition::START);
         let error = trap.error.or_at(fallback);

@@ -19,7 +19,7 @@ use crate::value::Value;
 const VARINT_BITS: usize = 7;
 /// The bit that is set in each byte of a variable-length integer except the last.
 const CONTINUATION_BIT: u8 = 0x80;
-/// Encoding a list costs one unit of fuel for this many unused slots in its allocation.
+/// How many unused slots in a list's allocation cost one unit of fuel when the list is encoded.
 const SPARE_ITEMS_PER_FUEL: usize = 4;
 
 impl Layout {

@@ -21,7 +21,7 @@ pub(crate) enum Layout {
     Integer(Integer),
     Char,
     Text,
-    /// The layout of the items, and the length if the type is an array.
+    /// A list, with the layout of its items and, for an array, its fixed length.
     List(Box<Layout>, Option<u32>),
     /// A struct or a tuple.
     Struct(Variant),
@@ -30,8 +30,9 @@ pub(crate) enum Layout {
     Mutable(Box<Layout>),
     /// A closure or an iterator, which has no encoding.
     Opaque,
-    /// A type that implements a trait such as `Ord` by hand, so that the machine must call the function with this ID
-    /// instead of walking the type's fields. It only occurs in layouts that were built to implement that trait.
+    /// A type that implements a trait such as `Ord` by hand. The machine calls the function with this ID instead of
+    /// walking the type's fields. This variant occurs only in the layouts passed to that trait's built-in functions,
+    /// such as `cmp`.
     Override(usize),
 }
 
@@ -42,8 +43,8 @@ pub(crate) struct Variant {
     pub(crate) at: SourcePosition,
     /// The tag that a [`Value`] of this variant has.
     pub(crate) tag: Discriminant,
-    /// The tag in the encoding. It can differ from `tag` with explicit discriminants, and in a
-    /// [projection](Layout::project).
+    /// The tag that is written when a value is encoded. It can differ from `tag` if the enum has explicit
+    /// discriminants, or if this layout is a [projection](Layout::project).
     pub(crate) encoded_tag: Discriminant,
     pub(crate) is_default: bool,
     /// Whether this is a user-defined type that doesn't derive `Debug`.
@@ -82,8 +83,8 @@ impl Layout {
         }
     }
 
-    /// Whether values of this type are self-contained data. If not, reading one takes a running machine, which can
-    /// follow a `&mut` or call a [handwritten `impl`](Self::Override).
+    /// Whether values of this type can be read without a running machine. They can't if that means following a `&mut`
+    /// or calling a [handwritten `impl`](Self::Override).
     pub(crate) fn is_plain(&self) -> bool {
         match self {
             Self::Mutable(_) | Self::Override(_) => false,
@@ -92,7 +93,8 @@ impl Layout {
         }
     }
 
-    /// Returns the struct or the variant of a value.
+    /// Returns the layout of the enum variant that `value` holds, or the only variant of a struct or a tuple. Returns
+    /// `None` for other types.
     pub(crate) fn variant_of(&self, value: &Value) -> Option<&Variant> {
         match self {
             Self::Struct(variant) => Some(variant),

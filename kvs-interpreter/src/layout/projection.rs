@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use super::{Field, Layout, Variant};
 use crate::error::{Result, SourcePosition};
 
-/// What [`Layout::project`] does with an enum variant that doesn't fit the original type.
+/// What [`Layout::project`] does if an edited enum has a variant that doesn't match any variant of the original enum.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Projection {
     /// The projection fails.

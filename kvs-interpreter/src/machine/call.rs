@@ -16,7 +16,7 @@ use crate::value::Value;
 
 /// The fuel that a host call costs. It is more than an expression costs, because the host may record the call.
 const FUEL_PER_HOST_CALL: usize = 10;
-/// Creating a stack frame costs one unit of fuel for this many variables.
+/// How many variables cost one unit of fuel when a stack frame is created.
 const SLOTS_PER_FUEL: usize = 16;
 
 /// A closure together with its captured environment.
@@ -57,7 +57,8 @@ impl<'a> Machine<'a> {
         self.call(function, start)
     }
 
-    /// If the reader wrote the call but not the code that trapped, reports the trap at the call.
+    /// Chooses where to report a trap from a called function. Moves it to `caller` if it has no visible position, or if
+    /// the reader wrote the call but not the code that trapped.
     fn blame(&self, trap: Trap, caller: SourcePosition) -> Trap {
         let own = &self.program.own_lines;
         if own.contains(caller.line) && !own.contains(trap.error.line) {
@@ -151,7 +152,8 @@ impl<'a> Machine<'a> {
             .ok_or_else(Trap::invalid)?
             .clone_from_slice(arguments);
 
-        // The body may change the captured values, and the next call has to see those changes.
+        // Swap the captured values into the frame and back out afterward, so that the next call sees any changes that
+        // the body makes to them.
         self.swap_captured(handle, frame);
         let result = self.run_body(frame, &code.body);
         self.swap_captured(handle, frame);

@@ -19,7 +19,8 @@ use crate::view::{DebugStyle, View};
 const END_OF_TEXT: u8 = 0xFF;
 
 impl Machine<'_> {
-    /// Visits a part of a value. This counts toward the depth limit, because a handwritten `impl` may recurse.
+    /// Runs `visit` one level deeper in a walk over a value's fields or items. This counts toward the depth limit,
+    /// because a handwritten `impl` may recurse.
     fn nested<T>(&mut self, visit: impl FnOnce(&mut Self) -> TrapResult<T>) -> TrapResult<T> {
         self.descend()?;
         let result = visit(self);
@@ -47,15 +48,16 @@ impl Machine<'_> {
         Ok(Value::data(variant.tag, fields.collect::<TrapResult<_>>()?))
     }
 
-    /// Compares two values part by part. For `PartialEq`, anything but `Equal` means that they differ.
+    /// Compares two values field by field, or item by item. When this implements `PartialEq`, any result other than
+    /// `Equal` just means that they differ.
     pub(super) fn compare(&mut self, left: &Value, right: &Value, layout: &Layout) -> TrapResult<Option<Ordering>> {
         match layout {
             Layout::Integer(_) | Layout::Char | Layout::Text | Layout::Opaque => {
                 left.compare(right, &mut self.fuel).map(Some)
             }
             Layout::Override(function) => match self.call_with_values(*function, &[left, right])?.to_option() {
-                // The tags of an interpreted `Ordering` increase from `Less` to `Greater`, so comparing its tag with
-                // that of `Equal` gives the same ordering as a compiled value.
+                // Convert the interpreted `Ordering` to a real one by comparing its tag with the tag of `Equal`. This
+                // works because the tags increase from `Less` to `Greater`.
                 Some(order) => Ok(Some(order.number()?.cmp(&Value::from(Ordering::Equal).number()?))),
                 None => Ok(None),
             },
@@ -165,7 +167,7 @@ impl Machine<'_> {
         }
         self.fuel.burn(1 + bytes.len() - before)?;
 
-        // The output of a handwritten `impl` already covers the parts of its value.
+        // A handwritten `impl Hash` has already hashed the whole value, so don't descend into its fields.
         if matches!(view.layout, Layout::Override(_)) {
             return Ok(());
         }

@@ -129,7 +129,8 @@ impl<'a> Machine<'a> {
         self.evaluate(last)
     }
 
-    /// Evaluates `body` until it jumps out of the loop or traps, and keeps track of the costliest loop.
+    /// Evaluates `body` repeatedly until it jumps out of the loop or traps. Also keeps track of which loop has used the
+    /// most fuel.
     fn evaluate_loop(&mut self, body: &'a Expr, at: SourcePosition) -> Exit {
         let before = self.fuel.left();
         let exit = loop {
@@ -140,8 +141,9 @@ impl<'a> Machine<'a> {
             }
         };
 
-        // If the fuel runs out, the error points at the costliest loop. An outer loop always burns a little more than
-        // the loops inside it, so it has to exceed them by 25%. Otherwise, it would hide an endless inner loop.
+        // Remember the loop that has used the most fuel, to blame it if the fuel runs out. A loop must use 25% more
+        // than the previous record to replace it. Otherwise, an endless inner loop would be blamed on its outer loop,
+        // which always uses slightly more.
         let burned = before - self.fuel.left();
         let is_costliest = burned > self.costliest_loop.fuel * 5 / 4;
         if is_costliest && self.program.own_lines.may_blame(at.line) {

@@ -13,7 +13,7 @@ use crate::value::Value;
 /// The state of an iterator.
 #[derive(Clone)]
 pub(super) enum IterState {
-    /// A list, and the indexes that are left.
+    /// An iterator over a list: the list, and the indexes of the items not yet returned.
     Items(Value, Range<usize>),
     Numbers(Range<i128>),
     FromFn(ClosureId),
@@ -105,7 +105,7 @@ impl Machine<'_> {
                 let has_enough = self.discard(inner, count as i128, end)?;
                 if has_enough { self.next(inner, end)? } else { None }
             }
-            // From the back, stop before reaching the items that are to be skipped.
+            // When iterating from the back, stop before reaching the items that `skip` drops from the front.
             IterState::Skip { inner, .. } => {
                 if self.remaining(handle)? > 0 {
                     self.next(inner, end)?
@@ -128,7 +128,8 @@ impl Machine<'_> {
     /// Returns the `Option` that the next call of `next` will return.
     pub(super) fn peek_item(&mut self, handle: IteratorId) -> TrapResult<Value> {
         let item = self.next(handle, IterEnd::Front)?;
-        // The program keeps using `handle`, so move the iterator to a new handle, and put the wrapper in its place.
+        // The program keeps using `handle`, so move the iterator to a new handle, and store a `Peeked` that wraps it
+        // under the old one.
         let rest = self.iterator(handle)?.clone();
         let inner = self.new_iterator(rest).handle()?;
         *self.iterator(handle)? = IterState::Peeked {
@@ -146,7 +147,7 @@ impl Machine<'_> {
         item: Option<Value>,
         end: IterEnd,
     ) -> TrapResult<Option<Value>> {
-        // From the back, the peeked item comes last.
+        // When iterating from the back, return the items of `inner` first, and the peeked item last.
         if end == IterEnd::Back
             && item.is_some()
             && let Some(last) = self.next(inner, end)?
@@ -182,7 +183,8 @@ impl Machine<'_> {
     /// Advances an [`IterState::Zip`].
     fn next_pair(&mut self, left: IteratorId, right: IteratorId, end: IterEnd) -> TrapResult<Option<Value>> {
         if end == IterEnd::Back {
-            // The extra items at the back of the longer iterator have no partner.
+            // Drop the extra items at the back of the longer iterator first, because the shorter one has nothing to
+            // pair them with.
             let surplus = self.remaining(left)? - self.remaining(right)?;
             self.discard(if surplus > 0 { left } else { right }, surplus.abs(), end)?;
         }
@@ -194,7 +196,8 @@ impl Machine<'_> {
 
     /// Drops `count` items from one end. Returns `false` if the iterator had fewer items.
     fn discard(&mut self, handle: IteratorId, count: i128, end: IterEnd) -> TrapResult<bool> {
-        // `enumerate` zips with a huge range, which would take too long to shorten one item at a time.
+        // Shorten a range from the back in one step. `enumerate` is a `zip` with a huge range, so dropping one item at
+        // a time would take too long.
         if let IterState::Numbers(numbers) = self.iterator(handle)?
             && end == IterEnd::Back
         {

@@ -49,7 +49,7 @@ pub(crate) trait Host {
     fn call(&mut self, call: HostCall, arguments: &[Value], layout: &Arc<Layout>, fuel: &mut Fuel)
     -> TrapResult<Value>;
 
-    /// Receives the source line of the call that has just been performed.
+    /// Tells the host which source line made the call that it has just performed.
     fn called_from(&mut self, _line: u32) {}
 }
 
@@ -75,8 +75,9 @@ pub(crate) struct MachineOutcome {
     pub(crate) result: TrapResult<Value>,
     /// The fuel that is left.
     pub(crate) fuel: Fuel,
-    /// The position to blame if code that the reader didn't write hits a limit: the loop that burned most of the fuel,
-    /// or else the last of the reader's lines that ran. `None` if none of the reader's lines ran.
+    /// Where to report a resource limit that was hit outside the reader's own code. This is the loop that used more
+    /// than half of the spent fuel, if any, and otherwise the last of the reader's lines that ran. `None` if none of
+    /// the reader's lines ran.
     pub(crate) suspect_position: Option<SourcePosition>,
     /// The recorded values of expressions. Empty unless the program is traced.
     pub(crate) visits: Vec<ProbeVisit>,
@@ -98,7 +99,7 @@ impl MachineOutcome {
     }
 }
 
-/// Calls a function with the fuel of one step.
+/// Runs `function` in a new machine, with the fuel budget for one step of a server.
 pub(crate) fn run(
     program: &CheckedProgram,
     function: FunctionId,

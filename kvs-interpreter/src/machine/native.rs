@@ -1,8 +1,10 @@
 //! The methods of [`Machine`] that implement the built-in functions of the interpreter's standard library.
 //!
-//! Most of `library/std` is interpreted. The functions here can't be written that way, or would be too slow. The
-//! library declares each of them without a body, and that declaration shows what the arguments mean. A map is
-//! represented as a sorted list of `(key, value)` pairs.
+//! Most of `library/std` is written in Rust and interpreted. The functions here are built in because interpreted code
+//! can't express them, or would be too slow. The library declares each of them without a body, and that declaration
+//! shows what the arguments mean.
+//!
+//! A map is represented as a sorted list of `(key, value)` pairs.
 
 use alloc::vec::Vec;
 use core::cmp::Ordering;
@@ -141,7 +143,8 @@ impl Machine<'_> {
         Ok(old.into())
     }
 
-    /// Returns the index at which a key belongs among sorted pairs, and whether it is there.
+    /// Binary-searches sorted `(key, value)` pairs. Returns a pair of the index at which `key` belongs, and whether it
+    /// is already there.
     fn locate_key(&mut self, pairs: &[Value], key: &Value, layout: &Layout) -> TrapResult<Value> {
         let mut start: usize = 0;
         let mut end = pairs.len();
@@ -173,7 +176,8 @@ impl Machine<'_> {
             }
         }
 
-        // The key is new. To find where it belongs, hide its type, so that the search ignores the handwritten `impl`.
+        // The key isn't in the map. Find where to insert it, passing `Layout::Opaque` so that the search compares the
+        // raw values and ignores the handwritten `impl`.
         let place = self.locate_key(pairs, key, &Layout::Opaque)?;
         Ok(Value::pair(place.part(0)?.clone(), false.into()))
     }
@@ -194,7 +198,8 @@ impl Machine<'_> {
     }
 }
 
-/// Calls a built-in function of the type `integer`. Operands that the function doesn't take are 0.
+/// Calls a built-in function of an integer type, such as `checked_add`. If the function takes fewer than two operands,
+/// the unused ones are 0.
 fn call_integer_native(native: IntegerNative, integer: Integer, left: i128, right: i128) -> TrapResult<Value> {
     let checked = |operator| match integer.apply(operator, left, right) {
         None if integer.may_be_too_large(operator) => Err(Trap::large_u128()),
@@ -206,7 +211,8 @@ fn call_integer_native(native: IntegerNative, integer: Integer, left: i128, righ
         IntegerNative::MaxValue if integer == Integer::U128 => Err(Trap::large_u128()),
         IntegerNative::MaxValue => Ok(Value::Number(integer.max())),
         IntegerNative::WidthOf => Ok(Value::Number(integer.bits().into())),
-        // The shift drops the sign extension of a negative number.
+        // Shift out the high bits of the `i128` that the actual type doesn't have. They are all set in a negative
+        // number, and must not be counted.
         IntegerNative::CountSetBits => Ok(Value::Number(
             (left << (i128::BITS - integer.bits())).count_ones().into(),
         )),

@@ -1,7 +1,7 @@
 //! The methods of [`Machine`] that match values against patterns, and bind their variables.
 //!
-//! The type checker's exhaustiveness check is only partial. A refutable `let`, or a gap in a nested pattern of a
-//! `match`, is reported here instead, when a value turns up that doesn't match.
+//! The type checker only partly checks that patterns are exhaustive. It misses a `let` whose pattern can fail, and a
+//! missing case in a nested pattern of a `match`. Those are reported here, at run time, when a value doesn't match.
 
 use super::place::PlaceAddress;
 use super::{AddressId, Flow, Machine};

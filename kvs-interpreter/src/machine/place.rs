@@ -13,7 +13,8 @@ use crate::value::{Discriminant, Value};
 /// The target of a `&mut`.
 ///
 /// There is no borrow checker, so a reference can outlive its variable, or the enum variant that it points into. Every
-/// access checks for this. Otherwise, a write could hit a place of another type, and nest values without bound.
+/// access checks for this. Otherwise, a write through a stale reference could store a value where another type belongs,
+/// and so build arbitrarily deep values.
 #[derive(Clone, Copy)]
 pub(super) enum PlaceAddress {
     Variable(StackFrame, Slot),
@@ -23,7 +24,7 @@ pub(super) enum PlaceAddress {
         owner: AddressId,
         index: usize,
     },
-    /// The value at another address, as long as it has this tag.
+    /// The value at the address `owner`. An access traps if that value is no longer the enum variant `tag`.
     Variant {
         owner: AddressId,
         tag: Discriminant,
@@ -105,8 +106,8 @@ impl<'a> Machine<'a> {
         }
     }
 
-    /// Returns the value at an address for mutation. Also returns the fuel, which the caller couldn't borrow
-    /// separately.
+    /// Returns a mutable reference to the value at `address`. Also returns the machine's fuel, because the caller can't
+    /// borrow that while it holds the value.
     pub(super) fn load_mut(&mut self, address: AddressId) -> TrapResult<(&mut Value, &mut Fuel)> {
         match *self.addresses.get(address).ok_or_else(Trap::invalid)? {
             PlaceAddress::Variable(frame, slot) => {

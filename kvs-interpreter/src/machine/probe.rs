@@ -13,7 +13,7 @@ use crate::program::{Expr, ProbeRole, RETURN};
 use crate::trace::{ProbeVisit, children};
 use crate::value::Value;
 
-/// The maximum length of a trace. A program that needs more visits traps.
+/// The maximum number of expression evaluations that a trace can record. A program that exceeds it stops with an error.
 const VISITS_MAX: usize = 60_000;
 
 impl<'a> Machine<'a> {
@@ -53,7 +53,8 @@ impl<'a> Machine<'a> {
             .map_or(Value::UNSET, Value::clone)
     }
 
-    /// Adds a visit that has no value yet, and returns its index.
+    /// Starts recording one evaluation of a probed expression: adds a `ProbeVisit` without a value to the trace, and
+    /// returns its index.
     fn begin_visit(&mut self, probe: usize) -> TrapResult<usize> {
         let index = self.visits.len();
         if index == VISITS_MAX {
@@ -70,7 +71,7 @@ impl<'a> Machine<'a> {
         Ok(index)
     }
 
-    /// Completes the visit at `index` with a snapshot of `value`.
+    /// Finishes the trace entry that `begin_visit` added at `index`, by storing a snapshot of the expression's `value`.
     #[inline(never)]
     fn end_visit(&mut self, index: usize, value: &Value, address: Option<AddressId>) {
         let probe = &self.program.probes[self.visits[index].probe];

@@ -12,7 +12,8 @@ use crate::value::Value;
 
 /// Calls a built-in function. If it takes fewer than three arguments, the rest are ignored.
 pub(super) fn call(native: TextNative, [first, second, third]: [&Value; 3], fuel: &mut Fuel) -> TrapResult<Value> {
-    // A substring only costs its own length. Otherwise, splitting a string would take quadratic fuel.
+    // Charge for the length of the input, except for `Substring`, which pays only for the length of its result.
+    // Otherwise, splitting a string would take quadratic fuel.
     if !matches!(native, TextNative::Substring) {
         fuel.burn(first.len())?;
     }

@@ -44,7 +44,8 @@ pub(super) struct StoreCode {
     pub(super) listing: &'static Listing,
     pub(super) text: String,
     pub(super) describer: Describer,
-    /// Whether the reader has written a line outside of function bodies, such as a constant. It may affect any step.
+    /// Whether the reader has written any code outside of function bodies, such as a constant. Such code may affect
+    /// every step.
     pub(super) has_own_items: bool,
 
     // The event handlers.
@@ -57,7 +58,8 @@ pub(super) struct StoreCode {
     pub(super) state: TypeMapping,
     pub(super) message: TypeMapping,
     pub(super) timer: TypeMapping,
-    /// The reverse of `timer`. It converts the timers that the compiled `Process::actions` returns.
+    /// Converts timers from the compiled type to the edited type, which is the opposite direction of `timer`. It is
+    /// used for the timers that the compiled `Process::actions` returns.
     pub(super) action: TypeMapping,
     pub(super) options: Layout,
     pub(super) request: Layout,
@@ -92,8 +94,9 @@ impl StoreCode {
         let counterparts = listing.compiled_layouts()?.unwrap_or(&edited).clone();
         let describer = match listing.compiled {
             Some(compiled) => {
-                // Reject the edit unless every state converts to the compiled type, which figures and invariants read.
-                // Messages and timers needn't pass this test: if one doesn't convert, it only gets a simpler label.
+                // Reject the edit unless every value of the edited state type converts to the compiled state type,
+                // which figures and invariants read. There is no such check for messages and timers: one that doesn't
+                // convert just gets a simpler label.
                 edited.state.project(&counterparts.state, Projection::Total)?;
                 Describer::Compiled(compiled)
             }

@@ -27,7 +27,7 @@ pub(super) trait CompiledProcess: Sync {
     fn decode_timer(&self, bytes: &[u8]) -> Option<Timer>;
     /// Encodes the option values of `protocol` as the process's `Options` type.
     fn encode_options(&self, protocol: &dyn Options) -> Vec<u8>;
-    /// Returns the switch of each safety rule, in declaration order.
+    /// Returns the options that turn the store's safety rules on and off, in the order in which the rules are declared.
     fn rules(&self) -> &'static [OptionSpec];
     /// Checks the invariants of `protocol` on states that [`Self::decode_state`] has returned.
     fn check_invariants(&self, protocol: &AnyProtocol, servers: &[&dyn InspectState]) -> InvariantResult;

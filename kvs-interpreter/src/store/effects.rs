@@ -21,7 +21,7 @@ pub(super) struct StepEffects<'a> {
     pub(super) saved: Option<View<'a>>,
     /// The calls that change or sync files, in order.
     pub(super) writes: Vec<&'a RecordedCall>,
-    /// The last call for each timer.
+    /// For each timer that the step sets or cancels, the last call that does so.
     pub(super) timers: Vec<TimerCall<'a>>,
 }
 
@@ -82,7 +82,8 @@ impl Execution {
 }
 
 impl<'a> StepEffects<'a> {
-    /// Returns the messages that `other` doesn't send, or not as often.
+    /// Returns the messages that this step sends and `other` doesn't. If this step sends a message more often than
+    /// `other`, the extra copies are included.
     pub(super) fn unmatched_messages(&self, other: &Self, fuel: &mut Fuel) -> Vec<SentMessage<'a>> {
         let extra = unmatched(self.sent.len(), other.sent.len(), &mut |own, theirs| {
             let own = self.sent[own];
@@ -106,7 +107,7 @@ impl<'a> StepEffects<'a> {
             .iter()
             .zip(&other.writes)
             .take_while(|(own, theirs)| {
-                // The first argument is the `&mut` to the disk.
+                // Skip the first argument, which is only the `&mut` to the disk.
                 let mut arguments = own.arguments.iter().zip(&theirs.arguments).skip(1);
                 own.kind == theirs.kind && arguments.all(|(own, theirs)| own.equals(theirs, fuel))
             })

@@ -48,12 +48,13 @@ pub(super) struct RecordedCall {
     pub(super) result: Value,
 }
 
-/// Answers each call with its recorded result.
+/// A host for replaying a step. It answers each call with the result that was recorded when the step first ran.
 struct ReplayHost<'a>(slice::Iter<'a, RecordedCall>);
 
 impl Host for ReplayHost<'_> {
     fn call(&mut self, _: HostCall, _: &[Value], _: &Arc<Layout>, _: &mut Fuel) -> TrapResult<Value> {
-        // A call that trapped wasn't recorded, so the replay runs out of calls and traps at the same point.
+        // Failed calls aren't recorded. If the original step ended in one, the replay runs out of recorded calls there,
+        // and so fails at the same point.
         let call = self.0.next().ok_or_else(Trap::invalid)?;
         Ok(call.result.clone())
     }

@@ -26,16 +26,18 @@ use crate::layout::Layout;
 use crate::machine::Host;
 use crate::value::Value;
 
-/// The number of possible iteration orders for a server's hash maps. A server draws one when it first needs it.
+/// The number of possible seeds for the iteration order of a server's hash maps. Each server picks a random seed when
+/// it first needs one.
 const HASH_SEEDS: u32 = 1_000;
 
-/// A process whose [`Context`] takes interpreted messages and timers. This is all that a host knows about its server.
+/// A process whose [`Context`] takes interpreted messages and timers. Hosts such as `StepHost` depend on this trait
+/// instead of the concrete server type.
 pub(super) trait InterpretedProcess:
     Process<Message = InterpretedPayload<PeerMessage>, Timer = InterpretedPayload<Timer>, Options = InterpretedOptions>
 {
 }
 
-/// The host for a single step of a server.
+/// Passes calls such as `cx.send(…)` from interpreted code to the simulator, during one step of a server.
 pub(super) struct StepHost<'a, 'b, P: InterpretedProcess> {
     code: &'a Arc<StoreCode>,
     cx: &'a mut Context<'b, P>,
@@ -45,13 +47,14 @@ pub(super) struct StepHost<'a, 'b, P: InterpretedProcess> {
     pub(super) calls: Vec<RecordedCall>,
     /// A copy of the disk before the step's first write, on which the reference code can repeat the step.
     pub(super) disk_before: Option<Disk>,
-    /// The number of effects that the context had before the most recent call. Any later ones belong to that call, and
-    /// are tagged with its source line.
+    /// The index in the context's list of effects at which those of the most recent call begin. `called_from` tags them
+    /// with that call's source line.
     first_effect: usize,
 }
 
 impl<P: InterpretedProcess> Host for StepHost<'_, '_, P> {
-    /// For calls that send something, `arguments[0]` says when to send it. For methods, it is `self`, and is ignored.
+    /// Performs a call from interpreted code. For a call that sends something, `arguments[0]` says when to send it. For
+    /// other methods, `arguments[0]` is `self`, which is ignored.
     fn call(
         &mut self,
         kind: HostCall,
@@ -82,7 +85,8 @@ impl<P: InterpretedProcess> Host for StepHost<'_, '_, P> {
                     value
                 }
                 None => {
-                    // Encoding burns fuel in proportion to the data, so the burned fuel measures the effect's size.
+                    // Measure the size of the message, timer or write by the fuel that it uses. This works because
+                    // encoding costs fuel in proportion to the data.
                     let fuel_before = fuel.left();
                     self.perform_effect(kind, arguments, layout, fuel)?;
                     self.usage

@@ -22,7 +22,8 @@ const DEBT_MAX: usize = 2_000_000;
 const OUTPUT_MAX: usize = 20_000;
 /// The fuel charged for the simulator's work on each output.
 const FUEL_PER_OUTPUT: usize = 100;
-/// Large outputs count several times: once more for each chunk of this many values or bytes.
+/// A large message, timer or disk write counts toward `OUTPUT_MAX` several times: one extra time for each chunk of this
+/// many values or bytes.
 const SIZE_PER_OUTPUT: usize = 256;
 
 /// The maximum size of a state or a message, counting each nested value and each byte of a string.
@@ -38,9 +39,11 @@ const DISK_BYTES_MAX: usize = 1 << 20;
 /// The resources that a server has used since its boot.
 #[derive(Clone, Default)]
 pub(super) struct ResourceUsage {
-    /// The fuel burned in excess of [`FUEL_PER_STEP`]. Cheaper steps pay it back.
+    /// The accumulated fuel that steps have used in excess of [`FUEL_PER_STEP`]. A step that uses less than that
+    /// reduces the debt.
     debt: usize,
-    /// The start of the second in which `output` is counted.
+    /// The start of the current one-second window. `output` counts the messages, timer changes and disk writes since
+    /// then.
     window_start: Instant,
     output: usize,
     /// The timers that are running.
@@ -48,7 +51,8 @@ pub(super) struct ResourceUsage {
 }
 
 impl ResourceUsage {
-    /// Accounts for the fuel that a step has burned. Traps if the server's debt grows too large.
+    /// Records the fuel that a step has used. Traps if the accumulated excess over `FUEL_PER_STEP` is more than
+    /// `DEBT_MAX`.
     pub(super) fn count_step(&mut self, burned: usize) -> TrapResult<()> {
         self.debt = (self.debt + burned).saturating_sub(FUEL_PER_STEP);
         if self.debt > DEBT_MAX {
@@ -88,7 +92,8 @@ impl ResourceUsage {
     }
 }
 
-/// Encodes a value that outlives its step. If it is larger than `size_max`, traps with an error that mentions `what`.
+/// Encodes a value that is kept after the step, such as a state or a message. If the value is larger than `size_max`,
+/// traps with the error "the interpreter doesn't cover {what}".
 pub(super) fn encode(
     layout: &Layout,
     value: &Value,
@@ -129,6 +134,6 @@ pub(super) fn check_disk(disk: &Disk, fuel: &mut Fuel) -> TrapResult<()> {
         return Err(Trap::limit_exceeded("so much data on a disk"));
     }
 
-    // The simulator's work grows with the number of files and of pending writes.
+    // Charge for the simulator's own work on a write, which grows with the number of files and of pending writes.
     fuel.burn(files + disk.pending().len())
 }

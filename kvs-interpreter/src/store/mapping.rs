@@ -9,11 +9,12 @@ use crate::fuel::Fuel;
 use crate::layout::{Layout, Projection};
 use crate::value::Value;
 
-/// One version of a type, and the means to encode its values as the other version, its *counterpart*.
+/// Converts values from one version of a type to another, such as from the reader's edited message type to the compiled
+/// one. The target type is called the *counterpart*.
 pub(super) struct TypeMapping {
     /// The type to convert from.
     pub(super) layout: Layout,
-    /// Encodes a value as the counterpart. `None` if the two are incompatible.
+    /// A layout that encodes values as the target type. `None` if the two types are incompatible.
     projection: Option<Layout>,
     /// Whether both versions are identical, so that no conversion is needed.
     is_unchanged: bool,
@@ -30,7 +31,8 @@ impl TypeMapping {
         }
     }
 
-    /// Encodes `value` as the counterpart type, if that can represent it. `bytes` must be the value's own encoding.
+    /// Encodes `value` as the target type of this mapping, or returns `None` if that type can't represent it. `bytes`
+    /// must be the encoding of `value` as its own type.
     pub(super) fn encode_for_counterpart<'a>(&self, value: &Value, bytes: &'a [u8]) -> Option<Cow<'a, [u8]>> {
         if self.is_unchanged {
             return Some(bytes.into());

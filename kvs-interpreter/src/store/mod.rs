@@ -87,7 +87,8 @@ pub fn complete(text: &str, offset: usize) -> Vec<Completion> {
 
 /// Attaches the source code to a compiled store, so that an edited version can be [installed](Program::install).
 ///
-/// The store's protocol must be the [`ProcessProtocol`](kvs_process::store::ProcessProtocol) of the listing's process.
+/// The store's protocol must be the [`ProcessProtocol`](kvs_process::store::ProcessProtocol) for the `Process` type
+/// that `listing` defines.
 pub fn editable(store: &Store, listing: &'static Listing) -> Store {
     let mut defaults = store.config();
     defaults.protocol = AnyProtocol::new(EditableProtocol {

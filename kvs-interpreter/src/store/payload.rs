@@ -115,9 +115,10 @@ impl<'de> Deserialize<'de> for InterpretedPayload<PeerMessage> {
 
 #[derive(Clone)]
 enum LabelSource<T> {
-    /// The same value as the compiled type.
+    /// The value converted to the store's compiled type, which provides the label.
     Compiled(T),
-    /// The name of a variant that the reader has added or changed, so that the compiled type can't represent it.
+    /// Only the name of the value's variant. This is used if the compiled type can't represent the value, because the
+    /// reader has added or changed the variant.
     VariantName(String),
     /// A value of a standalone file, which has no compiled types.
     File(FilePayload),

@@ -1,8 +1,8 @@
 //! The [`Process`] that interprets a store's source code.
 //!
-//! For each event, an [`InterpretedServer`] runs the matching handler on its state. If its program asks for it, the
-//! server then compares the step with the reference (the correct code), and keeps a record for the debugger. A run-time
-//! error, or *trap*, stops the server; the `invariants` module reports it.
+//! For each event, an [`InterpretedServer`] runs the matching handler on its state. Depending on the settings of its
+//! `Program`, the server then compares the step with the reference (the correct code), and keeps a record for the
+//! debugger. A run-time error, or *trap*, stops the server, and is reported by the `invariants` module.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -46,11 +46,12 @@ pub(super) struct InterpretedServer {
     /// `state`, converted for figures and checkers. `None` until the server has booted.
     pub(super) inspectable: Option<Arc<dyn InspectState>>,
     usage: ResourceUsage,
-    /// Determines the iteration order of the server's hash maps. Drawn when it is first needed.
+    /// Determines the iteration order of the server's hash maps. It is chosen at random when it is first needed.
     hash_seed: Option<u32>,
-    /// The number of steps in this incarnation.
+    /// The number of steps that the server has taken since it last started.
     steps: u32,
-    /// The position in the reader's own lines to blame if other code hits a resource limit.
+    /// A position in the lines that the reader wrote. If a resource limit is hit outside those lines, the error is
+    /// reported here.
     suspect_position: Option<SourcePosition>,
     /// Whether a step has violated [`DIFFERENCE`](super::DIFFERENCE).
     pub(super) has_differed: bool,
@@ -74,7 +75,7 @@ impl InterpretedServer {
         };
         self.steps += 1;
 
-        // The program may ask for this one step to be corrected, by running the reference instead of the reader's code.
+        // If `Program::corrected_at` selected this step, run the reference code instead of the reader's code.
         let program = &cx.options().program;
         let correction = program.correction(id);
         let runs_own_code = correction.is_none();
@@ -87,8 +88,8 @@ impl InterpretedServer {
         let StepHost { calls, disk_before, .. } = host;
         program.count_step(outcome.fuel.burned());
 
-        // Only what the reader has written can make a step differ from the reference: either a line that the step has
-        // run, or an item such as a constant, whose uses aren't tracked.
+        // A step can differ from the reference only if it ran a line that the reader wrote. But if the reader wrote an
+        // item such as a constant, any step may differ, because uses of items aren't tracked.
         let ran_own_lines = runs_own_code && outcome.ran_own_lines();
         let may_differ = ran_own_lines || (runs_own_code && code.has_own_items);
         let after = self.finish_step(outcome, &code);
@@ -156,7 +157,7 @@ impl InterpretedServer {
 
     /// Stores the result of a step, and charges the server for the fuel that the step has burned.
     fn set_state(&mut self, state: Value, code: &Arc<StoreCode>, fuel: &mut Fuel) -> TrapResult<()> {
-        // Converting the state is expensive, so skip it if nothing has changed.
+        // Update `inspectable` only if the state has changed, because the conversion is expensive.
         if self.inspectable.is_none() || state.compare(&self.state, fuel)?.is_ne() {
             let bytes = limits::encode(&code.state.layout, &state, SIZE_MAX, "such a large state", fuel)?;
             self.inspectable = Some(match &code.describer {
@@ -207,7 +208,7 @@ impl Process for InterpretedServer {
         let bytes = to_bytes(&(request.id, request.op, request.called, request.context));
         match decode(&self.code.request, &bytes) {
             Some(request) => self.step(ServerEvent::Request(request), cx),
-            // The interpreter's library covers only some of the operations.
+            // Decoding fails if the interpreter's library doesn't declare the request's operation.
             None => cx.reply(request.id, KVSResponse::UNSUPPORTED),
         }
     }
@@ -235,8 +236,8 @@ impl Process for InterpretedServer {
             return Vec::new();
         };
 
-        // Actions are timers, and arrive encoded as the compiled timer type. Convert them to the reader's version of
-        // that type, and drop any that it can't represent.
+        // Each action is a timer, which `encoded_actions` encodes as the compiled timer type. Convert each to the
+        // reader's edited timer type, and drop those that don't convert.
         let code = &self.code;
         let fuel = &mut Fuel::full();
         state

@@ -25,7 +25,7 @@ pub struct Program {
     pub(super) reference: Option<ReferenceCode>,
     pub(super) fails_at_difference: bool,
     pub(super) records_steps: bool,
-    /// The step in which the reference runs instead of `code`.
+    /// The one step, if any, in which the server runs the reference code instead of `code`.
     corrected_step: Option<StepId>,
     compared_steps: Arc<AtomicU32>,
     work: Arc<AtomicU32>,
@@ -42,8 +42,9 @@ pub(super) struct ReferenceCode {
 impl Program {
     /// Type-checks `text`, an edited version of the listing.
     ///
-    /// `own_lines` are the lines that the reader has written, counted from 1. Each step notes whether it has run any of
-    /// them. They needn't contain code: a blank line or a comment counts as run when execution passes its position.
+    /// `own_lines` are the lines that the reader has written, counted from 1. Each step of a server records whether it
+    /// ran any of them. The lines needn't contain code: a blank line or a comment counts as run when execution passes
+    /// its position.
     ///
     /// # Errors
     ///
@@ -87,7 +88,7 @@ impl Program {
 
     /// Returns a program that runs the reference's code for the given step, and its own code for all other steps.
     ///
-    /// This has no effect if the two have different state, message or timer types.
+    /// This has no effect if the program and the reference have different state, message or timer types.
     #[must_use]
     pub fn corrected_at(&self, step: StepId) -> Self {
         Self {
@@ -126,7 +127,7 @@ impl Program {
         self.compared_steps.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Returns the reference's code if it is to run `step`. See [`Self::corrected_at`].
+    /// Returns the reference code if `step` should run it instead of the reader's code. See [`Self::corrected_at`].
     pub(super) fn correction(&self, step: StepId) -> Option<&Arc<StoreCode>> {
         let ReferenceCode { code, has_same_types } = self.reference.as_ref()?;
         (*has_same_types && self.corrected_step == Some(step)).then_some(code)

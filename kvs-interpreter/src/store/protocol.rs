@@ -45,7 +45,8 @@ impl Program {
 
 #[derive(Clone)]
 pub(super) struct EditableProtocol {
-    /// Holds the store's options and guarantees, even while a program is installed.
+    /// The store's original protocol. It still provides the options and guarantees after an edited program is
+    /// installed.
     pub(super) original: AnyProtocol,
     pub(super) listing: &'static Listing,
     /// The installed program, or `None` if the servers run the compiled process.
@@ -82,7 +83,8 @@ impl StoreProtocol for EditableProtocol {
         }
         self.original.invariants(config, list);
 
-        // The compiled process's invariants look for servers of the compiled type, so interpreted ones need an adapter.
+        // The store's own invariants only see servers of the compiled type. Add an adapter that checks them on the
+        // interpreted servers.
         if self.program.is_some()
             && let Some(compiled) = self.listing.compiled
         {

@@ -27,7 +27,7 @@ pub struct StepId {
     pub node: NodeId,
     /// The number of times that the server has crashed before the step.
     pub incarnation: u32,
-    /// The position of the step within the incarnation. Booting is step 0.
+    /// The number of the step since the server last started. Booting is step 0.
     pub index: u32,
 }
 
@@ -47,7 +47,8 @@ pub struct StepRecord {
 }
 
 impl StepRecord {
-    /// Whether the step was compared with the reference, and the two didn't finish with the same effects.
+    /// Whether comparing this step with the reference code found different effects or a run-time error. False if the
+    /// step wasn't compared.
     pub fn differs(&self) -> bool {
         self.reference.is_some()
     }
@@ -105,7 +106,8 @@ fn call_with_unmatched_message(
 
     calls.iter().copied().find(|&call| {
         let host_calls = &own.calls[trace.visits[call].host_calls.clone()];
-        // Compare addresses, because the step may have sent several equal messages.
+        // Identify the message by its pointer rather than its value, because the step may have sent several equal
+        // messages.
         sent_messages(&own.code, host_calls)
             .iter()
             .any(|message| ptr::eq(message.to.value, unmatched.to.value))

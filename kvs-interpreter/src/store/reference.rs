@@ -23,7 +23,8 @@ use crate::machine::{self, Host};
 use crate::value::Value;
 
 impl ReferenceCode {
-    /// Repeats the reader's step `own`. If that step wrote to the disk, `disk` must be a copy from before the writes.
+    /// Runs the reference code on the same state and event as `own`, a step of the reader's code. If that step wrote to
+    /// the disk, `disk` must be a copy from before the writes.
     pub(super) fn repeat(
         &self,
         own: &Execution,
@@ -32,7 +33,8 @@ impl ReferenceCode {
     ) -> Execution {
         let code = self.code.clone();
         let Some((before, event)) = self.convert_inputs(own) else {
-            // The reference can't take this step. Report that as a failed execution, whose inputs are placeholders.
+            // The state or the event can't be converted to the reference's types. Return a failed execution, with
+            // placeholders as its inputs.
             let after = Err(Trap::invalid());
             return Execution {
                 code,
@@ -139,8 +141,9 @@ impl<P: InterpretedProcess> DryRunHost<'_, '_, P> {
         self.cx.options().rules.get(index).is_some_and(|rule| rule.is_on)
     }
 
-    /// Reuses the number that the reader's code got from the corresponding draw, because a new draw would change the
-    /// simulation. If there was no such draw, returns the highest possible number.
+    /// Answers `cx.random_below(bound)` with the number that the reader's code got from its corresponding call, because
+    /// drawing a new number would change the simulation. If there was no such call, returns the highest possible
+    /// number.
     fn random_below(&self, bound: i128) -> Value {
         let has_same_bound =
             |call: &&RecordedCall| call.kind == HostCall::RandomBelow && call.arguments[1].number().ok() == Some(bound);
@@ -151,7 +154,8 @@ impl<P: InterpretedProcess> DryRunHost<'_, '_, P> {
         }
     }
 
-    /// Answers `cx.load()` with the value that the reference has saved in this step, or else the value from before it.
+    /// Answers `cx.load()` with the last value that the reference code saved in this step. If it hasn't saved any,
+    /// returns what was saved before the step.
     fn load(&mut self, layout: &Layout, fuel: &mut Fuel) -> TrapResult<Value> {
         let convert_saved =
             |value: &Value, saved_as: &Layout| convert(value, saved_as, layout).ok_or_else(Trap::invalid);
@@ -161,7 +165,8 @@ impl<P: InterpretedProcess> DryRunHost<'_, '_, P> {
             return Ok(Some(value).into());
         }
 
-        // If the reader's code loaded before it saved anything, it has already read the value that we need.
+        // If the reader's code called `cx.load()` before any `cx.save()`, it got the value from before the step, so
+        // reuse its result.
         let first_access = self
             .own
             .calls
@@ -178,7 +183,8 @@ impl<P: InterpretedProcess> DryRunHost<'_, '_, P> {
             return Ok(value.into());
         }
 
-        // We can't use `Context::load`: it would rewrite the real journal, and see what the reader's code just saved.
+        // Read the saved value from our copy of the disk. `Context::load` would rewrite the real journal, and return
+        // what the reader's code just saved.
         let found = Journal::<Vec<u8>, ()>::default()
             .recover(self.disk())
             .map_err(|_| Trap::invalid())?;

@@ -39,7 +39,8 @@ pub(super) enum SendTiming {
     AtOnce,
     /// Once everything written by the end of the step is durable.
     WhenWritten,
-    /// Once the syncs of earlier steps, and the given number of syncs of this step, have completed.
+    /// The message leaves once all disk syncs requested before it have completed. The number says how many of those
+    /// syncs this step requested.
     WhenSynced(usize),
 }
 

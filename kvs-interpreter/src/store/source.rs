@@ -1,7 +1,8 @@
 //! The original source code of a store, before the reader edits it.
 //!
-//! A [`Listing`] usually belongs to a compiled store. One that was loaded from a file has no compiled version, and is
-//! called *standalone*. Each listing is parsed once, and every edited version is then checked against the result.
+//! A [`Listing`] usually belongs to a compiled store. A listing that was loaded from a file has no compiled version,
+//! and is called *standalone*. Each listing is parsed once, and every edited version is checked against that parsed
+//! original.
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -81,7 +82,8 @@ impl Listing {
         Ok(file)
     }
 
-    /// Returns the types of the compiled process, or `None` for a standalone listing.
+    /// Returns the layouts of the compiled process's state, message, timer and options types, or `None` if the listing
+    /// has no compiled version.
     pub(super) fn compiled_layouts(&self) -> Result<Option<&ProcessLayouts>> {
         Ok(self.original()?.compiled.as_ref().map(|source| &source.layouts))
     }
@@ -95,7 +97,7 @@ impl Listing {
 
     /// Returns the editor's completions for the word that starts at the byte `offset` of an unfinished text.
     ///
-    /// There are none in a comment or a string, outside of a function, or after a value whose type is unknown.
+    /// The list is empty inside a comment or a string, outside of a function, and after a value whose type is unknown.
     pub fn complete(&self, text: &str, offset: usize) -> Vec<Completion> {
         self.dependencies()
             .ok()
@@ -108,11 +110,12 @@ impl Listing {
 struct ParsedListing {
     /// The items that the reader may not change.
     fixed: Vec<FixedItem>,
-    /// `None` for a standalone listing.
+    /// The dependencies and original types of the compiled store. `None` if the listing has no compiled version.
     compiled: Option<CompiledSource>,
 }
 
-/// What the source code of a compiled store tells the type checker.
+/// The parsed dependencies and the original types of a compiled store, which are needed to type-check an edit of its
+/// source.
 struct CompiledSource {
     /// The interpreter's library and the listing's other modules.
     dependencies: Vec<File>,
@@ -165,7 +168,8 @@ impl ProcessLayouts {
     }
 }
 
-/// Returns the library for standalone files. It also covers the API for composing and describing a store.
+/// Returns the interpreter's library for stores that have no compiled version. This is the usual library plus
+/// `library/file.rs`, which has types such as `Servers` and `Label`.
 pub(super) fn standalone_library() -> Result<&'static [File]> {
     static FILES: OnceBox<Vec<File>> = OnceBox::new();
     let parse = || {

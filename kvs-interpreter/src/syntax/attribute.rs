@@ -94,8 +94,8 @@ impl Parser<'_> {
         Ok(attributes)
     }
 
-    /// Parses the attributes of a field, a variant, a parameter or a match arm. Removing those with `cfg` is
-    /// unsupported.
+    /// Parses the attributes of a field, a variant, a parameter or a match arm. Fails on a `cfg` whose condition is
+    /// false, which the interpreter supports only on items.
     pub(super) fn parse_non_item_attributes(&mut self) -> Result<Attributes> {
         let attributes = self.parse_attributes()?;
         if attributes.is_disabled {

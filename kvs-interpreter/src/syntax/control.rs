@@ -108,7 +108,8 @@ impl Parser<'_> {
             return Ok((self.parse_expr()?, false));
         }
 
-        // In this position, only `.` and `?` continue a block-like expression. `if a {} *b = 1;` is two statements.
+        // At the start of a statement, an expression that ends in a block continues only if `.` or `?` follows. For
+        // example, `if a {} *b = 1;` is two statements, and not a multiplication.
         let control = self.parse_block_like()?;
         if !self.is_at(".") && !self.is_at("?") {
             return Ok((control, true));

@@ -1,4 +1,5 @@
-//! The part of the [`Parser`] for a file in which the reader is still typing, for code completion.
+//! The part of the [`Parser`] that parses unfinished code, so that the editor can offer completions while the reader
+//! types.
 //!
 //! The placeholder name [`CURSOR`] is inserted at the cursor, and the rest of the enclosing function is replaced by a
 //! single token, the *gap*. The parser accepts the gap in place of any name, punctuation or closing bracket that it
@@ -10,7 +11,8 @@ use super::{File, SourceOrigin};
 
 /// The placeholder for the word being typed. It is capitalized so that a pattern treats it as a path, not as a binding.
 pub(crate) const CURSOR: &str = "Cursor__";
-/// The text of the gap token, chosen because it parses as a pattern, a type and an expression.
+/// The text of the *gap* token, which replaces the rest of the function after the cursor. `_` was chosen because it
+/// parses as a pattern, a type and an expression.
 const GAP: &str = "_";
 
 impl File {
@@ -41,7 +43,7 @@ impl File {
 struct FunctionStart {
     /// The number of open braces around the function.
     depth: i32,
-    /// The column at which the keyword's line starts.
+    /// The indentation of the line with the `fn` keyword, as the column of its first token.
     indent: u32,
 }
 
@@ -64,11 +66,13 @@ fn function_end(tokens: &[Token<'_>], cursor: usize) -> Option<usize> {
                     indent: line_start.column,
                 });
             }
-            // This brace can't end a function. It may end a parameter's pattern, as in `fn f(Point { x }: Point)`.
+            // Ignore a `}` that is followed by `:`, `,` or `)`, because it can't end a function. It may end a
+            // parameter's pattern, as in `fn f(Point { x }: Point)`.
             ("}", _) if matches!(tokens[index + 1].text, ":" | "," | ")") => {}
             ("}", Some(start)) if index < cursor && depth <= start.depth => function = None,
             ("}", Some(start)) if index > cursor => {
-                // While a brace is missing, the depth is unreliable, so go by the indentation.
+                // If the file's braces are unbalanced, the depth is unreliable. In that case, look for a `}` with the
+                // same indentation as the `fn` line.
                 let is_end = if is_balanced {
                     depth == start.depth
                 } else {

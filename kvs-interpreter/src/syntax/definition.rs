@@ -24,7 +24,7 @@ impl Parser<'_> {
         let at = self.position();
         let name = self.parse_name()?;
         let generics = self.parse_generics(Generics::default())?;
-        // Look at the tokens, because `generics` doesn't include lifetime parameters.
+        // Detect generic parameters by their closing `>`, because `generics` doesn't include lifetime parameters.
         let has_parameters = self.look_behind(1).text.starts_with('>');
         if owner.is_some() && has_parameters {
             return Err(at.not_covered("parameters on an associated type"));
@@ -50,7 +50,8 @@ impl Parser<'_> {
         let is_enum = self.advance().text == "enum";
         let at = self.position();
         let name = self.parse_name()?;
-        // The checker ignores these bounds, because each `impl` has to repeat them.
+        // The bounds on a struct's or enum's parameters are parsed, but the checker ignores them, because each `impl`
+        // has to repeat them anyway.
         let mut generics = self.parse_generics(Generics::default())?;
         self.parse_where_clause(&mut generics)?;
 
@@ -94,8 +95,8 @@ impl Parser<'_> {
             if self.eat("=") {
                 tag = self.parse_discriminant()?;
             }
-            // `postcard` encodes a variant's index, not its discriminant. But the library's enums omit some variants of
-            // the compiled enums, and use discriminants to state the real indexes.
+            // `postcard` encodes a variant by its index, not its discriminant. The library's enums omit some variants
+            // of the real, compiled enums, so they use the discriminant to give each variant's real index.
             if self.file.origin == SourceOrigin::Library {
                 encoded_tag = tag;
             }

@@ -120,7 +120,8 @@ impl Parser<'_> {
                 return Ok(left);
             };
             left.span = self.span_since(start);
-            // Each operator makes the tree deeper, even though this loop doesn't recurse.
+            // Count each operator toward the depth limit. It makes the syntax tree deeper, even though this loop
+            // doesn't recurse.
             self.descend()?;
         }
     }
@@ -134,7 +135,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Parses a range from its `..` or `..=` on, and desugars it to a call of the library's `new_range`.
+    /// Parses the rest of a range, starting at its `..` or `..=`, and desugars it to a call of the library's
+    /// `new_range`.
     fn parse_range(&mut self, start: Option<Expr>, brace: Brace) -> Result<Expr> {
         let Token { text, at, .. } = self.advance();
         let end = if self.has_operand(brace) {

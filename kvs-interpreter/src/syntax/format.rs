@@ -18,7 +18,7 @@ const ARGUMENTS: &str = "format arguments";
 /// A part of a format string.
 enum Piece {
     Literal(String),
-    /// A `{…}` placeholder: the value to format, and the spec.
+    /// A `{…}` placeholder: the value to format, and the format spec after the `:`, such as `?`.
     Argument(ArgumentRef, String),
 }
 
@@ -47,8 +47,9 @@ impl Parser<'_> {
             })
     }
 
-    /// Expands `println!` or a similar macro. The output only appears in traces, so nothing is formatted at run time.
-    /// Instead, each value is paired with the name of its formatter, for the trace to apply.
+    /// Expands `println!` or a similar macro. The output is only shown beside the code in the editor, so nothing is
+    /// formatted at run time. Instead, each value is paired with a format name such as `"debug"`, and is formatted when
+    /// it is shown.
     pub(super) fn expand_print(&mut self, at: SourcePosition, closing: char) -> Result<Expr> {
         let pair = |value, spec: &str| {
             let format = Expr::new(at, ExprKind::Text(formatter(spec).into()));
@@ -153,8 +154,8 @@ impl FormatArgs {
         join: impl Fn(Vec<Expr>) -> Expr,
     ) -> Result<Expr> {
         let Self { at, pieces, arguments } = self;
-        // Each argument must be evaluated exactly once, from left to right. If the placeholders use the arguments that
-        // way, the arguments can be inlined.
+        // Each argument must be evaluated exactly once, from left to right. If the placeholders use each argument once
+        // and in order, the arguments can simply be evaluated where they are used.
         let is_in_order = pieces.iter().filter_map(Piece::argument_index).eq(0..arguments.len());
         let mut arguments = arguments.into_iter().map(Expr::borrowed);
 
@@ -225,13 +226,14 @@ fn format_value(value: Expr, spec: &str) -> Result<Expr> {
     Ok(Expr::library_call(at, "padded", arguments))
 }
 
-/// A spec such as `*^8` or `02x`, as the library's `padded` takes it. A space stands for an omitted character.
+/// A parsed format spec such as `*^8` or `02x`, as arguments for the library function `padded`. A `char` field holds a
+/// space if the spec omits it.
 struct Padding {
     fill: char,
-    /// `<`, `^`, `>`, or `0` for zeros after the sign.
+    /// The alignment: `<`, `^`, `>`, or `0` to pad a number with zeros after its sign.
     align: char,
     width: u16,
-    /// `b`, `x` or `X`.
+    /// The number format: `b` for binary, or `x` or `X` for hexadecimal.
     radix: char,
 }
 

@@ -53,7 +53,7 @@ impl Parser<'_> {
     }
 
     fn parse_constant_type(&mut self, function: &mut Function) -> Result<()> {
-        // In a pattern, the parser would mistake a lowercase constant for a new variable.
+        // Reject a constant with a lowercase name, because the parser would mistake it for a new variable in a pattern.
         if !function.name.starts_with(char::is_uppercase) {
             return Err(function
                 .at
@@ -100,7 +100,8 @@ impl Parser<'_> {
             self.expect_comma(')')?;
         }
 
-        // Lend the generics to the type parser, which adds a type parameter for each `impl Trait`.
+        // Move the generics into the parser while the parameters are parsed, so that `parse_type` can add a type
+        // parameter for each `impl Trait`.
         self.signature_generics = Some(core::mem::take(&mut function.generics));
         while !self.eat(")") {
             self.parse_non_item_attributes()?;

@@ -50,8 +50,8 @@ impl Parser<'_> {
             names: vec!["Self".into()],
             ..Generics::default()
         })?;
-        // The checker assumes `Self` for an omitted trait argument, which is what traits such as `Add<Rhs = Self>`
-        // need.
+        // Allow only `Self` as the default of a trait's parameter, as in `Add<Rhs = Self>`, because the checker always
+        // uses `Self` for an omitted argument.
         if generics.defaults.iter().any(|default| default.name() != Some("Self")) {
             return Err(at.not_covered("another default than `Self` for a parameter of a trait"));
         }
@@ -89,7 +89,8 @@ impl Parser<'_> {
         let at = self.advance().at;
         let mut generics = self.parse_generics(Generics::default())?;
 
-        // Only a following `for` shows whether this is the trait or the `Self` type.
+        // This is the trait in `impl Trait for Type`, or the type in `impl Type`. We only know which once we see
+        // whether `for` follows.
         let trait_or_type = self.parse_type()?;
         let (of_trait, self_type) = if self.eat("for") {
             let TypeKind::Path(path) = *trait_or_type.kind else {
@@ -135,7 +136,8 @@ impl Parser<'_> {
 
     /// If `path` refers to a trait of `kvs-zoo` that is listed in `names`, returns that name.
     ///
-    /// This can't wait for name resolution, because the parser has to skip code that the interpreter doesn't support.
+    /// The parser has to work this out before name resolution, because the answer decides which unsupported code it
+    /// skips.
     fn zoo_trait(&self, path: &Path, names: &[&'static str]) -> Option<&'static str> {
         let written = &path.last.name;
         let import = self
@@ -166,8 +168,8 @@ impl Parser<'_> {
 
         self.expect("{")?;
         while !self.eat("}") {
-            // Skipping an item makes no progress at the end of the file, so without this check the loop might never
-            // end.
+            // Fail at the end of the file. The code below that skips a member consumes nothing there, so the loop might
+            // otherwise never end.
             if self.peek().kind == TokenKind::Eof {
                 return Err(self.expected("`}`"));
             }
@@ -192,7 +194,8 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// Gives a type of `impl Process` or `impl Crdt` the name under which the library looks for it.
+    /// If `block` is a non-generic `impl Process` or `impl Crdt`, adds an alias for `ty`, such as `Process::Message`,
+    /// so that the interpreter's library can refer to that type.
     fn export_type(&mut self, block: &Impl, name: &str, ty: Type) {
         if let ImplKind::Entry(of_trait) = block.kind
             && block.generics.names.is_empty()
@@ -203,8 +206,8 @@ impl Parser<'_> {
         }
     }
 
-    /// Exports `Process::Self` for a generic `impl Process`. The concrete type is taken from the return type of
-    /// `fn server`.
+    /// Adds the alias `Process::Self` for a generic `impl Process`. The concrete type is the `T` in the `Servers<T>`
+    /// that `fn server` returns.
     pub(super) fn export_generic_process(&mut self) {
         let is_exported = self.file.aliases.iter().any(|alias| alias.name == "Process::Self");
         if !is_exported
@@ -226,7 +229,7 @@ impl Parser<'_> {
             MethodUse::Descriptive => {
                 let first = self.file.functions.len();
                 self.parse_function(Some(block), is_public)?;
-                // Mark the functions nested in the method, too.
+                // Mark the method as descriptive, along with any functions nested in it.
                 for function in &mut self.file.functions[first..] {
                     function.is_descriptive = true;
                 }

@@ -138,7 +138,8 @@ impl Parser<'_> {
 
     /// Runs `parse` in the scope of a new module, or of a block if `name` is `None`.
     pub(super) fn in_module<T>(&mut self, name: Option<String>, parse: impl Fn(&mut Self) -> Result<T>) -> Result<T> {
-        // Modules are identified by position, and only the reader's file has positions. Other files are flattened.
+        // Modules are identified by their source position, and only the file that the reader edits has positions. In
+        // other files, all items count as top-level items.
         if self.file.origin != SourceOrigin::Reader {
             return parse(self);
         }

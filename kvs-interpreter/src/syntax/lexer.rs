@@ -29,7 +29,8 @@ pub(super) enum TokenKind {
     Str,
     Lifetime,
     /// A punctuation character. Each character of an operator gets its own token, because `>>` can also close two lists
-    /// of generics. The token's text is the longest operator that starts there, so `>>` yields `>>` and then `>`.
+    /// of generics. The token's text is the longest operator that starts at its character, so the source `>>` becomes
+    /// the two tokens `>>` and `>`.
     Punct,
     Eof,
 }
@@ -191,9 +192,10 @@ fn comment_length(text: &str) -> Option<usize> {
 /// A bracket that hasn't been closed yet.
 struct OpenBracket<'a> {
     token: &'a Token<'a>,
-    /// The column at which the bracket's line starts.
+    /// The indentation of the bracket's line, as the column of the line's first token.
     line_indent: u32,
-    /// The indentation of the statement's first line. After a multi-line condition, the `}` lines up with this column.
+    /// The indentation of the first line of the statement that contains the bracket. If an `if` condition spans several
+    /// lines, the closing `}` lines up with this column.
     statement_indent: u32,
 }
 

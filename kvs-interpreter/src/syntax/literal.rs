@@ -40,10 +40,11 @@ impl Parser<'_> {
 
     /// Evaluates the number token `text`, which has just been consumed. `sign` is 1 or -1.
     fn parse_integer(&self, text: &str, sign: i128, at: SourcePosition) -> Result<Expr> {
-        // A dot before a word starts a method call, as in `1.max(2)`.
+        // A dot after the number makes it a float, unless a name follows, as in `1.max(2)`.
         let has_fraction = self.is_at(".") && self.look_ahead(1).kind != TokenKind::Word;
         let text = text.replace('_', "");
-        // `1e3` and `1f32` are floats, but the same letters also occur in `0xef` and `1usize`.
+        // An `e` or `f` marks a float, as in `1e3` and `1f32`, except in hexadecimal (`0xef`) and in a suffix
+        // (`1usize`). The `x` or `z` identifies those two cases.
         let has_float_letter = text.contains(['e', 'f']) && !text.contains(['x', 'z']);
         if has_fraction || has_float_letter {
             return Err(at.not_covered("floating-point numbers"));

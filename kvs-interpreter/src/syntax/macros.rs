@@ -134,7 +134,8 @@ impl Parser<'_> {
     fn expand_panic(&mut self, mut parts: Vec<Expr>, at: SourcePosition, closing: char) -> Result<Expr> {
         if !self.eat_punct(closing) {
             if at == SourcePosition::HIDDEN {
-                // The reader can't see this macro, so a prefix such as "the assertion fails" would be confusing.
+                // This macro call is in code that the reader can't see, so drop a prefix such as "the assertion fails",
+                // which would be confusing.
                 parts.clear();
             } else {
                 parts.push(Expr::string(at, ": "));

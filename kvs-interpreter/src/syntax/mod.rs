@@ -4,8 +4,9 @@
 //! the parser's state and its basic operations. Most other modules add one part of the grammar to it. `cloning` and
 //! `standalone` analyze a parsed file.
 //!
-//! We don't use `syn` because this parser is a tenth of the download, limits its recursion depth, and words its errors
-//! for beginners. It also simplifies as it goes: it drops lifetimes, expands macros, and desugars ranges and `while`.
+//! We don't use `syn`, because this parser adds only a tenth as much to the download, limits its recursion depth, and
+//! words its errors for beginners. It also simplifies as it goes: it drops lifetimes, expands macros, and desugars
+//! ranges and `while`.
 
 mod ast;
 mod attribute;

@@ -27,7 +27,8 @@ pub(super) struct Parser<'a> {
     pub(super) index: usize,
     /// The items that have been parsed so far.
     pub(super) file: File,
-    /// While parsing a function's parameters, the generics of that function. Each `impl Trait` adds a type parameter.
+    /// The generics of the function whose parameters are being parsed, or `None` elsewhere. Each `impl Trait` in the
+    /// parameters adds a type parameter here.
     pub(super) signature_generics: Option<Generics>,
     /// The innermost module or block.
     pub(super) module: ModuleId,
@@ -74,8 +75,8 @@ impl<'a> Parser<'a> {
         self.peek().at
     }
 
-    /// Whether the next token is `text`. The gap counts as any closing bracket or `;`, so that it ends all open lists
-    /// and blocks.
+    /// Whether the next token is `text`. During code completion, the gap token that replaces the code after the cursor
+    /// matches any closing bracket or `;`, so that it ends all open lists and blocks.
     pub(super) fn is_at(&self, text: &str) -> bool {
         self.peek().text == text || (self.is_at_gap() && matches!(text, ")" | "]" | "}" | ";"))
     }
@@ -103,7 +104,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// Consumes the next token, or all tokens of an operator. Never moves past the end of the file or the gap.
+    /// Consumes the next token, or all tokens of a multi-character operator. Never moves past an `Eof` token, which
+    /// includes the gap after the cursor during code completion.
     pub(super) fn advance(&mut self) -> Token<'a> {
         let token = self.peek();
         self.index += match token.kind {
@@ -151,7 +153,8 @@ impl<'a> Parser<'a> {
             return error;
         }
 
-        // Report something like a missing `;` where it belongs, and not at the start of the next line.
+        // If the previous line looks unfinished, as with a missing `;`, report the error at the end of that line
+        // instead of at the start of the next.
         let is_unfinished_line = previous.at.line < found.at.line && !matches!(previous.text, ";" | "{" | ",");
         if is_unfinished_line || found.kind == TokenKind::Eof {
             return position_after(previous.at, previous.text)
@@ -182,7 +185,8 @@ impl<'a> Parser<'a> {
         Some(at.error(format!("Rust has no `{foreign}`: write `{rust}`")))
     }
 
-    /// Adds a level to the depth of the tree. The enclosing call of [`nested`](Self::nested) restores the depth.
+    /// Increments `depth`, and fails if it exceeds the limit. The enclosing call of [`nested`](Self::nested) restores
+    /// the depth afterward.
     pub(super) fn descend(&mut self) -> Result<()> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {

@@ -151,7 +151,8 @@ impl Parser<'_> {
             field: None,
             name: name.clone(),
             label: label.clone(),
-            // Rules are on by default. An option states its default later, after its type.
+            // Rules are on by default. For an option, the caller replaces this with the default that follows the
+            // field's type.
             default: OptionValue::Switch(true),
             mark: mark.cloned(),
             reason: None,

@@ -1,7 +1,7 @@
 //! Extra checks for a standalone file, which should also compile with cargo.
 //!
-//! The interpreter runs code that lacks a `pub` or the import of a trait, but rustc doesn't. These checks catch the
-//! most common of those omissions. Missing imports of types are found by the type checker.
+//! The interpreter can run code that lacks a `pub` or the import of a trait, but rustc rejects such code. These checks
+//! catch the most common of those omissions. Missing imports of types are found by the type checker.
 
 use super::lexer::{Token, tokenize};
 use super::{Definition, File, SourceOrigin};

@@ -67,7 +67,7 @@ impl Parser<'_> {
         Ok(path)
     }
 
-    /// Whether `name`, which precedes the segment that has just been parsed, is a type or a trait rather than a module.
+    /// Whether `name` is a type or a trait rather than a module. The parser must have just consumed `name::segment`.
     fn is_owner_name(&self, name: &str, style: PathStyle) -> bool {
         if name.starts_with(char::is_uppercase) {
             return true;

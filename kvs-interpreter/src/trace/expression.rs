@@ -20,26 +20,27 @@ const BYTES_PER_CHAR_MAX: usize = 4;
 /// The width that is reserved for the result in an annotation such as `contains(1) is true`.
 const RESULT_WIDTH: usize = " is true".len();
 
-/// Describes the messages that were sent in a range of the step's host calls. The last argument is the width for each.
+/// A callback that describes the messages sent by a range of the step's host calls. Its last argument is the width of
+/// each description, in characters.
 type DescribeSent<'a> = &'a dyn Fn(Range<usize>, &mut Printer<'_>, usize) -> Vec<String>;
 
 /// What the annotations need to know about the server whose step was traced.
 #[derive(Clone, Copy)]
 pub(crate) struct ServerInfo<'a> {
-    /// The name of the server's state struct, whose values are left out.
+    /// The name of the server's state struct. Values of this type aren't shown beside the code.
     pub(crate) type_name: &'a str,
     pub(crate) describe_sent: DescribeSent<'a>,
 }
 
 impl ServerInfo<'_> {
-    /// For code that runs outside of a server, and so sends no messages.
+    /// A placeholder for code that runs outside of a server, and so sends no messages.
     pub(crate) const NO_SERVER: Self = Self {
         type_name: "NoServer",
         describe_sent: &|_, _, _| Vec::new(),
     };
 }
 
-/// Writes the values of expressions into the margin.
+/// Turns the recorded values of expressions into the notes that the editor shows beside each line.
 pub(super) struct Annotator<'a> {
     pub(super) trace: &'a ExprTrace<'a>,
     pub(super) server: ServerInfo<'a>,
@@ -58,7 +59,7 @@ impl Annotator<'_> {
             (ProbeRole::Binding(name), _)
                 if !matches!(parent_role, ProbeRole::Closure) && self.is_informative(value) =>
             {
-                // The code's decisions depend on its variables, so they get twice the usual width.
+                // Give a variable's value twice the usual width, because the code's decisions depend on it.
                 self.margin.add(line, InlineValueKind::Value, &|printer, width| {
                     format!("{name}: {}", printer.brief(value, 2 * width))
                 });
@@ -75,7 +76,8 @@ impl Annotator<'_> {
                 });
             }
             (ProbeRole::Matches, &[scrutinee, ..]) if value.is_bool() => {
-                // If an `if let` binds variables, their values already show that the pattern has matched.
+                // Leave out "matches" for an `if let` that binds variables. Their values are shown, which already
+                // implies a match.
                 let next = trace.visits[visit].end;
                 let binds = is_in_condition
                     && trace.subtree(parent).contains(&next)
@@ -136,7 +138,8 @@ impl Annotator<'_> {
 
         // A discarded result, as in `votes.insert(from);`, isn't a condition.
         let is_discarded = is_statement && children(&trace.visits, parent).count() == 1 && trace.view(parent).is_unit();
-        // `cx.rule(…, condition)` only wraps a condition so that it can be switched off.
+        // Don't show the result of `cx.rule(…, condition)`, which only wraps a condition so that it can be switched
+        // off.
         let is_rule_switch = name == "rule";
         if trace.view(call).is_bool() && !is_discarded && !is_rule_switch {
             self.show_predicate(call, name, operands);
@@ -218,15 +221,15 @@ impl Annotator<'_> {
             }
         }
 
-        // A `return` or a comparison shows the result itself, so don't repeat it. A `return` jumps away without
-        // yielding a value, which is why it appears as opaque here.
+        // Skip a final `return` or comparison, because those already show the result. `is_opaque` detects the `return`,
+        // which has no value of its own.
         if !trace.view(tail).is_opaque() && !matches!(trace.role(tail), ProbeRole::Comparison(_)) {
             self.show_value(trace.probe(tail).line, prefix, trace.view(body));
         }
     }
 
-    /// Shows a collection that is used on a line that the reader wrote, unless its contents already appear between
-    /// `first_line`, where the function starts, and that line.
+    /// Shows the contents of the collection `name` beside the line that uses it, if the reader wrote that line. Does
+    /// nothing if the contents are already shown there or earlier in the function, which starts at `first_line`.
     pub(super) fn show_collection(&mut self, visit: VisitId, name: &str, first_line: u32) {
         let line = self.trace.probe(visit).line;
         if !self.trace.program.own_lines.contains(line) {
@@ -237,7 +240,8 @@ impl Annotator<'_> {
         let prefix = format!("{name}: ");
         let contents = self.margin.printer.brief(value, FULL_WIDTH);
         let shows_contents = |entry: &LineValues| {
-            // On an earlier line, equal contents only count if they appear under the same name.
+            // On the same line, any note with these contents counts. On an earlier line, the note must also start with
+            // the collection's name.
             entry
                 .values
                 .iter()
@@ -315,7 +319,8 @@ fn format_call(
     format!("{receiver}{name}({})", arguments.join(", "))
 }
 
-/// Formats two values so that their difference is visible. Each gets half the width, plus what the other doesn't need.
+/// Formats `left operator right`, abbreviating both values so that their difference stays visible. Each gets half the
+/// width, plus whatever the other doesn't need.
 fn format_pair(printer: &mut Printer<'_>, left: View<'_>, operator: &str, right: View<'_>, width: usize) -> String {
     let mut contrast = |value: View<'_>, other: View<'_>| {
         let other_width = printer.brief(other, FULL_WIDTH).chars().count().min(width / 2);
@@ -324,8 +329,8 @@ fn format_pair(printer: &mut Printer<'_>, left: View<'_>, operator: &str, right:
     format!("{} {operator} {}", contrast(left, right), contrast(right, left))
 }
 
-/// Returns the output of a `println!`, given its `(format, value)` pieces. A value is abbreviated if its exact text is
-/// unknown or too long.
+/// Returns the output of a `println!`, given its `(format, value)` pieces. A value is abbreviated if it is too long, or
+/// if the interpreter can't reproduce Rust's exact output for it.
 fn format_println(printer: &mut Printer<'_>, pieces: View<'_>, width: usize) -> String {
     let is_tooltip = width > WIDTH;
     let mut text = String::new();

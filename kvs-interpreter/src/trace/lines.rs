@@ -1,8 +1,8 @@
 //! Chooses which parts of an [`ExprTrace`] to show beside the code.
 //!
-//! A line can run many times in one step, but its margin only has room for a few values. [`TraceWalker`] therefore
-//! picks one call of each function and one pass of each loop, by their [`VisitRank`]. It hands the expressions in them
-//! to an [`Annotator`], and marks the lines that they skipped.
+//! A line can run many times in one step, but there is only room for a few values beside it. [`TraceWalker`] therefore
+//! picks one call of each function and one iteration of each loop, by their [`VisitRank`]. It hands the expressions
+//! that ran in them to an [`Annotator`], and marks the other statements as skipped.
 //!
 //! A [probe](crate::program::Probe) is a piece of code whose value is recorded, and a [visit](super::ProbeVisit) is one
 //! evaluation of it.
@@ -53,7 +53,8 @@ impl ExprTrace<'_> {
             walker.walk_call(best.visit);
         }
 
-        // The output of `dbg!` and `println!` is shown for all calls and passes, not only for the chosen ones.
+        // Other values come from just one call of each function and one iteration of each loop, but show the output of
+        // every `dbg!` and `println!` that ran.
         for visit in 0..self.visits.len() {
             walker.annotator.show_output(visit);
         }
@@ -61,26 +62,28 @@ impl ExprTrace<'_> {
     }
 }
 
-/// Ranks the calls of a function, or the passes of a loop. The greatest is shown, and earlier fields take priority.
+/// A sort key for choosing which call of a function, or which iteration of a loop, to show beside the code. The highest
+/// rank wins, and fields are compared in order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct VisitRank {
-    /// Whether it leads to the *focus*, the function call that must be shown.
+    /// Whether this call or iteration contains the *focus*, the function call that must be shown.
     contains_focus: bool,
     is_inside_focus: bool,
-    /// Whether it runs a line that the reader has written.
+    /// Whether this call or iteration runs a line that the reader has written.
     runs_own_lines: bool,
-    /// False for the last pass of a `while` loop, which only tests the condition.
+    /// Whether the body ran. This is false for the last iteration of a `while` loop, which only tests the condition.
     enters_body: bool,
-    /// Breaks ties in favor of the latest visit.
+    /// The index in the trace, which breaks ties in favor of the latest call or iteration.
     visit: VisitId,
 }
 
 struct TraceWalker<'a> {
     trace: &'a ExprTrace<'a>,
     focus: Option<VisitId>,
-    /// For each probe, the number of its visits in the chosen calls and passes.
+    /// How often each probed expression was evaluated in the calls and loop iterations that are shown.
     visit_counts: Vec<usize>,
-    /// The collections that the current call has used. They are annotated after the rest of the call.
+    /// The collections used by the function call that is being annotated. Their contents are added after all other
+    /// values of that call.
     pending_collections: Vec<CollectionUse<'a>>,
     annotator: Annotator<'a>,
 }
@@ -120,7 +123,7 @@ impl TraceWalker<'_> {
         self.mark_statements(probe.function);
     }
 
-    /// Annotates the children of a visit, and then the visit itself.
+    /// Annotates one evaluation of an expression: first its subexpressions, and then the expression itself.
     fn walk(&mut self, visit: VisitId, parent: VisitId) {
         let mut children = self.children_to_show(visit);
         for &child in &children {
@@ -149,13 +152,15 @@ impl TraceWalker<'_> {
         {
             self.pending_collections.push(CollectionUse { visit, name });
         } else {
-            // The closures that a method calls are among its children, but they aren't its operands.
+            // The trace lists the closure calls that a method such as `map` makes among its children. Remove them, so
+            // that only the operands are left.
             children.retain(|&child| !matches!(trace.role(child), ProbeRole::Closure));
             self.annotator.show_expression(visit, parent, &children);
         }
     }
 
-    /// Returns the children of a visit, except for the bodies of called functions and all but one pass of a loop.
+    /// Returns the direct subexpressions of `visit` to annotate. Leaves out the bodies of called functions, and keeps
+    /// only the best-ranked iteration of a loop.
     fn children_to_show(&self, visit: VisitId) -> Vec<VisitId> {
         let trace = self.trace;
         let function = trace.probe(visit).function;
@@ -187,7 +192,8 @@ impl TraceWalker<'_> {
                 continue;
             }
 
-            // The walk misses a closure that was called by another function, so search the whole trace for it.
+            // `visit_counts` misses a closure that was called from another function, so search the whole trace for
+            // statements inside closures.
             let has_run = self.visit_counts[index] > 0
                 || (probe.is_in_closure && trace.visits.iter().any(|visit| visit.probe == index));
             if has_run {

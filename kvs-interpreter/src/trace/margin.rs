@@ -57,10 +57,10 @@ pub enum InlineValueKind {
     Output,
 }
 
-/// Collects the values for all lines.
+/// Collects the values that the editor shows beside the lines of code.
 pub(super) struct CodeMargin<'a> {
     pub(super) printer: Printer<'a>,
-    /// Sorted by line number.
+    /// The values for each line, sorted by line number.
     pub(super) lines: Vec<LineValues>,
 }
 

@@ -28,7 +28,8 @@ pub(crate) type VisitId = usize;
 pub(crate) struct ProbeVisit {
     /// An index into [`CheckedProgram::probes`].
     pub(crate) probe: usize,
-    /// The index of the first visit that began after this one had ended.
+    /// The index just past this visit's last descendant in the trace. The visits in between are the evaluations nested
+    /// in this one.
     pub(crate) end: VisitId,
     /// The host calls, such as sends, that were made during this visit. They are numbered from the start of the step.
     pub(crate) host_calls: Range<usize>,
@@ -51,7 +52,8 @@ pub(crate) struct ExprTrace<'a> {
     pub(crate) program: &'a CheckedProgram,
     /// All visits, in the order in which they began.
     pub(crate) visits: Vec<ProbeVisit>,
-    /// False if tracing hit a resource limit. In that case, a line may have run even though it has no visit.
+    /// Whether the trace covers the whole run. If tracing hit a resource limit, a line may have run without being
+    /// recorded.
     pub(crate) is_complete: bool,
 }
 
@@ -86,8 +88,8 @@ impl ExprTrace<'_> {
         (0..self.visits.len()).filter(move |&visit| self.function_name(visit) == name)
     }
 
-    /// Returns the function calls that ran one of the reader's lines directly, rather than through another function.
-    /// Calls that are nested inside such a call are left out.
+    /// Returns the function calls whose own body ran a line that the reader wrote. If such calls are nested, only the
+    /// outermost is returned.
     pub(crate) fn own_calls(&self) -> Vec<VisitId> {
         let mut calls = Vec::new();
         let mut visit = 0;
@@ -105,8 +107,8 @@ impl ExprTrace<'_> {
         calls
     }
 
-    /// Returns the first of `calls` whose result differs from that of the corresponding call in `other`. Only calls to
-    /// the same function as the last of `calls` are considered.
+    /// Returns the first of `calls` whose result differs from that of the corresponding call in the trace `other`. Only
+    /// one function is compared: the one that the last entry of `calls` runs.
     pub(crate) fn first_differing_call(&self, calls: &[VisitId], other: &Self) -> Option<VisitId> {
         let name = self.function_name(*calls.last()?);
         let fuel = &mut Fuel::for_comparing();

@@ -29,7 +29,8 @@ enum NodeStyle<'a> {
 /// Formats values for people to read.
 pub(crate) struct Printer<'a> {
     nodes: NodeStyle<'a>,
-    /// Limits the work of comparing values. A value whose parts are shared can be far larger than the memory it uses.
+    /// Limits the work of comparing values. A value can contain the same shared data many times, so walking it can take
+    /// far longer than its size in memory suggests.
     pub(crate) fuel: Fuel,
     /// The output so far for the value being formatted.
     text: String,
@@ -66,10 +67,11 @@ impl<'a> Printer<'a> {
         self.contrasted(view, View::ABSENT, width)
     }
 
-    /// Like [`brief`](Self::brief), but keeps the first part in which the value differs from `other`.
+    /// Like [`brief`](Self::brief), but never leaves out the first field or item in which the value differs from
+    /// `other`.
     pub(crate) fn contrasted(&mut self, view: View<'_>, other: View<'_>, width: usize) -> String {
         let is_different = !other.is_opaque() && !view.is_like(other, &mut self.fuel);
-        // The lowest level shows nothing but the difference, so skip it if there is none.
+        // The lowest level of detail shows only what differs from `other`, so skip that level if nothing differs.
         let levels = if is_different {
             &DETAILS[..]
         } else {
@@ -83,7 +85,8 @@ impl<'a> Printer<'a> {
             }
         }
 
-        // If even the lowest level is too wide, let it overflow by up to one line.
+        // If the text is too wide even at the lowest level of detail, let it exceed `width` by up to `WIDTH` characters
+        // before cutting it off.
         let length_max = width.saturating_add(WIDTH).min(LENGTH_MAX);
         shortened(&take(&mut self.text), length_max)
     }
@@ -160,7 +163,8 @@ impl<'a> Printer<'a> {
             "Delete" => format!("delete {}", self.atom(first)),
             "Cas" => format!("cas {}={}→{}", self.atom(first), self.atom(second), self.atom(third)),
             "Transaction" => first.name().to_lowercase(),
-            // A `Duration` has seconds and nanoseconds. The remaining atoms are times in microseconds.
+            // A `Duration` has seconds and nanoseconds. The remaining types, `Span`, `Instant` and `Time`, hold
+            // microseconds.
             "Duration" => format_duration(first.number() * 1_000_000 + second.number() / 1_000),
             _ => format_duration(first.number()),
         }
@@ -187,7 +191,8 @@ impl<'a> Printer<'a> {
                 self.write_comma(start);
                 self.write_field(view.field_name(index), part, None, inner);
             } else if !(has_names && is_hidden_id) {
-                // Every omitted field leaves a `…`, except for a request ID among named fields.
+                // Write `…` for an omitted field. A hidden request ID in a struct with named fields is dropped without
+                // one.
                 self.write_ellipsis(start);
             }
         }
@@ -213,8 +218,8 @@ impl<'a> Printer<'a> {
         Some(first)
     }
 
-    /// Writes as many items as `detail` allows, starting at the first difference. If there is none, writes the last
-    /// items, because those are the newest entries of a log.
+    /// Writes as many items of `list` as `detail` allows, starting at the first item that differs from `other`. If none
+    /// differs, writes the last items, which in a log are the newest.
     fn write_items(
         &mut self,
         kind: Collection,

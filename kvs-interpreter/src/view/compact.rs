@@ -15,7 +15,8 @@ use crate::layout::Layout;
 /// The factor by which [`Printer::terse`] may exceed the requested width in order to show all values.
 const OVERFLOW_FACTOR: usize = 3;
 
-/// Whether a value has neighbors, and so needs brackets to show where it ends.
+/// Whether to put brackets around a value. They are needed if it is written next to other values, to show where it
+/// ends.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Brackets {
     Needed,
@@ -59,7 +60,8 @@ impl Printer<'_> {
         }
         for (index, part) in view.parts().enumerate() {
             match view.field_name(index) {
-                // A bare `true` would mean nothing, so a flag appears as its name, and only if it is set.
+                // Without field names, a bare `true` would mean nothing. So write the name of a `bool` field if it is
+                // true, and nothing if it is false.
                 Some(name) if part.is_bool() => {
                     if part.value.is_true() {
                         words.push(name.into());

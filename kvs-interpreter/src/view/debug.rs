@@ -83,8 +83,8 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Whether the compiled program might print something else, because the type doesn't derive `Debug`, or the
-    /// interpreter's library declares it with different fields.
+    /// Whether the compiled program's `Debug` output for this value might differ from ours. That can happen if the type
+    /// doesn't derive `Debug`, or if the interpreter's library declares it with different fields.
     fn may_differ_from_compiled(self) -> bool {
         const INCOMPLETE: [&str; 8] = [
             "PhantomData",
@@ -174,7 +174,8 @@ impl Debug for DebugView<'_> {
             (_, "RequestId") if let Ok(id) = view.to_compiled::<RequestId>(&mut Fuel::full()) => id.fmt(f),
             (_, "ReplicaId") if let Ok(id) = view.to_compiled::<ReplicaId>(&mut Fuel::full()) => id.fmt(f),
             (_, "Duration") if let Ok(duration) = view.to_compiled::<Duration>(&mut Fuel::full()) => duration.fmt(f),
-            // `fmt_by_shape` would print only the maps inside these two, without the structs around them.
+            // Format these two types as structs. `fmt_by_shape` would treat them as collections, and print only the
+            // maps inside.
             (_, "KeyValue" | "VectorClock") => self.fmt_derived(f),
             _ => self.fmt_by_shape(f),
         }

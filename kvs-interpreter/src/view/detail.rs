@@ -1,7 +1,7 @@
 //! The levels of detail at which a value can be abbreviated.
 //!
-//! A [`Printer`](super::Printer) tries one level after another until its text fits. Request IDs and redundant field
-//! names go first, then the items of collections, and finally nested values and fields.
+//! A [`Printer`](super::Printer) tries one level after another until its text fits. It drops request IDs and redundant
+//! field names first, then the items of collections, and finally nested values and fields.
 
 use super::View;
 
@@ -22,12 +22,13 @@ pub(super) const DETAILS: [DetailLevel; 10] = [
 /// How much of a value is written.
 #[derive(Clone, Copy)]
 pub(super) struct DetailLevel {
-    /// Whether request IDs are written beside other fields.
+    /// Whether to write the request ID in a value that also has other fields.
     pub(super) has_ids: bool,
-    /// Whether a field is named even if it has the name of its type, as in `ballot 1.2`.
+    /// Whether to write a field's name even if it only repeats the name of its type, as in `ballot 1.2` for
+    /// `ballot: Ballot`.
     has_all_names: bool,
-    /// The maximum number of fields per struct. When two values are contrasted, the field in which they differ is
-    /// written in addition.
+    /// The maximum number of fields to write per struct. When a value is compared with another, the field that differs
+    /// is written even if it is beyond this limit.
     pub(super) fields: usize,
     /// The maximum number of items per collection.
     pub(super) items: usize,
@@ -64,7 +65,7 @@ impl DetailLevel {
         Self { depth, ..self }
     }
 
-    /// Returns the level for the contents of a pair of brackets.
+    /// Returns the level of detail for the fields or items inside a value, which allows one less level of nesting.
     pub(super) fn nested(self) -> Self {
         Self {
             depth: self.depth.saturating_sub(1),

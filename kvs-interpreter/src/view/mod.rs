@@ -28,7 +28,7 @@ pub(crate) struct View<'a> {
     pub(crate) layout: &'a Layout,
 }
 
-/// A kind of collection. The items of a map are pairs, and so are those of a set, whose values are `()`.
+/// A kind of collection. A map stores its items as `(key, value)` pairs, and a set as `(key, ())` pairs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Collection {
     List,
@@ -69,7 +69,8 @@ impl<'a> View<'a> {
         }
     }
 
-    /// Recognizes an enum of the library by its first variant, because layouts don't record the names of enums.
+    /// Whether the value's type is the library enum whose first variant is named `first_variant`. Enums are identified
+    /// this way because layouts don't record their names.
     fn is_library_enum(self, first_variant: &str) -> bool {
         let Layout::Enum(variants) = self.layout else {
             return false;

@@ -10,7 +10,7 @@ use kvs_sim::explore::{RandomRun, RandomRuns};
 
 use crate::workbench::{Draft, Exercise};
 
-/// Why a draft can't be compared with a store.
+/// Why a draft (an edited source file) can't be run for comparison with the original store.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DraftError {
     /// The store has no source code that the interpreter can run.
@@ -21,8 +21,8 @@ pub enum DraftError {
     InvalidCode(kvs_interpreter::Error),
 }
 
-/// Compares `draft` with the store of `config` in the random runs with seeds `1..=runs`. Returns the first seed for
-/// which they differ in the number of events or in the clients' operations.
+/// Plays the random runs with seeds `1..=runs` on both the store of `config` and the edited source code in `draft`.
+/// Returns the first seed for which the two differ in the number of events or in the clients' operations.
 ///
 /// # Errors
 ///
@@ -40,7 +40,8 @@ pub fn first_different_run(
     for seed in 1..=runs {
         let mut observer = ();
         let mut run = RandomRun::new(&random_runs, seed, &mut observer);
-        // The store may be broken on purpose. A run that ends in a violation can be compared like any other.
+        // Ignore the verdict. The store may be broken on purpose, and a run that ends in a violation can be compared
+        // like any other.
         let _verdict = run.play_fault_phase();
         let mut recording = run.runner().recording().clone();
         let end = run.runner().now();

@@ -85,11 +85,12 @@ pub fn load_store(path: &str, text: &str, library: &Library) -> Result<Store, Mi
     Ok(library.catalog().get(&file.name))
 }
 
-/// Links only the `zoo` line of a scene.
+/// Loads the store file that the scene's `zoo` line names, and returns the scene's text with the file's unique name in
+/// place of its path.
 ///
-/// If the scene has a hole for the reader to fill in, the file contains the solution, but the scene has to show the
-/// bug. So unless the scene causes that bug by switching a safety rule off, it gets a variant of the store that runs
-/// the hole's starting code.
+/// If the scene asks the reader to fill in some code (a hole), the store's file contains the solution, but the scene
+/// has to show the bug. So the scene is linked to a variant of the store with the exercise's starting code in the hole.
+/// That isn't needed if the scene causes the bug by switching off a safety rule.
 fn link_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<String, Mistake> {
     let Some(reference) = FileReference::store(scene) else {
         return Ok(scene.into());
@@ -98,8 +99,8 @@ fn link_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<Stri
     let store = load_store(reference.path, &file.text, library)?;
     let linked = reference.replace_path(store.name, scene);
 
-    // Parse the scene only if it has a hole, because parsing could wrongly fail here: the HTML element that embeds the
-    // scene may set options that add nodes, and the scene may refer to those nodes.
+    // Avoid parsing the scene unless it has a `hole` line, because a valid scene can fail to parse here. It may refer
+    // to nodes that exist only once the HTML element that embeds it has set its options.
     if !has_keyword("hole", scene) {
         return Ok(linked);
     }
@@ -121,7 +122,8 @@ fn link_store(scene: &str, read: ReadFile<'_>, library: &Library) -> Result<Stri
     Ok(reference.replace_path(&variant.name, scene))
 }
 
-/// Reads the file that an `attack` line of `scene` names, checks that it is a valid scene, and returns its linked text.
+/// Reads the file that an `attack` line of `scene` names, and checks that it is a valid scene. Returns the file's text,
+/// with the path of its store replaced by the store's unique name.
 fn link_attack(
     attack: FileReference<'_>,
     scene: &str,

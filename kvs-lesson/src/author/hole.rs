@@ -1,8 +1,9 @@
 //! The quick checks of a scene's *hole*, a gap in a source file that the reader fills in.
 //!
-//! The author supplies starting code for the hole, and suggestions that are marked as right or wrong. This module
-//! checks that all of them compile. If the file defines a lattice, it also draws the lattice and solves its puzzle.
-//! Whether the suggestions really pass or fail is checked by [`Review::try_suggestions`], which takes much longer.
+//! The author supplies starting code for the hole, and suggested answers that are marked as right or wrong. This module
+//! checks that all of them compile. If the file defines a lattice, the module also draws the lattice and solves its
+//! puzzle. Whether the suggestions really pass or fail is checked by [`Review::try_suggestions`], which takes much
+//! longer.
 
 use std::iter::zip;
 
@@ -15,10 +16,10 @@ use super::{Mistake, Review};
 use crate::workbench::lattice::{Help, LatticeView};
 use crate::workbench::{Draft, Exercise, SourceFile, SourceKind, TaskError, Workbench, WorkerTask, scene_slug};
 
-/// The width and height at which a lattice is drawn, in pixels. The figure is never displayed.
+/// The width and height in pixels for a test drawing of a lattice, which is never displayed.
 const FIGURE_SIZE: (u32, u32) = (640, 380);
 
-/// The source file, with some of the author's code in its hole.
+/// An exercise's source file, with either the starting code or a suggested answer in the part that the reader writes.
 pub(super) struct AuthorDraft {
     pub(super) draft: Draft,
     pub(super) kind: DraftKind,
@@ -34,7 +35,8 @@ pub(super) enum DraftKind {
 }
 
 impl Review {
-    /// Runs the checks of this module. Does nothing if the scene has no code to edit.
+    /// Checks that the exercise's starting code and suggested answers compile. For a lattice, also checks that it can
+    /// be drawn, and that its puzzle, if any, can be won. Does nothing if the scene has no code to edit.
     pub(super) fn check_hole(&self) -> Result<(), Mistake> {
         let Ok(mut workbench) = Workbench::new(&self.scene) else {
             return Ok(());
@@ -48,7 +50,7 @@ impl Review {
             return Err(self.mistake_at("hole", message));
         }
 
-        // Unlike a store's file, a lattice's file isn't type-checked when it is loaded.
+        // Type-check a lattice's original file here. A store's file has already been checked when it was loaded.
         if let SourceKind::Lattice(listing) = source.kind {
             type_check(source, listing.text).map_err(|error| Mistake::in_file(listing.path, error))?;
         }
@@ -65,7 +67,8 @@ impl Review {
         Ok(())
     }
 
-    /// Returns a draft with the starting code, followed by one for each suggestion.
+    /// Returns the exercise's source file with the starting code filled in, followed by a version for each suggested
+    /// answer.
     pub(super) fn drafts(&self, exercise: &Exercise) -> Vec<AuthorDraft> {
         let mut drafts = vec![AuthorDraft {
             draft: exercise.start.clone(),

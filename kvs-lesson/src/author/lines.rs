@@ -5,7 +5,7 @@
 
 use crate::library::BYTE_ORDER_MARK;
 
-/// Begins each line of Rust code in a scene. Unlike a real keyword, it needs no space after it.
+/// The prefix of each line of Rust code in a scene. Unlike a real keyword, it needs no space after it.
 pub(super) const CODE_PREFIX: &str = "|";
 
 /// A line of a scene that begins with a certain keyword.

@@ -15,7 +15,8 @@ use crate::scene::Scene;
 use crate::workbench::{Draft, Exercise, SourceFile};
 
 impl Review {
-    /// Returns a warning if the scene's listing can't be checked, because its source file isn't available here.
+    /// Returns a warning if the code that the scene shows can't be checked, because its source file isn't available to
+    /// this program.
     pub fn unchecked_listing(&self) -> Option<Mistake> {
         let file = &self.scene.header.listing.as_ref()?.file;
         if SourceFile::from_scene(&self.scene).is_some() {
@@ -30,7 +31,8 @@ impl Review {
     }
 }
 
-/// Checks the listing of a scene, if it has one. `text` is the scene's source text.
+/// If the scene shows source code, checks that the functions and lines that it refers to exist. `text` is the scene's
+/// source text.
 pub(super) fn check_listing(scene: &Scene, text: &str) -> Result<(), Mistake> {
     let Some(listing) = &scene.header.listing else {
         return Ok(());
@@ -61,7 +63,8 @@ pub(super) fn check_listing(scene: &Scene, text: &str) -> Result<(), Mistake> {
 /// Whether `code` has an item called `name` that the listing can show.
 fn is_defined(name: &str, listing: &ShownCode, code: &str) -> bool {
     let mut patterns = vec![format!("fn {name}("), format!("fn {name}<")];
-    // A listing with a hole can also show structs, and the hole itself can be marked by an mdBook anchor.
+    // If the listing has a part for the reader to write (a hole), `name` may also be a struct, or the mdBook anchor
+    // that marks the hole.
     if let Some(hole) = &listing.hole {
         patterns.push(format!("struct {name} {{\n"));
         if hole.lines.function == name {
@@ -71,8 +74,8 @@ fn is_defined(name: &str, listing: &ShownCode, code: &str) -> bool {
     patterns.iter().any(|pattern| code.contains(pattern))
 }
 
-/// Checks that the source file has the lines of the hole, the lines of each fold, and the text that each `also` line
-/// replaces.
+/// Checks that the source file contains all code that an exercise refers to: the lines that the reader rewrites
+/// (`hole`), the lines to hide (`fold`), and the text that suggested answers replace (`also`).
 fn check_hole_references(hole: &Hole, scene: &Scene, text: &str) -> Result<(), Mistake> {
     let mut folds = Vec::new();
     if let Some(source) = SourceFile::from_scene(scene) {
@@ -120,7 +123,8 @@ pub(super) fn mistake_in_draft(error: &Error, draft: &Draft, block_start: u32, s
         }
     }
 
-    // The faulty line is not part of the scene, so quote it, and blame the block as a whole.
+    // The error is in a line of the source file that doesn't appear in the scene. Quote that line, and report the error
+    // at the start of the `hole` or `suggestion` block.
     let text = draft.text();
     let code = text
         .lines()

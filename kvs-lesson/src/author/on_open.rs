@@ -1,8 +1,8 @@
 //! The checks that run whenever a scene is opened.
 //!
-//! They catch lines that parse but would be silently ignored, such as a control that the scene's layout has no room
-//! for, or a misspelled message name. If the store comes from an author's file, they also catch errors in its code that
-//! only show up when the scene runs.
+//! These checks catch lines that parse but would be silently ignored, such as a control that the scene's layout has no
+//! room for, or a misspelled message name. If the store comes from an author's file, they also catch errors in its code
+//! that only show up when the scene runs.
 
 use std::iter::zip;
 
@@ -33,7 +33,8 @@ pub fn check_on_open(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(
     Ok(())
 }
 
-/// Rejects lines that the special layout of a lattice, a puzzle or a code listing can't display.
+/// Rejects lines that the scene's layout can't display. A scene with a lattice, a puzzle or a code listing has a
+/// special layout that supports only some kinds of lines.
 fn check_layout(schedule: &Schedule, scene: &Scene, text: &str) -> Result<(), Mistake> {
     if scene.header.lattice.is_some()
         && let Some(line) = schedule.lines.first()
@@ -138,7 +139,7 @@ fn check_hole_is_testable(scene: &Scene, file: &AuthorFile, text: &str) -> Resul
 /// Replays each part of the scene, and reports a panic or a run-time error in the author's code.
 fn check_code_runs(schedule: &Schedule, scene: &Scene, file: &AuthorFile, text: &str) -> Result<(), Mistake> {
     for (part_schedule, part) in zip(schedule.parts(), &scene.parts) {
-        // A part that expects a violation may be showing the panic on purpose.
+        // Skip a part of the scene that expects a violation, because it may be showing a panic on purpose.
         if part_schedule
             .lines
             .iter()

@@ -18,7 +18,8 @@ use crate::playthrough::{GoalChecker, PassageState, SceneAction};
 use crate::scene::Scene;
 
 impl Review {
-    /// Plays the whole scene. This covers everything except the slow searches of [`Self::try_suggestions`].
+    /// Plays the whole scene to check that a reader can finish it and win its tasks. This runs all checks except the
+    /// slow searches of [`Self::try_suggestions`].
     ///
     /// # Errors
     ///
@@ -42,7 +43,8 @@ impl Review {
         let first_line = lines.first().map_or(1, |line| line.number);
         let new_reader = || play_until_task(&self.scene, part_index).map_err(|error| Mistake::new(first_line, error));
 
-        // Create this reader outside of the loop, so that a part without a task is played, too.
+        // Creating a reader plays this part of the scene up to its task. Do that once before the loop, so that the part
+        // is checked even if it has no task.
         let mut idle_reader = new_reader()?;
         for (index, line) in lines.iter().enumerate() {
             let Statement::Task(task) = &line.statement else {
@@ -106,7 +108,8 @@ fn answer_question(reader: &mut SimulatedReader) -> Result<(), PlayError> {
     Ok(())
 }
 
-/// Presses "Show me", and checks that all goals hold together in some frame. Then answers any follow-up question.
+/// Presses "Show me" to play the author's solution, and checks that all of the task's goals hold at once in at least
+/// one frame. Then answers any follow-up question.
 fn check_show_me(mut reader: SimulatedReader, task: &Task) -> Result<(), PlayError> {
     reader.perform(SceneAction::ShowMe)?;
 
@@ -141,7 +144,8 @@ fn expect_no_win(reader: &mut SimulatedReader) -> Result<(), PlayError> {
 fn expect_win(reader: &mut SimulatedReader, task: &Task) -> Result<(), PlayError> {
     let has_won = reader.watch(MAX_WAIT_MS, &mut SimulatedReader::has_won)?;
     if !has_won {
-        // The same solution has worked for "Show me", so blame the slower timing.
+        // The same solution already worked with "Show me", so it must have failed here because the simulated reader
+        // clicks more slowly.
         return Err(PlayError::SolutionIsRace {
             unmet_goal: describe_unmet_goal(task, &reader.player),
         });

@@ -32,7 +32,8 @@ fn win_puzzle(reader: &mut SimulatedReader) -> Result<(), PuzzleError> {
     follow_hints(reader, &puzzle)?;
     let has_won_with_hints = reader.has_won();
 
-    // If both ways fail, report the error in the solution, which is more specific.
+    // Check the author's solution before reporting that the hints failed. If both fail, the solution's error is more
+    // specific.
     reader.perform(SceneAction::Turn(Turn::Reset))?;
     win_with_solution(reader, &puzzle)?;
     if !has_won_with_hints {
@@ -52,7 +53,8 @@ fn follow_hints(reader: &mut SimulatedReader, puzzle: &Puzzle) -> Result<(), Puz
     Ok(())
 }
 
-/// Makes the author's moves. Each must be available to a reader, and only the last one may win.
+/// Plays the moves of the author's solution. Fails if a reader couldn't make one of them, or if the puzzle isn't won at
+/// exactly the last move.
 fn win_with_solution(reader: &mut SimulatedReader, puzzle: &Puzzle) -> Result<(), PuzzleError> {
     // A puzzle with a `finish` line makes the final moves automatically, so the reader leaves them out.
     for (number, wanted) in (1..).zip(puzzle.without_ending(&puzzle.solution)) {

@@ -85,7 +85,8 @@ impl SimulatedReader {
             .map(drop)
     }
 
-    /// Passes on a report from a search that the scene has started. In the playground, a web worker sends these.
+    /// Gives the scene a report from a search that it has started. In the playground, such reports come from a web
+    /// worker.
     pub fn report(&mut self, report: JobReport) {
         self.playthrough.report(report);
     }

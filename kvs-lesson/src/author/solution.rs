@@ -39,7 +39,8 @@ fn follow_next(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, Pl
         Statement::Ask { .. } | Statement::Note { .. } | Statement::Highlight(_) => {}
         Statement::Run(span) => wait_for_span(reader, *span)?,
         Statement::Settle => wait_for_expectation(reader, &Statement::ExpectAgree(true))?,
-        // A request may name the reply that it expects, but it needs a click, so it must not reach the next arm.
+        // A request needs a click. It can also have an expected reply, so match it before the next arm, which would
+        // only wait.
         Statement::Call { .. } => return click_slowly(reader, lines),
         statement if statement.has_expectation() => wait_for_expectation(reader, statement)?,
         _ => return click_slowly(reader, lines),
@@ -74,7 +75,8 @@ fn wait_for_expectation(reader: &mut SimulatedReader, expectation: &Statement) -
     Ok(())
 }
 
-/// Like [`click`], but pauses first. If the click sends a request with an expected reply, also waits for it to finish.
+/// Like [`click`], but pauses first. If the click sends a request that has an expected reply, also waits for that
+/// request to finish.
 fn click_slowly(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, PlayError> {
     reader.wait(CLICK_DELAY_MS)?;
     let lines_done = click(reader, lines)?;
@@ -95,7 +97,8 @@ fn click_slowly(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, P
 fn click(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, PlayError> {
     let scene = reader.scene();
     for (index, button) in scene.header.buttons.iter().enumerate() {
-        // A button with a single request may compute its value from the current state, so `stage_input` handles it.
+        // Skip buttons that send just one request. The value in that request may depend on the current state, so such
+        // buttons are matched in `stage_input` instead.
         let is_single_request = matches!(button.statements[..], [Statement::Call { .. }]);
         if !is_single_request && executes_first_lines(button, lines) {
             reader
@@ -150,7 +153,8 @@ fn find_control_change(scene: &Scene, statement: &Statement) -> Option<SceneActi
     })
 }
 
-/// Returns the input for `statement`, provided that the reader can give it on the stage, the picture of the cluster.
+/// Converts `statement` to an input for the simulation. Fails if the reader has no way to give that input by clicking
+/// on the stage.
 fn stage_input(reader: &SimulatedReader, statement: &Statement) -> Result<Input, PlayError> {
     match statement {
         Statement::Call { client, call, .. } => {

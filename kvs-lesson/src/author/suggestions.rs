@@ -15,14 +15,16 @@ const COMPARED_RUNS: u64 = 2;
 /// How hard [`Review::try_suggestions`] looks for a failure.
 #[derive(Clone, Copy)]
 pub struct SearchEffort<'a> {
-    /// The number of random runs that a right suggestion must pass. Other code gets as many runs as in the playground.
+    /// The number of random runs that a suggestion must pass if the author has marked it as right. Wrong suggestions
+    /// and the starting code get as many runs as in the playground.
     pub runs: u32,
     /// The texts of the book's scenes, whose runs serve as extra test cases for the book's own stores.
     pub scenes: &'a [String],
 }
 
 impl Review {
-    /// Checks that the right suggestions pass, and that the wrong suggestions and a store's starting code fail.
+    /// Tests the suggested answers to the scene's coding exercise. Those marked as right must pass, and those marked as
+    /// wrong must fail. Unless the exercise is about a lattice, its starting code must fail, too.
     pub fn try_suggestions(&self, effort: SearchEffort<'_>) -> Vec<Mistake> {
         let Ok(mut workbench) = Workbench::new(&self.scene) else {
             return Vec::new();
@@ -33,7 +35,8 @@ impl Review {
         }
 
         for AuthorDraft { draft, kind, line } in self.drafts(workbench.exercise()) {
-            // A lattice may start out with correct code, for the reader to play with.
+            // In an exercise about a lattice, the starting code doesn't have to fail. It may be correct code for the
+            // reader to play with.
             if kind == DraftKind::StartingCode && workbench.is_lattice() {
                 continue;
             }

@@ -13,7 +13,8 @@ use crate::lab::setup::TestSetup;
 const RUNS_WITH_CRASHES: u32 = 30;
 const RUNS_WITH_PARTITIONS: u32 = 15;
 
-/// Searches runs of five servers. Crashes are left out, because this test comes before the part that adds persistence.
+/// Configures a search through random runs with five servers. No server crashes, because the reader only adds
+/// persistence in a later part of the lab.
 pub(crate) fn random_partitions(setup: &TestSetup) -> Result<Search, LabFailure> {
     let mut search = setup.with_servers(5).search(RUNS_WITH_PARTITIONS)?;
     search.settings.faults = search.settings.faults.without(&[Fault::Crash]);

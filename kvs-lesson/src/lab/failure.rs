@@ -13,7 +13,8 @@ pub(crate) type ScriptResult = Result<(), LabFailure>;
 pub enum LabFailure {
     /// A run violates an invariant or linearizability, stops making progress, or doesn't do what the script expects.
     Run(Box<Counterexample>),
-    /// There is only an explanation and no run to show, for example because the store lacks a required option.
+    /// The test has failed without a run to show, for example because the store lacks a required option. The string
+    /// explains why.
     Invalid(String),
 }
 

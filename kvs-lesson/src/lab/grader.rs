@@ -99,8 +99,8 @@ impl Lab {
         seed: u32,
         runs: Option<u32>,
     ) -> Result<Option<Summary>, LabFailure> {
-        // `protect` turns a panic in the reader's servers into a failure of the run. It also records their names for
-        // its report of a hang, so it has to see the largest cluster that any test uses.
+        // `protect` turns a panic in the reader's servers into a failure of the run. It also records the servers'
+        // names, which it needs to report a hang, so give it the largest cluster that any test uses.
         let mut config = ClusterConfig {
             servers: SERVERS_MAX,
             ..config.clone()

@@ -31,7 +31,8 @@ pub(crate) const PROGRESS_TIMEOUT: Span = Span::from_secs(20);
 const CLIENTS: u32 = 8;
 /// The limit on the events and inputs in a run. Correct servers need a few thousand.
 const STEPS_MAX: u64 = 50_000;
-/// The time that passes after a manual step. It is far shorter than any reasonable timeout.
+/// The simulated time that passes after a script delivers a message, fires a timer or reboots a server. It is far
+/// shorter than any reasonable timeout.
 const STEP_DURATION: Span = Span::from_us(10);
 /// The name of the violation that is reported if a script's own assertion fails. A replay without the script can't
 /// detect such a violation, so its run can't be shrunk.
@@ -44,12 +45,13 @@ pub(crate) struct TestRun {
     /// The servers that are neither down nor cut off.
     pub(crate) connected: Vec<TestServer>,
     is_manual: bool,
-    /// The number of calls to [`Self::send`], which determines the next client.
+    /// How often [`Self::send`] has been called. The clients take turns, so this determines which one sends the next
+    /// request.
     requests_sent: u32,
 }
 
 impl TestRun {
-    /// Starts a run in automatic mode.
+    /// Starts a run in automatic mode, in which messages arrive and timers fire by themselves.
     pub(crate) fn automatic(setup: &TestSetup) -> Result<Self, LabFailure> {
         let config = setup.build_config(CLIENTS)?;
         let connected = config.server_ids().map(TestServer).collect();
@@ -67,7 +69,7 @@ impl TestRun {
         Ok(run)
     }
 
-    /// Starts a run in manual mode.
+    /// Starts a run in manual mode, in which each message stays in flight until the script delivers or drops it.
     ///
     /// Disk syncs take no time in this run, so a crash loses a write only if the server never waited for it to be
     /// durable.
@@ -130,7 +132,8 @@ impl TestRun {
         self.act(Input::HealAll)
     }
 
-    /// Advances time without changing the mode. In manual mode, timers can expire, but messages stay in flight.
+    /// Advances time by `span`. A run in manual mode stays in that mode, so timers can expire, but no messages are
+    /// delivered.
     pub(crate) fn run_for(&mut self, span: Span) -> ScriptResult {
         let end = self.now() + span;
         while self.runner.has_step_by(end) {
@@ -172,7 +175,7 @@ impl TestRun {
     }
 }
 
-/// Steps for manual mode.
+/// The steps with which a script controls individual messages and timers in manual mode.
 impl TestRun {
     /// Fires a timer early. Fails the test if the timer isn't running.
     pub(crate) fn fire(&mut self, server: TestServer, timer: &str) -> ScriptResult {

@@ -13,8 +13,8 @@ use crate::lab::failure::LabFailure;
 
 /// The size of the largest cluster in any test.
 pub(crate) const SERVERS_MAX: u32 = 5;
-/// A search uses consecutive seeds for its runs. The lab's seed is multiplied by this number, so that grading with
-/// seeds 1 and 2 doesn't repeat the same runs.
+/// The distance between the first seeds of two searches whose lab seeds differ by one. A search uses consecutive seeds
+/// for its runs, so without this gap, grading with seeds 1 and 2 would mostly repeat the same runs.
 const RUNS_PER_SEED: u64 = 10_000;
 /// The option in the Raft skeleton that says after how many executed entries a server takes a snapshot.
 const SNAPSHOT_AFTER: &str = "snapshot-after";
@@ -26,8 +26,8 @@ const RETRY_AFTER: Span = Span::from_ms(400);
 
 /// The cluster configuration and the seed of a test. By default, there are three servers, and clients don't retry.
 ///
-/// The methods set fields of the configuration directly. Setting an option by name could accidentally change an option
-/// of the reader's that has the same name.
+/// The `with_*` methods assign to the configuration's fields instead of setting options by name, because the reader's
+/// store might define its own option with the same name.
 #[derive(Clone)]
 pub(crate) struct TestSetup {
     config: ClusterConfig,

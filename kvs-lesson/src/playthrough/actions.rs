@@ -24,12 +24,13 @@ use crate::work::JobReport;
 /// Something that a reader does with a scene's buttons and controls.
 #[derive(Clone, Debug, PartialEq)]
 pub enum SceneAction {
-    /// Skips to the end of the passage if it is playing. Otherwise, goes to the next game, passage or part.
+    /// Skips to the end of the passage if it is playing. Otherwise, goes on to whatever comes next: an ordering game, a
+    /// passage, or the scene's second run.
     Next,
-    /// Goes back to the first part.
+    /// Goes back to the beginning of the scene's first run.
     Back,
-    /// Restarts the current part. Keeps the settings that the reader has chosen for a task, and the safety rules that
-    /// the reader has switched.
+    /// Restarts the current run. Keeps the settings that the reader has chosen for a task, and the safety rules that
+    /// the reader has switched on or off.
     Again,
     /// Plays the author's solution of the task.
     ShowMe,
@@ -39,7 +40,7 @@ pub enum SceneAction {
     Press(usize),
     /// Experiments with the safety rules of the listing.
     Experiment(ExperimentAction),
-    /// Acts in the puzzle.
+    /// Makes a move in the puzzle, or uses one of its controls, such as undo.
     Turn(Turn),
     /// Makes a move in the ordering game.
     Order(OrderMove),
@@ -114,7 +115,8 @@ impl Playthrough {
     /// Updates the playthrough after other code has changed the player without going through [`Self::apply`]. If the
     /// run now differs from the author's, the change counts as the reader's action, and the reader gets control.
     pub fn sync_with_player(&mut self, changes: Changes, player: &Player) {
-        // Until a question or a task has played, the player still has the recording of the previous passage.
+        // The player is still on the author's run if it has the recording of this passage or of the previous one. It
+        // has the previous one while a question or a task waits for the reader.
         let passages = &self.current_part().passages[self.passage - 1..=self.passage];
         if !changes.recording || passages.iter().any(|passage| passage.recording == *player.recording()) {
             return;
@@ -130,7 +132,7 @@ impl Playthrough {
         self.record_action(changes);
     }
 
-    /// Handles a report from the worker that runs the experiment's search.
+    /// Handles a report from the worker that searches for a failing run with the reader's choice of safety rules.
     pub fn report(&mut self, report: JobReport) {
         if let Some(experiment) = &mut self.experiment {
             experiment.report(report);
@@ -166,7 +168,8 @@ impl Playthrough {
         if let Some(experiment) = &self.experiment
             && experiment.config() != self.scene.config()
         {
-            // Keep the reader's switches. Replaying leaves the player at the end of the run, so rewind it afterward.
+            // Replay with the safety rules as the reader has set them. That leaves the player at the end of the run, so
+            // rewind it afterward.
             let changes = self.replay_with(experiment.config().clone(), player)?;
             let start = self.scene.parts[0].passages[FIRST_PASSAGE].from;
             let rewound = player.apply(Command::Seek(start))?;
@@ -209,7 +212,8 @@ impl Playthrough {
         self.restart(0, FIRST_PASSAGE, player)
     }
 
-    /// Takes a turn in the puzzle. If the puzzle is then won, records who gets the credit.
+    /// Applies `turn` to the puzzle. If the puzzle is then won, records whether the reader's moves or the author's
+    /// solution won it.
     fn take_turn(&mut self, turn: Turn) -> Changes {
         let Some(RunDiagram::Moves(attempt)) = &mut self.puzzle else {
             return Changes::default();
@@ -252,14 +256,15 @@ impl Playthrough {
         config.validate()?;
         attempt.replay_with(&config);
 
-        // The listing may have a switch for the same rule, which must stay in sync.
+        // An on/off option may be a safety rule that also has a switch in the listing. Keep that switch in sync.
         if matches!(value.as_str(), "on" | "off") {
             return self.act_in_experiment(ExperimentAction::Switch(setting.option, value == "on"), player);
         }
         Ok(Changes::PLAYBACK)
     }
 
-    /// Passes an action on to the experiment, and replays the scene if it has switched a rule.
+    /// Passes `action` on to the `RuleExperiment`. If the action switches a safety rule on or off, replays the scene
+    /// with the new configuration.
     fn act_in_experiment(&mut self, action: ExperimentAction, player: &mut Player) -> Result<Changes, CommandError> {
         let Some(experiment) = &mut self.experiment else {
             return Ok(Changes::PLAYBACK);
@@ -281,11 +286,12 @@ impl Playthrough {
             return Ok(Changes::PLAYBACK);
         }
 
-        // Load the author's whole run, and go to its end. `Compose` then replays it with the new configuration.
+        // Load the author's whole run, and go to its end. `Reconfigure` then replays it with the new configuration.
         let restarted = self.restart(0, self.scene.parts[0].last_index(), player)?;
         let ended = self.end_passage(player)?;
 
-        // Counting the change as an action hides the author's notes, which only describe the original options.
+        // The author's notes only apply to the original configuration. If `config` differs from it, setting `has_acted`
+        // hides them.
         self.has_acted = config != *player.config();
         let replayed = player.apply(Command::Reconfigure(Box::new(config)))?;
         player.finish_seek();

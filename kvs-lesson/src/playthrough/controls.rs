@@ -34,7 +34,8 @@ impl Playthrough {
     }
 
     fn slider_position(&self, index: usize, slider: &Slider, player: &Player) -> Option<usize> {
-        // The reader can also set a clock on the stage, to any offset. Show the nearest position.
+        // If this slider sets a clock, show the position nearest to the clock's actual offset. There may be no exact
+        // match, because the reader can also set any offset on the stage.
         if let Some(offset) = slider_clock_offset(slider, player) {
             let distance = |position: usize| {
                 let (number, _) = slider.positions[position];
@@ -103,7 +104,8 @@ fn to_command(statements: &[Statement], player: &Player) -> Result<Command, Comm
             client: *client,
             call: call.clone(),
         })),
-        // The inputs of other statements depend on the state of the run, so it takes a replay to find them.
+        // For anything else, the inputs to apply depend on the state of the run, so `parse_command` has to replay the
+        // run to find them.
         _ => {
             let lines: Vec<String> = statements
                 .iter()

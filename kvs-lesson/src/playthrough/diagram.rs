@@ -100,7 +100,7 @@ impl RunDiagram {
         }
     }
 
-    /// Returns how many steps belong to the puzzle's setup.
+    /// Returns the number of steps that lead to the puzzle's starting position.
     pub fn setup_len(&self) -> usize {
         self.attempt().map_or(0, Attempt::setup_len)
     }
@@ -123,7 +123,7 @@ impl RunDiagram {
             if let Some(hint) = attempt.hint() {
                 return describe_hint(hint);
             }
-            // The author's captions already explain the setup.
+            // Show no status while the author's captions are explaining the puzzle's starting position.
             if attempt.caption().is_some() {
                 return String::new();
             }
@@ -156,7 +156,7 @@ impl RunDiagram {
         }
     }
 
-    /// Returns the run's culprit, but only while all steps are shown.
+    /// Returns the step in which the run went wrong, or `None` unless the diagram is showing the run to its end.
     fn revealed_culprit(&self) -> Option<Culprit> {
         if self.shown_len() != self.captions().len() {
             return None;
@@ -189,7 +189,8 @@ impl RunDiagram {
         }
     }
 
-    /// Names the moves after `step` in which a disabled rule would have acted, leaving out the setup.
+    /// Returns the names, such as "move 3", of the moves after `step` in which a disabled safety rule would have made a
+    /// difference. Moves that set up the puzzle are left out.
     fn mistakes_after(&self, step: usize) -> Vec<String> {
         let Some(attempt) = self.attempt() else {
             return Vec::new();
@@ -202,7 +203,8 @@ impl RunDiagram {
             .collect()
     }
 
-    /// Returns a name such as "move 3". The numbering starts after the setup.
+    /// Returns a name for `step`, such as "move 3". The moves that set up the puzzle aren't counted, and are all called
+    /// "the setup".
     fn step_name(&self, step: usize) -> String {
         let Some(index) = step.checked_sub(self.setup_len()) else {
             return "the setup".into();

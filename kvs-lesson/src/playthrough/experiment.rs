@@ -21,7 +21,7 @@ pub enum ExperimentAction {
     Switch(&'static str, bool),
     /// Starts a search for a failing run, with the current switches.
     Search,
-    /// Acts in the diagram of the failing run.
+    /// Makes a move or goes to another step in the diagram of the failing run.
     Turn(Turn),
 }
 
@@ -55,7 +55,8 @@ pub struct RuleExperiment {
 }
 
 impl RuleExperiment {
-    /// Returns `None` if the scene has no listing, or if the listing has a hole for the reader's own code.
+    /// Creates an experiment for a scene with a read-only listing. Returns `None` if the scene has no listing, or if
+    /// the reader writes code in it.
     pub(super) fn new(scene: &Rc<Scene>) -> Option<Self> {
         let listing = scene.header.listing.as_ref()?;
         if listing.hole.is_some() {
@@ -121,7 +122,8 @@ impl RuleExperiment {
         Ok(())
     }
 
-    /// Switches a rule and cancels the search. A failure that is made of moves is replayed; any other is discarded.
+    /// Switches a rule on or off, and cancels the search. If a failing run has been found, replays its moves with the
+    /// new setting. A failing run that can't be expressed as moves is discarded.
     fn switch(&mut self, rule: &str, is_on: bool) -> Result<(), OptionError> {
         self.config = with_rule(&self.config, rule, is_on)?;
         self.job = None;

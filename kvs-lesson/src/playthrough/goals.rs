@@ -37,7 +37,8 @@ impl Playthrough {
             return Changes::default();
         };
 
-        // The check below may revoke an earlier success. Remember it, so that the result isn't worded as a failure.
+        // If the task was already completed, the check below may find that its goals no longer hold. Remember the
+        // earlier success, so that the explanation doesn't sound as if the reader had failed.
         self.was_won |= self.success.is_some();
         self.must_recheck_goals = false;
 
@@ -100,7 +101,8 @@ impl GoalChecker {
             return Some(goal);
         }
 
-        // `RunState::check` doesn't judge guarantees. They take longest to check, so they come last.
+        // Check the goals that are about guarantees, which `RunState::check` skips. They come last because they take
+        // longest.
         goals.iter().find(|goal| match goal {
             Statement::ExpectVerdict { guarantee, holds } => self.verdict(*guarantee, player) != Some(*holds),
             _ => false,

@@ -16,7 +16,8 @@ impl Playthrough {
         self.is_task_open() && !self.has_acted && is_at_start && !player.is_playing()
     }
 
-    /// Whether the reader hasn't acted on the task yet, although the author's solution has acted by this time.
+    /// Whether the reader has let the run reach the time of the first input in the author's solution without doing
+    /// anything.
     pub fn needs_action_first(&self, player: &Player) -> bool {
         if !self.is_task_open() || self.has_acted {
             return false;
@@ -25,7 +26,8 @@ impl Playthrough {
         first_input.is_some_and(|(moment, _)| moment.time <= player.now())
     }
 
-    /// Whether this part still has an unanswered question. If so, explaining an anomaly could give the answer away.
+    /// Whether the current run has a question that the reader has yet to answer. If so, explaining an anomaly could
+    /// give the answer away.
     pub fn has_unanswered_question(&self) -> bool {
         let part = self.current_part();
         let has_answered = self.chosen_answer.is_some();
@@ -53,7 +55,8 @@ impl Playthrough {
         shows_author_run && is_solved && self.active_game.is_none() && !self.has_unanswered_question()
     }
 
-    /// Whether the reader has yet to draw a partition: the author's solution splits the cluster, but no link is cut.
+    /// Whether the reader still needs to partition the network: the author's solution to the open task does so, but no
+    /// link is currently cut.
     pub fn awaits_partition(&self, player: &Player) -> bool {
         if !self.is_task_open() || player.world().cuts().next().is_some() {
             return false;

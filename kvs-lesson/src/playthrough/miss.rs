@@ -25,7 +25,7 @@ pub(super) fn explain(goal: &Statement, task_start: Time, was_won: bool, player:
     })
 }
 
-/// The two halves of an explanation.
+/// How a run falls short of a goal: what happened, and what should have happened.
 struct Shortfall {
     /// What happened, as a sentence without its period.
     fact: String,
@@ -103,7 +103,7 @@ fn last_request_shortfall(
     })
 }
 
-/// Says that a guarantee that the reader is supposed to break still holds.
+/// Returns a sentence that says that `guarantee` still holds, for a task in which the reader has to break it.
 fn describe_unbroken(guarantee: Guarantee) -> String {
     match guarantee {
         Guarantee::Linearizability => "No answer is wrong so far: a single copy could have given them all".into(),

@@ -49,7 +49,7 @@ use crate::scene::{Passage, PassageText, Scene, ScenePart};
 /// A reader's progress through a scene.
 pub struct Playthrough {
     scene: Rc<Scene>,
-    /// The index of the current part in the scene.
+    /// Which of the scene's runs is current, as an index into `Scene::parts`.
     part: usize,
     /// The index of the current passage in its part. Never 0, because passage 0 only sets the run up, and isn't shown.
     passage: usize,
@@ -75,7 +75,8 @@ pub struct Playthrough {
     /// The moves with which the reader last won the puzzle.
     attack: Vec<Move>,
     active_game: Option<ActiveGame>,
-    /// The puzzle that is shown in place of the stage. The player then stays at the end of the author's run.
+    /// The puzzle that is shown in place of the stage, if any. A puzzle has its own run, so the `Player` just stays
+    /// paused at the end of the author's run.
     puzzle: Option<RunDiagram>,
 }
 
@@ -90,7 +91,7 @@ pub enum PassageState {
     Waiting,
     /// The reader controls the run, and has a task.
     ReadersTurn,
-    /// A part without a task is over, and the reader is free to play with the run.
+    /// The author's run has ended, and there is no task. The reader is free to experiment with the cluster.
     End,
 }
 
@@ -184,7 +185,7 @@ impl Playthrough {
         self.experiment.as_ref()
     }
 
-    /// The moves with which the reader last won the puzzle, not including the setup.
+    /// The moves with which the reader last won the puzzle, from its starting position on.
     pub fn attack(&self) -> &[Move] {
         &self.attack
     }
@@ -206,7 +207,7 @@ impl Playthrough {
         self.puzzle.as_ref()
     }
 
-    /// Whether the current part has a task.
+    /// Whether the current run of the scene ends with a task for the reader.
     pub fn has_task(&self) -> bool {
         self.current_part().task().is_some()
     }
@@ -220,7 +221,7 @@ impl Playthrough {
         }
     }
 
-    /// Whether the reader has reached the end of the last part, with no task left open.
+    /// Whether the reader has reached the end of the scene, with no task left open.
     pub fn is_finished(&self) -> bool {
         !self.has_next() && (self.state == PassageState::End || self.success.is_some())
     }

@@ -70,7 +70,8 @@ impl Playthrough {
             .iter()
             .any(|button| matches!(button.statements[..], [Statement::Call { .. }]));
 
-        // The reader drives these figures with the controls below them, and needs the stage only if it has buttons.
+        // The reader operates these figures with the controls below them, so the stage is only needed if there are
+        // request buttons on it.
         if matches!(figure, Figure::Lanes | Figure::Load | Figure::Ring) && !has_stage_buttons {
             return true;
         }
@@ -86,8 +87,8 @@ impl Playthrough {
             return false;
         }
 
-        // Any other figure is in front from the start. But the space-time diagram only sums up the messages that cross
-        // the stage, so it comes forward once the run has ended.
+        // In all remaining cases, prefer the figure. The exception is the space-time diagram: it only sums up the
+        // messages on the stage, so it comes to the front once the run has ended.
         figure != Figure::Time || self.state == PassageState::End
     }
 }

@@ -28,7 +28,8 @@ impl Playthrough {
         self.restart(0, FIRST_PASSAGE, player)
     }
 
-    /// Jumps to the end of the author's run of this part. Does nothing in a puzzle, or if the reader has taken over.
+    /// Jumps to the end of the author's current run. Does nothing in a puzzle, or if the reader has taken control of
+    /// the run.
     pub fn skip_to_end(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
         let has_untouched_task = self.has_task() && !self.has_acted && self.success.is_none();
         let has_reader_taken_over = !self.is_locked() && !has_untouched_task;
@@ -40,7 +41,8 @@ impl Playthrough {
         Ok(changes.and(self.end_passage(player)?))
     }
 
-    /// Restarts the current part at its last passage and plays it. If the part has a task, this shows the solution.
+    /// Jumps to the last passage of the current run and plays it. If that passage is a task, this shows the author's
+    /// solution.
     pub(super) fn play_last_passage(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
         let changes = self.restart(self.part, self.current_part().last_index(), player)?;
         Ok(changes.and(self.play_passage(player)?))
@@ -77,7 +79,8 @@ impl Playthrough {
             PassageText::Task(_) => PassageState::ReadersTurn,
         };
 
-        // This passage's own recording contains the answer or the solution, so use that of the previous passage.
+        // Load the previous passage's recording. The recording of this passage would give away the answer to its
+        // question or the solution to its task.
         let recording = &self.current_part().passages[index - 1].recording;
         let mut changes = pause_at(recording, self.current_passage().from, player)?;
         if self.state == PassageState::ReadersTurn {
@@ -146,7 +149,8 @@ fn pause_at(recording: &Recording, at: Time, player: &mut Player) -> Result<Chan
     Ok(changes.and(player.apply(Command::Pause)?))
 }
 
-/// Lets time run at the start of a task, unless something is under way that the reader may want to prevent.
+/// Starts playback if the cluster is quiet, and pauses otherwise. This is for the start of a task, where the reader may
+/// want to prevent something that is under way.
 pub(super) fn play_if_quiet(player: &mut Player) -> Result<Changes, CommandError> {
     player.apply(if player.is_quiet() {
         Command::Play

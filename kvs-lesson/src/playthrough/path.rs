@@ -8,7 +8,8 @@ use kvs_draw::player::Player;
 use super::Playthrough;
 
 impl Playthrough {
-    /// Follows the author's latest request, unless it was sent before the current passage.
+    /// Makes the stage show the path of the author's latest request, unless that request was sent before the current
+    /// passage.
     pub(super) fn follow_author(&self, player: &mut Player) {
         let path = player.follow_last_call(player.now());
         if path.is_some_and(|path| path.called < self.current_passage().from) {
@@ -17,12 +18,12 @@ impl Playthrough {
     }
 }
 
-/// Returns the index of the step that is shown, or `None` if the player isn't following a request.
+/// Returns the index of the step that the stage shows on a request's path, or `None` if it isn't showing a path.
 pub(super) fn current_step(player: &Player) -> Option<usize> {
     player.followed().map(|followed| followed.step_index)
 }
 
-/// Whether the player follows a request that still has steps to show.
+/// Whether the stage is showing the path of a request, and hasn't reached the end of that path yet.
 pub(super) fn has_steps_left(player: &Player) -> bool {
     player.followed().is_some_and(|followed| followed.step().is_some())
 }

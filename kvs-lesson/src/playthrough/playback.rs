@@ -13,7 +13,8 @@ use crate::scene::Passage;
 
 /// With reduced motion, how much simulated time [`Playthrough::jump`] waits for something to happen.
 const JUMP_WAIT: Span = Span::from_secs(1);
-/// The most instants that one jump simulates. A run under load is never quiet, so the jump might otherwise not end.
+/// The maximum number of points in time that `Playthrough::jump` steps through while it waits for the run to become
+/// quiet. A run under load never does.
 const JUMP_INSTANTS_MAX: u32 = 2_000;
 
 impl Playthrough {
@@ -41,7 +42,7 @@ impl Playthrough {
             self.play_frame(elapsed_ms, reduces_motion, player, has_time)?
         };
 
-        // Each step of a followed request has its own caption.
+        // When the stage shows the path of a request, each step has its own caption, so a new step needs a redraw.
         if path::current_step(player) != step_before {
             changes = changes.and(Changes::PLAYBACK);
         }
@@ -75,7 +76,7 @@ impl Playthrough {
         }
     }
 
-    /// Returns the speed that the scene's `speed` line sets for the reader's turn.
+    /// Returns the playback speed to use while the reader controls the run, if the scene sets one with a `speed` line.
     fn fixed_speed(&self) -> Option<Speed> {
         Speed::all().find(|speed| speed.label().strip_suffix('×') == self.scene.header.speed)
     }

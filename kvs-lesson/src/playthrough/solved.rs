@@ -8,8 +8,8 @@ use crate::scene::{PassageText, Question};
 impl Playthrough {
     /// Returns who has solved the scene, or `None` if no solution is currently shown.
     ///
-    /// If the scene has ordering games, the last game counts. Otherwise, its task or puzzle counts, and in a scene
-    /// without either, the last question.
+    /// A scene with ordering games is solved by solving the last game. Any other scene is solved by completing its task
+    /// or puzzle or, if it has neither, by answering its last question.
     pub fn solved_by(&self) -> Option<Success> {
         if !self.scene.games.is_empty() {
             self.last_game_solved_by()

@@ -11,7 +11,7 @@ use crate::scene::{FIRST_PASSAGE, PassageText, Question, Scene};
 pub struct TextAbove<'a> {
     /// Whether the reader has reached the scene's second run, which shows a fix or an alternative ending.
     pub is_second_part: bool,
-    /// Whether the second part shows an alternative ending rather than a fix.
+    /// Whether the scene's second run shows an alternative ending rather than a fix.
     pub is_other_ending: bool,
     /// The caption of the current passage. A question or a task keeps the caption of the passage before it.
     pub caption: Option<&'a str>,
@@ -104,7 +104,7 @@ pub fn reserved_texts_below(scene: &Scene) -> Vec<TextBelow<'_>> {
     texts
 }
 
-/// Returns all passages except the setup of each part.
+/// Returns the passages that the reader sees. That excludes passage 0 of each run, which only sets the run up.
 fn visible_passages(scene: &Scene) -> Vec<PassageId> {
     let mut ids = Vec::new();
     for (part_index, part) in scene.parts.iter().enumerate() {

@@ -23,13 +23,14 @@ const MOVES_MAX: usize = 200;
 /// Something that a reader does in a puzzle: making a move, or using one of the controls around the picture.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Turn {
-    /// Goes on to the next caption of the setup, to the task, or to the next move of the ending.
+    /// Goes on to the next introductory caption, or to the task after the last one. Once the reader has won, shows the
+    /// next of the final moves that the puzzle makes automatically.
     Next,
     /// Makes a move at the moment that is shown, discarding any later moves.
     Move(MoveInput),
     /// Delivers a message, and then the reply to it.
     Exchange(MessageName),
-    /// Takes back this many of the reader's moves before the moment that is shown.
+    /// Takes back this many of the reader's moves, counting back from the moment that is shown.
     Undo(usize),
     /// Takes back all of the reader's moves.
     Reset,
@@ -39,7 +40,7 @@ pub enum Turn {
     ShowMe,
     /// Replaces the reader's moves with moves that were saved during an earlier visit.
     Restore(Vec<Move>),
-    /// Shows the moment after this many moves, counting the setup.
+    /// Shows the run after this many moves, including the moves that lead to the starting position.
     Show(usize),
 }
 
@@ -51,37 +52,38 @@ pub struct Attempt {
     moves: Vec<Move>,
     /// The whole run, played with the current configuration.
     play: Play,
-    /// How many moves of `play` belong to the setup.
+    /// How many moves of `play` lead to the puzzle's starting position.
     setup_len: usize,
-    /// The index in `play` of the ending's first move, or the length of `play` if it has no ending.
+    /// The index in `play` at which the reader's moves end. Any later moves are the *ending*, which the puzzle plays
+    /// automatically to complete a win.
     ending_start: usize,
-    /// Whether the ending is being shown, move by move.
+    /// Whether the reader is stepping through the automatic moves that complete a win.
     is_ending: bool,
     story: Story,
     is_won: bool,
     /// The prefix of `play` that is shown.
     shown: Play,
-    /// How many captions of the setup the reader has moved past.
+    /// How many of the puzzle's introductory captions the reader has moved past.
     captions_read: usize,
     hint: Option<Hint>,
-    /// Where the store went wrong when these moves last won. It is kept when the configuration changes, so that the
-    /// reader can see what a fixed store does at the same point.
+    /// The move in which the store went wrong, the last time that `moves` won the puzzle. It is kept when the
+    /// configuration changes, so that the reader can see what a fixed store does in the same move.
     culprit_move: Option<CulpritMove>,
 }
 
 /// The move in which the store goes wrong.
 #[derive(Clone)]
 struct CulpritMove {
-    /// Identifies the move. `culprit` also has its index, but that shifts if a replay leaves out impossible moves.
+    /// The ID of the move. Unlike the index in `culprit`, it stays the same if a replay leaves out impossible moves.
     move_id: u32,
     culprit: Culprit,
 }
 
 impl Attempt {
-    /// Begins a puzzle at the first caption of its setup.
+    /// Starts an attempt at `puzzle`, showing the first of the captions that explain its starting position.
     pub fn new(puzzle: Rc<Puzzle>) -> Self {
         let play = puzzle.start(&puzzle.config);
-        // Start with an empty run, to which `replay` adds the setup.
+        // Start with an empty run. `replay` then adds the moves that lead to the starting position.
         let mut attempt = Self {
             story: Story::from_moves(&play, 0),
             shown: play.clone(),
@@ -112,7 +114,8 @@ impl Attempt {
         &self.puzzle
     }
 
-    /// Returns the whole run: the setup, the reader's moves, and the ending if there is one.
+    /// Returns the whole run: the moves that lead to the starting position, the reader's moves, and any automatic moves
+    /// that complete a win.
     pub fn play(&self) -> &Play {
         &self.play
     }
@@ -122,7 +125,7 @@ impl Attempt {
         &self.shown
     }
 
-    /// Returns the number of moves in the setup.
+    /// Returns the number of moves that lead to the starting position.
     pub fn setup_len(&self) -> usize {
         self.setup_len
     }
@@ -132,7 +135,8 @@ impl Attempt {
         self.ending_start - self.setup_len
     }
 
-    /// Whether the ending is being shown, move by move. [`Turn::Next`] shows the next one.
+    /// Whether the reader is stepping through the automatic moves that complete a win. If so, [`Turn::Next`] shows the
+    /// next move.
     pub fn is_ending(&self) -> bool {
         self.is_ending
     }
@@ -202,7 +206,7 @@ impl Attempt {
         }
     }
 
-    /// Returns the messages that wait at the moment that is shown, oldest first.
+    /// Returns the messages that are waiting to be delivered at the moment that is shown, oldest first.
     pub fn inbox(&self) -> Vec<WaitingMessage> {
         if self.can_move() || self.caption().is_some() {
             self.puzzle.inbox(&self.shown)
@@ -227,7 +231,7 @@ impl Attempt {
         self.replay(config);
     }
 
-    /// Takes a turn. Does nothing if it isn't possible now.
+    /// Carries out the reader's `turn`, such as a move or an undo. Does nothing if that isn't currently possible.
     pub fn take(&mut self, turn: Turn) {
         let shown = self.shown.moves().len();
         match turn {
@@ -278,7 +282,8 @@ impl Attempt {
         was_made.then_some(next)
     }
 
-    /// Makes `next` the reader's run. If it wins, starts to show the ending.
+    /// Replaces the reader's moves with those of `next`. If they win, lets the reader step through any automatic moves
+    /// that follow.
     fn adopt(&mut self, next: &Play) {
         self.replace_moves(next.moves().skip(self.setup_len).cloned().collect());
         if self.is_won {
@@ -312,8 +317,9 @@ impl Attempt {
     fn build_story(&self) -> Story {
         let story = Story::from_moves(&self.play, self.setup_len);
 
-        // A story only checks the guarantees that the store claims. If the reader has won by breaking another
-        // guarantee, the story finds no culprit unless it is told that the run fails.
+        // `Story::from_moves` only checks the guarantees that the store claims. If the reader has won by breaking some
+        // other guarantee, it sees no failure and blames no step. In that case, rebuild the story with an explicit time
+        // of failure.
         let goals = &self.puzzle.task.goals;
         let breaks_guarantee = self.is_won
             && goals
@@ -343,7 +349,8 @@ impl Attempt {
         self.show(count);
     }
 
-    /// Shows the moment after `count` moves. During the setup, goes no further than the current caption.
+    /// Shows the run after `count` moves. While an introductory caption is displayed, shows no more moves than that
+    /// caption covers.
     fn show(&mut self, mut count: usize) {
         if let Some(caption) = self.puzzle.captions.get(self.captions_read) {
             count = count.min(caption.end);

@@ -63,7 +63,8 @@ impl Turn {
 
     /// Returns the turn for one of the [buttons](Self::BUTTONS), given its attribute and that attribute's value.
     ///
-    /// The `data-more` button has no turn. It only makes the board show the next page of a node's inbox.
+    /// The `data-more` button only makes `board` show the next page of a node's inbox, so for that button the result is
+    /// `None`.
     pub fn press(board: &mut Board, attribute: &str, index: usize) -> Option<Self> {
         let Controls { inbox, offers, .. } = board.controls()?;
         match attribute {

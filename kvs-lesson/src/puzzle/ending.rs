@@ -10,11 +10,13 @@ use kvs_sim::moves::{Move, MoveInput, Play};
 use super::Puzzle;
 use super::offers::button_offer;
 
-/// Limits the length of an ending, because servers may keep answering each other forever.
+/// The most deliveries that a puzzle makes automatically to complete a win. Without a limit, servers could keep
+/// answering each other forever.
 const ENDING_MOVES_MAX: usize = 20;
 
 impl Puzzle {
-    /// Returns `play` followed by the ending. Returns `None` if the ending doesn't win, or if `play` has already won.
+    /// Tries to complete a win for the reader by sending the request on the puzzle's `finish` line, and returns the
+    /// extended run. Returns `None` if that doesn't win, or if `play` has already won.
     ///
     /// Only messages that result from the final request are delivered, so the attack itself is left to the reader.
     pub(super) fn with_ending(&self, play: &Play) -> Option<Play> {
@@ -48,7 +50,8 @@ impl Puzzle {
         self.is_won(play) || self.with_ending(play).is_some()
     }
 
-    /// Cuts a solution off at the point where the ending takes over.
+    /// Returns `moves` up to the point from which the puzzle can complete the win automatically, with the request on
+    /// its `finish` line.
     pub fn without_ending<'a>(&self, moves: &'a [Move]) -> &'a [Move] {
         if self.header.finish.is_none() {
             return moves;

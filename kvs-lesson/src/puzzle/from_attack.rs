@@ -56,7 +56,7 @@ fn allowed_moves(attack: &Play, scene_moves: &[AllowedMove]) -> Vec<AllowedMove>
             .filter_map(|allowed| allowed.timer.as_ref())
             .find(|button| button.name == *timer)
             .map_or_else(|| timer.to_lowercase(), |button| button.label.clone());
-        // An empty list stands for all servers.
+        // If a server's timer fired, allow that timer on all servers, which is what an empty list means.
         let nodes = if attack.runner().config().is_server(*node) {
             Vec::new()
         } else {

@@ -67,7 +67,7 @@ impl Puzzle {
         None
     }
 
-    /// Drops each move without which `plan` still wins.
+    /// Removes the moves that `plan` doesn't need in order to win.
     fn shorten(&self, position: &Play, mut plan: Vec<MoveInput>) -> Vec<MoveInput> {
         let mut index = 0;
         while index < plan.len() {

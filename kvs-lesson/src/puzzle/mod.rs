@@ -42,7 +42,7 @@ pub struct Puzzle {
     seed: u64,
 }
 
-/// A caption that explains some moves of a puzzle's setup.
+/// A caption that explains some of the moves that lead to a puzzle's starting position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetupCaption {
     /// The text of the author's `say` line.
@@ -121,7 +121,8 @@ impl Puzzle {
         Ok(Some(puzzle))
     }
 
-    /// Starts a run of this puzzle with the given configuration. The setup has not been played yet.
+    /// Starts an empty run of this puzzle with the given configuration. To reach the starting position, the caller must
+    /// still make the moves in `setup`.
     pub fn start(&self, config: &ClusterConfig) -> Play {
         Play::new(config, self.seed, self.header.network.clone())
     }
@@ -153,10 +154,11 @@ impl Puzzle {
     }
 }
 
-/// Makes the next move of the author's run in `play`. Returns `None` if there is no such move, or if it is impossible.
+/// Finds the next move in the author's run, and makes the same move in `play`. Returns `None` if there is no next move,
+/// or if it is impossible in `play`.
 fn copy_next_move<'a>(author: &Runner, play: &'a mut Play) -> Option<&'a Move> {
-    // Each move advances the clock a little, so the time of `play` identifies the author's next move. The first input
-    // at that time is the move itself, and any others are its automatic consequences.
+    // Each move advances the clock a little, so the author's next move is the one made at the current time of `play`.
+    // If there are several inputs at that time, the first is the move, and the others are its automatic consequences.
     let (_, input) = author
         .inputs()
         .iter()

@@ -98,7 +98,8 @@ impl Puzzle {
 
     /// Returns the available move that best matches `wanted`, which comes from another run.
     ///
-    /// An exact match is preferred. Failing that, a message may differ in its content, and a request in its server.
+    /// An exact match is preferred. Failing that, this accepts a message of the same kind on the same link, or the same
+    /// request sent to a different server.
     pub(super) fn closest_move(&self, wanted: &MoveInput, play: &Play) -> Option<MoveInput> {
         if let MoveInput::Message(Fate::Deliver, wanted) = wanted {
             let best = self
@@ -151,7 +152,8 @@ fn node_offer(allowed: &AllowedMove, node: NodeId, play: &Play) -> Option<Offer>
     })
 }
 
-/// Returns the offer for one of the author's buttons, or `None` if the button can't be pressed in this position.
+/// Converts a button from the scene's header into a move that the reader can choose. Returns `None` if the button can't
+/// be pressed in this position.
 pub(super) fn button_offer(button: &SceneButton, play: &Play) -> Option<Offer> {
     match &button.statements[..] {
         [Statement::Call { client, call, .. }] => {

@@ -29,8 +29,8 @@ pub use still::{Moments, Still, StillKind, UnknownStillKind};
 use crate::library::Library;
 use crate::puzzle::Puzzle;
 
-/// If all requests use the same key, the stage leaves it out of its labels, unless it has at most this many bytes. A
-/// label such as `x=1` is short anyway, and `1` alone would say little.
+/// Keys of at most this many bytes always appear in the stage's labels. A longer key is left out if all requests use
+/// it, but a label such as `x=1` is short anyway, and `1` alone would say little.
 const SHORT_KEY_LEN: usize = 2;
 
 /// Everything about a scene that doesn't depend on the reader.
@@ -40,13 +40,15 @@ pub struct Scene {
     pub header: SceneHeader,
     /// The key that all requests use, if there is only one. The stage can then leave it out of its labels.
     key: Option<Key>,
-    /// The author's runs. There is always a first part. A second part shows a fix or an alternative ending.
+    /// The author's runs, of which there are one or two. The second shows a fix or an alternative ending.
     pub parts: Vec<ScenePart>,
-    /// The games in which the reader puts the operations of the first part in order, each in its initial state.
+    /// The initial state of each ordering game. In such a game, the reader puts the client operations of the first run
+    /// in order.
     pub games: Vec<OrderGame>,
     /// The puzzle, which is shown in place of the stage.
     pub puzzle: Option<Rc<Puzzle>>,
-    /// The requests of the scene's clients. A failure that a search finds is retold with these familiar requests.
+    /// The requests that clients send in this scene. If a search finds a failing run, that run is rewritten to use
+    /// these requests, which the reader already knows.
     pub requests: Vec<(NodeId, KVSOperation)>,
     /// The schedule as text, if the reader edits code in this scene. It is sent to workers along with that code.
     pub text: Option<String>,
@@ -55,7 +57,7 @@ pub struct Scene {
 }
 
 impl Scene {
-    /// Builds a scene by running each part of a schedule.
+    /// Builds a scene by simulating each of the runs that `schedule` describes.
     ///
     /// # Errors
     ///
@@ -96,7 +98,7 @@ impl Scene {
             .map_or(self.parts[0].config(), |puzzle| &puzzle.config)
     }
 
-    /// Returns the recording of the first part, and the time at which it ends.
+    /// Returns the recording of the author's first run, and the time at which that run ends.
     pub fn first_run(&self) -> (&Recording, Time) {
         let last = self.parts[0].last();
         (&last.recording, last.to)
@@ -156,15 +158,15 @@ impl Scene {
         }
     }
 
-    /// Whether the second part is an alternative ending rather than a fix, that is, whether its configuration is the
-    /// same.
+    /// Whether the scene has a second run that shows an alternative ending. Unlike a fix, an alternative ending has the
+    /// same configuration as the first run.
     pub fn has_other_ending(&self) -> bool {
         self.parts
             .get(1)
             .is_some_and(|part| part.config() == self.parts[0].config())
     }
 
-    /// Whether any part has a task.
+    /// Whether the scene has a task for the reader in any of its runs.
     pub fn has_task(&self) -> bool {
         self.parts.iter().any(|part| part.task().is_some())
     }
@@ -210,7 +212,8 @@ fn latest_notes(cues: &mut dyn Iterator<Item = &Cue>) -> Vec<(NodeId, String)> {
     notes
 }
 
-/// Returns each operation that the scene's buttons or the first part's lines request, with the first client to do so.
+/// Returns the distinct operations that are requested by the scene's buttons or in its first run. Each comes with the
+/// first client that requests it.
 fn distinct_requests(schedule: &Schedule) -> Vec<(NodeId, KVSOperation)> {
     let author_statements = schedule.lines.iter().map(|line| &line.statement);
     let mut requests: Vec<(NodeId, KVSOperation)> = Vec::new();

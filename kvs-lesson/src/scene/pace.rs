@@ -13,15 +13,16 @@ use kvs_sim::Replay;
 use kvs_sim::schedule::ScheduleOutcome;
 use kvs_sim::world::Observer;
 
-/// How many times slower than real time the events that matter are shown.
+/// The slow-motion factor around notable events, such as an input or a reply to a client.
 const SLOWDOWN: f64 = 20.0;
-/// The run plays slowly for this long (simulated time) after each event that matters, and before a server's data
-/// changes. That is the longest time that a message takes on a usual link.
+/// How much simulated time plays in slow motion after each notable event, and before a server's data changes. This is
+/// the longest that a message takes on a typical link.
 const FLIGHT_TIME: Span = Span::from_ms(60);
 /// The most events that are replayed to find dropped messages and changes of data. A longer run slows down only for its
 /// inputs and its replies to clients.
 const EVENTS_MAX: u32 = 20_000;
-/// The longest real time that a segment takes. This is just enough for [`FLIGHT_TIME`] at the full [`SLOWDOWN`].
+/// The most real time spent on one segment, a stretch of the run that plays at constant speed. This is just enough to
+/// play [`FLIGHT_TIME`] at the full [`SLOWDOWN`].
 const SEGMENT_MAX_MS: f64 = 1_200.0;
 /// A passage takes at most this long (real time).
 const PASSAGE_MAX_MS: f64 = 9_000.0;
@@ -31,7 +32,7 @@ const FRAME_MAX_MS: f64 = 250.0;
 /// The playback speeds of one run.
 #[derive(Debug, PartialEq)]
 pub struct Pace {
-    /// The times at which one segment ends and the next begins, in order.
+    /// The times at which the playback speed can change, in order. They divide the run into segments.
     boundaries: Vec<Time>,
 }
 

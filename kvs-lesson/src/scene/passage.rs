@@ -53,7 +53,8 @@ pub struct Passage {
 /// The text of a passage.
 #[derive(Debug, PartialEq)]
 pub enum PassageText {
-    /// The passage is the setup, or the schedule has no texts at all.
+    /// No text. This is the case for the hidden passage that sets up the run, and in a schedule without captions,
+    /// questions or tasks.
     None,
     /// A caption.
     Say(String),
@@ -101,7 +102,7 @@ pub enum CueEffect {
 }
 
 impl ScenePart {
-    /// Runs one part of a schedule, and starts a new passage at each text.
+    /// Simulates one of a scene's runs, and starts a new passage at each caption, question or task.
     pub(super) fn new(schedule: &Schedule, header: &SceneHeader) -> Result<Self, LineError> {
         let mut builder = PartBuilder::new(schedule, header);
         let mut after_line = |statement: &Statement, runner: &Runner| builder.add(statement, runner);
@@ -194,7 +195,8 @@ impl<'a> PartBuilder<'a> {
     fn finish(mut self, outcome: &ScheduleOutcome) -> ScenePart {
         self.current.recording.clone_from(&outcome.recording);
         if self.finished.is_empty() {
-            // The schedule has no texts. Give it an empty setup, and show everything from the first input on.
+            // The schedule has no captions, questions or tasks, so the whole run is in passage 0, which is never shown.
+            // Insert an empty passage before it, and show everything from the first input on.
             self.finished.push(Passage::empty_setup(self.schedule));
             let first_input = outcome.recording.inputs().first();
             self.current.from = first_input.map_or(Time::ZERO, |(moment, _)| moment.time);

@@ -18,7 +18,8 @@ use kvs_process::time::Time;
 use super::{CueEffect, FIRST_PASSAGE, Passage, PassageText, Scene, ScenePart};
 use crate::puzzle::{Attempt, Turn};
 
-/// The minimum width of a panel in a strip, in pixels. A row holds as many panels as fit.
+/// The minimum width of a panel, in pixels, when several moments are laid out like a comic strip. A row holds as many
+/// panels as fit.
 const PANEL_WIDTH_MIN: f64 = 340.0;
 /// The distance between panels, in pixels.
 const GAP: f64 = 16.0;
@@ -31,7 +32,7 @@ const PATH_STILL: Still<'static> = Still {
 /// The text that stands in for the pictures of a scene about a lattice.
 const LATTICE_NOTICE: &str = "This lattice is computed from its code, so only the playground can draw it.";
 
-/// The stage or a figure.
+/// The kind of picture to draw in a `Still`: the stage or a figure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StillKind {
     /// The clients, servers and messages.
@@ -51,7 +52,7 @@ impl FromStr for StillKind {
     fn from_str(name: &str) -> Result<Self, Self::Err> {
         match Figure::named(name) {
             Some(figure) => Ok(Self::Figure(figure)),
-            // The HTML attribute `figure` calls the stage `network`.
+            // Also accept `network`, which is the name for the stage in the HTML attribute `figure`.
             None if name == "stage" || name == "network" => Ok(Self::Stage),
             None => Err(UnknownStillKind),
         }
@@ -75,21 +76,22 @@ pub enum Moments {
     End,
     /// The given simulated time.
     At(Time),
-    /// The end of each passage, below its text. The passages of an alternative ending come last.
+    /// One panel for the end of each passage, captioned with that passage's text. If the scene has an alternative
+    /// ending, its passages come last.
     Steps,
-    /// Chooses automatically: [`Steps`](Self::Steps) if there are several passages and no picture shows the run's
-    /// history, and otherwise [`End`](Self::End). A puzzle is always shown solved.
+    /// Chooses automatically. This acts like [`Steps`](Self::Steps) if the scene has several passages and each picture
+    /// shows only a single moment. Otherwise, and for a puzzle, it acts like [`End`](Self::End).
     Story,
 }
 
 /// The content and the size of a still picture.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Still<'a> {
-    /// The pictures of a moment, from top to bottom.
+    /// The pictures to draw for each moment, from top to bottom.
     pub pictures: &'a [StillKind],
     /// The width of the file, in pixels.
     pub width: f64,
-    /// The height of each picture, in pixels. A figure with many rows exceeds it.
+    /// The height of each picture, in pixels. A figure with many rows can be taller.
     pub height: f64,
 }
 
@@ -119,7 +121,7 @@ impl<'a> Still<'a> {
         }
     }
 
-    /// Draws the given moments of one of a scene's parts as an SVG file.
+    /// Draws the given moments of `part`, which is one of the scene's runs, as an SVG file.
     pub fn draw_scene(&self, scene: &Scene, part: &ScenePart, moments: Moments) -> String {
         let title = scene.header.title.as_deref();
         let mut panel = StillPanel::new(self.width);
@@ -165,7 +167,7 @@ impl<'a> Still<'a> {
         self.render(scene.header.title.as_deref(), panels, columns)
     }
 
-    /// Draws one row of a strip. `width` is the width of each panel.
+    /// Draws one row of captioned panels, one for each of `passages`. `width` is the width of each panel.
     fn draw_row(&self, scene: &Scene, passages: &[&Passage], width: f64) -> Vec<StillPanel> {
         let mut panels: Vec<_> = passages
             .iter()
@@ -189,8 +191,8 @@ impl<'a> Still<'a> {
         self.render_single(None, panel)
     }
 
-    /// Draws the whole path of the request that a player follows as an SVG file, with a sentence for each step. Returns
-    /// `None` if the player isn't following a request.
+    /// Draws the whole path of the request that `player` is showing step by step, as an SVG file with a sentence for
+    /// each step. Returns `None` if `player` isn't showing a request's path.
     pub fn draw_request_path(player: &Player, options: &StageOptions) -> Option<String> {
         let path = player.followed()?.path;
         // The caller's player may be anywhere along the path, so follow the same request to its end in a new player.
@@ -267,7 +269,8 @@ impl<'a> Still<'a> {
         text
     }
 
-    /// Adds the pictures for the time `at`, which lies in the last of `passages`. Earlier passages only provide notes.
+    /// Adds the pictures of the time `at` to `panel`. That time must lie in the last of `passages`; the earlier ones
+    /// are only needed for the author's notes.
     fn add_moment(&self, panel: &mut StillPanel, scene: &Scene, passages: &[Passage], at: Time) {
         let passage = &passages[passages.len() - 1];
         let mut player = Player::at(passage.recording.clone(), at);
@@ -289,7 +292,8 @@ impl<'a> Still<'a> {
         self.add_pictures(panel, &player, &options, &notes, board.as_ref());
     }
 
-    /// Adds each picture of the player's current moment. A puzzle's `board` replaces the figure that it is played on.
+    /// Draws each of `self.pictures` at the player's current moment, and adds it to `panel`. In a puzzle, `board` is
+    /// drawn in place of the figure of the same kind.
     fn add_pictures(
         &self,
         panel: &mut StillPanel,

@@ -17,7 +17,8 @@ const INTERPRETED_BATCH_SIZE: u32 = 1;
 /// Hands out the jobs of a search.
 pub struct Dispatcher {
     search: SearchJob,
-    /// The state of the search. `None` once it has been sent to a worker for the verdict.
+    /// The state of the search. `None` once the runs are done, and the state has been sent to a worker in a
+    /// `Job::Conclude`.
     driver: Option<Driver>,
 }
 
@@ -31,8 +32,8 @@ impl Dispatcher {
         })
     }
 
-    /// Takes over the search of a standalone file, which a worker has
-    /// [begun](crate::workbench::WorkerTask::BeginFileTest).
+    /// Creates a dispatcher for the search that tests a reader's standalone file. `driver` comes from the worker that
+    /// has [set the search up](crate::workbench::WorkerTask::BeginFileTest).
     pub fn for_file(code: Submission, lab: Option<LabTest>, driver: Driver) -> Self {
         Self {
             search: SearchJob {

@@ -43,12 +43,14 @@ pub struct FoundRun {
     pub steps: Vec<FoundStep>,
     /// The step that causes the failure, if it is known.
     pub culprit: Option<Culprit>,
-    /// The same failure as a few moves, if it can be reduced to moves.
+    /// A short sequence of moves, such as message deliveries and reboots, that reproduces the failure, if one was
+    /// found.
     pub attack: Option<Box<FoundAttack>>,
 }
 
 impl FoundRun {
-    /// Describes a shrunk run. Where possible, it is rewritten to use a scene's `requests`, which the reader knows.
+    /// Builds the report for a failing run that has been shrunk. Where possible, the run is rewritten to use
+    /// `requests`, which the reader knows from the scene.
     pub(super) fn new(shrunk: &Counterexample, requests: &[(NodeId, KVSOperation)], runs: u32) -> Self {
         let counterexample = with_readable_data(shrunk, requests);
         let attack = reduce(&counterexample).map(|attack| with_scene_requests(attack, requests));
@@ -99,7 +101,7 @@ impl FoundRun {
         };
 
         let mut start = Time::from_us(violated_at.as_us().saturating_sub(LEAD_TIME.as_us()));
-        // The replay pauses at every anomaly, so skip the earlier ones.
+        // Playback pauses at every anomaly, so don't start before any anomaly that precedes the reported one.
         if let Some(previous) = earlier.last() {
             start = start.max(previous.at);
         }

@@ -64,7 +64,7 @@ pub enum JobReport {
     },
     /// The search has found a violation, and shrunk it to this run.
     Found(FoundRun),
-    /// The progress or the result of work on a reader's code.
+    /// The progress or the result of checking, testing or drawing a reader's code.
     Workbench(TaskReply),
     /// The search has found no violation. Holds the number of runs, and a description of what they have tested.
     NoViolation(u32, String),

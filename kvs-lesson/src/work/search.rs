@@ -40,8 +40,8 @@ pub struct SearchJob {
     pub excluded_faults: Vec<Fault>,
     /// The requests of the scene's clients, if any. Where possible, a failing run is rewritten to use them.
     pub scene_requests: Vec<(NodeId, KVSOperation)>,
-    /// A reader's code, which the servers run in place of the compiled store. A standalone file defines its own search,
-    /// so the fields above are ignored for it.
+    /// A reader's code, which the servers run in place of the compiled store. If the code is a standalone file, that
+    /// file determines the search, and all other fields except `lab` are ignored.
     pub code: Option<Submission>,
     /// A lab's test to run on a standalone file, instead of the file's default search.
     pub lab: Option<LabTest>,

@@ -49,7 +49,7 @@ impl TestState {
 
 /// The text in the editor, and the workers' results for it.
 pub struct Bench {
-    /// The schedule of the scene that has the hole. `None` for a standalone file.
+    /// The schedule text of the scene for which the reader is writing code. `None` for a standalone file.
     scene: Option<String>,
     pub(super) chapter: Chapter,
     draft: Draft,
@@ -121,7 +121,8 @@ impl Bench {
         self.test.as_ref().is_some_and(|test| test.code.draft != self.draft)
     }
 
-    /// Returns the first error in the text, or the line at which it has panicked.
+    /// Returns the first error in the reader's code. A panic in the last test counts, unless the code has been edited
+    /// since.
     pub fn error(&self) -> Option<Error> {
         self.check_error.as_ref().or_else(|| self.test_error()).cloned()
     }
@@ -236,7 +237,8 @@ impl Bench {
         })
     }
 
-    /// Stores a worker's reply. Checks and figures of a text that has since been edited are ignored.
+    /// Stores a worker's reply. A `Checked` or `Viewed` reply is ignored if the reader has edited the code since it was
+    /// requested.
     pub fn receive(&mut self, reply: TaskReply) {
         match reply {
             TaskReply::Checked(text, error) if text == self.draft.text() => self.check_error = error,
@@ -267,7 +269,8 @@ impl Bench {
             }
         }
         if self.scene.is_some() {
-            // The lattice figure can't show a simulated run, so such a failure switches to the debugger.
+            // A `Fails` verdict holds a run of the full simulator, which the lattice figure can't show, so switch to
+            // the debugger in that case.
             self.shows_figure = !matches!(verdict, TestVerdict::Fails(_));
         }
         test.verdict = Some(verdict);
@@ -278,9 +281,10 @@ impl Bench {
     }
 }
 
-/// Adjusts values that were recorded for the text `old` to the edited text `new`.
+/// Updates the line numbers of the values that the debugger shows beside the code, after the code has changed from
+/// `old` to `new`.
 ///
-/// Everything from the first to the last changed line loses its values. The values further down move with their lines.
+/// Values from the first to the last changed line are removed. Those further down move with their lines.
 fn follow_edit(values: &mut Vec<LineValues>, old: &str, new: &str) {
     let old_len = line_number(old.lines().count());
     let new_len = line_number(new.lines().count());

@@ -21,14 +21,16 @@ use super::failure::{FailingRun, is_from_interpreter};
 use super::steps::RecordedStep;
 use super::{Chapter, Rule, Tester};
 
-/// Testing whether a step has caused a failure costs a replay. So only this many steps are tested before the time of
-/// the failure, and as many again at that very time.
+/// The most steps to test as the cause of a failure, since each test costs a replay. The limit applies separately to
+/// the steps before the time of the failure, and to the steps at that time.
 const SUSPECTS_MAX: usize = 8;
-/// How many steps of a stall are compared to find the one that repeats.
+/// If the store stops answering requests, at most this many wrong steps are examined to find the mistake that keeps
+/// repeating.
 const STALL_SAMPLE_MAX: usize = 40;
 
 impl FailingRun {
-    /// If the mistake is in one of the reader's rules other than the open one, returns a tester with that rule open.
+    /// Checks whether the failure is caused by a rule that the reader has written, other than the one in the editor. If
+    /// so, returns a tester for that rule.
     pub(super) fn blame_other_rule(&self, tester: &Tester) -> Option<Tester> {
         let Chapter { rules, open, .. } = &tester.chapter;
         let open_rule_first = (*open..rules.len()).chain(0..*open);
@@ -37,7 +39,8 @@ impl FailingRun {
             return None;
         }
 
-        // Prefer a rule that causes the failure by itself. If it takes several, pick one without which the run passes.
+        // Prefer a rule whose code causes the failure even if the book's answers are used for all others. Failing that,
+        // pick a rule for which using the book's answer makes the run pass.
         let is_sufficient = |index: usize| self.fails_with_answers(tester, &|rule| *rule == rules[index]) == Some(true);
         let is_necessary = |index: usize| self.fails_with_answers(tester, &|rule| *rule != rules[index]) == Some(false);
         let culprit = suspects
@@ -71,8 +74,8 @@ impl FailingRun {
             return Some(index);
         }
         if tester.scene.is_none() {
-            // With no answer to compare with, the best guess is the last step before the check failed. In a stall,
-            // even that step means nothing.
+            // A standalone file has no reference answer to compare with, so the best guess is the last step before the
+            // check failed. If the store has merely stopped answering, don't blame any step.
             return if self.is_stall() {
                 None
             } else {
@@ -100,7 +103,8 @@ impl FailingRun {
             .or(suspects.first().copied())
     }
 
-    /// Returns one of the `suspects`, which are indexes into `steps`, whose correction prevents the failure.
+    /// Finds a step that causes the failure, meaning that the run passes if the book's answer handles that step.
+    /// `suspects` and the result are indexes into `steps`.
     ///
     /// The search goes backward in time: if the failure takes several wrong steps, such as two proposers picking the
     /// same ballot, the last one does the damage. But steps at the very time of the failure are tried last, because a
@@ -119,7 +123,8 @@ impl FailingRun {
     }
 }
 
-/// Returns the first of the `suspects`, which are indexes into `steps`, that shows the most frequent difference.
+/// Finds the way in which the reader's code most often differs from the book's answer, and returns the first step with
+/// that difference. `suspects` and the result are indexes into `steps`.
 fn most_repeated(suspects: &[usize], steps: &[RecordedStep], names: &Names) -> Option<usize> {
     let differences: Vec<_> = suspects
         .iter()

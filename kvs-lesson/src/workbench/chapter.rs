@@ -12,7 +12,8 @@ use super::Answer;
 use super::link::slug;
 use crate::scene::Scene;
 
-/// The rules of a program, as seen from one scene. A scene that isn't part of such a chapter uses the empty default.
+/// The protocol rules that a reader writes over the course of a chapter, one per scene. It is empty for a scene whose
+/// exercise stands alone.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Chapter {
     /// The rules, sorted by number.
@@ -23,7 +24,7 @@ pub struct Chapter {
     pub own: Option<usize>,
 }
 
-/// A rule that a reader can write.
+/// A rule of a protocol, which the reader implements in one of a chapter's scenes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rule {
     /// The rule's number in the chapter's text.
@@ -89,7 +90,7 @@ impl Chapter {
         self.rules.get(self.open)
     }
 
-    /// Whether the open rule belongs to a scene other than the current one.
+    /// Whether the rule in the editor is taught by a scene other than the current one.
     pub fn is_revisiting(&self) -> bool {
         !self.rules.is_empty() && self.own != Some(self.open)
     }

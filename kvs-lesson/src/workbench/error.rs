@@ -51,7 +51,7 @@ pub enum ExerciseError {
     /// The file has neither a function nor an `// ANCHOR` with this name.
     #[error("the file has no `fn {0}`")]
     UnknownFunction(String),
-    /// The end of the function with this name can't be found from its indentation.
+    /// The body of the named function can't be located, because it isn't laid out and indented as rustfmt would do it.
     #[error("the body of `{0}` must be on lines of its own, and indented, as rustfmt writes it")]
     UnformattedFunction(String),
     /// The line at which an excerpt should start or end doesn't exist.
@@ -106,7 +106,7 @@ pub enum TaskError {
     /// The run to draw uses a store that this worker doesn't have.
     #[error("the store of this run is unknown")]
     UnknownStore,
-    /// The interpreter doesn't have the source of the store with this name.
+    /// The named store can't be edited, because the interpreter doesn't have its source code.
     #[error("the file of the store {0} can't be edited")]
     StoreNotEditable(String),
     /// A search was requested for a lab test that only plays a script.

@@ -34,7 +34,8 @@ pub(super) fn find_excerpt(excerpt: &Excerpt, file: &str) -> Result<Range<usize>
     Ok(byte_offset(start)..byte_offset(end.max(start)))
 }
 
-/// Returns the indexes of the lines inside the first function called `name`. Falls back to an anchor with that name.
+/// Returns the indexes of the lines inside the first function called `name`. If there is no such function, uses the
+/// lines inside the mdBook anchor with that name.
 fn find_body(name: &str, lines: &[&str]) -> Result<Range<usize>, ExerciseError> {
     let patterns = [format!("fn {name}("), format!("fn {name}<")];
     let signature = lines

@@ -59,7 +59,7 @@ impl Draft {
         first..first + line_breaks(&self.code) + 1
     }
 
-    /// Replaces the hole's lines in `file` with the starting code, and leaves the rest unchanged.
+    /// Creates a draft from `file` by replacing the lines of `hole` with the exercise's starting code.
     pub(crate) fn from_hole(hole: &Hole, file: &str) -> Result<Self, ExerciseError> {
         let Range { start, end } = find_excerpt(&hole.lines, file)?;
         let code = indented(&hole.code, indent_of(&file[start..]));
@@ -110,7 +110,7 @@ pub struct Exercise {
     pub start: Draft,
     /// The parts of the file that the editor collapses, as pairs of the code and the label to show instead.
     pub folds: Vec<(String, String)>,
-    /// The lines of each rule of the chapter, with its heading.
+    /// The source code of each of the chapter's rules, including the comment that introduces it.
     rules: Vec<String>,
     /// The index of the suggestion that is the book's answer.
     pub solution: usize,
@@ -124,8 +124,8 @@ impl Exercise {
         Self::in_chapter(scene, &Chapter::default())
     }
 
-    /// Prepares the hole of the chapter's open rule, and fills the other holes with their answers. If the chapter is
-    /// empty, prepares the scene's own hole.
+    /// Prepares the exercise for the rule that `chapter` has open in the editor. The holes of the other rules are
+    /// filled with the reader's or the book's answers. If `chapter` has no rules, prepares the scene's own exercise.
     pub(super) fn in_chapter(scene: &Scene, chapter: &Chapter) -> Result<Self, ExerciseError> {
         if scene.text.as_ref().is_some_and(|text| text.len() > SCENE_BYTES_MAX) {
             return Err(ExerciseError::SceneTooLong(SCENE_BYTES_MAX));
@@ -257,7 +257,7 @@ impl Exercise {
             if hunk.lines().iter().any(|line| matches!(line, Line::Insert(_))) {
                 own.push(start + PATCH_CONTEXT_LINES..end - PATCH_CONTEXT_LINES);
             } else {
-                // A deletion leaves no line of its own, so the context lines represent it.
+                // This hunk only deletes lines, so count the unchanged lines around the deletion as the reader's.
                 own.push(start..end);
             }
         }

@@ -20,7 +20,8 @@ use crate::words::sentence;
 /// When a run is repeated with other code, it continues this long past the original failure. The other code may be
 /// slower, for example because it waits for the disk, and a failure that merely comes later must still count.
 const GRACE_PERIOD: Span = Span::from_ms(500);
-/// How many lines of a report go into a headline. In the report of a stall, the remaining lines are statistics.
+/// How many lines of a failure report go into its headline. If the store has stopped answering, the report's remaining
+/// lines are only statistics.
 const HEADLINE_LINES: usize = 2;
 
 /// A run in which the reader's code violates a property, or differs from the book's answer.
@@ -45,7 +46,7 @@ impl FailingRun {
         }
     }
 
-    /// Checks all invariants and guarantees on a run of moves. Returns `None` if they hold.
+    /// Checks all invariants and guarantees on `play`, and returns it as a failing run if it violates one.
     pub(super) fn check(play: Play) -> Option<Self> {
         let checks_invariants = true;
         let counterexample = first_violation(play.runner().recording(), play.runner().now(), checks_invariants)?;
@@ -61,7 +62,7 @@ impl FailingRun {
         self.counterexample.violation.property == Property::Progress
     }
 
-    /// Returns when the first unanswered request was sent, or `None` if the run is not a stall.
+    /// If the failure is that the store has stopped answering, returns when the first unanswered request was sent.
     pub(super) fn stall_start(&self) -> Option<Time> {
         let Counterexample { evidence, at, .. } = &self.counterexample;
         self.is_stall()

@@ -34,11 +34,11 @@ impl LabTest {
 }
 
 impl Tester {
-    /// Begins a lab's test, or the default search if `test` is `None`. Returns the result of a script, or the initial
-    /// state of a search.
+    /// Starts a lab's test, or the default random search if `test` is `None`. A scripted test runs right away, and its
+    /// result is returned. A search is only set up, and its initial state is returned.
     pub(super) fn begin_file_test(&self, test: Option<&LabTest>) -> Result<TaskReply, TaskError> {
         match self.play_or_prepare(test) {
-            // A script that has passed is reported like a single scene.
+            // There is no `TestPhase` for scripted tests, so report the success as if one scene had passed.
             Ok(None) => Ok(TaskReply::Passed(TestPhase::Scenes, 1)),
             Ok(Some(search)) => {
                 let driver = search.start().map_err(TaskError::untestable)?;

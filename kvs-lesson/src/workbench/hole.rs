@@ -82,7 +82,8 @@ impl Tester {
             return self.compare_random_runs(&strict, reply);
         };
 
-        // The difference may be harmless, so report it only if no real failure turns up.
+        // The reader's code has acted differently from the book's answer. That may be harmless, so report it only if no
+        // real failure turns up.
         if let Some(stall) = self.find_simple_stall() {
             let requests = scene_requests(own_scene, &stall.recording.config);
             return Ok(FailingRun::timed(with_readable_data(&stall, &requests)).verdict(self));
@@ -93,8 +94,8 @@ impl Tester {
 
     /// Repeats the run of the reader's own scene, and then those of the other scenes, until one fails.
     ///
-    /// `strict` is the reader's code, set up to report its first difference as a violation. If a run has no violation
-    /// with `strict`, it has neither a difference nor a failure, so a single replay is enough for most runs.
+    /// `strict` is the reader's code, set up so that acting differently from the book's answer also counts as a
+    /// violation. A run that passes with `strict` needs no further checks, so most runs are only replayed once.
     fn repeat_scenes(&self, own_scene: &Rc<Scene>, schedules: &[String], strict: &Program) -> ScenesOutcome {
         let mut scenes = Vec::new();
         let mut difference = None;
@@ -117,11 +118,12 @@ impl Tester {
         ScenesOutcome::Passed { scenes, difference }
     }
 
-    /// Returns the scenes that the hole names as attacks, followed by the book's other scenes of the same store. They
-    /// are built lazily, because building a scene simulates it.
+    /// Returns the other scenes on which to test the reader's code: first those that the author lists in the hole's
+    /// `attacks`, then the book's scenes of the same store. They are built lazily, because building a scene simulates
+    /// it.
     fn other_scenes(&self, own_scene: &Scene, schedules: &[String]) -> impl Iterator<Item = Scene> {
         let catalog = self.library.catalog();
-        // Errors can be ignored here, because the attacks were checked when their files were loaded.
+        // Parse errors can be ignored here, because these files were checked when they were loaded.
         let attacks = own_scene
             .header
             .hole()
@@ -139,14 +141,16 @@ impl Tester {
     /// Repeats `run` with the reader's code, and returns the failure if that code is to blame for one.
     fn failure_in(&self, run: &SceneRun<'_>) -> Option<FailingRun> {
         let failure = run.find_violation(Some(&self.programs.as_ref()?.reader))?;
-        // Some of the book's scenes use options under which even correct code fails, so those don't count. The scenes
-        // for an author's own store always count, because the author has picked them as tests.
+        // Some of the book's scenes use options under which even correct code fails, so ignore the failure if the run
+        // also fails without the reader's code. For an author's own store, every failure counts, because the author has
+        // picked its scenes as tests.
         let is_author_store = self.library.file(self.config.name()).is_some();
         let is_fair = is_author_store || run.find_violation(None).is_none();
         is_fair.then_some(failure)
     }
 
-    /// Checks whether a fresh cluster of any size stalls, which often happens if the code rejects too many messages.
+    /// Looks for a cluster size at which a freshly started cluster doesn't answer requests. That often happens if the
+    /// reader's code rejects too many messages.
     fn find_simple_stall(&self) -> Option<Counterexample> {
         let resized = self
             .sizes
@@ -164,7 +168,8 @@ impl Tester {
             return Some(stall);
         }
 
-        // If the store needs more than a majority, `stall_after` restarts the servers that it can't do without.
+        // Crash all but a majority of the servers. If the store needs more than a majority, `stall_after` restarts the
+        // ones that it needs.
         let majority = config.servers as usize / 2 + 1;
         for server in config.server_ids().skip(majority) {
             recording.record(Moment::default(), Input::Crash(server));
@@ -172,7 +177,8 @@ impl Tester {
         stall_after(&recording, &mut Tally::default())
     }
 
-    /// Makes random runs until the budget is spent. `strict` is a program that fails at the first difference.
+    /// Compares the reader's code with the book's answer in random runs, until the `RANDOM_WORK` budget is spent.
+    /// `strict` is the reader's code, set up to fail as soon as the two act differently.
     fn compare_random_runs(
         &self,
         strict: &Program,
@@ -181,7 +187,8 @@ impl Tester {
         let mut search = self.default_search();
         self.install(&mut search);
         search.settings.config = strict.install(&search.settings.config);
-        // A difference during the liveness check would go unnoticed, so skip that check.
+        // Skip the liveness check. If the code acted differently from the book's answer during that check, it would go
+        // unnoticed.
         search.settings.checks_progress = false;
 
         let mut driver = search.start().map_err(TaskError::untestable)?;

@@ -59,8 +59,8 @@ pub(crate) use self::tester::Tester;
 use crate::library::Library;
 use crate::scene::Scene;
 
-/// Returns a cluster whose three servers and clients are named like those of a standalone file. It provides the names
-/// without loading the reader's code.
+/// Returns a configuration whose three servers and three clients have the same names as when a standalone file runs.
+/// This lets callers look up those names without loading the reader's code.
 pub fn naming_config() -> ClusterConfig {
     ClusterConfig {
         servers: 3,
@@ -78,7 +78,7 @@ pub enum TextOrigin {
     Suggestion(usize),
     /// The reader has asked for the book's answer.
     Book,
-    /// The book's answer stands in for a rule that the reader has skipped. It isn't shown.
+    /// The reader has skipped this rule, so the book's answer is used without being shown.
     Skipped,
     /// A shared link.
     Link,
@@ -108,8 +108,8 @@ impl Workbench {
         Self::in_chapter(scene, Chapter::default())
     }
 
-    /// Opens the hole of the chapter's open rule, with the reader's saved answer if there is one. Tests use the runs of
-    /// `scene`, even if the rule belongs to another scene.
+    /// Opens the exercise for the rule `chapter.open`, with the reader's saved answer if there is one. Tests use the
+    /// runs of `scene`, even if another scene teaches that rule.
     pub fn in_chapter(scene: &Scene, chapter: Chapter) -> Result<Self, ExerciseError> {
         let exercise = Exercise::in_chapter(scene, &chapter)?;
         let schedule = scene.text.clone().unwrap_or_default();
@@ -147,7 +147,8 @@ impl Workbench {
         &self.library
     }
 
-    /// The rules that share this file, with the reader's saved answers. Empty if the scene has a file to itself.
+    /// The protocol rules that the reader writes in this file over several scenes, with the saved answers. Empty if the
+    /// exercise isn't part of such a series.
     pub fn chapter(&self) -> &Chapter {
         &self.bench.chapter
     }
@@ -157,11 +158,11 @@ impl Workbench {
         self.exercise.answer(self.draft())
     }
 
-    /// Returns the answer to save for the open rule if the text in the editor passes its test.
+    /// Returns the answer to save for the rule in the editor, once the code has passed its test. `None` stands for the
+    /// book's answer.
     ///
-    /// Typed code is always saved. In the rule's own scene, trying a suggestion or the book's answer doesn't overwrite
-    /// an answer that the reader typed. While the reader revisits a rule from another scene, either one replaces it.
-    /// `None` stands for the book's answer.
+    /// Code that the reader has typed is always saved. A suggestion or the book's answer only replaces typed code if
+    /// the reader is revisiting the rule from another scene.
     pub fn answer_to_keep(&self) -> Option<Answer> {
         let saved = &self.chapter().open_rule()?.answer;
         let is_revisiting = self.chapter().is_revisiting();
@@ -180,21 +181,21 @@ impl Workbench {
         }
     }
 
-    /// Whether the text in the editor is the saved answer of the open rule.
+    /// Whether the text in the editor matches the answer that was saved for this rule.
     pub fn is_kept(&self) -> bool {
         self.chapter()
             .open_rule()
             .is_some_and(|rule| rule.answer == Some(self.answer()))
     }
 
-    /// Saves an answer for the open rule, and returns the previous answer.
+    /// Saves an answer for the rule in the editor, and returns the previous answer.
     pub fn keep(&mut self, answer: Option<Answer>) -> Option<Answer> {
         let Chapter { rules, open, .. } = &mut self.bench.chapter;
         mem::replace(&mut rules.get_mut(*open)?.answer, answer)
     }
 
-    /// Returns the index of the rule that the last test blames, if the reader wrote that rule and it isn't the open
-    /// one.
+    /// If the last test blames a rule that the reader has written, other than the one in the editor, returns that
+    /// rule's index.
     pub fn blamed_rule(&self) -> Option<usize> {
         let test = self.test()?;
         let index = match test.verdict.as_ref()? {

@@ -20,8 +20,8 @@ use super::{TaskError, Tester};
 
 /// A run, with the positions of the debugger's steps in it.
 ///
-/// It holds the parts of a [`Recording`] instead of the recording itself, because that would refer to the reader's
-/// store, which only workers may load.
+/// It holds the fields of a [`Recording`] separately. An actual `Recording` would refer to the reader's store, which
+/// only workers may load.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DebuggedRun {
     pub(super) config: EncodedConfig,
@@ -31,7 +31,8 @@ pub struct DebuggedRun {
     pub(super) until: Time,
     /// The time of each move, if the run consists of the moves of a puzzle.
     pub(super) move_times: Option<Vec<Time>>,
-    /// Whether the clients' messages also wait for a move, instead of arriving automatically.
+    /// Whether messages to and from clients have to be delivered by a move, like those between servers, instead of
+    /// arriving automatically.
     pub(super) holds_clients: bool,
     /// Where each step of the debugger is in the run.
     pub(super) positions: Vec<StepPosition>,

@@ -21,14 +21,16 @@ use super::failure::FailingRun;
 use super::steps::{RecordedStep, StepPosition, record_steps};
 use super::{DebuggedRun, TestVerdict, Tester};
 
-/// If the story of a timed run has more steps than this, the debugger skips ahead to shortly before the mistake.
+/// If the story of a run has more steps than this, the debugger skips ahead to shortly before the reader's mistake.
+/// This doesn't apply to a run of puzzle moves.
 const SHORT_STORY_MAX: usize = 20;
-/// How many recorded steps of a timed run are shown on each side of the mistake.
+/// How many steps of the reader's code the debugger shows before and after the faulty step, unless `FULL_RUN_STEPS_MAX`
+/// applies.
 const NEIGHBORS_MAX: usize = 12;
-/// How many recorded steps are shown on each side of the mistake if the run should appear in full. That applies to runs
-/// of moves, and to short runs of a standalone file.
+/// Replaces `NEIGHBORS_MAX` for the runs that the debugger should show in full: runs of puzzle moves, and short runs of
+/// a standalone file.
 const FULL_RUN_STEPS_MAX: usize = 100;
-/// How much time is shown around the mistake, and around a request that gets no answer.
+/// How much simulated time the debugger shows around the reader's mistake, and around a request that gets no answer.
 const CONTEXT: Span = Span::from_ms(500);
 
 /// A run of the reader's code as plain data, so that the main thread can show it without running the code.
@@ -56,7 +58,7 @@ pub struct TracedStep {
     pub when: String,
     /// The event, in a sentence or two.
     pub caption: String,
-    /// The name of the server, if the reader's lines have run.
+    /// The name of the server that ran the reader's code in this step, if any did.
     pub server: Option<String>,
     /// The values to show beside the lines that have run.
     pub values: Vec<LineValues>,
@@ -177,9 +179,9 @@ impl<'a> RunTracer<'a> {
 
     /// Returns the part of the run to show.
     ///
-    /// This is usually the whole run. If the store has stopped answering, the run is cut off soon after the first
-    /// unanswered request, or after the mistake if that comes later. The beginning is skipped only if a comparison with
-    /// the book's answer has located the mistake.
+    /// This is usually the whole run. If the store has stopped answering, the range ends soon after the first
+    /// unanswered request, or after the reader's mistake if that comes later. The start of the run is only ever left
+    /// out if the book's answer is available to locate the mistake.
     fn window(&self) -> RangeInclusive<Time> {
         let end = self.failure.counterexample.at;
         let stall_start = self.failure.stall_start();
@@ -198,7 +200,8 @@ impl<'a> RunTracer<'a> {
         }
     }
 
-    /// Selects the recorded steps to show: mainly those near the mistake, or near the end if no step is to blame.
+    /// Selects which steps of the reader's code the debugger shows: mainly those near the faulty step, or near the end
+    /// of `window` if no step is to blame.
     fn code_steps(&self, window: &RangeInclusive<Time>) -> Vec<PlacedStep> {
         let center = self
             .mistake
@@ -241,7 +244,8 @@ impl<'a> RunTracer<'a> {
         }
     }
 
-    /// Returns the start of the run and the steps of its story, except at the times that are already `covered`.
+    /// Returns debugger steps that only have a caption: one for the start of the run, and one for each step of its
+    /// story. Skips the times in `covered`, which already have a step.
     fn story_steps(&self, window: &RangeInclusive<Time>, covered: &[Time]) -> Vec<PlacedStep> {
         let mut steps = Vec::new();
         let is_missing = |time: Time| window.contains(&time) && !covered.contains(&time);
@@ -281,7 +285,7 @@ impl<'a> RunTracer<'a> {
         PlacedStep { position, step }
     }
 
-    /// Returns the index of the move that is made at `time`. Always `None` in a timed run.
+    /// Returns the index of the move that is made at `time`. Always `None` if the run doesn't consist of puzzle moves.
     fn move_at(&self, time: Time) -> Option<usize> {
         if self.failure.play.is_some() {
             self.story_times.binary_search(&time).ok()

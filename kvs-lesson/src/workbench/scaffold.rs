@@ -25,7 +25,8 @@ pub(super) struct Scaffold {
     pub(super) rules: Vec<String>,
 }
 
-/// Two versions of a rule's lines, both of which start with its heading.
+/// The source text of one rule, with and without its code. Both versions start with the comment that introduces the
+/// rule.
 struct RuleText {
     /// The version with [`PLACEHOLDER`] in place of the code.
     blank: String,
@@ -44,7 +45,8 @@ impl Scaffold {
         })
     }
 
-    /// Fills in the answers to all rules of a chapter, except for the open rule.
+    /// Builds the file for a chapter. The rule that the reader is editing gets the placeholder, and every other rule
+    /// gets its answer.
     pub(super) fn for_chapter(source: SourceFile, chapter: &Chapter, catalog: &Catalog) -> Result<Self, ExerciseError> {
         let holes: Option<Vec<Hole>> = chapter.rules.iter().map(|rule| rule.listing(catalog)?.hole).collect();
         let holes = holes.ok_or(ExerciseError::RuleWithoutHole)?;
@@ -75,10 +77,11 @@ impl Scaffold {
     }
 }
 
-/// Applies the changes that the reader's answers make outside of their holes, except for the open rule's answer.
+/// Applies the patch of each saved answer to `text`, except for the rule that is being edited. A patch holds the
+/// reader's changes outside of the rule's hole, such as an added field.
 ///
-/// A patch is skipped if it no longer applies, or if it would alter the code of a rule. If its answer depends on it,
-/// the reader sees the resulting error in the next test.
+/// A patch is skipped if it no longer applies, or if it would alter the code of a rule. If the reader's code needs the
+/// skipped changes, the next test reports an error.
 fn with_patches(mut text: String, chapter: &Chapter, rule_texts: &[RuleText]) -> String {
     for (index, (rule, RuleText { blank, filled })) in zip(&chapter.rules, rule_texts).enumerate() {
         if index == chapter.open {

@@ -17,14 +17,15 @@ use super::scene_run::scene_requests;
 use super::{TaskReply, TestVerdict, Tester};
 use crate::lattice_store::LatticeType;
 
-/// The budget for the quick pass before a run is reduced to moves.
+/// How many steps may be simulated in the first, quick attempt to shrink a run, before it is converted to puzzle moves.
 const ROUGH_STEPS: u64 = 30_000;
-/// The budget for a run that can't be shown as moves after the quick pass.
+/// How many steps may be simulated to shrink a run further, if it can't be shown as puzzle moves after the first
+/// attempt.
 const THOROUGH_STEPS: u64 = 400_000;
-/// The budget for a run in which the code in a hole stops answering requests.
+/// How many steps may be simulated to shrink a run in which the reader's code for a scene stops answering requests.
 const STALL_STEPS: u64 = 100_000;
-/// The budget for a stall in a standalone file. The debugger can't point to the cause there, so the run must be
-/// smaller.
+/// Like `STALL_STEPS`, but for a standalone file. The debugger can't point to the faulty step in such a file, so more
+/// effort goes into making the run small.
 const FILE_STALL_STEPS: u64 = 2_000_000;
 /// The maximum number of rounds of shrinking for a standalone file. Each round takes up to a few seconds.
 const FILE_ROUNDS_MAX: usize = 3;
@@ -38,7 +39,8 @@ impl Tester {
         self.explain_run(FailingRun::timed(counterexample), reply)
     }
 
-    /// Returns the verdict on the shrunk run. Before it starts to shrink, it sends `reply` a preview with the full run.
+    /// Shrinks `run`, and returns the verdict for the result. Before shrinking, calls `reply` with a preliminary
+    /// verdict for the full run.
     pub(super) fn explain_run(&self, run: FailingRun, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
         let preview = run.verdict(self);
         // Don't shrink a run in which the code has crashed. The values in its last step explain the crash, and if the
@@ -79,8 +81,8 @@ impl Tester {
         }
     }
 
-    /// Shrinks a run of a standalone file. It gets more effort than a hole, because there is no reference answer that
-    /// could show the reader which steps matter.
+    /// Shrinks a failing run of a standalone file in several rounds. The extra effort is needed because there is no
+    /// reference answer that could show the reader which steps matter.
     fn minimize_in_rounds(&self, mut counterexample: Counterexample) -> FailingRun {
         for _ in 0..FILE_ROUNDS_MAX {
             let smaller = shrink(&counterexample, &mut |_| true);
@@ -112,8 +114,8 @@ impl Tester {
             }
         };
 
-        // Try once more to use the scene's keys and values. Requests that stood in the way of that in the timed run may
-        // have been removed by now.
+        // Try again to rename the keys and values to those of the scene. Requests that prevented this earlier may have
+        // been removed by `reduce`.
         let reduced = rename_data(reduced, requests);
         // `with_scene_requests` extends a run until a client sees the failure. But if the code has only acted
         // differently from the book's answer, without violating anything, the run must end at that step.
@@ -124,8 +126,8 @@ impl Tester {
         };
         let run = FailingRun::from_moves(play, counterexample);
 
-        // A move can fire a timer early. If the store relies on its timers, such moves may break even the book's
-        // answer, and then they prove nothing about the reader's code.
+        // A move can fire a timer early, which may break even correct code if the store relies on timing. So if the
+        // book's answer fails on these moves, too, fall back to the run with normal timing.
         let reference = self.programs.as_ref().and_then(|programs| programs.reference.as_ref());
         if !self.default_search().allows_moves() && reference.is_some_and(|reference| run.fails_with(reference)) {
             return FailingRun::timed(shrink_within(&rough, THOROUGH_STEPS, requests));
@@ -140,7 +142,8 @@ fn shrink_within(counterexample: &Counterexample, steps: u64, requests: &SceneRe
     with_readable_data(&shrunk, requests)
 }
 
-/// Gives a run of moves the keys and values of `requests`, if it still fails with them.
+/// Rewrites a failing run of moves to use the keys and values of `requests`. Returns the run unchanged if it would then
+/// no longer fail.
 fn rename_data(reduced: (Play, Counterexample), requests: &SceneRequests) -> (Play, Counterexample) {
     let (_, counterexample) = &reduced;
     let renamed = with_readable_data(counterexample, requests);

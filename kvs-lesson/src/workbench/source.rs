@@ -72,7 +72,7 @@ impl SourceFile {
         }
     }
 
-    /// The original text, including anchors and switches.
+    /// The original text, including mdBook anchors and the code that switches safety rules off.
     pub(crate) fn text(self) -> &'static str {
         match self.kind {
             SourceKind::Process(listing) => listing.text,
@@ -119,10 +119,12 @@ impl SourceFile {
         Ok(self.clean(&marked).split_inclusive('\n').map(unindent_marker).collect())
     }
 
-    /// Removes what the reader shouldn't see from a version of this file's text.
+    /// Removes the mdBook anchors from `text`, which is a version of this file. For one of the book's files, also
+    /// removes the code that switches safety rules off.
     fn clean(self, text: &str) -> String {
         if self.is_author_file {
-            // The switches stay, because removing them relies on conventions that only the book's files follow.
+            // Keep the code that switches safety rules off. Removing it relies on conventions that only the book's
+            // files follow.
             text.split_inclusive('\n')
                 .filter(|line| !line.trim_start().starts_with("// ANCHOR"))
                 .collect()

@@ -18,7 +18,7 @@ use crate::scene::Scene;
 /// A reader's code, with the context that a worker needs to run it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Submission {
-    /// The schedule of the scene that has the hole. `None` for a standalone file.
+    /// The schedule text of the scene for which the reader has written this code. `None` for a standalone file.
     pub scene: Option<String>,
     /// The other holes of the same file, with the reader's answers to them. Empty if there are none.
     pub chapter: Chapter,
@@ -27,7 +27,7 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// Parses and simulates the scene that has the hole.
+    /// Parses and simulates the scene for which the reader has written this code.
     pub(super) fn load_scene(&self, library: &Library) -> Result<Scene, TaskError> {
         let text = self.scene.as_deref().ok_or(TaskError::NoScene)?;
         let schedule = Schedule::parse(text, library.catalog())?;
@@ -35,7 +35,7 @@ impl Submission {
     }
 }
 
-/// Work on a reader's text. None of it may run on the main thread.
+/// A task that checks, runs or draws a reader's code. These tasks must run in a worker, never on the main thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WorkerTask {
     /// Find the first error in a text, without testing it.
@@ -49,7 +49,7 @@ pub enum WorkerTask {
     Complete {
         /// The name of the store. `None` for a standalone file and for a lattice.
         store: Option<String>,
-        /// The file up to the word.
+        /// The text of the file before the word at the cursor.
         before: String,
         /// The rest of the file.
         after: String,
@@ -115,7 +115,8 @@ pub enum TestVerdict {
     Fails(Box<TracedRun>),
     /// In the last step of this run, the code acts differently from the book's answer. It may still be correct.
     Differs(Box<TracedRun>),
-    /// No run has failed, and the code has acted like the book's in this many steps.
+    /// No run has failed, and the code has always acted like the book's answer. Holds the number of steps that were
+    /// compared.
     MatchesReference(u32),
     /// The code is a lattice, and these are the results of its scene's checks.
     Judged(LatticeVerdict),
@@ -145,7 +146,8 @@ pub enum TaskReply {
     Drawn(Picture),
     /// The source text of a lattice, and either the view of its replicas or the error in the text.
     Viewed(String, Result<Box<LatticeView>, Error>),
-    /// The moves that include the hint or the solution. `None` if no short run wins the puzzle.
+    /// The moves of a lattice's puzzle, now including the requested hint or solution. `None` if no short run wins the
+    /// puzzle.
     Solved(Option<Vec<LatticeMove>>),
 }
 
@@ -207,7 +209,8 @@ impl WorkerTask {
     }
 }
 
-/// Extracts an error in the reader's code, which belongs in the reply. Passes on any other error, which fails the task.
+/// Returns `Ok` for an error in the reader's code, which is a normal result to send in a reply. Returns `Err` for any
+/// other error, so that `?` fails the task.
 fn code_error(error: TaskError) -> Result<Error, TaskError> {
     match error {
         TaskError::Code(error) => Ok(error),

@@ -26,7 +26,7 @@ thread_local! {
 /// A reader's code that has passed the type check, with everything needed to test it.
 pub(crate) struct Tester {
     pub(super) library: Library,
-    /// The scene that has the hole. `None` for a standalone file and for a lattice.
+    /// The scene for which the reader has written the code. `None` for a standalone file and for a lattice.
     pub(super) scene: Option<Rc<Scene>>,
     /// The store to test. Use [`with_reader_code`](Self::with_reader_code) to put the reader's code into its servers.
     pub(super) config: ClusterConfig,
@@ -124,8 +124,8 @@ impl Tester {
             return Err(TaskError::NoServers);
         };
         let solution = exercise.with_solution();
-        // Store the draft as the open rule's answer, so that it is still part of the program when `with_chapter` opens
-        // another rule. A rule without an answer uses the book's.
+        // Store the draft as the answer to the rule being edited, so that it stays in the program when `with_chapter`
+        // switches to another rule. If the draft equals the book's answer, store `None`, which stands for that answer.
         if let Some(rule) = chapter.rules.get_mut(chapter.open) {
             rule.answer = (*draft != solution).then(|| exercise.answer(draft));
         }
@@ -148,8 +148,8 @@ impl Tester {
         })
     }
 
-    /// Returns a tester for the same scene, with the answers and the open rule of `chapter`. Returns `None` if the
-    /// resulting program has an error.
+    /// Returns a tester for the same scene that uses the answers in `chapter`, and tests the rule `chapter.open`.
+    /// Returns `None` if the resulting program has an error.
     pub(super) fn with_chapter(&self, chapter: Chapter) -> Option<Self> {
         let rule = chapter.open_rule()?;
         let scene = self.scene.as_ref()?;

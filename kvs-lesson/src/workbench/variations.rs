@@ -23,12 +23,13 @@ use super::scene_run::{SceneRun, scene_requests};
 use super::tester::ServerPrograms;
 use crate::scene::Scene;
 
-/// The budget of each phase, in operations of the interpreter. It lasts about a second.
+/// How many operations of the interpreter `find_difference` and `find_failure` may each use. That takes about a second.
 const PHASE_WORK: u32 = 11_000_000;
-/// The seeds of the two phases. They are fixed, so that the same code always gets the same verdict.
+/// The seeds for `find_difference` and `find_failure`. They are fixed, so that the same code always gets the same
+/// verdict.
 const DIFFERENCE_SEED: u64 = 1;
 const FAILURE_SEED: u64 = 2;
-/// The seed of the base runs that don't come from a puzzle.
+/// The seed for the variations that start from an empty run instead of a puzzle's solution.
 const EMPTY_RUN_SEED: u64 = 1;
 /// The minimum number of clients. Requests never time out in a puzzle, so each unanswered request ties up a client.
 const CLIENTS_MIN: u32 = 5;
@@ -53,8 +54,8 @@ impl<'a> Variations<'a> {
         let mut random = Stream::new(DIFFERENCE_SEED, StreamPurpose::Workload);
         let mut budget = WorkBudget::new(strict, PHASE_WORK);
 
-        // The first base run comes from the reader's own scene, so vary it most often: before each pair of runs in the
-        // list.
+        // `bases[0]` comes from the reader's own scene, so vary it most often, by inserting it as every third run. By
+        // index, the order is 0, 0, 1, then 0, 2, 3, then 0, 4, 5, and so on.
         let first = bases.first()?;
         let order = bases.chunks(2).flat_map(|pair| iter::once(first).chain(pair));
         for base in order.cycle() {
@@ -125,7 +126,8 @@ impl<'a> Variations<'a> {
         None
     }
 
-    /// Returns the solution of each puzzle, and an empty run for each cluster size.
+    /// Returns the runs that variations start from: the solution of each puzzle, and an empty run for each cluster
+    /// size.
     fn base_runs(&self, program: &Program) -> Vec<BaseRun> {
         let config_for = |scene: &Scene| program.install(&with_spare_clients(with_all_rules(scene.config())));
         let mut bases = Vec::new();
@@ -146,8 +148,8 @@ impl<'a> Variations<'a> {
             .sizes
             .iter()
             .filter_map(|servers| config_for(own_scene).with_servers(*servers));
-        // Add an empty run for the scene's own size, too. Variations of the scene's puzzle inherit its network, which
-        // may deliver some messages automatically, so they could never delay those messages.
+        // Also add an empty run with the scene's own number of servers. The scene's puzzle may deliver some messages
+        // automatically, so variations of its solution could never delay those messages.
         let empty_runs = resized.chain([config_for(own_scene)]).map(|config| BaseRun {
             play: Play::new(&config, EMPTY_RUN_SEED, ManualNetwork::default()),
             requests: scene_requests(own_scene, &config),

@@ -29,8 +29,8 @@ impl LabProgress {
         }
     }
 
-    /// Like [`new`](Self::new), but only postpones the random tests of earlier parts. Their scripted tests still run
-    /// first, because they are quick, and pinpoint a new mistake better.
+    /// Like [`new`](Self::new), but the scripted tests of the parts before `part` run first, because they are quick and
+    /// pinpoint a new mistake better. Only the random tests of those parts run last.
     pub fn resumed(lab: &'static Lab, part: usize) -> Self {
         let mut order = Vec::new();
         let mut postponed = Vec::new();

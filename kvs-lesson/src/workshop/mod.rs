@@ -94,7 +94,8 @@ pub struct WorkshopFile {
 }
 
 impl WorkshopFile {
-    /// Imports a text from a disk or a link, and normalizes its name and line endings. Fails if it is too long.
+    /// Creates a file from text that was read from disk or from a link. Normalizes the name and the line endings, and
+    /// fails if the text is too long.
     pub fn new(name: &str, text: &str) -> Result<Self, OpenFileError> {
         let text = text
             .trim_start_matches(BYTE_ORDER_MARK)

@@ -168,8 +168,8 @@ impl SavedFiles {
         let was_unsaved = self.unsaved.remove(&id).is_some();
         let is_stored = self.storage.set(&storage_key(id), Some(&encode_data(&(now_ms, &file))));
         if !is_stored {
-            // The storage may still hold the old version, which other tabs can edit. So the version in memory needs
-            // its own ID.
+            // Keep the new version in memory, under a new ID. The storage may still hold the old version under the old
+            // ID, and other tabs can edit that.
             if !was_unsaved {
                 id = self.new_id(now_ms);
             }

@@ -29,7 +29,7 @@ pub trait ClientLibrary: Boxable + Inspect {
         }
     }
 
-    /// Puts one attempt of a request on the network.
+    /// Sends a request to `server`. This is called for the first attempt, and for each retry after a timeout.
     #[track_caller]
     fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, ClientNode>) {
         cx.send(server, Message::Request(request.clone()));
@@ -72,7 +72,7 @@ pub trait ClientLibrary: Boxable + Inspect {
         let _ = (name, connection, cx);
     }
 
-    /// Returns the next operations of random traffic.
+    /// Generates the next operations to run when the client is set to produce random `traffic`.
     fn random_operations(
         &mut self,
         traffic: Traffic,
@@ -93,8 +93,8 @@ pub trait ClientLibrary: Boxable + Inspect {
         connection.call()
     }
 
-    /// Converts the requests that random traffic has just announced into explicit calls, so that an edited run can
-    /// repeat the same operations.
+    /// Converts the randomly generated requests that the client has just started into explicit calls, so that an edited
+    /// run can repeat the same operations.
     fn calls_of_traffic(&self, announced: &[Arc<Request>], connection: &Connection) -> Vec<Call> {
         let _ = announced;
         self.call(connection).into_iter().collect()

@@ -38,11 +38,11 @@ use crate::time::Span;
 pub enum ClientTimer {
     /// The pending request has timed out.
     Retry,
-    /// The next request of random traffic is due.
+    /// It is time to generate the next random request for `Traffic`.
     NextRequest,
-    /// The next request of open traffic arrives.
+    /// It is time to start the next request of open-loop traffic, which doesn't wait for earlier requests to end.
     Arrival,
-    /// A request of open traffic has timed out.
+    /// A request of open-loop traffic has timed out.
     OpenRetry,
     /// A timer of the client's library.
     Library {
@@ -81,12 +81,13 @@ pub struct ClientNode {
     connection: Connection,
     #[serde(skip_serializing_if = "AnyLibrary::is_plain")]
     library: AnyLibrary,
-    /// The library in its initial state. Open traffic runs its requests in nested clients, which start with a copy.
+    /// The library in its initial state. To run many requests at once for open-loop traffic, the client creates nested
+    /// clients, and gives each a copy of this.
     #[serde(skip)]
     initial_library: Arc<AnyLibrary>,
     /// The random traffic that the client generates, if any.
     traffic: Option<Traffic>,
-    /// The requests of open traffic.
+    /// The state of open-loop traffic, in which the client starts new requests without waiting for earlier ones to end.
     #[serde(skip_serializing_if = "Option::is_none")]
     open: Option<Box<OpenRequests>>,
 }
@@ -131,8 +132,8 @@ impl ClientNode {
         self
     }
 
-    /// Restricts the client to the servers that are up, except in shards whose servers are all down. The client tries
-    /// `first` before the others.
+    /// Makes the client contact only the servers that are up, starting with `first`. If all servers of a shard are
+    /// down, the client keeps all of them.
     #[must_use]
     pub fn restricted_to(mut self, first: NodeId, is_up: impl Fn(NodeId) -> bool) -> Self {
         self.connection.router = self.connection.router.restricted_to(first, is_up);
@@ -161,8 +162,8 @@ impl ClientNode {
         self.library.call(&self.connection)
     }
 
-    /// Converts the requests that random traffic has just announced into explicit calls, so that an edited run can
-    /// repeat the same operations.
+    /// Converts the randomly generated requests that the client has just started into explicit calls, so that an edited
+    /// run can repeat the same operations.
     pub fn calls_of_traffic(&self, announced: &[Arc<Request>]) -> Vec<Call> {
         self.library.calls_of_traffic(announced, &self.connection)
     }
@@ -297,7 +298,8 @@ impl ClientNode {
         }
     }
 
-    /// Queues a put for each key in this client's share. The keys are dealt to the clients round-robin.
+    /// Queues this client's share of the puts that fill the store with `keys` keys. The keys are divided among the
+    /// clients round-robin.
     fn on_fill(&mut self, Fill { keys, clients, index }: Fill, me: NodeId) {
         for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == index) {
             let value = Value::abridged(&format!("{}.{number}", me.0));

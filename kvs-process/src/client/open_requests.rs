@@ -24,15 +24,18 @@ use crate::time::{Instant, Span};
 /// The number of the hot key, `k1`, which gets an extra share of the requests.
 const HOT_KEY: u32 = 1;
 
-/// The open requests of a node. Each is in a session of its own, as if it came from another client.
+/// The requests that a client has in flight for open-loop traffic. Each runs in its own session, as if it came from a
+/// separate client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct OpenRequests {
-    /// The traffic, and the number of clients that share it. None after the traffic has been stopped.
+    /// The settings of the traffic, and the number of clients that generate it together. None after the traffic has
+    /// been stopped.
     traffic: Option<(OpenTraffic, u32)>,
     /// A separate random stream, so that the requests stay the same when something else in the run changes.
     #[serde(skip)]
     random: Stream,
-    /// The number of puts so far. Values are derived from this counter, so that other traffic doesn't affect them.
+    /// The number of puts so far, from which each put's value is derived. It is separate from the connection's counter,
+    /// so that the client's other traffic doesn't affect these values.
     #[serde(skip)]
     put_count: u32,
     /// The nested clients, by session number.
@@ -91,7 +94,8 @@ impl OpenRequests {
         let key = if is_popular { HOT_KEY } else { random_key };
 
         match connection.generate_operation(key, is_read, me)? {
-            // The connection's value depends on the client's other traffic, so use our own counter instead.
+            // Replace the value that `generate_operation` has chosen. It comes from a counter that the client's other
+            // traffic also advances.
             KVSOperation::Put(key, _) => {
                 self.put_count += 1;
                 let value = Value::abridged(&format!("{}-{}", me.0, self.put_count));
@@ -116,7 +120,8 @@ impl OpenRequests {
         self.last_session
     }
 
-    /// Passes an event to a session. If the session sets its retry timer, queues the deadline instead.
+    /// Passes an event to the nested client of session `number`. Nested clients share one retry timer, so if this one
+    /// sets that timer, its deadline is added to `retry_deadlines` instead.
     pub(super) fn step(&mut self, number: u32, event: ClientEvent, cx: &mut Context<'_, ClientNode>) {
         let Some(session) = self.sessions.get_mut(&number) else {
             return;
@@ -209,7 +214,7 @@ impl ClientNode {
     }
 }
 
-/// If the event is a reply to a request of open traffic, returns the number of that request's session.
+/// If the event is a reply to a request of open-loop traffic, returns the number of the session that sent the request.
 pub(super) fn addressed_session(event: &ClientEvent) -> Option<u32> {
     let Event::Receive { message, .. } = event else {
         return None;

@@ -13,7 +13,7 @@ use crate::model::transaction::TransactionOp;
 use crate::model::{KVSOperation, KVStoreError, Outcome, Response};
 use crate::process::{Context, NodeId};
 
-/// In random traffic, one in this many operations of an open transaction is a commit.
+/// While a transaction is open, a randomly generated operation is a commit with probability `1 / COMMIT_ONE_IN`.
 const COMMIT_ONE_IN: u32 = 3;
 
 /// A [`ClientLibrary`] that tracks whether its client has a transaction open.

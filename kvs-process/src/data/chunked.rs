@@ -78,7 +78,7 @@ impl<K: Ord + Clone, V: Clone> ChunkedMap<K, V> {
     /// Removes a key. Drops its chunk if the chunk becomes empty.
     pub(crate) fn remove(&mut self, key: &K) {
         let Some((bound, chunk)) = self.chunk(key) else { return };
-        // Check first, because mutable access copies whatever is shared with clones.
+        // Return early if the key is absent, because `get_mut` would needlessly copy data that is shared with clones.
         if !chunk.contains_key(key) {
             return;
         }

@@ -6,7 +6,8 @@ use core::ops::Deref;
 
 use serde::{Serialize, Serializer};
 
-/// A shared pointer to a user's part, usually a trait object.
+/// A shared pointer to a component that a user has written, such as a router or a storage engine. `T` is usually a
+/// trait object.
 ///
 /// It implements `Clone`, `Debug`, `Eq` and `Serialize` even if `T` doesn't, so that a struct that contains it can
 /// derive these traits. Two handles are equal only if they point to the same part.

@@ -34,7 +34,8 @@ pub use self::sorted::{MapEntry, MapIter, SortedMap, SortedSet};
 /// The prefix of the panic message of [`fail`].
 pub const BROKEN_CONTRACT: &str = "broken contract: ";
 
-/// Ends the current step, because a user's type has broken the contract of its trait. The run fails with this reason.
+/// Aborts the current step and fails the run with `reason`. Call this when a user's type has broken the contract of a
+/// trait that it implements.
 ///
 /// # Panics
 ///
@@ -76,8 +77,8 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> T {
     }
 }
 
-/// Encodes a value, together with its `Debug` text. Fails the run if the bytes can't be decoded again, because the
-/// mistake would otherwise show up only as a refusal by the receiver.
+/// Encodes a value, together with its `Debug` text. Also checks that the bytes can be decoded, and fails the run if
+/// not. Without that check, the only symptom would be that the receiver refuses the value.
 pub fn encode<T: Data>(value: &T) -> Encoded {
     let bytes = to_bytes(value);
     decode::<T>(&bytes);

@@ -22,7 +22,7 @@ const RESERVED: [&str; 9] = [
     "expect",
 ];
 
-/// Returns the text, in quotes if it could be taken for something else: `none`, `{a, b}` or `a b`.
+/// Puts `text` in quotes if the schedule parser would otherwise misread it, as it would `none`, `{a, b}` or `a b`.
 pub fn quoted(text: &str) -> Cow<'_, str> {
     if is_bare(text) {
         text.into()
@@ -60,7 +60,8 @@ pub fn outside_of_quotes(text: &str, change: impl Fn(&str) -> String) -> String 
             changed += &change(part);
         }
 
-        // A backslash escapes the delimiter that ends this part only if there is nothing between the two.
+        // The last character of `part` is escaped only if it comes right after a backslash, in which case it is the
+        // only character in `part`.
         let is_escaped = follows_backslash && part.len() == 1;
         if part.ends_with('\n') {
             is_quoted = false;

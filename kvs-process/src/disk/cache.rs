@@ -16,7 +16,8 @@ impl Disk {
         cache
     }
 
-    /// Whether this cache has any syncs, or any writes besides the placeholder.
+    /// Whether this cache has writes or syncs to pass on to the backing disk. Its first pending write is a placeholder,
+    /// and doesn't count.
     pub(crate) fn has_unflushed_changes(&self) -> bool {
         self.pending.len() > 1 || !self.syncs.is_empty()
     }
@@ -35,7 +36,8 @@ impl Disk {
         self.forget_pending();
     }
 
-    /// Clears the queues of writes and syncs, and adds a new placeholder.
+    /// Clears the pending writes and syncs, and adds a placeholder write that has no effect. The placeholder is needed
+    /// because a disk without pending writes ignores syncs.
     fn forget_pending(&mut self) {
         self.reach_medium(self.last_write);
         self.write(DiskWrite::Remove { file: String::new() });

@@ -14,9 +14,11 @@
 //! - its own seal is intact, which shows that the record was written to its end, or
 //! - a later seal says that the record was already durable.
 //!
-//! The first rule has an exception. A disk can write the sectors of one write in any order, so a power failure can
-//! leave a seal without the bytes before it. A record with an all-zero sector therefore counts as torn, as it does in
-//! `etcd`. If the last record and its seal are both unreadable, they also count as torn, unless a
+//! An intact seal doesn't always prove that its record was written. A disk can write the sectors of one write in any
+//! order, so a power failure can leave a seal without the bytes before it. A record with an all-zero sector therefore
+//! counts as torn despite its own seal, as it does in `etcd`.
+//!
+//! If the last record and its seal are both unreadable, they also count as torn, unless a
 //! [`SyncedEnd`](super::SyncedEnd) shows that they were synced.
 //!
 //! A seal also repeats the server's *promise*: `WORDS` numbers that it must never forget, such as its term and vote.
@@ -37,9 +39,9 @@ const WORD_BYTES: usize = 8;
 pub const HEADER_BYTES: usize = 2 * WORD_BYTES;
 /// The unit in which disks write.
 const SECTOR_BYTES: usize = 512;
-/// The number of words before the promise in a seal.
+/// The number of `u64`s that precede the `promise` field in an encoded `Seal`: one for `from`, and one for `synced`.
 const WORDS_BEFORE_PROMISE: usize = 2;
-/// The maximum number of words in a promise.
+/// The maximum number of `u64`s in a server's promise, the state that it must never forget, such as its term and vote.
 const PROMISE_WORDS_MAX: usize = 4;
 
 fn checksum(bytes: &[u8]) -> [u8; WORD_BYTES] {
@@ -117,7 +119,8 @@ impl<const WORDS: usize> Seal<WORDS> {
         let (words, sum) = bytes.get(..seal_length(WORDS))?.split_last_chunk::<WORD_BYTES>()?;
         let word = |number: usize| Some(u64::from_le_bytes(*words.get(WORD_BYTES * number..)?.first_chunk()?));
         let from = usize::try_from(word(0)?).ok()?;
-        // A write begins before its seal. Testing that first usually saves computing the checksum.
+        // In a valid `Seal`, `from` is less than the seal's own position. Checking that first usually saves computing
+        // the checksum.
         if from >= position || checksum(words) != *sum {
             return None;
         }
@@ -130,13 +133,14 @@ impl<const WORDS: usize> Seal<WORDS> {
 
 /// A record that is ready to be appended to a log in one write.
 pub struct SealedRecord {
-    /// The frame, followed by its seal.
+    /// The record with its header, followed by its trailer (the `Seal`).
     pub bytes: Vec<u8>,
-    /// The size of the frame without the seal, in bytes.
+    /// The size of the record with its header but without its trailer, in bytes.
     pub frame_length: usize,
 }
 
-/// Encodes and seals a record for a log that has `log_length` bytes, of which the first `synced` are durable.
+/// Encodes a record with its header and trailer, ready to be appended to a log. The log currently has `log_length`
+/// bytes, of which the first `synced` are durable.
 pub fn sealed<const WORDS: usize>(
     record: &impl Serialize,
     log_length: usize,
@@ -156,10 +160,12 @@ pub fn sealed<const WORDS: usize>(
     SealedRecord { bytes, frame_length }
 }
 
-/// Returns the promise in the seal that these bytes end with, if there is one.
+/// Reads what the server has promised, such as its term and vote, from the record trailer at the end of `tail`. Returns
+/// None if `tail` doesn't end with an intact trailer.
 pub fn last_promise<const WORDS: usize>(tail: &[u8]) -> Option<[u64; WORDS]> {
     let seal = &tail[tail.len().checked_sub(seal_length(WORDS))?..];
-    // The seal's position in its file is unknown, so pass one that any write precedes.
+    // `Seal::read` checks that the record starts before the given position. We don't know the real position, so pass
+    // `usize::MAX` to get past that check.
     Some(Seal::read(seal, usize::MAX)?.promise)
 }
 
@@ -167,7 +173,7 @@ pub fn last_promise<const WORDS: usize>(tail: &[u8]) -> Option<[u64; WORDS]> {
 pub struct ReadableLog<'a, const WORDS: usize> {
     /// The bodies of the records before the first unreadable one.
     pub records: Vec<&'a [u8]>,
-    /// The offset just after the last readable record and its seal.
+    /// The offset just after the last readable record, including its trailer.
     pub length: usize,
     /// Why the records end.
     pub end: LogEnd<WORDS>,
@@ -187,13 +193,14 @@ pub enum LogEnd<const WORDS: usize> {
     Damaged {
         /// Where the record begins.
         position: usize,
-        /// The promise in the seal at the end of the file. None if that seal is unreadable: an earlier seal won't do,
-        /// because its promise may be outdated.
+        /// What the server last promised, such as its term and vote, according to the trailer of the file's last
+        /// record. None if that trailer is unreadable. Earlier trailers aren't used, because they may be outdated.
         promise: Option<[u64; WORDS]>,
     },
 }
 
-/// Reads the records of a log, and tells a torn end from damage.
+/// Reads the records of a log. If one is unreadable, stops there, and determines whether it is a torn write or was
+/// damaged later.
 pub fn read_log<const WORDS: usize>(file: &[u8]) -> ReadableLog<'_, WORDS> {
     let mut records = Vec::new();
     let mut position = 0;
@@ -228,7 +235,7 @@ pub fn read_log<const WORDS: usize>(file: &[u8]) -> ReadableLog<'_, WORDS> {
 fn classify_unreadable<const WORDS: usize>(file: &[u8], position: usize) -> LogEnd<WORDS> {
     let mut is_damaged = false;
     let mut promise = None;
-    // The record's length can't be trusted, so look for seals at every offset.
+    // The record's length field can't be trusted, so try to read a trailer (a `Seal`) at every offset.
     for index in position..file.len() {
         let Some(seal) = Seal::<WORDS>::read(&file[index..], index) else {
             continue;
@@ -249,14 +256,14 @@ fn classify_unreadable<const WORDS: usize>(file: &[u8], position: usize) -> LogE
     }
 }
 
-/// Whether the frame in `file[from..to]` has only zeros in one of its sectors. The sector in which the intact seal
-/// begins is skipped, because it was evidently written.
+/// Whether the record in `file[from..to]` is all zeros within some sector, which suggests that the sector was never
+/// written. The sector that contains `to` is skipped: the record's intact trailer begins there, so it was written.
 fn has_empty_sector(file: &[u8], from: usize, to: usize) -> bool {
     (from / SECTOR_BYTES..to / SECTOR_BYTES).any(|sector| {
         let start = from.max(sector * SECTOR_BYTES);
         let end = (sector + 1) * SECTOR_BYTES;
         let part = &file[start..end];
-        // Ignore a short part, which can be all zeros by chance.
+        // If only a few of the record's bytes lie in this sector, they can all be zero by chance, so ignore them.
         part.len() > HEADER_BYTES && part.iter().all(|byte| *byte == 0)
     })
 }
@@ -272,7 +279,8 @@ pub fn records(mut bytes: &[u8]) -> (Vec<&[u8]>, &[u8]) {
     (records, bytes)
 }
 
-/// Takes an intact seal of any length off the front, if there is one.
+/// Advances `bytes` past a record's trailer, if they start with an intact one. The trailer's length isn't known, so all
+/// possible lengths are tried.
 fn skip_seal(bytes: &mut &[u8]) {
     for promise_words in 0..=PROMISE_WORDS_MAX {
         if let Some((seal, rest)) = bytes.split_at_checked(seal_length(promise_words))

@@ -17,7 +17,8 @@ use serde::{Deserialize, Serialize};
 use super::{Disk, DiskWrite, StorageFault};
 use crate::data::SortedMap;
 
-/// The end of a file at its last sync.
+/// The length and the last bytes of a file at its last sync. They are stored apart from the file, to detect if it loses
+/// synced data.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SyncedEnd {
     /// The length of the file, in bytes.
@@ -51,8 +52,8 @@ impl SyncedEnd {
         synced.is_some_and(|synced| synced.ends_with(&self.tail))
     }
 
-    /// Describes the loss as an error. `found_length` is the current length of the file, or None if the file is
-    /// missing.
+    /// Returns the error for a file that has lost synced data. `found_length` is the current length of the file, or
+    /// None if the file is missing.
     pub fn fault(&self, file: &str, found_length: Option<u64>) -> StorageFault {
         let file = file.to_owned();
         let synced = self.length;
@@ -153,8 +154,8 @@ impl Disk {
         None
     }
 
-    /// Damages the file at offset `byte`, which is counted as in [`Self::rot_anywhere`]. The node must be down. Returns
-    /// false if the disk is empty.
+    /// Applies `damage` to one of the durable files. `byte` selects the file and the position in it, as in
+    /// [`Self::rot_anywhere`]. Call this only while the node is down. Returns false if the disk is empty.
     pub fn damage(&mut self, damage: FileDamage, byte: u32) -> bool {
         let Some((file, position)) = self.locate(byte) else {
             return false;
@@ -162,7 +163,8 @@ impl Disk {
         let Some(mut content) = self.medium.remove(&file) else {
             return false;
         };
-        // If a bit has flipped earlier, `content` is no longer what was synced, so prefer the end recorded back then.
+        // Record how the file ended when it was synced. If a bit has flipped since then, `content` no longer shows
+        // that, but `ends_before_rot` does.
         let synced = self
             .ends_before_rot
             .remove(&file)
@@ -183,13 +185,13 @@ impl Disk {
         true
     }
 
-    /// Notes that a file no longer has the end that it had at its last sync.
+    /// Records that a file has lost synced data. `synced` has its length and last bytes at its last sync.
     pub fn note_loss(&mut self, file: String, synced: SyncedEnd) {
         self.losses.insert(file, synced);
     }
 
-    /// Returns the files that have lost synced data, each with the end that it should have. A file is listed until it
-    /// is removed.
+    /// Returns the files that have lost synced data, each with its length and last bytes at its last sync. A file is
+    /// listed until it is removed.
     pub fn losses(&self) -> impl Iterator<Item = (&str, &SyncedEnd)> {
         let mut losses = Vec::new();
         if !self.ignores_damage {
@@ -204,7 +206,8 @@ impl Disk {
         losses.into_iter().map(|(file, end)| (file.as_str(), end))
     }
 
-    /// Returns the end that a damaged file had at its last sync, even if the damage is before that end.
+    /// Returns the length and last bytes that a damaged file had at its last sync. Unlike `losses`, this also covers a
+    /// file in which a bit has flipped before those last bytes.
     pub(crate) fn synced_end(&self, file: &str) -> Option<&SyncedEnd> {
         if self.ignores_damage {
             None
@@ -225,7 +228,7 @@ impl Disk {
     }
 }
 
-/// Forgets the synced ends of the files that `write` removes, truncates, renames or replaces.
+/// Removes the entries of `ends` for the files that `write` removes, truncates, renames or replaces.
 pub(super) fn forget_replaced(ends: &mut SortedMap<String, SyncedEnd>, write: &DiskWrite) {
     match write {
         DiskWrite::Append { .. } => {}

@@ -111,7 +111,7 @@ pub struct Disk {
     page_cache: FileContents,
     /// The files as they survive a crash.
     medium: FileContents,
-    /// Writes that have not reached the medium, oldest first; the last one has number `last_write`.
+    /// Writes that aren't durable yet, oldest first. The last one has the number `last_write`.
     pending: VecDeque<DiskWrite>,
     last_write: WriteNumber,
     /// The syncs that still wait for pending writes, each with the number of the last write before it.
@@ -123,10 +123,10 @@ pub struct Disk {
     ignores_damage: bool,
     /// Whether a bit has flipped, or a file was damaged.
     has_rotted: bool,
-    /// For each file that has lost synced data, how the file ended before the loss.
+    /// For each file that has lost synced data, its length and last bytes before the loss.
     #[serde(skip)]
     losses: SortedMap<String, SyncedEnd>,
-    /// For each file with flipped bits, how the file would end if no bit had flipped.
+    /// For each file with flipped bits, its length and the last bytes that it would have if no bit had flipped.
     #[serde(skip)]
     ends_before_rot: SortedMap<String, SyncedEnd>,
 }
@@ -161,7 +161,7 @@ impl Disk {
         self.last_write
     }
 
-    /// Returns the number of the newest write that is on the medium.
+    /// Returns the number of the newest write that has reached durable storage.
     pub fn durable(&self) -> WriteNumber {
         WriteNumber(self.last_write.0 - self.pending.len() as u64)
     }
@@ -197,13 +197,13 @@ impl Disk {
         self.medium.keys().map(String::as_str)
     }
 
-    /// Returns the writes that are not on the medium, oldest first.
+    /// Returns the writes that aren't durable yet, oldest first.
     pub fn pending(&self) -> impl DoubleEndedIterator<Item = &DiskWrite> + ExactSizeIterator {
         self.pending.iter()
     }
 
-    /// Returns the writes that are not on the medium, oldest first, and whether a sync comes between each of them and
-    /// the next.
+    /// Returns the writes that aren't durable yet, oldest first. Each comes with a flag that says whether a sync was
+    /// requested right after it.
     pub fn pending_with_syncs(&self) -> impl Iterator<Item = (&DiskWrite, bool)> {
         let mut syncs = self.syncs.iter().map(|(after, _)| *after).peekable();
         self.numbered_pending().map(move |(number, write)| {
@@ -215,12 +215,12 @@ impl Disk {
         })
     }
 
-    /// Returns the writes that are not on the medium with their numbers, oldest first.
+    /// Returns the writes that aren't durable yet, with their numbers, oldest first.
     fn numbered_pending(&self) -> impl Iterator<Item = (WriteNumber, &DiskWrite)> {
         (self.durable().0 + 1..).map(WriteNumber).zip(&self.pending)
     }
 
-    /// Returns the number of appended bytes that are not on the medium.
+    /// Returns the number of appended bytes that aren't durable yet.
     pub fn pending_bytes(&self) -> usize {
         self.pending
             .iter()
@@ -259,13 +259,13 @@ impl Disk {
         }
     }
 
-    /// Syncs a file: its current content reaches the medium before any later write.
+    /// Syncs a file, so that its current content becomes durable before any later write does.
     pub fn sync(&mut self, file: &str) {
         self.record_sync(SyncScope::File(file.to_owned()));
     }
 
-    /// Syncs the directory: the current file names, including those of new files, reach the medium before any later
-    /// write.
+    /// Syncs the directory, so that the current file names, including those of new files, become durable before any
+    /// later write does.
     pub fn sync_directory(&mut self) {
         self.record_sync(SyncScope::Directory);
     }
@@ -283,7 +283,7 @@ impl Disk {
         self.syncs.push_back((self.last_write, scope));
     }
 
-    /// Returns the newest pending write to the content of this file; 0 if all of it is on the medium.
+    /// Returns the number of the newest pending write to this file's content, or 0 if there is none.
     fn newest_content_write(&self, file: &str) -> WriteNumber {
         // Search backward, following the file through renames.
         let mut name = file;
@@ -345,7 +345,7 @@ impl Disk {
         while self.syncs.pop_front_if(|(after, _)| *after <= durable).is_some() {}
     }
 
-    /// Simulates a power failure: the page cache is lost, and `fate` decides about pending writes.
+    /// Simulates a power failure. The page cache is lost, and `fate` determines which pending writes survive.
     pub fn crash(&mut self, fate: CrashFate, choices: &mut dyn Choose) {
         match fate {
             CrashFate::Dropped => {}

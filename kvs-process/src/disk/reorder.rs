@@ -13,21 +13,22 @@ use super::{Disk, DiskWrite, FileContents, Honesty, SyncScope};
 use crate::data::SortedMap;
 use crate::random::Choose;
 
-/// Identifies a file content, numbered in order of creation.
+/// Identifies a file's content independently of its name, like an inode number. IDs are assigned in order of creation.
 type ContentId = usize;
 
-/// A part of a write. Each part reaches the medium or is lost.
+/// A piece of a write that survives a crash, or is lost, independently of the other pieces. For example, appending to a
+/// new file consists of creating its name and writing its bytes.
 #[derive(Clone, Copy)]
 enum WritePart<'a> {
-    /// Bytes are written at a position of a content.
+    /// Writes `bytes` at `position` in a file's content.
     Bytes {
         content: ContentId,
         position: usize,
         bytes: &'a [u8],
     },
-    /// A content is truncated to zero bytes.
+    /// Truncates a file's content to zero bytes.
     Truncated { content: ContentId },
-    /// A name is linked to a content. In a rename, `old_name` is unlinked.
+    /// Makes `name` refer to `content`. For a rename, also removes `old_name`.
     Linked {
         name: &'a str,
         content: ContentId,
@@ -66,7 +67,7 @@ impl WritePart<'_> {
     }
 }
 
-/// What a sync covers. A file is identified by its content, because its name can change.
+/// What a sync covers. A file is identified by its `ContentId`, because its name can change.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ResolvedScope {
     Content(ContentId),
@@ -75,7 +76,7 @@ enum ResolvedScope {
 
 /// A sync that the node has requested after some of the pending writes.
 struct PendingSync {
-    /// The number of parts that were written before the sync.
+    /// How many entries of `PendingParts::parts` were written before the sync.
     parts_before: usize,
     scope: ResolvedScope,
 }
@@ -121,7 +122,8 @@ impl Disk {
         medium.into_files()
     }
 
-    /// Splits the pending writes into parts, and resolves each file name to the content that it had at the time.
+    /// Splits the pending writes into `WritePart`s, and resolves each file name to the `ContentId` that it referred to
+    /// at the time.
     fn pending_parts(&self) -> PendingParts<'_> {
         let mut splitter = WriteSplitter::new(&self.medium);
         let mut syncs = self.syncs.iter().peekable();
@@ -188,8 +190,8 @@ impl<'a> WriteSplitter<'a> {
         }
     }
 
-    /// Returns the content of a file. Creating a missing file is a part of its own, because a crash can lose the name
-    /// and keep the bytes, or the reverse.
+    /// Returns the `ContentId` of a file, and creates the file if it is missing. The creation is a separate
+    /// `WritePart`, because a crash can lose the name and keep the bytes, or the reverse.
     fn open_or_create(&mut self, name: &'a str) -> ContentId {
         if let Some(&content) = self.names.get(name) {
             return content;
@@ -233,7 +235,8 @@ fn content_ids(files: &FileContents) -> SortedMap<&str, ContentId> {
 /// The durable files, with their names kept apart from their contents.
 struct Medium<'a> {
     names: SortedMap<&'a str, ContentId>,
-    /// Indexed by [`ContentId`]. A content beyond the end has not been written yet, and counts as empty.
+    /// The bytes of each file, indexed by [`ContentId`]. If an ID is out of range, nothing has been written to that
+    /// file yet, so it is empty.
     contents: Vec<Vec<u8>>,
 }
 
@@ -267,7 +270,8 @@ impl<'a> Medium<'a> {
                 content,
                 old_name,
             } => {
-                // If an earlier part was lost, the old name may still belong to another file, which must keep it.
+                // Remove the old name only if it refers to the renamed file. If the crash has lost an earlier change,
+                // the name may still belong to another file.
                 if let Some(old_name) = old_name
                     && self.names.get(old_name) == Some(&content)
                 {

@@ -17,7 +17,7 @@ pub struct MessageKind {
 }
 
 impl MessageKind {
-    /// Creates a kind that is never routine.
+    /// Creates a kind of message that figures never hide as routine background traffic.
     pub const fn new(name: &'static str, color: Color, meaning: &'static str) -> Self {
         Self {
             name,

@@ -29,7 +29,8 @@ pub struct Label<'a> {
     /// Whether the message is a heartbeat, which only says that the sender is up. Figures and reports leave heartbeats
     /// out.
     pub is_idle: bool,
-    /// Whether the label was created with [`action`](Self::action).
+    /// Whether the label describes something that a server does, such as "takes a snapshot". See
+    /// [`action`](Self::action).
     pub is_action: bool,
     /// The protocol's message kinds, in which `kind` is looked up.
     kinds: &'static [MessageKind],
@@ -110,7 +111,8 @@ impl<'a> Label<'a> {
         Self { is_idle: true, ..self }
     }
 
-    /// Adds a write that the message contains. Explanations and figures follow it from server to server.
+    /// Declares that the message contains a write of `value` to `key`. Explanations and figures use this to follow the
+    /// write from server to server.
     #[must_use]
     pub fn carrying(mut self, key: &Key, value: &Value) -> Self {
         self.writes.push(Write {
@@ -156,7 +158,8 @@ impl<'a> Label<'a> {
         }
     }
 
-    /// Appends the contents of a message, if it has any, to a phrase that already names it.
+    /// Returns `phrase`, followed by a colon and the message's contents if it has any. The message's name isn't added,
+    /// so `phrase` should include it.
     pub fn after(&self, phrase: &str) -> String {
         join_with_colon(phrase, &self.to_string())
     }

@@ -49,7 +49,7 @@ pub enum Message {
     Request(Arc<Request>),
     /// Server to client: a response.
     Response(Arc<Response>),
-    /// User to client: store a value for each of these keys.
+    /// User to client: fill the store by writing a value to each of the keys `k1`, `k2` and so on.
     Fill(Fill),
     /// Server to client: send the request to another server.
     Redirect {
@@ -67,9 +67,10 @@ pub enum Message {
     /// User to clients and servers: drop messages at these rates. Only for stores that [support
     /// it](crate::store::StoreProtocol::packet_loss).
     PacketLoss(PacketLoss),
-    /// Shard maps, handoffs and forwarded requests.
+    /// A message of a sharded store, such as a new shard map, a handoff of keys or a forwarded request.
     Sharding(sharding::Message),
-    /// User to client: start, change or stop open traffic.
+    /// User to client: start, change or stop open-loop traffic, in which requests are sent without waiting for earlier
+    /// replies.
     OpenTraffic(open_traffic::Message),
     /// Server to server: a message of the store's own protocol.
     Peer(PeerMessage),
@@ -101,12 +102,13 @@ const COMMON_KINDS: &[MessageKind] = &[
 ];
 
 impl Message {
-    /// Returns the kinds of the common messages that travel between nodes.
+    /// Returns the kinds of node-to-node messages that aren't specific to one protocol, such as `Request` and
+    /// `Redirect`.
     pub fn common_kinds() -> &'static [MessageKind] {
         COMMON_KINDS
     }
 
-    /// Creates a response that adds nothing to what the client's session has [`Seen`].
+    /// Creates a response without causal metadata: its [`Seen`] is empty.
     pub fn response(id: RequestId, result: KVSResponse) -> Self {
         Self::Response(Arc::new(Response {
             id,
@@ -188,7 +190,8 @@ impl Message {
         }
     }
 
-    /// Returns the ID of the request to which a server replies.
+    /// If the message is a server's reply to a request, returns that request's ID. Redirects and "wrong shard" refusals
+    /// count as replies.
     pub fn replied_to(&self) -> Option<RequestId> {
         match self {
             Self::Redirect { id, .. } | Self::Sharding(sharding::Message::WrongShard { id, .. }) => Some(*id),

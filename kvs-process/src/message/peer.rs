@@ -24,7 +24,8 @@ impl<T: Clone + Debug + Send + Sync + 'static> PlainMessage for T {}
 #[derive(Clone)]
 pub struct PeerMessage {
     inner: Arc<dyn AnyWithLabel>,
-    /// `None` if the process doesn't declare its messages as serializable.
+    /// The functions that encode, decode and compare this type of message. `None` if the process doesn't declare its
+    /// messages as serializable.
     codec: Option<&'static Codec>,
 }
 
@@ -153,7 +154,7 @@ pub trait TimerName: Clone + Debug + PartialEq + Send + Sync + 'static {}
 
 impl<T: Clone + Debug + PartialEq + Send + Sync + 'static> TimerName for T {}
 
-/// A timer of any node.
+/// A type-erased timer, which can hold a value of any node's timer type.
 #[derive(Clone)]
 pub struct Timer(Arc<dyn AnyTimer>);
 

@@ -35,7 +35,7 @@ pub enum RoundStep {
         /// In phase 1 of Paxos, the voter must report the values that it has accepted from this log slot on.
         first_slot: u64,
     },
-    /// Asks a voter to store this value. None stands for a no-op.
+    /// Asks a voter to store this value, given as text. None stands for a no-op.
     Store(Option<String>),
     /// A vote in favor.
     Yes {

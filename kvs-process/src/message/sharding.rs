@@ -24,7 +24,7 @@ pub const RESEND_INTERVAL: Span = Span::from_ms(300);
 /// The messages about shards, between servers and to clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Message {
-    /// Informs the receiver of new views.
+    /// Informs the receiver of new views (shard maps).
     View {
         /// The views, ordered by epoch.
         views: Arc<[Arc<ShardView>]>,
@@ -38,7 +38,7 @@ pub enum Message {
     Handoff {
         /// The sender's epoch.
         epoch: u32,
-        /// The sender's shard in the previous view.
+        /// The shard that the sender belonged to in the previous shard map.
         shard: Option<ShardName>,
         /// The keys with their content.
         parcels: Arc<[(Key, Parcel)]>,
@@ -47,8 +47,8 @@ pub enum Message {
     HandoffAck {
         /// The epoch of the handoff.
         epoch: u32,
-        /// A hash of the received keys. The sender may have more keys for the receiver by now; the acknowledgment does
-        /// not cover those.
+        /// A hash of the keys that were received, which identifies what is being acknowledged. The old owner may have
+        /// more keys to hand off by now, and those aren't covered.
         digest: u64,
     },
     /// Asks for a handoff that has not arrived.
@@ -71,10 +71,12 @@ pub enum Message {
     Lost {
         /// The shard.
         shard: ShardName,
-        /// The newest epoch when the shard was lost. Later views may reuse its name for new servers.
+        /// The newest epoch at the time when the shard was lost. Shard maps with later epochs may reuse the shard's
+        /// name for new servers.
         until: u32,
     },
-    /// Asks another shard's server at the same site which versions it has.
+    /// Asks a server of another shard in the same data center which versions it has, to find out whether a write's
+    /// dependencies have arrived.
     DepCheck,
     /// The reply to `DepCheck`.
     DepReply(Arc<Inventory>),
@@ -95,7 +97,7 @@ impl Payload for Message {
         match self {
             Self::Handoff { parcels, .. } => Some(summarize_keys(parcels)),
             Self::View { .. } | Self::Proxy(_) | Self::Lost { .. } => None,
-            // Figures show only the name of the remaining messages.
+            // For all other messages, figures show only the name.
             _ => Some(String::new()),
         }
     }
@@ -145,10 +147,10 @@ fn summarize_keys(parcels: &[(Key, Parcel)]) -> String {
     }
 }
 
-/// The versions that a server has.
+/// The versions of keys that a server has stored, which it reports in reply to a `DepCheck`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Inventory {
-    /// The version of each key that reads return.
+    /// For each key, the version that reads currently return.
     pub visible: Dependencies,
     /// Newer versions that the server hides from reads until their dependencies arrive.
     pub held: Vec<HeldVersion>,

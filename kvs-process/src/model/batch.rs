@@ -22,7 +22,7 @@ pub enum BatchResult {
 /// The data that a successful command returns.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BatchData {
-    /// No data.
+    /// The command has nothing to return.
     Done,
     /// A value.
     Value(Value),

@@ -36,7 +36,8 @@ pub struct BrokenLaw<T> {
     pub law: Law,
     /// The states for which the law fails: `a`, then `b` and `c` if the law uses them.
     pub operands: Vec<T>,
-    /// The results of the merges on the two sides of the law's equation. A side without a merge is left out.
+    /// The results of the merges on the left and right sides of the law's equation. If only one side has a merge, as in
+    /// `a ⊔ a = a`, there is only one result.
     pub results: Vec<T>,
 }
 

@@ -75,7 +75,8 @@ impl ChangePosition {
         }
     }
 
-    /// Whether this position is later than the direct successor of `after`, so that other changes may lie in between.
+    /// Whether this position is later than `after.next()`, so that there may be other changes between `after` and this
+    /// one.
     pub fn is_beyond(self, after: Self) -> bool {
         after.next() < self
     }

@@ -22,7 +22,7 @@ pub type KVSOperation = OperationOf<Arc<[BatchOperation]>>;
 /// A command of a batch. It can't be a batch itself, so that untrusted input can't be nested without limit.
 pub type BatchOperation = OperationOf<NoBatch>;
 
-/// An operation on a store. `B` is the content of a batch.
+/// An operation on a store. `B` is the type that the `Batch` variant holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum OperationOf<B> {
     /// Store a value.
@@ -49,8 +49,8 @@ pub enum OperationOf<B> {
     Batch(B),
     /// Store a value only if the key has this version, or, with [`Version::ABSENT`], only if the key does not exist.
     PutIf(Key, Value, Version),
-    /// Compare and set: store the second value only if the key currently has the first. The simulator sends this only
-    /// to stores that [support it](super::OperationKind::CompareAndSet).
+    /// Compare and set: `Cas(key, expected, new)` stores `new` only if the key's current value is `expected`. The
+    /// simulator sends this only to stores that [support it](super::OperationKind::CompareAndSet).
     Cas(Key, Value, Value),
     /// An operation on a store that holds a single [object](super::ObjectType), such as a set or a counter.
     Keyless(Keyless),
@@ -118,7 +118,8 @@ impl<B: Commands> OperationOf<B> {
         }
     }
 
-    /// Returns the verb and the argument, if the operation updates an object.
+    /// If the operation updates an object such as a set or a counter, returns the update's name (such as `add`) and its
+    /// argument.
     pub fn as_update(&self) -> Option<(&str, &Value)> {
         match self {
             Self::Keyless(Keyless::Update { verb, argument }) => Some((verb.as_str(), argument)),
@@ -240,7 +241,7 @@ impl<B: Commands> fmt::Display for OperationOf<B> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NoBatch {}
 
-/// The content of a batch.
+/// Gives access to the commands inside an `OperationOf::Batch`.
 pub trait Commands {
     /// Returns the commands, in order.
     fn commands(&self) -> &[BatchOperation];
@@ -264,7 +265,7 @@ impl Commands for NoBatch {
 pub struct KeyMove {
     /// What the group does.
     pub step: MoveStep,
-    /// The epoch of the shard map for which keys move.
+    /// The epoch of the shard map that causes the keys to move.
     pub epoch: u32,
     /// Depending on the step, an encoded shard map, set of keys, or shard name. The format is defined in `kvs-core`.
     pub content: Arc<[u8]>,
@@ -277,7 +278,7 @@ pub enum MoveStep {
     Enter,
     /// Store the keys that another group hands over.
     Install,
-    /// Delete the keys that another group has stored.
+    /// Delete the keys that were handed over, now that their new group has stored them.
     Forget,
 }
 
@@ -328,7 +329,7 @@ impl fmt::Display for Keyless {
 /// An update of a user-defined CRDT, or a command of a user-defined state machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomOp {
-    /// The key of the value or of the machine.
+    /// The key under which the CRDT or the state machine is stored.
     pub key: Key,
     /// Whether the operation may change the state.
     pub is_write: bool,

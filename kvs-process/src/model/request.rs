@@ -12,7 +12,8 @@ use crate::data::SortedMap;
 use crate::model::{Dependencies, HybridTimestamp, KVSOperation, KVSResponse, Key, RequestId, Value, VectorClock};
 use crate::time::Time;
 
-/// A request from a client to a server. `C` is the command of a state machine.
+/// A request from a client to a server. `C` is the type of the operation, which can be a state machine's own command
+/// type.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Request<C = KVSOperation> {
     /// Identifies the request. A retry has the same ID.

@@ -23,8 +23,9 @@ impl ClientId {
     /// client has many requests in flight, each in a separate session.
     pub const FIRST_OPEN_SESSION: u32 = (1 << 16) + 1;
 
-    /// Returns the sender of this session. All ordinary sessions of a client share one sender, because they run one
-    /// after another. Sessions of open traffic run concurrently, so each is a sender of its own.
+    /// Returns the `Sender` under which servers keep track of this session's requests. A client's ordinary sessions run
+    /// one after another, so they all share one `Sender`. Sessions of open-loop traffic run concurrently, so each gets
+    /// its own.
     pub fn sender(self) -> Sender {
         let open_session = if self.session >= Self::FIRST_OPEN_SESSION {
             self.session
@@ -35,8 +36,8 @@ impl ClientId {
     }
 }
 
-/// Identifies a source of requests that waits for one request at a time: either a client, or one session of its open
-/// traffic. Servers use it as the key of their per-client state.
+/// Identifies a source of requests that has at most one in flight: either a client, or one of the concurrent sessions
+/// that a client uses for open-loop traffic. Servers use it as the key of their per-client state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Sender(u64);

@@ -29,7 +29,7 @@ pub enum KVSResponse {
         /// values.
         context: VectorClock,
     },
-    /// The result of a read of several keys, in the order of keys. A key that does not exist has no values.
+    /// The result of a multi-key read, sorted by key. A key that does not exist has no values.
     Items(Arc<[KeyEntry]>),
     /// All entries that a server stores for its shard, in key order.
     All {
@@ -90,7 +90,7 @@ impl KVSResponse {
         }
     }
 
-    /// Whether the response only confirms a write.
+    /// Whether the response is a plain acknowledgment of a successful write, such as `PutOk`.
     pub fn is_confirmation(&self) -> bool {
         matches!(self, Self::PutOk | Self::DeleteOk | Self::Cleared | Self::PutAt(_))
     }
@@ -108,8 +108,8 @@ impl KVSResponse {
     pub fn refusal(&self) -> Option<KVStoreError> {
         match self {
             Self::Refused(error) => Some(*error),
-            // The refused command has the real reason; the others report only that the batch was rolled back or
-            // stopped.
+            // Find the command that made the batch fail. The errors of the other commands only say that the batch was
+            // rolled back or stopped.
             Self::Batch(results) => results
                 .iter()
                 .filter_map(BatchResult::error)

@@ -60,7 +60,7 @@ pub enum TransactionOp {
     },
 }
 
-/// A command about one key of a shard. Repeating it is harmless.
+/// A command that a transaction sends to the shard that owns `key`. It is idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardCommand {
     /// The key.
@@ -74,7 +74,7 @@ pub struct ShardCommand {
 /// What a [`ShardCommand`] does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ShardAction {
-    /// Read the newest committed value that is not newer than the timestamp.
+    /// Read the newest value that was committed at or before the command's `start` timestamp.
     Read,
     /// Lock the key, and store its new value without showing it to readers.
     Prewrite {
@@ -98,12 +98,12 @@ pub enum ShardAction {
     RollBack,
 }
 
-/// What a transaction changes under a key.
+/// The change that a transaction makes to one key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Mutation {
     /// The key gets this value.
     Put(Value),
-    /// The key loses its value.
+    /// The key is deleted.
     Delete,
     /// The key stays unchanged. The transaction has only read it, and locks it to keep other transactions from writing
     /// it.
@@ -124,11 +124,11 @@ pub struct Lock {
 /// A server's reply to a [`TransactionOp`]. A successful read gets an ordinary read response instead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TransactionReply {
-    /// The next timestamp.
+    /// A new timestamp from the timestamp server.
     Timestamp(Timestamp),
     /// Another transaction has locked the key.
     Locked(Lock),
-    /// The key is locked for the transaction.
+    /// The prewrite has succeeded: the requesting transaction now holds the lock on the key.
     Prewritten,
     /// The transaction can't commit: the key has a newer value, or the transaction was rolled back.
     Conflict,

@@ -18,7 +18,7 @@ use crate::model::Value;
 pub struct Generation {
     /// How many times the server had crashed when the store last started out empty.
     pub incarnation: u32,
-    /// The number of keys deleted since then.
+    /// The number of keys that have been deleted since the store last started out empty.
     pub deletions: u32,
 }
 
@@ -66,12 +66,12 @@ impl Version {
         number: 0,
     };
 
-    /// Creates a version of the first generation.
+    /// Creates a version in the first generation, that is, before any crash or deletion.
     pub const fn new(number: u64) -> Self {
         Self { number, ..Self::ABSENT }
     }
 
-    /// Returns the first version of a key that is created now.
+    /// Returns the version of a key that has just been created in `generation`.
     pub const fn first(generation: Generation) -> Self {
         Self { generation, number: 1 }
     }

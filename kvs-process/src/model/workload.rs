@@ -30,12 +30,13 @@ impl Workload {
         }
     }
 
-    /// Returns the specification that the object's reads are checked against. `None` for a map, or if there is none.
+    /// Returns the specification that the object's reads are checked against. `None` for a map, and for an object
+    /// without a specification.
     pub fn model(self) -> Option<ObjectModel> {
         self.object()?.model
     }
 
-    /// Returns the update of the object with this verb.
+    /// Looks up one of the object's updates by its name, such as `add`.
     pub fn update(self, verb: &str) -> Option<&'static UpdateType> {
         self.object()?.updates.iter().find(|update| update.verb == verb)
     }
@@ -48,8 +49,8 @@ impl Workload {
             return Some(KVSOperation::Keyless(Keyless::Read));
         }
 
-        // The last decimal digit of `number` identifies the client, and the others count its requests. Use only the
-        // count, so that each client cycles through all updates.
+        // The last decimal digit of `number` identifies the client, and the remaining digits count that client's
+        // requests. Choose by the count alone, so that each client cycles through all updates.
         let update = &updates[(number / 10) as usize % updates.len()];
         Some(update.request((update.argument)(number)))
     }
@@ -82,11 +83,11 @@ impl ObjectType {
     }
 }
 
-/// An update of an object, which has one argument.
+/// Describes one kind of update of a replicated object, such as `add` for a set. Every update takes one argument.
 #[derive(Debug)]
 pub struct UpdateType {
-    /// The name in schedules and on buttons, such as `add`. Must be a single lowercase word that is not already the
-    /// first word of a statement in schedules.
+    /// The update's name in schedules and on buttons, such as `add`. It must be a single lowercase word, and must not
+    /// clash with a keyword that starts a schedule statement.
     pub verb: &'static str,
     /// Generates the argument of a random request from a number that is unique within the run.
     pub argument: fn(u32) -> Value,

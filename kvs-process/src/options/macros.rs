@@ -79,7 +79,7 @@ macro_rules! options {
         )*]
     };
 
-    // The argument is unused, but a repetition has to mention the variable that it repeats over.
+    // Expands to `None`. `$Nested` is only passed because the `$(…)?` repetition around the call has to mention it.
     (@none $Nested:ty) => { None };
 
     // Joins the lines of a doc comment.

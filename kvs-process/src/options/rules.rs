@@ -13,15 +13,15 @@ use crate::options::{OptionSpec, OptionValue, Options, SAFETY};
 
 /// Declares an enum of safety rules, which a protocol applies with [`Context::rule`](crate::process::Context::rule).
 ///
-/// The doc comment of a rule is the help that users see. Its three texts are:
+/// The doc comment of a rule is the help that users see. Each rule is assigned three strings:
 ///
 /// 1. the name of its switch in URLs, schedules and `KVSServer::option`;
 /// 2. the label of the switch in the playground;
 /// 3. its mark: what a node did because the rule was off, in the past tense. Event logs and explanations put this text
 ///    after the node's name.
 ///
-/// [`.saying(…)`](OptionSpec::saying) and [`.only_with(…)`](OptionSpec::only_with) may follow them. A [`RuleSet`] of
-/// the enum must be among the store's options.
+/// The strings may be followed by calls to [`.saying(…)`](OptionSpec::saying) and
+/// [`.only_with(…)`](OptionSpec::only_with). The store's options must include a [`RuleSet`] of the enum.
 ///
 /// ```
 /// # use kvs_process::process::{Context, NodeId, Process};
@@ -91,7 +91,7 @@ macro_rules! rules {
 #[doc(no_inline)]
 pub use rules;
 
-/// Creates the option of a rule, for [`rules!`].
+/// Creates the on/off option for a safety rule. The expansion of [`rules!`] calls this.
 #[doc(hidden)]
 pub const fn switch(name: &'static str, label: &'static str, mark: &'static str, help: &'static str) -> OptionSpec {
     SAFETY.named(name, label).marked(Mark(mark)).of_field::<bool>(help)

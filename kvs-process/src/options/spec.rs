@@ -25,7 +25,7 @@ pub struct OptionSpec {
     pub help: &'static str,
     /// The type and range of its values.
     pub kind: OptionKind,
-    /// What the store must have, besides the component that declares the option.
+    /// The feature that a store must have for this option to be offered.
     pub(crate) needs: Needs,
     /// The conditions that must all be met for the option to have an effect. Otherwise, only its default value is
     /// valid.
@@ -76,27 +76,27 @@ impl fmt::Display for Condition {
 pub enum Needs {
     /// Nothing extra: the option applies to every store that has the component that declares it.
     Component,
-    /// Shards that are replica groups, whose servers agree on an order of requests.
+    /// The store is sharded, and each shard is a replica group, whose servers agree on an order of requests.
     Groups,
-    /// Either no shards, or shards that can hand keys over but are not replica groups.
+    /// The store either isn't sharded, or has shards that can hand keys over to each other but are not replica groups.
     NoGroups,
-    /// Shards that can hand keys over.
+    /// The store has shards that can hand keys over to each other.
     MovingKeys,
-    /// One copy of each key, on a server that executes requests as they arrive.
+    /// The store keeps one copy of each key, on a server that executes requests as they arrive.
     SingleCopy,
-    /// Several copies of each key.
+    /// The store keeps several copies of each key.
     SeveralCopies,
-    /// A journal that servers can switch on.
+    /// The store's servers have an optional journal.
     Journal,
-    /// One of the server implementations that the built-in stores share.
+    /// The store uses one of the server implementations that the built-in stores share.
     SharedServer,
-    /// Values that replicas merge.
+    /// The store's replicas merge their values.
     MergedValues,
-    /// Last-writer-wins values.
+    /// The store has last-writer-wins values.
     Timestamps,
-    /// Values that give each write a unique ID, called a [dot](crate::model::Dot).
+    /// The store's values give each write a unique ID, called a [dot](crate::model::Dot).
     Dots,
-    /// Values that name the versions on which they depend.
+    /// The store's values list the versions that they causally depend on.
     Dependencies,
 }
 
@@ -157,7 +157,7 @@ impl OptionSpec {
         Self { needs, ..self }
     }
 
-    /// Sets the conditions without which the option has no effect.
+    /// Sets the conditions that must all hold for the option to have an effect.
     #[must_use]
     pub const fn only_with(self, only_with: &'static [Condition]) -> Self {
         Self { only_with, ..self }
@@ -208,7 +208,8 @@ impl OptionSpec {
         Self { help, ..self }
     }
 
-    /// Completes the option with the type and the doc comment of its field.
+    /// Fills in the option's kind from `T`, the type of its struct field. Unless a help text is already set, uses
+    /// `docs`, the field's doc comment.
     #[doc(hidden)]
     #[must_use]
     pub const fn of_field<T: OptionType>(self, docs: &'static str) -> Self {

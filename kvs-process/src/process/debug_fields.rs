@@ -4,7 +4,8 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt::Debug;
 
-/// Returns the fields of a struct as `Debug` prints them, such as `term: 3`. Other types are a single field.
+/// Returns the fields of a struct as `Debug` prints them, such as `term: 3`. For any other type, returns its whole
+/// `Debug` text as the only element.
 pub fn fields(state: &dyn Debug) -> Vec<String> {
     let text = format!("{state:?}");
     match struct_body(&text) {

@@ -17,7 +17,7 @@ use crate::time::{Instant, Span, Time};
 pub struct Host<'a> {
     /// The node that takes the step.
     pub me: NodeId,
-    /// How often the node has crashed.
+    /// How many times the node has crashed.
     pub incarnation: u32,
     /// The node's clocks.
     pub clocks: ClockReadings,
@@ -75,7 +75,7 @@ pub enum Effect {
         message: Message,
         /// When the message is sent.
         leaves: SendWhen,
-        /// The line that sends it.
+        /// The line of source code that sent the message.
         line: SourceLine,
     },
     /// Start a timer.
@@ -93,15 +93,15 @@ pub enum Effect {
     Mark {
         /// The entry.
         mark: Mark,
-        /// The subject's number, such as a sequence number or a slot; 0 if there is none.
+        /// The number of the item that the entry is about, such as a sequence number or a log slot; 0 if there is none.
         subject: u64,
-        /// The line that adds it.
+        /// The line of source code that added the entry.
         line: SourceLine,
     },
-    /// Note the line at which the step has changed the node's data. This has no effect on the run.
+    /// Record which line of source code changed the node's data in this step. This has no effect on the run.
     Changed(SourceLine),
-    /// Note that the step has reached a case that the safety rule with this mark guards against, whether the rule is on
-    /// or off. This has no effect on the run.
+    /// Record that the step ran into the situation that a safety rule guards against, even if that rule is switched
+    /// off. The `Mark` identifies the rule. This has no effect on the run.
     RuleApplied(Mark),
     /// Stop the node, as if it had crashed. Other effects of the step are dropped.
     Halt(StorageFault),
@@ -123,14 +123,14 @@ pub enum SendWhen {
     AtOnce,
     /// When everything that the node has written by the end of the step is durable. This syncs the disk.
     WhenWritten,
-    /// When this write is durable. This requests no additional sync.
+    /// Once the disk write with this number is durable. The message only waits, and doesn't trigger a sync itself.
     WhenSynced(WriteNumber),
 }
 
 /// The line of source code that has requested an effect, for the playground to show.
 ///
-/// Moving code must not change a run. So all values of this type compare equal, and the location is never serialized or
-/// printed.
+/// A run must stay the same when an edit moves code to another line. So all values of this type compare equal, and the
+/// location is never serialized or printed.
 #[derive(Clone, Copy, Default)]
 pub enum SourceLine {
     /// No line is known.

@@ -41,13 +41,14 @@ impl<P> Copy for Capabilities<P> {}
 
 /// A process, together with the data that its context needs in every step.
 pub(super) struct Hosted<P: Process<M>, M: StateMachine> {
-    /// None before the boot.
+    /// The running process, or `None` if it hasn't booted yet.
     process: Option<P>,
     options: Arc<P::Options>,
     servers: Arc<[NodeId]>,
     saved: SavedState,
     capabilities: Capabilities<P>,
-    /// The steps since the boot, if the process can't be cloned, or if its clones would share a disk.
+    /// The steps since the boot, which are replayed to copy the process. They are only kept if the process isn't
+    /// `Clone`, or if its clones would share a disk.
     step_log: Option<Box<StepLog>>,
     machine: PhantomData<M>,
 }
@@ -81,7 +82,7 @@ impl<P: Process<M>, M: StateMachine> Hosted<P, M> {
         !self.saved.shared_writers.is_empty()
     }
 
-    /// Takes one step without recording it.
+    /// Passes one event to the process, without recording it in `step_log`.
     fn handle(&mut self, event: Event, mut host: Host<'_>, rules_off: &[&'static OptionSpec]) {
         let first_effect = host.effects.len();
         let codec = self.capabilities.codec;
@@ -116,7 +117,8 @@ impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
         };
         let Some(mut step_log) = step_log else {
             self.handle(event, host, rules_off);
-            // A process with a shared disk can only be copied by replay, and it is too late to start recording.
+            // A process with a shared disk can only be copied by replaying all its steps. If it asks for such a disk
+            // after booting, its earlier steps haven't been kept, so this is an error.
             if self.has_shared_disk() {
                 fail("`shared_disk` can be called only in `boot`".into());
             }
@@ -172,8 +174,8 @@ impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
 
 /// Passes a message to the method that handles it.
 ///
-/// On a real network, any node can send anything. So a request is ignored unless it comes from the client in its ID,
-/// and a peer message is ignored unless it comes from a server and can be decoded.
+/// On a real network, any node can send anything, so the sender is checked. A request is ignored unless it comes from
+/// the client that its ID names. A peer message is ignored unless it comes from a server and can be decoded.
 fn receive<P: Process<M>, M: StateMachine>(
     process: &mut P,
     from: NodeId,

@@ -1,7 +1,8 @@
 //! How a server is written: as a [`Process`], which reaches the outside world only through its [`Context`].
 //!
 //! A process is plain state. It handles one event at a time: it changes its state, and requests effects, such as
-//! sending a message, through the context. **Equal state, event and context give equal new state and effects.**
+//! sending a message, through the context. **The same state, event and context always produce the same new state and
+//! effects.**
 //!
 //! A [`Server`] runs a process of any type. The simulator and real processes give it a [`Host`] for each step.
 
@@ -38,7 +39,7 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
     /// The messages between servers. `Servers::new` requires them to be [`Data`](crate::data::Data) and the process to
     /// be `Clone`; `Servers::minimal` requires neither.
     type Message: PlainMessage;
-    /// The names of timers; `()` if there is at most one.
+    /// The type that tells this process's timers apart. Use `()` if there is at most one timer.
     type Timer: TimerName;
     /// The settings that steps read with [`Context::options`]: a struct of [`options!`](crate::options!), a
     /// [`RuleSet`](crate::options::RuleSet), or `()`.
@@ -61,7 +62,8 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
         let _ = (timer, cx);
     }
 
-    /// Handles one of the other messages that all stores have in common, such as a new shard map or a subscription.
+    /// Handles a built-in message that is neither a client's request nor a `Self::Message`, such as a new shard map or
+    /// a subscription.
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self, M>) {
         let _ = (from, message, cx);
     }
@@ -87,13 +89,13 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
         ServerValues::Hidden
     }
 
-    /// Returns the state as a tree, for the inspector: `Some(self)` if it implements `Serialize`. By default, the
-    /// inspector shows the `Debug` text of each field.
+    /// Returns the state for the inspector to show as a tree. If the process implements `Serialize`, return
+    /// `Some(self)`. By default, the inspector shows the `Debug` text of each field.
     fn inspect(&self) -> Option<&dyn Inspect> {
         None
     }
 
-    /// Describes a message, for figures, reports and schedules. By default, as `Debug` prints it.
+    /// Describes a message for figures, reports and schedules. The default uses the message's `Debug` output.
     fn describe(message: &Self::Message) -> Label<'_> {
         Label::debug(message, "Message")
     }
@@ -106,7 +108,8 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
     }
 }
 
-/// The messages and timers that a [`Context`] takes: those of a [`Process`], or of a [part](Context::part) of one.
+/// The message and timer types that a [`Context`] works with. They belong either to a whole [`Process`] or to one of
+/// its [components](Context::part).
 pub trait Protocol<M = KeyValue> {
     /// The messages between its nodes.
     type Message;

@@ -15,8 +15,8 @@ pub(super) type SharedWriter = Arc<dyn Fn(&mut Arc<Disk>) + Send + Sync>;
 /// A server's saved value, and the shared disks whose writes must be flushed along with it.
 #[derive(Clone, Default)]
 pub(super) struct SavedState {
-    /// None until the process first saves or loads. A process that does neither may keep its own journal under the same
-    /// file names, which must be left alone.
+    /// The journal that stores the saved value on disk, or `None` until the process first calls `save` or `load`. It is
+    /// opened lazily, because a process that calls neither may use the same file names for a journal of its own.
     journal: Option<Journal<Vec<u8>, ()>>,
     /// The encoded value. None if nothing has been saved or loaded.
     pub(super) bytes: Option<Vec<u8>>,
@@ -27,7 +27,7 @@ pub(super) struct SavedState {
 }
 
 impl SavedState {
-    /// Reads the value from the disk, unless that has been done since the boot.
+    /// Reads the saved value from the disk. Does nothing if it has already been read since the server booted.
     pub(super) fn open(&mut self, disk: &Disk) -> Result<(), StorageFault> {
         if self.journal.is_some() {
             return Ok(());
@@ -36,8 +36,8 @@ impl SavedState {
         let journal = self.journal.insert(Journal::default());
         let recovered = journal.recover(disk).map_err(|damaged| damaged.fault)?;
         self.bytes = recovered.map(|(bytes, _)| bytes);
-        // Write the recovered value again at the end of this step. A crash may have torn the newest file, in which case
-        // the value came from an older file, which the journal's next checkpoint deletes.
+        // Write the recovered value again at the end of this step. If a crash tore the newest file, the value came from
+        // an older file, and the journal's next checkpoint will delete that file.
         self.has_changed = self.bytes.is_some();
         Ok(())
     }

@@ -165,7 +165,7 @@ impl Server {
         self.stores_values
     }
 
-    /// Returns the role, the term, the log and the other parts that the process shows. Empty before the boot.
+    /// Returns what the process reports about itself, such as its role, term and log. Empty before the boot.
     pub fn status(&self) -> ServerStatus<'_> {
         let mut status = self.hosted.status();
         if let Some(map) = &self.fixed_shards {
@@ -186,7 +186,7 @@ impl Server {
         self.hosted.actions()
     }
 
-    /// Whether the server may have values that its process doesn't show.
+    /// Whether the server is declared to store values, but its process doesn't expose them through `Process::values`.
     pub fn hides_values(&self) -> bool {
         self.stores_values && matches!(self.hosted.values(), ServerValues::Hidden)
     }
@@ -217,14 +217,16 @@ impl Server {
         self.status().read_copy.unwrap_or_else(|| self.storage()).read(key)
     }
 
-    /// Returns the value stored under a key if reads don't return it yet, because they are served from a stale copy.
+    /// Returns the stored value of `key` if clients can't see it yet, because the server answers reads from a separate,
+    /// stale copy of its data. Otherwise, returns `None`.
     pub fn held_back(&self, key: &Key) -> Option<KVSResponse> {
         let visible = self.status().read_copy?.read(key);
         let stored = self.storage().read(key);
         (stored.values() != visible.values()).then_some(stored)
     }
 
-    /// Returns all keys and values, if the process shows [siblings](ServerValues::Siblings).
+    /// Returns all keys and values if the process reports them as [siblings](ServerValues::Siblings), meaning that a
+    /// key can have several concurrent values. Otherwise, returns `None`.
     pub fn siblings(&self) -> Option<Vec<(&Key, &Value)>> {
         let ServerValues::Siblings(pairs) = self.hosted.values() else {
             return None;

@@ -18,9 +18,11 @@ use crate::disk::{Disk, StorageFault};
 /// A handle to the disk of a server, for a library that owns its storage. It comes from
 /// [`Context::shared_disk`](super::Context::shared_disk), and lasts until the server crashes.
 ///
-/// Its writes count as writes of the current step: a crash can undo them, and messages that are sent
-/// [`durably`](super::Context::durably) wait for them. It doesn't see what the process writes in other ways, so use
-/// each file either through the handle and its clones, or through the context.
+/// Writes through the handle count as writes of the current step: a crash can undo them, and messages that are sent
+/// [`durably`](super::Context::durably) wait for them.
+///
+/// The handle doesn't see writes made through the context. So access each file in only one way: through the handle and
+/// its clones, or through the context.
 #[derive(Clone)]
 pub struct SharedDisk(Arc<Mutex<Cache>>);
 
@@ -43,7 +45,8 @@ impl SharedDisk {
         act(&mut self.lock().disk)
     }
 
-    /// Keeps one value on the disk, in place of [`Context::save`](super::Context::save).
+    /// Saves `state` on the disk, replacing the previously saved value. Use this instead of
+    /// [`Context::save`](super::Context::save).
     ///
     /// # Errors
     ///

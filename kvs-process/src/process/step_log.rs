@@ -26,7 +26,8 @@ pub(super) struct StepLog {
 struct LoggedStep {
     event: Event,
     clocks: ClockReadings,
-    /// The disk before the step. None if replaying the earlier steps reproduces its files.
+    /// A snapshot of the disk before the step. `None` if no snapshot is needed, because replaying the earlier steps
+    /// produces the same files.
     disk: Option<Arc<Disk>>,
 }
 
@@ -45,7 +46,8 @@ impl StepLog {
 
     /// Takes a step and records its inputs.
     pub(super) fn record(&mut self, event: Event, host: Host<'_>, take_step: &mut TakeStep<'_>) {
-        // A replay repeats the process's own writes, but can't reproduce the initial files or damage to the disk.
+        // Keep a snapshot of the disk on the first step, and whenever the disk is damaged. A replay only repeats the
+        // process's own writes, so it can't reproduce the initial files or the damage.
         let needs_disk = self.steps.is_empty() || host.disk.has_rotted();
         let disk = needs_disk.then(|| host.disk.clone());
         self.steps.push(LoggedStep {

@@ -22,7 +22,8 @@ pub struct Members {
 }
 
 impl Members {
-    /// Creates a set of members on the way to `view`. The order of `servers` does not matter.
+    /// Creates a set of members. `view` is the number of the requested membership that the cluster is moving to or has
+    /// reached. The order of `servers` does not matter.
     pub fn new(view: u32, servers: impl IntoIterator<Item = NodeId>) -> Self {
         let mut servers: Vec<NodeId> = servers.into_iter().collect();
         servers.sort_unstable();
@@ -50,18 +51,21 @@ impl Members {
         self.min_shared_in_majority(shared) + other.min_shared_in_majority(shared) > shared
     }
 
-    /// Given that `shared` of the members also belong to another set, returns how many of them any majority includes.
+    /// Returns the smallest number of shared servers that a majority of this set can contain. `shared` is the number of
+    /// servers that this set has in common with another set.
     fn min_shared_in_majority(&self, shared: usize) -> usize {
         let unshared = self.servers.len() - shared;
         (self.majority() as usize).saturating_sub(unshared)
     }
 
-    /// Returns the members with `server` added, as a step toward `view`.
+    /// Returns a copy with `server` added. `view` is the number of the requested membership that this change leads
+    /// toward.
     pub fn with(&self, view: u32, server: NodeId) -> Self {
         Self::new(view, self.servers.iter().copied().chain([server]))
     }
 
-    /// Returns the members with `server` removed, as a step toward `view`.
+    /// Returns a copy with `server` removed. `view` is the number of the requested membership that this change leads
+    /// toward.
     pub fn without(&self, view: u32, server: NodeId) -> Self {
         Self::new(view, self.servers.iter().copied().filter(|member| *member != server))
     }

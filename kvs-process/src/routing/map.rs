@@ -26,13 +26,14 @@ choices! {
     }
 }
 
-/// A view with the rule that assigns keys to its shards. Equal views and options give equal maps.
+/// Maps each key to its shard. It combines a list of shards (the view) with a placement rule. The same view and rule
+/// always give the same map.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ShardMap {
     view: Arc<ShardView>,
     #[serde(skip)]
     placement: Placement,
-    /// None with [`Placement::Modulo`], or with a single shard.
+    /// The hash ring. `None` if the placement is [`Placement::Modulo`], or if there is only one shard.
     #[serde(skip)]
     ring: Option<RingRouter>,
 }

@@ -66,8 +66,8 @@ pub struct ClientRouter {
     /// How this client hashes keys.
     hashed: HashInput,
     map: Arc<ShardMap>,
-    /// The index within a shard of the server that gets the next request, modulo the shard's size. If `site_count` is
-    /// set, this is the client's site instead.
+    /// Selects the server for the next request. Normally, this is an index into the shard's servers, modulo their
+    /// number. If `site_count` is set, it is the number of the client's site (data center) instead.
     next: u32,
     /// The preferred server of each shard, which overrides `next`. Only used if there are several shards.
     #[serde(skip_serializing_if = "SortedMap::is_empty")]
@@ -115,7 +115,7 @@ impl ClientRouter {
         Self { proxy, ..self }
     }
 
-    /// Makes the client stay at its own site, out of `site_count` in total.
+    /// Makes the client use the servers at its own site (data center). `site_count` is the total number of sites.
     pub(crate) fn pinned_to_site(self, site_count: u32) -> Self {
         Self {
             site_count: Some(site_count),
@@ -160,7 +160,8 @@ impl ClientRouter {
         self.map = Arc::new(self.map.with_view(view.into()));
 
         if self.site_count.is_some() {
-            // A server's site is its node number, modulo the number of sites.
+            // Here, `next` holds a site. The node number of `first` selects that server's site, because a site is a
+            // node number modulo the number of sites.
             self.next = first.0;
         } else if let Some(index) = self.index_in_shard(first) {
             self.next = index;
@@ -300,7 +301,8 @@ impl ClientRouter {
                 return shard.nodes[(index + 1) % shard.nodes.len()];
             }
         }
-        // The server is missing from the map if the client normally uses a proxy, but the user has named a replica.
+        // `server` is not in the shard map. This happens if the client normally uses a proxy, but the user has sent the
+        // request directly to a replica.
         self.server(0).unwrap_or(server)
     }
 

@@ -96,8 +96,8 @@ impl RingRouter {
         &self.points
     }
 
-    /// Lays this ring over `other`, and returns the two owners of each arc: first in this ring, then in `other`. The
-    /// same pair can occur many times.
+    /// Compares who owns each range of hashes in the two rings. Yields one pair per range: its owner in this ring, and
+    /// its owner in `other`. The same pair can occur many times.
     pub fn overlaps<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = (u32, u32)> + 'a {
         // Owners change only at virtual nodes, so it is enough to visit the virtual nodes of both rings in order.
         let mut index = 0;

@@ -80,7 +80,7 @@ impl Shard {
     }
 }
 
-/// The shards in one epoch.
+/// One version of the cluster's layout: which shards exist, and which servers belong to each.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardView {
     /// The sequence number of the view, starting at 1.
@@ -198,7 +198,8 @@ pub enum ViewError {
     /// A shard has several servers, but the store has no replication to keep their copies equal.
     #[error("without replication, each shard has exactly one server")]
     NotReplicated,
-    /// A shard's servers are not exactly one consensus group.
+    /// The view gives a shard a set of servers that doesn't match any consensus group. The servers of such a group can
+    /// only join or leave together.
     #[error("the servers of a shard agree on an order, so they join and leave only together")]
     DividedGroup,
     /// The epoch is not one more than the newest view's. The field is the expected epoch.

@@ -17,7 +17,7 @@ use crate::time::Time;
 pub struct LogEntry {
     /// The position in the log. Paxos and Rabia call this a slot, and count from 0. Other protocols count from 1.
     pub index: u64,
-    /// The command. None in a [hole](EntryState::Hole).
+    /// The command, or `None` if this entry stands for a [gap in the log](EntryState::Hole).
     pub command: Option<LogCommand>,
     /// The term in which the entry was created or accepted, if the server remembers one.
     pub term: Option<Term>,

@@ -50,9 +50,11 @@ use crate::time::Span;
 /// ```
 #[derive(Default)]
 pub struct ServerStatus<'a> {
-    /// The current role. `None` if all servers are alike; then figures show no term and no log.
+    /// The server's current role, or `None` if the protocol has no roles. Figures only show the term and the log of a
+    /// server that has a role.
     pub role: Option<ServerRole>,
-    /// Whether the server acts as the leader. A new primary does so only once its backups have its state.
+    /// Whether the server is acting as the leader. This can lag behind `role`: a new primary only starts to lead once
+    /// it has copied its state to the backups.
     pub leads: bool,
     /// The current term, view or ballot.
     pub term: Option<Term>,
@@ -62,8 +64,9 @@ pub struct ServerStatus<'a> {
     pub log: Option<Box<dyn DoubleEndedIterator<Item = LogEntry> + 'a>>,
     /// The index of the entry that the server will execute next. Earlier ones may be in a snapshot, and not in `log`.
     pub next_to_apply: u64,
-    /// Whether servers may disagree by design about who leads a term or what is executed, as after a failover without
-    /// consensus. The [standard invariants](crate::store::invariant::ConsensusInvariants) then don't apply.
+    /// Whether the protocol allows servers to disagree about who leads a term or which requests were executed, as can
+    /// happen after a failover without consensus. If so, the [standard
+    /// invariants](crate::store::invariant::ConsensusInvariants) aren't checked.
     pub may_diverge: bool,
     /// For a candidate: the votes received and the votes needed.
     pub votes: Option<(u32, u32)>,
@@ -71,19 +74,21 @@ pub struct ServerStatus<'a> {
     pub timer: Option<(&'static str, Span)>,
     /// The number of requests and updates that are blocked, waiting for other requests or updates.
     pub waiting: usize,
-    /// The number of updates that the server is still passing on, such as rumors or hints.
+    /// The number of updates that the server still has to pass on to other servers, for example by gossip or hinted
+    /// handoff.
     pub spreading: usize,
     /// In a sharded store, the server's shard map and the progress of its key handoffs.
     pub shards: Option<ShardStatus<'a>>,
     /// The values that reads are served from, if the server uses a separate copy for reads that may be stale.
     pub read_copy: Option<StorageRef<'a>>,
-    /// The deleted keys whose tombstones the server keeps apart from its values.
+    /// The keys that have been deleted, if the server stores its tombstones separately from its values.
     pub tombstones: Vec<&'a Key>,
     /// The clients' subscriptions to changes of keys.
     pub subscribers: Vec<SubscriberStatus<'a>>,
     /// Formats one line for each stored key, to replace the default format `x = 1` in figures.
     pub lines: Option<Box<dyn FnOnce() -> Vec<String> + 'a>>,
-    /// Computes the other parts of the state that pictures can show: see [`with_fields`](Self::with_fields).
+    /// Computes protocol-specific fields for figures to show, such as the server's vote: see
+    /// [`with_fields`](Self::with_fields).
     pub fields: Option<Box<dyn FnOnce() -> Vec<Field> + 'a>>,
     /// Computes the contents of the memory: see [`with_memory`](Self::with_memory).
     pub memory: Option<Box<dyn FnOnce() -> Memory + 'a>>,
@@ -127,11 +132,12 @@ impl<'a> ServerStatus<'a> {
         self.with_log_after(0, entries, applied as u64)
     }
 
-    /// Adds a log that begins after a snapshot. `snapshot` is the index of the last entry in the snapshot, or 0 without
-    /// one, and `entries` are those after it. `applied` is the index of the last entry that is committed and executed.
+    /// Adds a log whose oldest entries have been replaced by a snapshot. `snapshot` is the index of the last entry that
+    /// the snapshot covers, or 0 if there is no snapshot. `entries` is the rest of the log. `applied` is the index of
+    /// the last entry that is committed and executed.
     ///
-    /// Leave out the entries that the snapshot covers, even if the server still stores them: after it has installed a
-    /// leader's snapshot, they may be ones that were never committed.
+    /// Leave out the entries that the snapshot covers, even if the server still stores them. If the snapshot came from
+    /// the leader, the server's own entries at those indexes may never have been committed.
     #[must_use]
     pub fn with_log_after<L>(self, snapshot: u64, entries: L, applied: u64) -> Self
     where
@@ -153,10 +159,11 @@ impl<'a> ServerStatus<'a> {
         }
     }
 
-    /// Adds protocol-specific fields, such as the server's vote, for its card in the space-time diagram.
+    /// Adds protocol-specific fields, such as the server's vote. The space-time diagram shows them in the box that
+    /// summarizes the server's state.
     ///
-    /// If the server has no term, its timeline shows the first field instead. `fields` is called only when needed: for
-    /// figures, for reports, and in a search's smallest runs.
+    /// If the server has no term, the diagram labels the server's timeline with the first field instead. The `fields`
+    /// closure is only called on demand: for figures, for reports, and in the smallest runs of a search.
     #[must_use]
     pub fn with_fields(self, fields: impl FnOnce() -> Vec<Field> + 'a) -> Self {
         Self {
@@ -165,7 +172,8 @@ impl<'a> ServerStatus<'a> {
         }
     }
 
-    /// Adds what the figure [`Disk`](crate::store::Figure::Disk) shows as the server's memory, in place of its values.
+    /// Adds a description of the server's memory for the [`Disk`](crate::store::Figure::Disk) figure. Without one, that
+    /// figure shows the server's keys and values.
     #[must_use]
     pub fn with_memory(self, memory: impl FnOnce() -> Memory + 'a) -> Self {
         Self {
@@ -210,7 +218,8 @@ impl<'a> ServerStatus<'a> {
     }
 }
 
-/// The keys and values that a server holds. Collect pairs into it: `self.data.iter().collect()`.
+/// The keys and values that a server holds. You can build this from an iterator of key-value pairs:
+/// `self.data.iter().collect()`.
 #[derive(Debug)]
 pub enum ServerValues<'a> {
     /// The process doesn't expose its values, so checks can't inspect them for lost writes.
@@ -220,7 +229,7 @@ pub enum ServerValues<'a> {
     /// Like `Pairs`, for a store that keeps concurrent values of a key. All values are drawn, but checks see only the
     /// last value of each key.
     Siblings(Vec<(&'a Key, &'a Value)>),
-    /// The storage of a built-in store.
+    /// A reference to the server's storage. The built-in stores use this instead of listing their pairs.
     Storage(StorageRef<'a>),
 }
 
@@ -238,9 +247,9 @@ pub struct ShardStatus<'a> {
     /// The name of the server's replica group, if shards are replica groups. The map may list only some of a group's
     /// servers.
     pub group: Option<&'a ShardName>,
-    /// A shard whose keys have not arrived yet.
+    /// A shard from which this server is still waiting to receive keys, if there is one.
     pub waits_for: Option<&'a ShardName>,
-    /// Whether the server has keys that their new owner has not confirmed.
+    /// Whether the server is handing keys over to another shard, which hasn't confirmed receiving them yet.
     pub is_handing_over: bool,
     /// The data that is being handed over, if the server keeps it apart from its other data.
     pub leaving: Option<StorageRef<'a>>,
@@ -257,7 +266,7 @@ pub struct SubscriberStatus<'a> {
     pub prefix: &'a Key,
     /// The subscription's ID.
     pub id: SubscriptionId,
-    /// Whether the client has yet to acknowledge the last notice.
+    /// Whether the server is still waiting for the client to acknowledge the latest change notification.
     pub is_unacknowledged: bool,
 }
 

@@ -22,7 +22,7 @@ pub enum ServerRole {
     /// Has not joined the cluster yet, or has left it.
     #[strum(serialize = "not a member")]
     NotAMember,
-    /// Orders the requests of a view.
+    /// Decides the order of requests in primary-backup replication.
     Primary,
     /// Copies the primary's requests.
     Backup,
@@ -43,7 +43,7 @@ pub enum ServerRole {
     Acceptor,
     /// Passes requests on.
     Proxy,
-    /// Names the primary.
+    /// Decides which server is the primary.
     #[strum(serialize = "view service")]
     ViewService,
     /// Gives out timestamps.

@@ -50,7 +50,7 @@ impl StatusSnapshot {
         changes
     }
 
-    /// Iterates over the log, skipping holes.
+    /// Iterates over the log, skipping gaps (entries without a command).
     fn entries(&self) -> impl Iterator<Item = &LogEntry> {
         self.log.iter().filter(|entry| entry.command.is_some())
     }
@@ -59,14 +59,15 @@ impl StatusSnapshot {
         self.entries().find(|own| own.is_copy_of(entry))
     }
 
-    /// Whether `entry` is too old to be in this log, because it was compacted or is beyond [`Self::LOG_MAX`].
+    /// Whether `entry` is older than everything in `self.log`. That happens if the server has compacted it, or if it
+    /// isn't among the newest [`Self::LOG_MAX`] entries.
     fn starts_after(&self, entry: &LogEntry) -> bool {
         let first_index = self.log.first().map_or(self.next_to_apply, |first| first.index);
         entry.index < first_index
     }
 
-    /// Whether a missing entry has merely moved to another index. Protocols without terms may reorder undecided
-    /// entries.
+    /// Whether `entry`, which is no longer at its old index, is now elsewhere in this log. Protocols without terms may
+    /// reorder entries that aren't committed yet.
     fn has_moved(&self, entry: &LogEntry) -> bool {
         let may_move = entry.term.is_none() && !entry.is_committed();
         may_move && self.entries().any(|own| own.command == entry.command)
@@ -80,6 +81,6 @@ pub struct LogChanges<'a> {
     pub added: Vec<&'a LogEntry>,
     /// The entries that were removed or replaced. Entries that were merely compacted don't count.
     pub dropped: Vec<&'a LogEntry>,
-    /// The entries that the server now knows to be committed. They may be new, too.
+    /// The entries that have become committed since the earlier log. An entry can be both here and in `added`.
     pub committed: Vec<&'a LogEntry>,
 }

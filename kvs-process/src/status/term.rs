@@ -14,8 +14,8 @@ pub enum Term {
     Election(u64),
     /// A term together with its leader, for protocols such as openraft, in which a term may have several leaders.
     ///
-    /// There, a server may vote again in the same term, for a candidate with a higher ID. Otherwise, this is like
-    /// [`Election`](Self::Election). Term 2 under the leader S3 is shown as `term 2.3`.
+    /// In such a protocol, a server may vote again in the same term, for a candidate with a higher ID. In all other
+    /// respects, this is like [`Election`](Self::Election). Term 2 under the leader S3 is shown as `term 2.3`.
     Ranked(u64, NodeId),
     /// A view, as in primary-backup replication. A later view can adopt an entry from an earlier view.
     View(u32),
@@ -24,7 +24,8 @@ pub enum Term {
 }
 
 impl Term {
-    /// Whether an entry keeps this term forever, so that its term and its index identify it.
+    /// Whether log entries keep this kind of term forever, so that a term and an index together identify an entry. This
+    /// is not true of views and ballots, which can adopt earlier entries.
     pub fn identifies_entries(self) -> bool {
         matches!(self, Self::Election(_) | Self::Ranked(..))
     }
@@ -51,8 +52,8 @@ impl fmt::Display for Term {
     }
 }
 
-/// The number of an attempt to lead. Ballots are ordered by `num`, then by proposer. The default is lower than all
-/// others.
+/// A Paxos ballot, which identifies one attempt to become the leader. Ballots are ordered by `num`, then by proposer.
+/// The default ballot is lower than all others.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Ballot {
     /// The attempt's number, from 1.

@@ -61,7 +61,8 @@ impl ClusterConfig {
     }
 
     fn build_router(&self, client_index: u32, map: &Arc<ShardMap>) -> ClientRouter {
-        // Spares aren't in the initial map, but they may become members later, so the client has to know them, too.
+        // Spare servers aren't in the initial shard map, but they may join the cluster later, so the client has to know
+        // about them, too.
         let needs_all_servers = self.membership().spares.is_some() && !self.has_groups();
         let map = if needs_all_servers {
             Arc::new(single_shard_map(self.entry_points()))

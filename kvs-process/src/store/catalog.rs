@@ -86,7 +86,7 @@ impl Catalog {
         }
     }
 
-    /// Adds a store without listing it, such as a store loaded from a file.
+    /// Adds a store that can be looked up by name but doesn't appear in `stores()`, such as a store loaded from a file.
     ///
     /// From now on, [`find`](Self::find) finds the store in this catalog and in all its clones. It shadows any store
     /// that was added earlier under the same name.

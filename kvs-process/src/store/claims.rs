@@ -35,12 +35,13 @@ pub enum Guarantee {
     MonotonicWrites,
     /// A session that sees a write also sees what the writer had read before.
     WritesFollowReads,
-    /// Connected replicas become equal in the end. An acknowledged write is missing then only if another write has
-    /// replaced it or a fault has erased it.
+    /// Replicas that can reach each other eventually hold the same data. That data includes every acknowledged write,
+    /// unless another write has replaced it or a fault has erased it.
     Convergence,
     /// An acknowledged write is kept until a later or concurrent write replaces it.
     Durability,
-    /// Every read of a set or a counter follows the [rule](crate::model::ObjectModel::rule) of its model.
+    /// Every read of a set or a counter returns a result that the [rule](crate::model::ObjectModel::rule) of the
+    /// workload's `ObjectModel` allows.
     Replies,
     /// Strict serializability: one order of all transactions explains every reply, and agrees with real time.
     StrictSerializability,
@@ -94,7 +95,8 @@ impl Guarantee {
         }
     }
 
-    /// Returns the name in schedules: the title in lower case, with hyphens. Eventual consistency is `convergent`.
+    /// Returns the name that schedules use for this guarantee: its title in lowercase, with hyphens for spaces. The one
+    /// exception is eventual consistency, which is called `convergent`.
     pub fn name(self) -> String {
         if self == Self::Convergence {
             return "convergent".into();
@@ -236,8 +238,8 @@ impl Claim {
         }
     }
 
-    /// Returns the guarantee's title. Durability that doesn't survive a crash is qualified, because a plain "Durable"
-    /// would be misleading.
+    /// Returns the guarantee's title. If the claim is for durability but a crash voids it, returns "Durable until a
+    /// crash", because a plain "Durable" would be misleading.
     pub fn title(&self) -> String {
         let is_limited = self.guarantee == Guarantee::Durability && self.ended_by.contains(&Fault::Crash);
         if is_limited {
@@ -268,7 +270,8 @@ impl Claim {
 impl ClusterConfig {
     /// Returns all claims of the store, including the weaker guarantees that its stated claims imply.
     ///
-    /// Switching off a safety option does not remove a guarantee, so that a run can show how it breaks.
+    /// A store keeps its claims even if a safety option is switched off. That way, a run can show how the guarantee
+    /// breaks without the option.
     pub fn claims(&self) -> Vec<Claim> {
         let mut claims = with_implied(self.stated_claims());
         // A user-defined CRDT or state machine has its own kinds of requests, to which only one guarantee applies.
@@ -278,7 +281,7 @@ impl ClusterConfig {
         claims
     }
 
-    /// Returns the claims of the store that no other of its claims implies.
+    /// Returns the store's claims, leaving out any that a stronger claim implies.
     pub fn strongest_claims(&self) -> Vec<Claim> {
         let claims = self.claims();
         let implied: SortedSet<Guarantee> = claims
@@ -298,7 +301,8 @@ impl ClusterConfig {
     }
 }
 
-/// Appends a claim for each guarantee that `claims` imply. An implied claim is ended by the same faults as its source.
+/// Appends a claim for each weaker guarantee that one of `claims` implies. The new claim is voided by the same faults
+/// as the claim that implies it.
 fn with_implied(mut claims: Vec<Claim>) -> Vec<Claim> {
     let mut implied = Vec::new();
     for claim in &claims {

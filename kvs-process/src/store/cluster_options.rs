@@ -1,7 +1,8 @@
 //! The options of the cluster as a whole: `replicas`, `clients`, `routing`, and the choice of a protocol.
 //!
-//! Most options are plain fields, for which [`options!`](crate::options!) implements [`Options`]. These are implemented
-//! by hand, because `replicas` is derived from the number of servers, and choosing a protocol replaces a trait object.
+//! Most options are plain fields, for which [`options!`](crate::options!) implements [`Options`]. The options in this
+//! module are implemented by hand, because `replicas` is derived from the number of servers, and choosing a protocol
+//! replaces a trait object.
 
 use alloc::vec::Vec;
 
@@ -24,8 +25,8 @@ const CLUSTER_OPTIONS: &[OptionSpec] = &[
         .of_field::<RoutingOptions>("Which server a client contacts by default."),
 ];
 
-/// Gives unchecked access to only the options in this module. For a user's input, call [`ClusterConfig::option`] and
-/// [`ClusterConfig::set`], which cover all options and keep them consistent.
+/// Reads and writes only the cluster-wide options, such as `replicas`, and doesn't validate them. For user input, call
+/// [`ClusterConfig::option`] and [`ClusterConfig::set`] instead, which cover all options and keep them consistent.
 impl Options for ClusterConfig {
     fn specs(&self) -> Vec<&'static OptionSpec> {
         let protocol_option = self.info().protocols.map(|choice| &choice.option);
@@ -61,7 +62,8 @@ impl Options for ClusterConfig {
 }
 
 impl ClusterConfig {
-    /// Returns how many servers store no copy at first: the view service, the timestamp server and the spares.
+    /// Returns how many servers start without a copy of the data: the spare servers, plus the view service or timestamp
+    /// server if there is one.
     pub(super) fn servers_without_copies(&self) -> u32 {
         let spares = self.membership().spares.unwrap_or(0);
         let has_service = self.has_view_service() || self.timestamp_server().is_some();

@@ -11,7 +11,8 @@ use super::config_component::Component;
 use super::{ClusterConfig, OptionError};
 use crate::options::{Condition, OptionSpec, OptionValue};
 
-/// An option that has conditions, and that differs from its default.
+/// An option that has been changed from its default, and that only has an effect if other options meet certain
+/// conditions.
 pub(super) struct ConditionalOverride {
     component: Component,
     pub(super) option: &'static OptionSpec,
@@ -47,7 +48,7 @@ impl ClusterConfig {
         }
     }
 
-    /// Returns the options that have conditions, and that differ from their defaults.
+    /// Returns the options that have been changed from their defaults, and whose effect depends on other options.
     pub(super) fn conditional_overrides(&self) -> impl Iterator<Item = ConditionalOverride> {
         let defaults = self.defaults_for_selected_protocol();
         self.option_entries()

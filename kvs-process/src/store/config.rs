@@ -89,8 +89,8 @@ impl ClusterConfig {
         self
     }
 
-    /// Returns an unnamed store with the given number of shards, each of which is a copy of this store. Adds a spare
-    /// shard unless the protocol is unaware of shards.
+    /// Returns an unnamed store with the given number of shards, each configured like this store. If the protocol
+    /// supports moving keys between shards, also adds one spare shard.
     #[must_use]
     pub fn in_shards(self, shards: u32) -> Self {
         let membership = self.membership();
@@ -100,8 +100,8 @@ impl ClusterConfig {
         } else {
             1
         };
-        // A shard with one server is called `S1`, and that server should have the same name. So detach the
-        // configuration from its store, which may use another letter for its servers.
+        // Clear `store`, because a named store may use a letter other than `S` in its server names. Single-server
+        // shards are called `S1`, `S2` and so on, and each server should have the same name as its shard.
         Self { store: None, ..self }.sharded(Shards {
             shards,
             replicas,
@@ -146,7 +146,8 @@ impl ClusterConfig {
 
     /// Returns which techniques a search for bugs can use on the servers, such as cloning them.
     pub fn testability(&self) -> Testability {
-        /// A search has a budget of steps. Interpreted code is slower, so each of its steps counts this many times.
+        /// How many compiled steps one interpreted step counts as in a search's step budget. This accounts for the
+        /// interpreter being slower.
         const INTERPRETED_STEP_COST: u64 = 20;
 
         let mut testability = self.protocol.testability();
@@ -166,7 +167,7 @@ impl ClusterConfig {
         self.operations().contains(kind)
     }
 
-    /// Whether the store serves clients at all. A protocol that only elects a leader doesn't.
+    /// Whether the store serves clients at all. This is false for a protocol that only elects a leader.
     pub fn has_clients(&self) -> bool {
         self.supports(OperationKind::PutAndGet)
     }
@@ -280,7 +281,8 @@ impl ClusterConfig {
         self.protocol.operations().contains(OperationKind::Transaction)
     }
 
-    /// Whether an administrator announces shard maps, primaries or members to the servers.
+    /// Whether an administrator can reconfigure the running cluster by announcing a new view: a new shard map, primary
+    /// or set of members.
     pub fn has_views(&self) -> bool {
         if self.sharding.is_some() {
             !self.has_fixed_shards()

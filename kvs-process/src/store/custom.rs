@@ -22,7 +22,7 @@ pub struct CustomParts {
     pub has_own_storage: bool,
     /// How clients choose a server.
     pub router: Option<CustomPart<dyn CustomRouter>>,
-    /// The requests and checks of a user's values or state machine.
+    /// How to generate requests and check the results, if the store has a user-defined value type or state machine.
     pub specification: Option<CustomPart<Specification>>,
     /// The options that the store's author has set. A search doesn't vary them.
     pub fixed_options: Vec<String>,
@@ -73,7 +73,8 @@ pub struct Specification {
 pub trait Guard: Send + Sync {
     /// Calls `code` once, and returns an error if it panics.
     ///
-    /// `step` is the node and the event that `code` handles, or `None` if `code` checks invariants.
+    /// If `code` runs a node's step, `step` gives the node and the event being handled. If `code` checks invariants,
+    /// `step` is `None`.
     fn catch(&self, step: Option<(NodeId, Event)>, code: &mut dyn FnMut()) -> Result<(), CaughtPanic>;
 }
 

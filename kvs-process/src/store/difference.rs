@@ -71,8 +71,7 @@ impl ClusterConfig {
             }
         }
 
-        // If the store gains a strong guarantee, improvements to the weaker guarantees that it implies go without
-        // saying.
+        // If the store gains a strong guarantee, don't also list improvements to the weaker guarantees that it implies.
         changes.retain(|change| match change {
             ClaimChange::Gained(guarantee) | ClaimChange::Secured(guarantee, _) => {
                 !implied_by_gains.contains(guarantee)

@@ -33,11 +33,11 @@ impl DistinctOptions {
 
     /// Checks that each recorded option still has its given value, after all of them were applied to `config`.
     ///
-    /// A later option may have reset an earlier option. Rejecting that ensures that the same options never produce
-    /// different stores, depending on their order.
+    /// Setting one option can reset another that was given earlier. We report that as an error, because otherwise the
+    /// same options could produce different stores, depending on their order.
     pub fn check_effects(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         for (name, text) in &self.values {
-            // Node names aren't listed among the options, and no other option resets them.
+            // Skip the `names` option: `config.options()` doesn't list it, and no other option can reset it.
             if name == GivenNames::OPTION {
                 continue;
             }

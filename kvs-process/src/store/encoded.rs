@@ -92,7 +92,7 @@ impl EncodedConfig {
             load: self.load,
         };
 
-        // If `store` was the wrong store, encoding the result doesn't reproduce the original.
+        // Check that `store` is the right store: encoding the restored configuration must give back `self`.
         (Self::from(&config) == *self).then_some(config)
     }
 }

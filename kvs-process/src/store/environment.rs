@@ -7,8 +7,8 @@ use crate::options::{Condition, DISKS, LINKS, LOAD, OptionSpec, Options, SAFETY,
 use crate::random::Probability;
 use crate::time::Span;
 
-/// The disk options only have an effect if something writes to disk: a journal, a storage engine, a view service, or
-/// the protocol that orders a shard's requests (which has either a log or a view service).
+/// The condition under which the disk options have an effect: something must write to disk. That can be a journal, a
+/// storage engine, a view service, or the protocol that orders a shard's requests.
 const DISK_IN_USE: &[Condition] = &[Condition::Any(&[
     Condition::Is("journal", "on"),
     Condition::IsNot("engine", "memory"),

@@ -22,7 +22,7 @@ pub enum OptionError {
         /// The names of all options that the store has.
         available: Vec<&'static str>,
     },
-    /// The option would change nothing, because of the value of another one.
+    /// The option was set, but has no effect with the current values of the other options.
     #[error("`{name}` has no effect without {needs}: set that too, or leave `{name}` out")]
     NoEffect {
         /// The option.
@@ -50,7 +50,7 @@ pub enum OptionError {
         /// The second value.
         second: String,
     },
-    /// An option that was set later has changed this one.
+    /// The option's value was overwritten as a side effect of setting a later option.
     #[error("a later option changes `{name}` from {given} to {now}: set `{name}` last, or leave it out")]
     Replaced {
         /// The option.

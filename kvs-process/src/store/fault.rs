@@ -26,32 +26,34 @@ pub enum Fault {
     Roaming,
     /// Servers join or leave, and keys move to other servers.
     Resharding,
-    /// Crashes have erased the state in memory of so many servers that the rest cannot continue.
+    /// So many servers have crashed and lost their in-memory state that the others cannot continue.
     LostMemory,
-    /// A [flipped bit](Self::FlippedBit) or a [damaged file](Self::DamagedFile) may keep a server from starting.
+    /// A server's disk is damaged, by a [flipped bit](Self::FlippedBit) or a [damaged file](Self::DamagedFile), so the
+    /// server may be unable to start.
     DamagedDisk,
-    /// A bit flips on a disk. In a search, only one server is hit.
+    /// A bit flips on a disk. A search does this to only one of the servers.
     FlippedBit,
-    /// A server crashes, and one of its files is zeroed, cut short or removed. In a search, only one server is hit.
+    /// A server crashes, and one of its files is zeroed, truncated or removed. A search does this to only one of the
+    /// servers.
     DamagedFile,
-    /// With [`Resharding`](Self::Resharding): only some servers are told of a new view. The others learn of it from
-    /// messages.
+    /// During [`Resharding`](Self::Resharding), the new view is announced to only some of the servers. The others have
+    /// to learn about it from the messages they receive.
     PartialView,
-    /// A shard is declared lost: its data will never arrive.
+    /// A shard is declared lost, so its keys will never be handed over to their new owners.
     LostShard,
     /// All links between two groups of nodes are cut.
     Partition,
     /// The link between two nodes is cut, in one or both directions.
     CutLink,
-    /// A message is lost. A search also holds single messages back, and delivers some early.
+    /// A message is lost. Allowing this fault also lets a search delay individual messages, or deliver them early.
     Loss,
     /// A message arrives twice.
     Duplicate,
     /// Messages are held back. A search delays all messages of one kind on one link, so that they arrive several terms
     /// or views late.
     Delay,
-    /// Links become slower. With [`Loss`](Self::Loss) or [`Duplicate`](Self::Duplicate), they also lose or duplicate a
-    /// share of all messages.
+    /// Links become slower. If [`Loss`](Self::Loss) or [`Duplicate`](Self::Duplicate) is allowed as well, the links
+    /// also lose or duplicate a fraction of their messages.
     BadLinks,
     /// A server stops for a while, as in a long garbage collection.
     Pause,
@@ -93,7 +95,7 @@ impl Fault {
         self.texts().name
     }
 
-    /// Returns the condition that this fault violates, as a clause: `no server crashes`.
+    /// Returns a clause saying that this fault doesn't happen, such as `no server crashes`.
     pub fn condition(self) -> &'static str {
         self.texts().condition
     }

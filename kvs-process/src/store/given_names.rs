@@ -16,7 +16,8 @@ use super::OptionError;
 /// The allowed length of a given name, in characters.
 const NAME_LENGTH: RangeInclusive<usize> = 2..=12;
 
-/// Pairs of a standard name and a given name, written as `C1:Alice,R1:Berlin`.
+/// Custom display names for nodes, written as `C1:Alice,R1:Berlin`. Each pair is a node's standard name and the name to
+/// show instead.
 ///
 /// A pair is ignored if the store has no such node, so the same list can be used with any store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -69,7 +70,7 @@ impl GivenNames {
     }
 }
 
-/// Whether `name` could be mistaken for a standard name in any store.
+/// Whether `name` looks like a built-in node name of some store, such as `C1` or `VS`.
 fn looks_standard(name: &str) -> bool {
     let name = name.to_ascii_uppercase();
     let letters = name.trim_end_matches(|character: char| character.is_ascii_digit());

@@ -44,9 +44,9 @@ pub struct StoreInfo {
     pub try_this: &'static str,
     /// The schedule of an introductory run, which the playground opens with and `kvs run` plays. May be empty.
     ///
-    /// The schedule's first `say` statement describes what has happened, and the playground opens at that point. A
-    /// second `say` appears only in the playground, so it can ask the reader to click. The statements after a `say`
-    /// check that its text is true.
+    /// The playground opens at the schedule's first `say` statement, a caption that describes what has happened so far.
+    /// If there is a second `say`, only the playground shows it, so its text may ask the reader to click something. The
+    /// statements after each `say` check that the caption is true.
     pub opening: &'static str,
     /// Whether this store is used when a schedule or a `<kvs-zoo>` element doesn't specify a store.
     pub is_default: bool,
@@ -55,13 +55,14 @@ pub struct StoreInfo {
     pub is_recommended: bool,
     /// The `(name, value)` pairs of the options that the playground overrides when it opens the store.
     pub page_options: &'static [(&'static str, &'static str)],
-    /// The letter in the names of servers, such as `S1`.
+    /// The letter that server names start with, such as the `S` in `S1`.
     pub letter: char,
     /// Whether nodes are shown with [plain names](super::Names), such as Alice and Berlin.
     pub has_plain_names: bool,
     /// The figure that best illustrates the store. If `None`, a figure is chosen based on the store's components.
     pub figure: Option<Figure>,
-    /// Lets the figure [`Disk`](Figure::Disk) show the records in each file, and not just its size.
+    /// Decodes the store's files, so that the [`Disk`](Figure::Disk) figure can show the records in each file. Without
+    /// it, the figure only shows file sizes.
     pub decode_file: Option<DecodeFile>,
     /// The protocols among which users can choose, if there are several.
     pub protocols: Option<&'static ProtocolChoice>,
@@ -97,7 +98,8 @@ impl StoreInfo {
             .any(|known| known.eq_ignore_ascii_case(name))
     }
 
-    /// Returns the best known name, for messages: `paxos`, not `linearizable`.
+    /// Returns the store's best-known name, for use in messages. That is its first alias if it has one: for example,
+    /// `paxos` for the store named `linearizable`.
     pub fn common_name(&self) -> &'static str {
         self.other_names.first().unwrap_or(&self.name)
     }
@@ -172,8 +174,8 @@ impl Store {
         }
     }
 
-    /// Returns the stores that may be suggested instead of this store. Empty unless this store came from a
-    /// [`Catalog`](super::Catalog).
+    /// Returns the stores that may be suggested as a fix when this store shows an anomaly. Empty unless this store came
+    /// from a [`Catalog`](super::Catalog).
     pub fn recommended(&self) -> &[Self] {
         &self.recommended
     }

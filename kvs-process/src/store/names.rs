@@ -19,7 +19,7 @@ const OUTSIDE: &str = "outside";
 ///   only if the store [asks for that](super::Store::with_plain_names).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Names {
-    /// Indexed by node ID.
+    /// The names of each node, indexed by node ID.
     nodes: Vec<NodeNames>,
     shows_plain_names: bool,
 }
@@ -54,8 +54,8 @@ impl Names {
         self.shown(node.index()).unwrap_or(OUTSIDE)
     }
 
-    /// Returns the standard name of a node. Unlike the node's ID, this name keeps its meaning in a cluster of another
-    /// size.
+    /// Returns the standard name of a node, such as `C1`. Unlike a node ID, this name keeps its meaning if the
+    /// cluster's size changes: `C1` is always the first client.
     pub fn standard(&self, node: NodeId) -> &str {
         self.nodes.get(node.index()).map_or(OUTSIDE, |node| &node.standard)
     }
@@ -82,7 +82,8 @@ impl Names {
         })
     }
 
-    /// Replaces the IDs of nodes as `Debug` prints them, such as `NodeId(0)`, except between double quotes.
+    /// Replaces `Debug`-formatted node IDs, such as `NodeId(0)`, with the nodes' names. Text between double quotes is
+    /// left alone.
     pub fn replace_debug_ids(&self, text: &str) -> String {
         outside_of_quotes(text, |part| {
             let mut replaced = String::from(part);

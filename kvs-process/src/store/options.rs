@@ -50,8 +50,8 @@ impl ClusterConfig {
             .filter(move |(option, value)| !other_values.contains(&(option.name, *value)))
     }
 
-    /// Returns the safety option that `mark` belongs to, if any. A node records such a mark when it skips a rule that
-    /// is switched off.
+    /// Returns the safety option that `mark` belongs to, if any. A node records an option's mark (a note on its step)
+    /// when it skips a safety rule because that option is off.
     pub fn rule_of(&self, mark: Mark) -> Option<&'static OptionSpec> {
         self.options()
             .map(|(option, _)| option)

@@ -15,7 +15,8 @@ const CITIES: [&str; 12] = [
     "Berlin", "Tokyo", "Lima", "Oslo", "Cairo", "Delhi", "Quito", "Perth", "Lagos", "Seoul", "Rome", "Miami",
 ];
 
-/// Returns plain names for the nodes without a given name. Omits a node if no name is left for it.
+/// Picks a friendly name, such as Alice or Berlin, for each node that the user hasn't named. A node is left out of the
+/// result if the names run out.
 ///
 /// If there aren't enough cities for all servers, only the clients get plain names.
 pub(super) fn assign(config: &ClusterConfig, has_given_name: impl Fn(NodeId) -> bool) -> Vec<(NodeId, String)> {
@@ -36,8 +37,8 @@ pub(super) fn assign(config: &ClusterConfig, has_given_name: impl Fn(NodeId) -> 
         }
     }
 
-    // If the user has given a node's preferred name to another node, it gets the first name that is still free. This is
-    // a second pass, so that it can't take the preferred name of a later node.
+    // Each displaced node, whose preferred name the user has given to another node, gets the first name that is still
+    // free. Doing this in a second pass keeps it from taking a later node's preferred name.
     for node in displaced {
         let is_free = |name: &str| !config.names.is_taken(name) && assigned.iter().all(|(_, used)| used != name);
         if let Some(&name) = name_pool(config.role(node)).iter().find(|name| is_free(name)) {
@@ -81,7 +82,7 @@ fn count(role: Role, roles: &[Role]) -> usize {
 }
 
 impl ClusterConfig {
-    /// Gives each replica the name of its [site](super::Sites) and its shard: `TokyoB` is shard B's replica in Tokyo.
+    /// Names each replica after its [site](super::Sites) and its shard: `TokyoB` is shard B's replica in Tokyo.
     ///
     /// Does nothing unless the store is sharded, has several sites, and there is a city for each site.
     pub fn name_by_site(&mut self) {
@@ -100,7 +101,7 @@ impl ClusterConfig {
                 .collect();
             for (replica, site) in replicas.into_iter().zip(CITIES) {
                 let name = format!("{site}{}", shard_letter(shard));
-                // This fails if the replica already has a given name, which it should keep.
+                // `give` fails if the user has already named this replica. Ignore that, so that the user's name stays.
                 let _already_named = self.names.give(names.standard(replica), &name);
             }
         }

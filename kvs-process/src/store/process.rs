@@ -84,8 +84,8 @@ pub struct ProcessProtocol<P: Process<M>, M: StateMachine = KeyValue> {
     pub eventually: Vec<StateCheck<P>>,
     /// The kinds of operation that the servers support.
     pub operations: OperationKinds,
-    /// What a search may do with the servers. The flags `can_clone`, `can_encode` and `has_invariants` are ignored
-    /// here, and derived from the other fields.
+    /// Which techniques a search for bugs may use on the servers. The `can_clone`, `can_encode` and `has_invariants`
+    /// flags in this field are ignored: `testability()` computes them from the protocol's other fields.
     pub testability: Testability,
     options: P::Options,
     capabilities: Capabilities<P>,
@@ -128,7 +128,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> StoreProtocol for 
     fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
         let stated = (self.survives)(&self.options);
         if stated.is_none() && !self.eventually.is_empty() {
-            // A liveness condition implies that the store at least recovers once all faults have ended.
+            // The user stated no fault tolerance, but did give a liveness condition. That implies that the store at
+            // least recovers once all faults have ended.
             return Some(Survives::TransientFaults);
         }
         stated
@@ -292,7 +293,7 @@ impl ClusterConfig {
         }
     }
 
-    /// Checks the number of servers of a store whose protocol is one [`Process`].
+    /// Checks that the number of replicas is within the limit for a store whose servers all run the same [`Process`].
     pub fn check_process_count(&self) -> Result<(), OptionError> {
         const SERVERS_MAX: u32 = 25;
         let servers = self.group_size();

@@ -97,7 +97,8 @@ impl Replication {
 /// Which nodes run a protocol, and how that can change. The default is a fixed set of replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Membership {
-    /// The number of nodes in one instance of the protocol, if the protocol's own options determine it.
+    /// The number of nodes that run the protocol together (per shard, if the store is sharded), or `None` if the
+    /// protocol's own options don't fix that number.
     pub nodes: Option<u32>,
     /// How many nodes one instance of the protocol needs besides its replicas, such as a view service.
     pub nodes_without_copies: u32,
@@ -128,7 +129,8 @@ pub struct Vocabulary {
     pub messages: &'static [MessageKind],
     /// The names of the timers that nodes set.
     pub timers: &'static [&'static str],
-    /// The marks that a server records when it starts with a damaged disk, and needs other servers to recover.
+    /// The marks (notes on a step) with which a server reports that it has started with a damaged disk, and needs other
+    /// servers' help to recover.
     pub damage_marks: &'static [Mark],
     /// The marks that figures omit, because the messages already show the same information.
     pub redundant_marks: &'static [Mark],
@@ -145,14 +147,15 @@ pub struct Testability {
     pub can_encode: bool,
     /// Whether the protocol has its own invariants or liveness conditions, besides the standard invariants.
     pub has_invariants: bool,
-    /// Whether the guarantees hold even if a timer fires early. They don't if, for example, a timer ends a lease.
+    /// Whether the guarantees hold even if a timer fires early. This is false if, for example, the protocol relies on a
+    /// timer to tell when a lease has expired.
     pub tolerates_early_timers: bool,
     /// Whether a client may have several open requests, each in a session of its own.
     pub takes_concurrent_requests: bool,
     /// How much one step counts against a search's budget; at least 1.
     ///
     /// Budgets count steps instead of time, so that results are the same on every machine. Slow code, such as
-    /// interpreted code, has a higher cost to make up for that.
+    /// interpreted code, gets a higher cost per step, so that its searches don't take much longer.
     pub step_cost: u64,
 }
 

@@ -23,7 +23,8 @@ use crate::store::{Membership, Replication, Testability, Vocabulary};
 
 /// A protocol as the simulator sees it: how to build its servers, and what to expect of them.
 ///
-/// This trait is implemented by the struct that holds the protocol's options, so every answer can depend on them.
+/// This trait is implemented by the struct that holds the protocol's options, so the result of every method can depend
+/// on those options.
 pub trait StoreProtocol: Options + Boxable {
     /// Returns the name and the label of the protocol.
     fn part(&self) -> PartNames;
@@ -55,8 +56,8 @@ pub trait StoreProtocol: Options + Boxable {
         None
     }
 
-    /// Whether the instance with these servers has stopped by design, because crashes have erased the state of every
-    /// server that could lead. A stuck instance is not expected to reply.
+    /// Whether this group of `servers` can no longer make progress, because crashes have erased the state of every
+    /// server that could lead it. Stopping is then the intended behavior, so the group is not expected to reply.
     fn is_stuck(&self, config: &ClusterConfig, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
         let _ = (config, servers, cluster);
         false
@@ -79,7 +80,8 @@ pub trait StoreProtocol: Options + Boxable {
 
     /// Returns the names of the protocol's messages, timers and marks.
     ///
-    /// If no messages are listed and the [replication](Self::replication) is unknown, schedules may use any name.
+    /// If the vocabulary lists no messages and the [replication](Self::replication) is unknown, the names that a
+    /// schedule uses aren't checked against it.
     fn vocabulary(&self) -> Vocabulary {
         Vocabulary::default()
     }
@@ -119,7 +121,8 @@ pub trait StoreProtocol: Options + Boxable {
         None
     }
 
-    /// Returns the role of the server with this index among the `servers` of an instance.
+    /// Returns the role of the server at position `index` in a group that runs the protocol together. `servers` is the
+    /// size of that group.
     fn role(&self, index: u32, servers: u32) -> Role {
         let _ = (index, servers);
         Role::Server

@@ -41,7 +41,8 @@ impl ClusterConfig {
             got: text.to_string(),
         })?;
 
-        // Setting the same value again isn't harmless: choosing a storage engine resets that engine's own options.
+        // Skip the change if the option already has this value, because setting it again can have side effects. For
+        // example, choosing a storage engine resets that engine's own options.
         if value != entry.value {
             self.change_option(&entry, value);
         }
@@ -54,12 +55,14 @@ impl ClusterConfig {
 
         self.update_server_count(&before);
         self.reset_hidden_options(&before);
-        // This comes last, because conditions refer to the values of other options.
+        // Do this last: whether an option has an effect depends on the values of other options, which the calls above
+        // can change.
         self.reset_ineffective_options(&before);
     }
 
     fn update_server_count(&mut self, before: &BeforeChange) {
-        // The protocol's `membership` can depend on the number of replicas, so pass that on first.
+        // Tell the protocol the number of replicas first, because `membership()`, which is used below, can depend on
+        // it.
         if let Some(shards) = &self.sharding {
             self.protocol.set_replicas(shards.replicas);
         }
@@ -72,8 +75,8 @@ impl ClusterConfig {
         };
     }
 
-    /// Resets the options that the change has hidden. Otherwise they would keep values that are invisible in the
-    /// playground, and missing from a shared URL.
+    /// Resets the options that no longer apply to the store after the change. Otherwise they would keep values that are
+    /// invisible in the playground, and missing from a shared URL.
     fn reset_hidden_options(&mut self, before: &BeforeChange) {
         let defaults = self.store_defaults();
         for OptionEntry { component, option, .. } in &before.visible_options {
@@ -96,15 +99,16 @@ impl ClusterConfig {
     }
 }
 
-/// The facts about a configuration that are needed afterward to tell what a change has affected.
+/// Facts about a configuration, captured just before an option is changed. They are used afterward to tell what else
+/// the change has affected.
 struct BeforeChange {
     /// The number of spares, plus the view service or timestamp server.
     servers_without_copies: u32,
     visible_options: Vec<OptionEntry>,
     /// The options that differed from their defaults, and whose conditions were met.
     ///
-    /// An option that was already ineffective is left alone, because options are set one at a time, and a later one may
-    /// still meet its condition.
+    /// An option whose conditions were already unmet is not listed, so it isn't reset. Options are set one at a time,
+    /// and the option that it depends on may still be set later.
     effective_overrides: Vec<ConditionalOverride>,
 }
 

@@ -11,8 +11,10 @@ use crate::process::NodeId;
 /// Sites make it possible to apply the same fault, such as "site 2 is cut off", to stores of any size and shape.
 ///
 /// The servers of each role are assigned to sites round-robin. If shards have replicas, each shard starts over at the
-/// first site, so site 2 has `A2`, `B2` and so on. With [as many sites as replicas](ClusterConfig::sites), each site
-/// thus has a replica of every shard, and the n-th sticky client stays at the n-th site.
+/// first site, so site 2 has `A2`, `B2` and so on.
+///
+/// With [as many sites as replicas](ClusterConfig::sites), each site thus has a replica of every shard. With sticky
+/// routing, the n-th client then only uses servers at the n-th site.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sites(Vec<Vec<NodeId>>);
 
@@ -33,7 +35,7 @@ impl Sites {
             let site = if role == Role::ViewService {
                 // A view service is the last node of its shard, so the round-robin starts over after it.
                 placed_by_role.clear();
-                // Keep the view service away from the first of the servers that it monitors.
+                // Put the view service at the last site, away from the first server that it monitors.
                 sites.len() - 1
             } else {
                 let placed = placed_by_role.entry(role).or_default();

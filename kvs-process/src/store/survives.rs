@@ -4,8 +4,8 @@ use serde::Deserialize;
 
 /// How many servers a store can lose permanently, and still serve its clients.
 ///
-/// With shards, this holds for each shard. If servers have different roles, it holds for each role. A store need not
-/// survive a disk that is lost or damaged.
+/// In a sharded store, the limit applies to each shard separately. If servers have different roles, it applies to each
+/// role separately. A store isn't required to survive a lost or damaged disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Survives {
     /// The store may need all its servers, but it serves clients again once all faults have ended.
@@ -17,13 +17,15 @@ pub enum Survives {
     /// The store needs only the client's own [site](super::Sites), which has one replica of each shard. A client that
     /// has never left its site is served there, even while the site is cut off from all others.
     ///
-    /// This is required only until a server of that site crashes, or the shard map changes. From then on, and for other
-    /// clients, it means the same as [`TransientFaults`](Self::TransientFaults).
+    /// This promise ends when a server at the client's site crashes, or when the shard map changes. After that, the
+    /// store only promises [`TransientFaults`](Self::TransientFaults). That is also all it promises to clients that
+    /// have switched sites.
     AllButOwnSite,
 }
 
 impl Survives {
-    /// Returns how many arbitrary servers may be down or cut off, out of a total of `servers`.
+    /// Returns how many servers, out of a total of `servers`, the store can do without, no matter which ones are down
+    /// or cut off.
     pub fn losses(self, servers: usize) -> usize {
         match self {
             Self::TransientFaults | Self::AllButOwnSite => 0,

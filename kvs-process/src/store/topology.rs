@@ -91,7 +91,8 @@ impl ClusterConfig {
         (self.role(last) == Role::ViewService).then_some(last)
     }
 
-    /// Returns the range of node IDs for each instance of the protocol.
+    /// Returns the range of node IDs for each group of servers that run the protocol together, such as one Raft
+    /// cluster.
     pub fn groups(&self) -> impl Iterator<Item = Range<u32>> + use<> {
         let servers = self.servers - self.timestamp_server_count();
         let size = self.group_size().max(1);
@@ -100,7 +101,7 @@ impl ClusterConfig {
             .map(move |first| first..servers.min(first + size))
     }
 
-    /// Returns how many nodes run one instance of the protocol.
+    /// Returns the number of nodes in each group that runs the protocol together, such as one Raft cluster.
     pub fn group_size(&self) -> u32 {
         match self.shard_size() {
             Some(shard_size) if self.is_ordered() || self.has_fixed_shards() => shard_size,
@@ -113,8 +114,8 @@ impl ClusterConfig {
         Some(self.sharding.as_ref()?.replicas + self.membership().nodes_without_copies)
     }
 
-    /// Returns a server's home shard: the shard that it serves whenever it is a member. A spare has a home shard even
-    /// before it joins.
+    /// Returns the shard that the configuration assigns `server` to. For a spare server, this is the shard that it will
+    /// serve once it joins.
     pub fn home_shard(&self, server: NodeId) -> Option<ShardName> {
         if self.timestamp_server() == Some(server) {
             return None;
@@ -125,7 +126,7 @@ impl ClusterConfig {
         ShardName::new(&shards.name(self.shard_index(server)?))
     }
 
-    /// Returns the index of a server's home shard among all shards, spare ones included.
+    /// Returns the index of the shard that the configuration assigns `server` to. Spare shards are numbered, too.
     pub fn shard_index(&self, server: NodeId) -> Option<u32> {
         if self.proxy() == Some(server) {
             return None;

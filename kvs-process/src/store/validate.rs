@@ -11,7 +11,8 @@ use crate::routing::RoutingOptions;
 /// The maximum number of servers in a sharded store.
 const SERVERS_MAX: u32 = 48;
 
-/// The number of shards from `A` to `O`. The first server of a shard `P` would be named `P1`, like the proxy.
+/// The maximum number of shards in a store with a proxy. This allows the letters `A` to `O`. The first server of a
+/// shard `P` would be named `P1`, which is the proxy's name.
 const SHARDS_WITH_PROXY_MAX: u32 = 15;
 
 impl ClusterConfig {

@@ -13,8 +13,9 @@ use serde::{Deserialize, Serialize};
 use super::{CheckedRun, Judge, isolation, replicas};
 use crate::{History, HistoryEvent, Recording, Replay, Runner};
 
-/// The guarantees that a wrong answer can break, weakest first, because the weakest says most about what went wrong.
-/// `SnapshotReads` comes last because any stale value in a read of several keys breaks it, too.
+/// The guarantees that a wrong answer can break. They are listed weakest first, because breaking a weak guarantee says
+/// the most about what went wrong. `SnapshotReads` comes last because it says little: any stale value in a read of
+/// several keys breaks it.
 const ANSWER_GUARANTEES: [Guarantee; 7] = [
     Guarantee::Replies,
     Guarantee::ReadYourWrites,
@@ -25,17 +26,18 @@ const ANSWER_GUARANTEES: [Guarantee; 7] = [
     Guarantee::SnapshotReads,
 ];
 
-/// An answer that a single copy could not have given, an acknowledged write that is gone, or replicas that have
-/// diverged.
+/// Evidence that the store doesn't behave like a single, durable copy of the data: a wrong answer, an acknowledged
+/// write that is gone, or replicas that have diverged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Anomaly {
     /// The kind of anomaly.
     pub kind: AnomalyKind,
-    /// The operations that prove it, as indices into the history, in order of their calls.
+    /// The operations that prove the anomaly, as indices into the history, in the order in which they were called.
     pub operations: Vec<usize>,
     /// The operation that got the wrong answer, or whose write is lost or missing on a replica.
     pub subject: usize,
-    /// The violated guarantee. Of several, this is one that the store claims, or else the weakest.
+    /// The violated guarantee. If several are violated, this is one that the store claims, or the weakest if it claims
+    /// none of them.
     pub guarantee: Guarantee,
     /// When the client got the answer, the write was lost, or the replicas were found to differ.
     pub at: Time,
@@ -98,7 +100,8 @@ impl Anomaly {
         }
     }
 
-    /// Creates an anomaly in the current data of the servers. Its subject is the last of the `operations`.
+    /// Creates an anomaly that was found in the servers' current data, such as a lost write. The last of the
+    /// `operations` becomes its `subject`.
     fn in_data(run: &CheckedRun<'_>, kind: AnomalyKind, guarantee: Guarantee, operations: Vec<usize>) -> Option<Self> {
         let subject = *operations.last()?;
         Some(Self {
@@ -110,7 +113,8 @@ impl Anomaly {
         })
     }
 
-    /// Creates an anomaly in the answer to `subject`. Returns `None` if that operation has not ended.
+    /// Creates an anomaly for a wrong answer to the operation with index `subject`. Returns `None` if that operation
+    /// has not ended.
     fn in_answer(run: &CheckedRun<'_>, subject: usize, guarantee: Guarantee, operations: Vec<usize>) -> Option<Self> {
         let at = run.history.operations()[subject].ended.as_ref()?.at;
         Some(Self {
@@ -126,8 +130,8 @@ impl Anomaly {
 impl Judge {
     /// Finds the first anomaly of a run so far. A later call for the same run continues where this call stopped.
     ///
-    /// A wrong answer stays in the history, so it is found however late this is called. A lost write can be missed:
-    /// once a client writes its key again, the old value is allowed to be gone.
+    /// A wrong answer stays in the history, so it is found however late this is called. But a late call can miss a lost
+    /// write: once a client has overwritten the key, the old value is allowed to be gone.
     pub fn anomaly(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Anomaly> {
         if run.config.has_transactions() {
             return find_broken_isolation(run);
@@ -156,7 +160,8 @@ impl Judge {
         let first_event = candidates.iter().map(|broken| broken.answer.event).min()?;
         candidates.retain(|broken| broken.answer.event == first_event);
 
-        // Report linearizability if the store claims it, or else the weakest claimed guarantee, or else the weakest.
+        // Choose which of the broken guarantees to report. Prefer linearizability if the store claims it, then the
+        // weakest one that the store claims. If it claims none of them, take the weakest.
         let is_claimed = |guarantee| self.claims().iter().any(|claim| claim.guarantee == guarantee);
         let chosen = candidates
             .iter()
@@ -175,12 +180,12 @@ impl Judge {
     }
 }
 
-/// A broken guarantee that an anomaly could name. One wrong answer often breaks several.
+/// A guarantee that a wrong answer breaks. One answer often breaks several, and only one of them is reported.
 struct BrokenGuarantee {
     guarantee: Guarantee,
-    /// The operations of the proof.
+    /// The indices of the operations that prove the violation.
     operations: Vec<usize>,
-    /// The answer that completed the proof.
+    /// The last answer that any of these operations got, which is when the violation became visible.
     answer: AnswerPosition,
 }
 
@@ -212,7 +217,8 @@ fn find_divergence(run: &CheckedRun<'_>) -> Option<Anomaly> {
 
 /// Finds the exact time at which a write was lost, by stepping `replay` forward from a point before the loss.
 ///
-/// `events` is the number of history events at that point. No client may call or return between it and the loss.
+/// `events` is the number of history events at the point where `replay` starts. This assumes that no client operation
+/// begins or ends between that point and the loss.
 fn time_of_loss(
     recording: &Recording,
     mut replay: Replay,

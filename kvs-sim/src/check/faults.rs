@@ -23,7 +23,7 @@ const NORMAL_SPEED_PERCENT: u32 = 100;
 const FAULT_TOLERANT_GROUP_MIN: usize = 3;
 
 impl CheckedRun<'_> {
-    /// Returns the faults so far that can end a claim.
+    /// Returns the kinds of fault that have occurred so far and that can void a store's claim to a guarantee.
     pub(super) fn faults(&self, initial_map: &ShardMap) -> SortedSet<Fault> {
         let mut faults = SortedSet::new();
         let mut clock_speeds: SortedMap<NodeId, u32> = self
@@ -64,8 +64,9 @@ impl CheckedRun<'_> {
         faults
     }
 
-    /// Returns the time until which a write may be lost, for a store that isn't durable under the `excusing` faults.
-    /// The result is [`Time::MAX`] if a fault of this run can destroy even future writes.
+    /// Returns the time before which writes are allowed to be lost, because one of the `excusing` faults came after
+    /// them. These are the faults that the store doesn't promise to survive. Returns [`Time::MAX`] if a fault in this
+    /// run can destroy even future writes.
     pub(super) fn losses_excused_until(&self, excusing: &SortedSet<Fault>, initial_map: &ShardMap) -> Time {
         if excusing.contains(&Fault::Tie) && self.may_have_tie() {
             return Time::MAX;
@@ -73,7 +74,8 @@ impl CheckedRun<'_> {
 
         let has_lost_memory =
             excusing.contains(&Fault::LostMemory) && self.faults(initial_map).contains(&Fault::LostMemory);
-        // A write that was called at the very instant of a fault may have been confirmed before it.
+        // Also excuse writes that were called at the very instant of a fault, because they may have been confirmed just
+        // before the fault.
         let just_after = |time: Time| time + Span::from_us(1);
         let excuses = self.inputs.iter().filter_map(|(at, input)| match input {
             Input::Crash(_) if excusing.contains(&Fault::Crash) => Some(just_after(at.time)),
@@ -81,7 +83,8 @@ impl CheckedRun<'_> {
                 Some(just_after(at.time))
             }
             Input::Wipe(_) if excusing.contains(&Fault::Wipe) => Some(just_after(at.time)),
-            // The server notices the damage at its next start, and then loses even the writes after the fault.
+            // The server only notices the damage when it next starts, so it can also lose writes that were made after
+            // the fault.
             Input::FlipBit { .. } | Input::DamageFile { .. } if excusing.contains(&Fault::DamagedDisk) => {
                 Some(Time::MAX)
             }
@@ -92,10 +95,11 @@ impl CheckedRun<'_> {
         excuses.max().unwrap_or(Time::ZERO)
     }
 
-    /// Whether wall clocks may have given two writes of a key the same timestamp, although one followed the other. For
-    /// that, the reply to the first and the request of the second must both take no time.
+    /// Whether wall clocks may have given two consecutive writes of a key the same timestamp. This can only happen if
+    /// the first write's reply and the second write's request both arrive instantly.
     fn may_have_tie(&self) -> bool {
-        // Ties matter only to stores that order writes by their clocks, and those list the fault in their claims.
+        // Equal timestamps only matter to stores that order writes by their clocks. Such stores list `Fault::Tie` in
+        // their claims, so skip all others.
         if !self
             .config
             .claims()
@@ -199,7 +203,8 @@ impl CheckedRun<'_> {
     }
 }
 
-/// Whether a store has stopped by design, because no server that may lead has the state any more.
+/// Whether the store is expected to be stuck, because every server that could lead has lost its state, or because it
+/// needs a server whose disk is damaged.
 pub fn is_stuck(config: &ClusterConfig, world: &World) -> bool {
     config
         .groups()

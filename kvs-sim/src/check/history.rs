@@ -45,8 +45,8 @@ impl RunHistory {
             }
         };
 
-        // The checker judges independent groups of keys separately. An operation that connects two groups empties its
-        // history, so all events have to be added again.
+        // The checker judges independent groups of keys separately. When an operation spans two groups, the checker
+        // merges them and clears its history, so all events have to be added again.
         for operation in run.operations().iter().skip(self.operations_grouped) {
             let has_merged_groups = self.history.group_keys(&translate(operation.op()));
             if has_merged_groups {

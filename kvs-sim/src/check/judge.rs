@@ -1,4 +1,4 @@
-//! Judges a run: returns a verdict for every guarantee, next to what the store claims.
+//! Judges a run. For every guarantee, it reports whether the guarantee holds, and whether the store claims it.
 //!
 //! A store *claims* a guarantee until certain faults happen. For example, a store without a disk is durable only until
 //! a server crashes. The [`Judge`] passes each guarantee to the module that checks it, and uses the implications
@@ -29,21 +29,22 @@ use super::sessions::SessionChecks;
 use super::{Property, Violation, isolation, reads, replicas};
 use crate::HistoryEvent;
 
-/// The verdict on a guarantee, next to the store's claim.
+/// Whether a guarantee holds in a run, and whether the store had promised that it would.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judgment {
     /// The guarantee.
     pub guarantee: Guarantee,
     /// The store's claim, if it makes one.
     pub claim: Option<Claim>,
-    /// The faults of this run that end the claim.
+    /// The faults in this run that release the store from its claim.
     pub ended_by: SortedSet<Fault>,
     /// Whether the guarantee holds.
     pub verdict: Verdict<Proof>,
 }
 
 impl Judgment {
-    /// Whether the store breaks a claim that no fault has ended.
+    /// Whether the store has broken its promise: it claims the guarantee, no fault has voided that claim, and yet the
+    /// guarantee doesn't hold.
     pub fn is_breach(&self) -> bool {
         self.claim.is_some() && self.ended_by.is_empty() && self.verdict.is_broken()
     }
@@ -60,9 +61,10 @@ pub struct Judge {
     last_call: Option<(usize, Arc<Request>)>,
     /// Whether operations on several keys are atomic. If so, linearizability implies every other guarantee on replies.
     is_atomic: bool,
-    /// All operations in real time, and the search for one order of them.
+    /// The history of all calls and returns, with the state of the linearizability check.
     history: RunHistory,
-    /// The sessions of clients, and the checks that ignore real time.
+    /// The checks that only depend on each client's own order of operations, and not on real time, such as causal
+    /// consistency.
     sessions: SessionChecks,
     initial_map: Arc<ShardMap>,
     /// The first wrong read of a set or a counter.
@@ -99,7 +101,8 @@ impl Judge {
         &self.claims
     }
 
-    /// Returns the claim about a guarantee and the faults of this run that end it.
+    /// Returns the store's claim to `guarantee`, along with the faults in this run that void it. Returns `None` if the
+    /// store makes no such claim.
     pub(super) fn claim(&self, run: &CheckedRun<'_>, guarantee: Guarantee) -> Option<(Claim, SortedSet<Fault>)> {
         let claim = self.find_claim(guarantee)?;
         let faults = run.faults(&self.initial_map);
@@ -144,9 +147,9 @@ impl Judge {
         let mut ended_by = ended_by.unwrap_or_default();
         let mut verdict = self.thorough_verdict(guarantee, run, budget);
         if guarantee == Guarantee::Durability && !ended_by.is_empty() {
-            // A fault only excuses the loss of earlier writes, so this verdict covers just the writes after the last
-            // fault. If one of those is lost, the store has broken its claim in spite of the faults. Otherwise, check
-            // all writes, so that the judgment also shows a loss that is excused.
+            // A fault only excuses the loss of earlier writes, so `verdict` covers just the writes after the last
+            // fault. If one of those is lost, the faults are no excuse, so clear `ended_by`. Otherwise, check again
+            // with all writes, so that an excused loss is reported, too.
             if verdict.is_broken() {
                 ended_by.clear();
             } else {
@@ -182,8 +185,8 @@ impl Judge {
         }
     }
 
-    /// Returns the first broken guarantee that the store claims. Skips claims that a fault of this run has ended,
-    /// except durability, which then covers only writes after the fault.
+    /// Returns the first broken guarantee that the store claims. Claims that a fault has voided are skipped. The
+    /// exception is durability, which is still checked for the writes that came after the fault.
     pub fn violation(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Violation> {
         self.follow(run);
         let faults = run.faults(&self.initial_map);
@@ -227,7 +230,7 @@ impl Judge {
         &self.undecided
     }
 
-    /// Judges one guarantee. The judge must have [followed](Self::follow) the run.
+    /// Judges one guarantee. Call [`follow`](Self::follow) first, so that the judge has read all events of the run.
     pub(super) fn verdict(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
         if let Some(verdict) = self.verdict_from_linearizability(guarantee, budget) {
             return verdict;
@@ -257,10 +260,12 @@ impl Judge {
         }
     }
 
-    /// Tries to settle a weaker guarantee by checking linearizability. Returns `None` if it needs its own check.
+    /// Tries to decide `guarantee` by checking linearizability, if linearizability implies it. Returns `None` if
+    /// `guarantee` needs its own check.
     ///
-    /// For a store with atomic operations, this is a shortcut. If the run has operations that [`SessionChecks`] can't
-    /// model, such as compare-and-set, it is the only way: unless the run is linearizable, we can't tell.
+    /// For a store with atomic operations, this just saves work. But if the run has operations that [`SessionChecks`]
+    /// can't model, such as compare-and-set, no other check is available. The verdict is then undecided unless the run
+    /// is linearizable.
     fn verdict_from_linearizability(&mut self, guarantee: Guarantee, budget: Budget) -> Option<Verdict<Proof>> {
         let is_implied = Guarantee::Linearizability.implied().contains(&guarantee)
             || (self.is_atomic && guarantee == Guarantee::SnapshotReads);
@@ -284,8 +289,8 @@ impl Judge {
         }
     }
 
-    /// Judges sequential consistency. Its search is the most expensive one, so cheaper checks come first:
-    /// linearizability implies it, and it implies causal convergence and causal memory.
+    /// Judges sequential consistency. This is the most expensive search, so cheaper checks come first. A linearizable
+    /// run is always sequentially consistent, and a run that breaks causal convergence or causal memory never is.
     fn judge_sequential(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
         if self.verdict(Guarantee::Linearizability, run, budget) == Verdict::Holds {
             return Verdict::Holds;
@@ -345,7 +350,8 @@ impl Judge {
     }
 }
 
-/// Whether a guarantee can be judged for a store, if a caller asks for it explicitly.
+/// Whether `guarantee` can be judged for this store on request. This covers all guarantees that normally apply, plus
+/// convergence if it can be judged from the clients' reads.
 pub(crate) fn can_judge(guarantee: Guarantee, config: &ClusterConfig) -> bool {
     if guarantee.applies_to(config) {
         return true;
@@ -371,9 +377,10 @@ fn has_multi_key_reads(run: &CheckedRun<'_>) -> bool {
 
 /// Checks that each read of several keys returned their values as of one moment.
 ///
-/// Even if each key is linearizable, a read of two keys can see one before and the other after a change of both. This
-/// is *read skew* (A5A in Berenson et al., *A Critique of ANSI SQL Isolation Levels*, SIGMOD 1995). So these reads
-/// count as atomic here. Reads of single keys are left out, because other checks cover them.
+/// Even if each key is linearizable, a read of two keys that both change can return the old value of one and the new
+/// value of the other. This is *read skew* (A5A in Berenson et al., *A Critique of ANSI SQL Isolation Levels*, SIGMOD
+/// 1995). To detect it, we check linearizability with each multi-key read as one atomic operation. Reads of single keys
+/// are left out, because other checks cover them.
 fn judge_snapshot_reads(run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
     if !has_multi_key_reads(run) {
         return Verdict::Holds;

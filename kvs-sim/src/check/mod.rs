@@ -7,8 +7,9 @@
 //!   and replies to [`kvs_check`]. For convergence and durability, it also looks at the data on the servers.
 //! - A [`LiveCheck`] finds fewer problems than a judge, but is fast enough to keep up with a run that is being played.
 //!
-//! A [`Violation`] names a property that a run was required to have. An [`Anomaly`] is anything that a single, durable
-//! copy of the data would not have done, even if the store is allowed to do it. [`explain`] puts anomalies into words.
+//! A [`Violation`] means that a run has broken a property that it was required to keep. An [`Anomaly`] is anything that
+//! a single, durable copy of the data would not have done, even if the store is allowed to do it. [`explain`] puts
+//! anomalies into words.
 //!
 //! The expensive checks take a [`Budget`](kvs_check::Budget). A check that runs out of budget returns "undecided",
 //! never "holds".

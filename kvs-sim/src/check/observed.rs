@@ -40,7 +40,7 @@ pub(crate) struct ObservedAccess<'a> {
     pub(crate) operation: usize,
     pub(crate) is_write: bool,
     pub(crate) key: &'a Key,
-    /// `None` for a delete, and for a read that found no value.
+    /// The value that was read or written. `None` for a delete, and for a read that found no value.
     pub(crate) value: Option<&'a Value>,
     /// The commit timestamp of the version that a read returned.
     pub(crate) timestamp: Option<Timestamp>,
@@ -91,7 +91,8 @@ pub(crate) fn transactions(history: &History, events: usize) -> Vec<ObservedTran
     transactions
 }
 
-/// Returns how a transaction has ended, given its last operation and the index of the event in which that returned.
+/// Returns whether a transaction has committed, judging by the `outcome` of its last operation. `event_index` is the
+/// index of the history event in which that operation returned.
 fn commit_status(last_op: &KVSOperation, outcome: &Outcome, event_index: u32) -> CommitStatus {
     if *last_op == KVSOperation::Transaction(TransactionOp::Abort) {
         return CommitStatus::Aborted;

@@ -1,4 +1,4 @@
-//! Runs a schedule and compares the verdicts that its lines expect with those of the judge.
+//! Runs a schedule, and checks each of its lines that expects a guarantee to hold or to be broken.
 
 use alloc::string::{String, ToString};
 
@@ -11,8 +11,8 @@ use crate::schedule::{
 };
 use crate::world::Observer;
 
-/// Runs a schedule to its end, and judges the run at each line that expects a verdict. The first line whose verdict is
-/// wrong becomes the failure.
+/// Runs a schedule to its end. At each line that expects a guarantee to hold or to be broken, checks the run so far.
+/// The first expectation that isn't met is reported as the failure.
 pub fn play(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
     play_within(RunLimits::TOOL, schedule, observer)
 }
@@ -41,7 +41,7 @@ pub fn play_lines(
             // Changing an option can change what the store claims.
             judge = Judge::new(interpreter.runner().config());
         }
-        // A wrong verdict doesn't end the run, so that readers can see all of it.
+        // Keep running after an unexpected verdict, so that readers can still see the whole run.
         if let Some(expected) = interpreter.verdicts().get(verdicts_checked) {
             verdicts_checked += 1;
             if first_mismatch.is_none() {
@@ -57,7 +57,8 @@ pub fn play_lines(
         .as_ref()
         .is_some_and(|failure| failure.problem.is_limit());
     if !has_hit_limit && first_mismatch.is_some() {
-        // Report the earliest failure. The interpreter stops at its own first failure, so a wrong verdict precedes it.
+        // Report the unexpected verdict, because it is the earliest failure: the interpreter stops as soon as it fails,
+        // so any failure of its own must have come later.
         outcome.failure = first_mismatch;
     }
     outcome

@@ -1,7 +1,8 @@
 //! Checks convergence by what clients read, for servers whose states can't be compared.
 //!
-//! Only *late* reads count, which begin long after the last fault and the last write of their key. The check works out
-//! from the run itself whether all faults have ended, so it stays valid if shrinking removes the input that ended one.
+//! Only *late* reads count: those that begin long after the last fault and the last write of their key. The check
+//! doesn't assume that all faults have ended, but verifies it from the run. So it stays correct if shrinking removes
+//! the input that ended a fault, such as a restart.
 
 use alloc::vec::Vec;
 
@@ -17,7 +18,8 @@ use crate::{Input, Operation};
 /// How long servers may take to recover from faults and to spread a write, before their replies have to agree.
 pub const RECOVERY_TIME: Span = Span::from_secs(5);
 
-/// Checks that all late reads of a key return the same values, and that a confirmed write hasn't just vanished.
+/// Checks that reads of a key agree once `RECOVERY_TIME` has passed since the last fault and the key's last write. Also
+/// checks that such a read finds a value if one was confirmed and can't have been removed.
 pub(super) fn convergence(run: &CheckedRun<'_>) -> Verdict<Proof> {
     let Some(faults_ended) = end_of_faults(run) else {
         return Verdict::Undecided(Undecided::NotYet("a fault is still active"));
@@ -56,7 +58,8 @@ struct LateRead<'a> {
     values: &'a [Value],
 }
 
-/// Returns the operation with this index, if it is a late read that got a reply.
+/// Returns the operation at `index` if it is an answered read that began at least `RECOVERY_TIME` after `faults_ended`
+/// and after the last write of its key.
 fn late_read<'a>(run: &CheckedRun<'a>, index: usize, faults_ended: Time) -> Option<LateRead<'a>> {
     let read = &run.operations()[index];
     let KVSOperation::Get(key) = read.op() else { return None };

@@ -27,8 +27,8 @@ pub struct WrongRead {
     pub read: usize,
     /// The way in which the reply is wrong.
     pub kind: WrongReadKind,
-    /// Set if the reply is merely out of date. A fault after this time may have delayed the missing update, and so
-    /// excuses the reply.
+    /// `None` unless the reply is merely out of date. In that case, any fault after this time excuses the reply,
+    /// because it may have delayed the missing update.
     pub excused_after: Option<Time>,
 }
 
@@ -105,7 +105,7 @@ impl WrongRead {
     }
 }
 
-/// An addition to the set or the counter that a certain read may have seen.
+/// An update of the set or the counter that may be visible to the read that is being checked.
 struct PossibleUpdate<'a> {
     /// The index of the update in the history.
     index: usize,
@@ -172,8 +172,9 @@ fn check_set(
     })
 }
 
-/// Checks a read of a counter in two stages. A sum outside the range of all updates is wrong in any case. A sum that
-/// only lacks required updates is out of date, which a fault after `spreading_began` would excuse.
+/// Checks a read of a counter. If the sum is outside the range that the updates could produce, the read is wrong
+/// regardless of faults. If the sum is possible, but leaves out updates that were confirmed long before, the read is
+/// only out of date, and a fault after `spreading_began` excuses it.
 fn check_counter(
     read: usize,
     values: &[Value],
@@ -202,7 +203,8 @@ fn check_counter(
     None
 }
 
-/// Returns the bounds of the counter if it includes each update for which `has_arrived` is true, and any of the others.
+/// Returns the range of values that the counter can have. Updates for which `has_arrived` is true must be included in
+/// the sum, and all others may or may not be.
 fn range_of_sums(updates: &[PossibleUpdate<'_>], has_arrived: fn(&PossibleUpdate<'_>) -> bool) -> RangeInclusive<i64> {
     let mut min = 0_i64;
     let mut max = 0_i64;

@@ -84,8 +84,8 @@ impl<'a> CheckedRun<'a> {
 
     /// Returns how an operation ended, if it has ended by now.
     pub fn ended(&self, index: usize) -> Option<&'a OperationEnd> {
-        // Comparing times also includes an operation that returns later within the current instant. That makes no
-        // difference to the callers.
+        // Because we compare times and not event indices, an operation that returns later within the current instant
+        // already counts as ended. That makes no difference to the callers.
         let ended = self.history.operations().get(index)?.ended.as_ref()?;
         (ended.at <= self.world.now()).then_some(ended)
     }
@@ -134,7 +134,7 @@ pub(super) fn is_running(world: &World, node: NodeId) -> bool {
     world.is_up(node) && !world.is_paused(node)
 }
 
-/// Whether the network is holding back a message until it is released.
+/// Whether any message is on hold in the network, waiting to be released.
 pub(super) fn has_held_messages(world: &World) -> bool {
     world
         .in_flight()

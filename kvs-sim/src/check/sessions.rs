@@ -35,7 +35,8 @@ pub(super) struct SessionChecks {
     is_atomic: bool,
     /// Whether a delete removes only values that its client had read or written.
     deletes_only_known_values: bool,
-    /// Whether a read of several keys must include the dependencies of everything that it returns.
+    /// Whether a read of several keys must be causally consistent as a whole: if it returns a write, it must also
+    /// reflect the writes that this write depends on.
     has_causally_closed_reads: bool,
     keys: Numbering<Key>,
     values: Numbering<Value>,
@@ -84,8 +85,8 @@ impl SessionChecks {
         }
     }
 
-    /// Looks for violations of causal consistency, fast enough to run after every reply. It misses violations that
-    /// depend on which delete a read has seen.
+    /// Runs a partial check of causal consistency that is fast enough to run after every reply. It misses violations
+    /// that can only be shown by working out which of several deletes a read has seen.
     pub(super) fn find_causal_violation(&self, notion: CausalNotion, budget: Budget) -> Verdict<Proof> {
         self.with_proof(self.causal.find_patterns(notion, budget))
     }
@@ -140,14 +141,16 @@ impl SessionChecks {
 
         self.sequential_verdict = None;
         let session = number(&mut self.sessions, &operation.id.client);
-        // Number all keys, even of an operation that is skipped below: `shard_contents` goes through the known keys.
+        // Assign a number to every key, even if this operation is skipped below, because `shard_contents` only
+        // considers keys that have a number.
         let keys: Vec<u32> = operation
             .op()
             .keys()
             .iter()
             .map(|key| number(&mut self.keys, key))
             .collect();
-        // Reads of several keys are left out of the sequential check. The causal check may add them on return.
+        // Reads of several keys are left out of the sequential check. They may still be added to the causal history
+        // later, in `on_return`.
         if operation.op().key().is_none() {
             return;
         }
@@ -181,7 +184,8 @@ impl SessionChecks {
             Some(Outcome::Maybe | Outcome::MaybeClosed) | None => return,
         };
         if response.is_none() && operation.op().is_write() {
-            // The write had no effect, but it can't be taken out of the causal history again.
+            // The write had no effect, but `on_call` has already added it to the causal history, which can't remove it.
+            // So give up on these checks for this run.
             self.supports_all_operations = false;
         }
         if !self.supports_all_operations {
@@ -200,15 +204,15 @@ impl SessionChecks {
 
     /// Adds a read to the causal history for each key in a response.
     ///
-    /// If several keys are read together, each value must reflect the dependencies of all the others. Such reads are
-    /// added twice, so that in the second round each key is read after every other key.
+    /// If several keys are read together, each value must reflect the dependencies of all the others. To check that,
+    /// the whole sequence of reads is added twice (x, y, x, y), so that each key is read after every other key.
     fn add_causal_reads(&mut self, index: usize, operation: &Operation, response: &KVSResponse) {
         match (operation.op(), response) {
             (KVSOperation::Get(key), KVSResponse::GetResult { values, .. }) => {
                 self.add_causal_read(index, operation, key, values);
             }
-            // Shards answer at different moments, so their answers need not be consistent with each other unless the
-            // client tracks dependencies.
+            // An `MGet` is only checked if the client tracks dependencies. Otherwise its values need not be consistent
+            // with each other, because shards answer at different moments.
             (KVSOperation::MGet(_), _) if self.has_causally_closed_reads => {
                 for item in response.items().iter().chain(response.items()) {
                     self.add_causal_read(index, operation, &item.key, &item.values);

@@ -160,7 +160,7 @@ fn observed_values(values: &[Value]) -> Observed {
     match values {
         [] => Observed::Nothing,
         [value] => Observed::Value(id(value.as_str())),
-        // Conflicting versions: a single copy never has several values.
+        // The read returned several conflicting values, which a single copy of the data could never do.
         _ => Observed::Impossible,
     }
 }
@@ -180,7 +180,7 @@ fn observed_by_refusal(expected: Version, error: KVStoreError) -> Observed {
         KVStoreError::KeyAlreadyExists => Observed::Something,
         KVStoreError::VersionMismatch { actual, .. } if actual == expected => Observed::Impossible,
         KVStoreError::VersionMismatch { actual, .. } => Observed::Version(translate_version(actual)),
-        // The store failed. That says nothing about the data.
+        // Any other error is a failure of the store, and reveals nothing about the key's value.
         _ => Observed::Anything,
     }
 }

@@ -51,7 +51,7 @@ pub struct Violation {
     pub property: Property,
     /// The node at fault, if the violation can be attributed to a single node.
     pub node: Option<NodeId>,
-    /// The operations that prove it, as indices into the history, in no fixed order.
+    /// The operations that prove the violation, as indices into the history, in no particular order.
     pub operations: Vec<usize>,
     /// A description, with the keys, values and requests involved. It can refer to nodes by ID, such as `n2`.
     pub what: String,

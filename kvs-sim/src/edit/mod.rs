@@ -1,11 +1,13 @@
 //! Edits a recorded run without scrambling the inputs that follow the edit.
 //!
-//! A recording refers to messages by ID, and gives each input an exact moment. After any earlier change, the IDs belong
-//! to different messages, and an input may come before a reply that it used to follow. So a run is first transcribed
-//! into a *script*: a list of steps, which describe a message by its link and content, and can wait for replies. The
-//! edited script is then played in a new run.
+//! A recording refers to messages by ID, and gives each input an exact moment. If anything earlier in the run changes,
+//! those IDs belong to different messages, and an input may come before a reply that it used to follow.
 //!
-//! - `step` defines the steps, and `rerun` transcribes and plays them one at a time. `script` does so for a whole run.
+//! So a run is first transcribed into a *script*: a list of steps, one for each input. A step identifies a message by
+//! its link and content, and can wait for earlier replies. The script is then edited, and played in a new run.
+//!
+//! - The `step` module defines the steps. `rerun` transcribes and plays one step at a time, and `script` does the same
+//!   for a whole run.
 //! - [`PacedScript`] is a script that also adapts to elections that turn out differently.
 //! - [`with_options`] repeats a run with changed options, and `renumber` translates node IDs between clusters.
 //! - `traffic` turns random traffic into individual calls, which can then be removed one by one.

@@ -24,8 +24,8 @@ const REPLY_TIMEOUT: Span = Span::from_secs(2);
 /// Returns a recording with the same requests and faults under the `changed` configuration, and the time in that
 /// recording that corresponds to `now`.
 ///
-/// Inputs that have become impossible, such as the crash of a server that no longer exists, are left out. In a long run
-/// or a run with generated traffic, so are the inputs that refer to individual messages.
+/// Inputs that have become impossible, such as the crash of a server that no longer exists, are left out. If the run is
+/// long or has generated traffic, inputs that act on individual messages are left out, too.
 pub fn with_options(recording: &Recording, now: Time, changed: &ClusterConfig) -> (Recording, Time) {
     // Node IDs shift when the number of servers changes, so nodes are matched by their standard names, such as `C1`.
     let old_names = Names::new(&recording.config);
@@ -54,7 +54,8 @@ fn has_generated_traffic(recording: &Recording) -> bool {
         .any(|(_, input)| input.makes_requests() && !matches!(input, Input::Call { .. }))
 }
 
-/// Repeats each input after the replies that preceded it. Returns `None` if either run reaches [`EVENTS_MAX`].
+/// Simulates the old and the new run together. Each input is applied to the new run once the replies that preceded it
+/// in the old run have arrived. Returns `None` if either run reaches [`EVENTS_MAX`].
 fn repeat_side_by_side(
     recording: &Recording,
     now: Time,
@@ -113,7 +114,7 @@ fn copy_inputs(recording: &Recording, changed: &ClusterConfig, new_id: Renumberi
     let mut copy = Recording::new(changed.clone(), recording.seed);
     let mut sim = Sim::new(changed, recording.seed, &mut ());
     for (at, input) in recording.inputs() {
-        // In the new run, the message's ID would refer to an unrelated message.
+        // Skip inputs that act on a single message, because its ID would refer to an unrelated message in the new run.
         if matches!(input, Input::Message { .. }) {
             continue;
         }

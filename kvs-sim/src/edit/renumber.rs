@@ -1,7 +1,7 @@
 //! Translates the node IDs in an input, so that the input can be applied to a different cluster.
 //!
-//! A node may have no counterpart there. It is then removed from lists, such as one side of a partition. An input that
-//! makes no sense without the node, such as its crash, can't be translated.
+//! A node that doesn't exist in the other cluster is removed from any list of nodes, such as one side of a partition.
+//! An input that makes no sense without the node, such as its crash, can't be translated.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -83,7 +83,8 @@ pub(super) fn renumber_pattern(pattern: &mut Pattern, new_id: Renumbering<'_>) -
     Some(())
 }
 
-/// Translates the input of a step, and the description of its message. Returns `None` if either can't be translated.
+/// Maps the node IDs in a step with `new_id`, both in its input and in the description of the message that it acts on.
+/// Returns `None` if the step needs a node that has no new ID.
 pub(super) fn renumber_step(mut step: ScriptStep, new_id: Renumbering<'_>) -> Option<ScriptStep> {
     step.input = renumbered(&step.input, new_id)?;
     if let Some(message) = &mut step.message {

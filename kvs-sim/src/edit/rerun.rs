@@ -19,7 +19,7 @@ use super::step::{MessageRef, OperationRef, OperationSource, ScriptStep, is_open
 use crate::world::{Moment, Observer, World};
 use crate::{HistoryEvent, Input, Operation, Recording, Runner};
 
-/// How long a step waits for the message to which it refers to be sent.
+/// If a step acts on a message that hasn't been sent yet, this is how long the step waits for it.
 const MESSAGE_TIMEOUT: Span = Span::from_ms(300);
 
 /// The total number of events at which a [guarded](Rerun::guarded) run stops.
@@ -28,10 +28,11 @@ const GUARDED_EVENTS_MAX: u64 = 1_000_000;
 /// The number of simultaneous or queued events above which a [guarded](Rerun::guarded) run stops.
 const GUARDED_BURST_MAX: u32 = 2_000;
 
-/// A run that is either being transcribed into steps, or being driven by steps from another run.
+/// A run that is used to repeat inputs under changed conditions. It is either the original run, whose inputs are being
+/// converted into `ScriptStep`s, or the new run, to which those steps are applied.
 pub(crate) struct Rerun {
     pub(crate) runner: Runner,
-    /// The operations of each source, as indices into the history.
+    /// The operations of each client, as indices into the history. A client's open-loop traffic has a separate entry.
     by_source: SortedMap<OperationSource, Vec<usize>>,
     /// For each operation in the history, the reference that identifies it in other runs.
     pub(crate) operation_refs: Vec<OperationRef>,
@@ -69,7 +70,8 @@ impl Rerun {
         }
     }
 
-    /// Executes the next recorded input or event. Returns a step if it was an input.
+    /// Executes the next recorded input or event. If it was an input, returns it as a `ScriptStep` that can be applied
+    /// to another run.
     pub(crate) fn transcribe(&mut self, observer: &mut dyn Observer) -> Option<ScriptStep> {
         let step = self.runner.next_input().map(|(at, input)| {
             let message = if let Input::Message { id, .. } = input {
@@ -113,7 +115,7 @@ impl Rerun {
                     fate: *fate,
                 }
             }
-            // The message was not in flight in the original run either.
+            // The input names a message that wasn't in flight even in the original run, so there is nothing to repeat.
             (Input::Message { .. }, None) => return,
             // Epochs must be consecutive, and this run may have skipped an earlier view, so assign a new epoch.
             (Input::View { view, to }, _) => {
@@ -130,13 +132,14 @@ impl Rerun {
             (input, _) => input.clone(),
         };
 
-        // A refusal is expected here. For example, a server that has not crashed in this run can't restart.
+        // The simulator may refuse the input, which is fine. For example, a server that has not crashed in this run
+        // can't restart.
         let _refused = self.runner.act(input, &mut ());
         self.index_operations();
     }
 
-    /// Runs up to the moment `to` of the original run, shifted by the delay so far, and then waits for the operations
-    /// in `after` to end. The time spent waiting is added to the delay.
+    /// Runs up to the moment `to` of the original run, plus `self.delay`, and then waits for the operations in `after`
+    /// to end. The time spent waiting is added to `self.delay`, so later steps are postponed, too.
     pub(crate) fn advance(&mut self, to: Moment, after: &[OperationRef]) {
         let due = Moment {
             time: to.time + self.delay,
@@ -162,8 +165,8 @@ impl Rerun {
         }
     }
 
-    /// Applies a step as soon as the message to which it refers, if any, is in flight. Skips the step if no message of
-    /// that type is sent within [`MESSAGE_TIMEOUT`]. The time spent waiting is added to the delay.
+    /// Applies a step. If the step acts on a message, first waits for a matching message to be in flight, and skips the
+    /// step if none is sent within [`MESSAGE_TIMEOUT`]. The time spent waiting is added to `self.delay`.
     pub(super) fn apply_when_ready(&mut self, step: &ScriptStep) {
         if let Input::Message { id, fate } = step.input
             && let Some(message) = &step.message

@@ -12,10 +12,11 @@ use super::rerun::Rerun;
 use super::step::ScriptStep;
 use crate::{Input, Recording};
 
-/// Transcribes the inputs of a run up to `until`. No step waits for a reply, so any of them can be removed.
+/// Converts the inputs of a run, up to `until`, into steps that can be played in another run. No step waits for the
+/// reply to an earlier step, so any of them can be removed.
 ///
-/// A busy client queues new calls. The step of such a call gets the moment at which the client actually begins it, so
-/// that its timing doesn't change when an earlier call is removed.
+/// If a call was queued because its client was busy, its step is timed for when the client actually started the call.
+/// That way, removing an earlier call doesn't change its timing.
 pub(crate) fn transcribe_run(recording: &Recording, until: Time) -> Vec<ScriptStep> {
     let mut run = Rerun::guarded(recording.clone());
     let mut steps = Vec::new();
@@ -42,8 +43,8 @@ pub(crate) fn transcribe_run(recording: &Recording, until: Time) -> Vec<ScriptSt
         }
     }
 
-    // The remaining calls keep their recorded moments. Either they never began, or they expand into several other
-    // operations, as a transfer does.
+    // Calls that weren't matched to an operation keep their recorded moments. Either they never began, or the client
+    // turned them into several other operations, as it does with a transfer.
     for call in queued_calls {
         let index = steps.partition_point(|step| step.at <= call.at);
         steps.insert(index, call);

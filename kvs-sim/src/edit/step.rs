@@ -62,10 +62,12 @@ impl MessageRef {
         })
     }
 
-    /// Finds the message in flight that most resembles the original, among those to which `fate` can be applied.
+    /// Finds the message in flight that best matches this description. Only considers messages to which `fate` can be
+    /// applied: for example, only a held message can be released.
     ///
-    /// A candidate must match the pattern. It must also have the same ID as the original, the same index among the
-    /// matching messages, or the same *type*, which is the first word of its `Display` text.
+    /// A candidate must match `self.pattern`. It must also share at least one of three things with the original
+    /// message: its ID, its index among the matching messages, or its *type*, which is the first word of its `Display`
+    /// text.
     pub(super) fn best_match(&self, original_id: Sequence, fate: Fate, world: &World) -> Option<MessageMatch> {
         let mut candidates = world.in_flight();
         candidates.retain(|(_, _, envelope)| self.pattern.matches(envelope.from, envelope.to, &envelope.message));
@@ -81,8 +83,8 @@ impl MessageRef {
                 continue;
             }
 
-            // The pattern has already compared the kinds, but a protocol may give all its messages the same kind. Their
-            // types still tell them apart.
+            // The pattern has already compared message kinds, but a protocol may give all its messages the same kind.
+            // So also compare the first word of their `Display` texts, which we call the type.
             let summary = envelope.message.to_string();
             let mut word_pairs = words(&summary).zip(words(&self.summary));
             let is_same_type = word_pairs.next().is_some_and(|(new, old)| new == old);
@@ -113,7 +115,8 @@ fn words(summary: &str) -> impl Iterator<Item = &str> {
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct MessageMatch {
     pub(super) is_same_type: bool,
-    /// The number of positions after the first at which both summaries have the same word.
+    /// How many words of the two messages' `Display` texts are equal, comparing position by position and skipping the
+    /// first word.
     equal_words: usize,
     is_same_id: bool,
     is_same_index: bool,
@@ -128,8 +131,9 @@ pub(crate) struct OperationRef {
     pub(super) nth: usize,
 }
 
-/// A sequence of operations that are numbered together. A client's open-loop traffic runs concurrently with its other
-/// operations, so it counts as a separate source.
+/// Where an operation comes from. Each source numbers its operations separately. A source is normally a client, but the
+/// client's open-loop traffic counts as a second source, because it runs concurrently with the client's other
+/// operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct OperationSource {
     pub(super) client: NodeId,

@@ -20,7 +20,8 @@ use super::step::is_open_traffic;
 use crate::world::{Moment, Observer};
 use crate::{Input, Recording, Replay, Runner};
 
-/// Clients are added to send the requests of open-loop traffic, until the cluster has this many.
+/// The maximum number of clients in the cluster, including those that are added to send the requests of open-loop
+/// traffic.
 const CLIENTS_MAX: u32 = 8;
 
 /// Returns the recording up to `until`, with explicit calls in place of random traffic.
@@ -34,7 +35,8 @@ pub(crate) fn without_traffic(recording: &Recording, until: Time) -> Recording {
     explicit
 }
 
-/// Inserts a call for each request of open-loop traffic, and returns a configuration with the clients that they need.
+/// Inserts a call into `inputs` for each request of open-loop traffic. Returns the configuration with the extra clients
+/// that make these calls.
 ///
 /// These requests overlap, but a client executes explicit calls one at a time. So each request goes to an additional
 /// client that is idle at the time. If all additional clients are busy, the request is left out.
@@ -72,7 +74,8 @@ fn insert_open_loop_calls(inputs: &mut Vec<(Moment, Input)>, recording: &Recordi
     config
 }
 
-/// Records the first server that each request reaches, so that its replacement can be sent to the same server.
+/// Records the first server that each request reaches, so that the explicit call that replaces the request can be sent
+/// to the same server.
 #[derive(Default)]
 struct FirstServers(SortedMap<RequestId, NodeId>);
 
@@ -103,7 +106,8 @@ fn inputs_with_closed_loop_calls(recording: &Recording, until: Time) -> Vec<(Mom
         let mut traffic = TrafficRequests::default();
         replay.step(recording, &mut traffic);
 
-        // The calls take the place of the timer event that has just generated them, so they go before that event.
+        // The explicit calls replace the traffic timer that has just fired, so insert them right before that timer's
+        // event.
         let Moment { time, events } = replay.moment();
         let at = Moment {
             time,

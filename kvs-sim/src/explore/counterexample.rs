@@ -24,8 +24,9 @@ pub struct Counterexample {
     pub recording: Recording,
     /// When the violation was detected.
     pub at: Time,
-    /// The operations that prove the violation, in the order of their calls. They are stored because a replay would
-    /// give different ones if the store isn't deterministic. [`Counterexample::from_anomaly`] leaves this empty.
+    /// The operations that prove the violation, in the order of their calls. They are stored here, because replaying
+    /// the recording could give different operations if the store isn't deterministic. [`Counterexample::from_anomaly`]
+    /// leaves this empty.
     pub evidence: Vec<Operation>,
 }
 
@@ -80,7 +81,8 @@ impl Counterexample {
             });
         }
 
-        // The run may also violate an invariant that the search didn't check. The schedule must expect that, too.
+        // The run may also violate an invariant that the search didn't check. If so, add a line that expects that
+        // violation, too.
         let mut check = RunCheck::for_invariants(&self.recording.config);
         if let Some(found) = replay_checked(&mut check, &self.recording, self.at) {
             add(Statement::ExpectViolation(found.violation.name().into()));

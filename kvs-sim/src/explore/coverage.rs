@@ -17,7 +17,8 @@ use crate::words::list;
 pub struct Coverage {
     consensus: ConsensusCounts,
     actions: Option<u64>,
-    /// The name of each safety rule of the protocol, and whether the rule has applied in any run.
+    /// The name of each safety rule of the protocol, and whether any run has reached the situation that the rule guards
+    /// against.
     rules: Vec<(String, bool)>,
 }
 
@@ -40,7 +41,8 @@ impl Coverage {
         self.actions
     }
 
-    /// Returns the names of the protocol's [safety rules](kvs_process::process::Context::rule) that never applied.
+    /// Returns the names of the protocol's [safety rules](kvs_process::process::Context::rule) that weren't tested,
+    /// because no run reached the situation that they guard against.
     pub fn unused_rules(&self) -> Vec<&str> {
         self.rules
             .iter()
@@ -58,7 +60,8 @@ impl Coverage {
 
         let mut rules = Vec::new();
         for option in config.protocol.specs() {
-            // A safety rule is an on/off option that leaves a mark in the run whenever the rule applies.
+            // The safety rules are the on/off options that have a `mark`. The world records that mark whenever a run
+            // reaches the situation that the rule guards against.
             if let Some(mark) = option.mark
                 && matches!(option.kind, OptionKind::Switch)
                 && config.has_effect(option)

@@ -22,10 +22,11 @@ use super::{CustomCheck, specification};
 use crate::check::{CheckedRun, PANIC, Violation, have_caught_up};
 use crate::{Input, Operation, Runner};
 
-/// The maximum number of states in a sample. It is small because checking the laws takes cubic time.
+/// The maximum number of a key's states on which the merge laws are checked. It is small because the check takes cubic
+/// time.
 const SAMPLE_MAX: usize = 6;
-/// Once a key has had this many states, its sample keeps only the last two. Later states tend to be larger, so they
-/// cost more to check, and they seldom reveal anything new.
+/// Once a key has had this many states, the merge laws are only checked on its two newest states. Later states tend to
+/// be larger, so they cost more to check, and they seldom reveal anything new.
 const THOROUGH_STATES: usize = 40;
 
 /// Configures a gossiping store to hold a user-defined CRDT. Each key starts as `initial`, and `request` draws a random
@@ -93,7 +94,8 @@ struct EarlierStates {
 }
 
 impl EarlierStates {
-    /// Adds a state, and checks it against one earlier state. Successive calls rotate through the earlier states.
+    /// Records a replica's new state, and checks that merging one of its earlier states into it changes nothing.
+    /// Successive calls rotate through the earlier states.
     fn add(&mut self, stored: &StoredCrdt) -> Result<(), Violation> {
         let new = HashedState::new(ByReading(stored.clone()));
         self.count += 1;
@@ -117,8 +119,8 @@ impl EarlierStates {
     }
 }
 
-/// Some of the states that a key has had, at any replica. A delayed message can deliver any of them at any later time,
-/// so the laws must hold for all their combinations.
+/// A sample of the states that a key has had, at any replica. A delayed message can deliver an old state at any time,
+/// so the merge laws, such as commutativity, must hold for every combination of these states.
 #[derive(Default)]
 struct StateSample {
     /// The digests of all states so far, including those that have left the sample.
@@ -129,7 +131,7 @@ struct StateSample {
 }
 
 impl StateSample {
-    /// Adds a state, and checks the laws with it.
+    /// Adds a state to the sample, and checks the merge laws on its combinations with the other sampled states.
     fn add(&mut self, stored: &StoredCrdt) -> Result<(), Violation> {
         let state = HashedState::new(ByReading(stored.clone()));
         let is_new = self.seen.insert(state.digest);
@@ -150,7 +152,8 @@ impl StateSample {
         self.states.push(state);
 
         match Law::check_last(&self.states, &mut |a, b| self.merges.merge(a, b))? {
-            // The message isn't marked as user-written, because `Debug` has already put the user's strings in quotes.
+            // The description contains the user's data, but needn't be flagged as user-written. `Debug` puts strings in
+            // quotes, so reports won't mistake them for node IDs.
             Some(broken) => Err(Violation::invariant(broken.law.name(), broken.to_string())),
             None => Ok(()),
         }
@@ -185,7 +188,7 @@ impl fmt::Debug for HashedState {
     }
 }
 
-/// Remembers the results of merges, because the laws merge the same pairs of states again and again.
+/// Caches the results of merges, because checking the laws merges the same pairs of states again and again.
 #[derive(Default)]
 struct MergeCache {
     /// The results of [`Self::merge`], by the digests of the two operands.

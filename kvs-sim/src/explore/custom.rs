@@ -62,7 +62,8 @@ pub(super) fn checks(config: &ClusterConfig) -> Option<Box<dyn CustomCheck>> {
     new_check.map(|new_check| new_check())
 }
 
-/// Draws a request of a store's specification, if it has one. `number` must be unique in the run.
+/// Generates a random request from the store's custom specification, or returns `None` if it has none. `number` must be
+/// different for each request of the run.
 pub(super) fn request(config: &ClusterConfig, number: u32, source: &mut dyn Choose) -> Option<KVSOperation> {
     let specification = config.custom.specification.as_ref()?;
     Some((specification.request)(&mut Random { source, number }))

@@ -21,14 +21,15 @@ const EVENTS_MAX: usize = 2_000;
 /// The period over which events are counted. [`EVENTS_MAX`] events in this period leave room for a timer that fires
 /// every millisecond and sends a few messages each time.
 const WINDOW: Span = Span::from_ms(100);
-/// The number of broadcasts allowed for each request, each server, and each event that was held back and released.
+/// How many broadcasts are allowed per source of legitimate traffic before a run counts as endless. Each request and
+/// each server is such a source, as is each event that was held back and later released.
 const BROADCASTS_PER_CAUSE: usize = 8;
-/// The number of further broadcasts that may be in flight for each request. On slow links, a broadcast is resent many
-/// times before the first reply arrives.
+/// How many resent broadcasts may be in flight for each request, on top of `BROADCASTS_PER_CAUSE`. On slow links, a
+/// broadcast is resent many times before the first reply arrives.
 const RESENDS_PER_REQUEST: usize = 32;
-/// The limit for the events in a window is multiplied by the number of servers, but by no more than this.
+/// The limit on events per `WINDOW` is multiplied by the number of servers. This is the cap on that factor.
 const SERVER_FACTOR_MAX: usize = 5;
-/// A timer that is due sooner than this is named as the likely cause of too many events.
+/// If a run has too many events and a timer is due within this time, the report names that timer as the likely cause.
 const SUSPICIOUS_DELAY: Span = Span::from_ms(1);
 
 /// Counts the events of a run in consecutive periods of length [`WINDOW`].
@@ -43,8 +44,8 @@ impl EventRate {
     /// Counts the latest step of a run, and checks that the run is within the limits.
     pub(super) fn check(&mut self, runner: &Runner) -> Result<(), Violation> {
         let world = runner.world();
-        // Don't count steps that only applied an input. Refused inputs are not recorded, so a replay has fewer such
-        // steps, and would reach the limit at a different event.
+        // Only count steps that executed an event, not those that applied an input. Refused inputs aren't recorded, so
+        // if inputs counted, a replay would reach the limit at a different event than the original run.
         if world.events() == self.events_in_run {
             return Ok(());
         }

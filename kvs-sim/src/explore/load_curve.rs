@@ -29,10 +29,11 @@ const MEASURING_TIME: Span = Span::from_secs(10);
 
 /// The rate of the first measurement in [`capacity`], in requests per second.
 const PROBE_RATE: u32 = 20;
-/// The rates of the further measurements in [`capacity`], each in percent of the latest estimate.
+/// The rates at which [`capacity`] measures again to refine its estimate, each in percent of the capacity estimated so
+/// far.
 const REFINEMENT_PERCENTS: [u64; 2] = [80, 95];
 
-/// The rates of a curve, in percent of the highest rate that the store can take.
+/// The request rates at which the points of a load curve are measured, in percent of the store's capacity.
 pub const CURVE_PERCENTS: [u32; 12] = [10, 25, 40, 55, 70, 80, 90, 95, 100, 110, 130, 160];
 
 /// The behavior of a store at one rate.
@@ -202,8 +203,8 @@ fn busiest_server(point: &LoadPoint) -> Option<ServerWork> {
 
 /// Names the servers that limit the throughput, such as `the leader` or `one shard`.
 fn describe_bottleneck(config: &ClusterConfig, busiest: ServerWork, servers: &[ServerWork]) -> String {
-    /// The loads that show an imbalance, in percent of the busiest server's load. A server below this range is only a
-    /// spare, and above it the difference is due to chance.
+    /// The load counts as unbalanced if some server's load is in this range, in percent of the busiest server's load. A
+    /// server below the range is just an idle spare. Above the range, the difference is due to chance.
     const UNBALANCED_PERCENT: Range<u64> = 2..90;
 
     let role = config.role(busiest.server);

@@ -36,8 +36,9 @@ pub fn with_readable_data(
         }
     }
 
-    // A new key may belong to another shard than the old one, and so change the run. Therefore, also try without the
-    // first key, without the first two, and so on. With no keys left, only values are renamed.
+    // A new key may belong to a different shard than the key that it replaces, which would change the run. So try
+    // several lists of new keys: all of them, all but the first, and so on. The last list is empty, and renames only
+    // values.
     let mut renamings: Vec<_> = (0..=keys.len())
         .map(|first| Renaming::new(&keys[first..], scene_requests))
         .collect();
@@ -172,8 +173,8 @@ impl<'a> Renaming<'a> {
         self.new_values.get(old).cloned()
     }
 
-    /// Picks the next value for `writer`: preferably a value that the same client writes in the scene, then a value of
-    /// another client, and finally a number.
+    /// Picks an unused value for `writer` to write. Prefers a value that this client writes in `scene_requests`, then a
+    /// value that another client writes there, and falls back on a number.
     fn unused_value(&self, writer: NodeId, names: &Names) -> Option<Value> {
         let mut own = Vec::new();
         let mut others = Vec::new();
@@ -182,7 +183,8 @@ impl<'a> Renaming<'a> {
             if *client == writer {
                 own.push(value.clone());
             } else if names.iter().all(|name| name != value.as_str()) {
-                // Values that are names are left out: it would be confusing if Bob wrote `seat=Alice`.
+                // Don't borrow another client's value if it is the name of a node: it would be confusing if Bob wrote
+                // `seat=Alice`.
                 others.push(value.clone());
             }
         }

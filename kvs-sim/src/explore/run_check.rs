@@ -19,13 +19,15 @@ use crate::check::{CheckedRun, Judge, PANIC, Proof, Property, Violation, have_ca
 use crate::world::Observer;
 use crate::{HistoryEvent, Recording, Runner};
 
-/// While a history has fewer calls and returns than this, transactions are checked after every return.
+/// While a history has fewer calls and returns than this, its transactions are checked every time an operation returns.
+/// Longer histories are checked less often.
 const SHORT_HISTORY: usize = 400;
 
 /// The guarantees that are checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CheckTarget {
-    /// The guarantees that the store claims. Each is checked until a fault occurs that voids it.
+    /// The guarantees that the store claims. Each is checked until a fault occurs under which the store doesn't claim
+    /// it.
     Claims,
     /// The given guarantee, whether or not the store claims it.
     Goal(Guarantee),
@@ -60,14 +62,15 @@ pub struct RunCheck {
     next_check_at: usize,
     /// The number of events and inputs checked so far.
     pub(super) steps: u64,
-    /// Why the last check could not decide the goal, or the guarantee of a user-defined specification.
+    /// Why the last check reached no verdict, if it didn't. Only set when a single guarantee is checked: the user's
+    /// goal, or the guarantee of a user-defined specification.
     undecided: Option<Undecided>,
-    /// Whether the replicas became equal after the faults, with all acknowledged writes. A random run sets this in its
-    /// recovery phase.
+    /// Whether all replicas had equal data, including every acknowledged write, at some point after the faults ended. A
+    /// random run sets this in its recovery phase.
     pub(super) converged_after_faults: bool,
 }
 
-/// What a run without a violation says about a guarantee.
+/// Whether a run that found no violation has really tested a guarantee, and if not, why.
 pub(super) enum GuaranteeStatus {
     Tested,
     /// A fault has occurred under which the store doesn't claim the guarantee.
@@ -136,7 +139,8 @@ impl RunCheck {
         self.judge.out_of_budget()
     }
 
-    /// Whether the last check could not decide the goal, or ran out of budget for a claim.
+    /// Whether the last check left a guarantee without a verdict: either the user's goal, or one of the store's claims
+    /// that was too expensive to check.
     pub fn is_undecided(&self) -> bool {
         self.undecided.is_some() || !self.out_of_budget().is_empty()
     }
@@ -156,8 +160,8 @@ impl RunCheck {
             .find(|(claimed, _)| *claimed == guarantee)
             .map(|(_, reason)| *reason);
         match self.undecided.or(undecided_claim) {
-            // The last writes haven't had time to spread. The run still counts, because it saw the replicas become
-            // equal after the faults.
+            // The check is undecided only because the last writes haven't had time to spread. The replicas did become
+            // equal after the faults, so the guarantee counts as tested.
             Some(Undecided::NotYet(_)) if is_about_states && self.converged_after_faults => GuaranteeStatus::Tested,
             Some(reason) => GuaranteeStatus::Undecided(reason),
             None => GuaranteeStatus::Tested,
@@ -226,8 +230,9 @@ impl RunCheck {
             (CheckTarget::Claims | CheckTarget::Invariants | CheckTarget::Assertions, _) => return Ok(()),
         };
 
-        // Two checks would take quadratic time if they ran after every return: a check that uses up its whole budget,
-        // and the check of transactions, which always starts over. Both wait until the history has grown by a fraction.
+        // Usually, check again as soon as the next operation returns. That would take quadratic time if the check uses
+        // up its whole budget, or if it checks transactions, which always starts from scratch. In these cases, wait
+        // until the history has grown by a half or an eighth.
         self.next_check_at = if is_out_of_budget {
             run.events + run.events / 2
         } else if run.events >= SHORT_HISTORY && run.config.has_transactions() {
@@ -238,8 +243,10 @@ impl RunCheck {
         Ok(())
     }
 
-    /// Checks a single guarantee, with the user-defined check if that gives a verdict. A broken guarantee is reported
-    /// as a violation of `property`. If the check is undecided, returns the reason.
+    /// Checks a single guarantee. The user-defined check is tried first, and the built-in check is the fallback.
+    ///
+    /// Fails with a violation of `property` if the guarantee is broken. Returns `Ok(None)` if it holds, and
+    /// `Ok(Some(reason))` if the check can't decide.
     fn judge_one(
         &mut self,
         guarantee: Guarantee,

@@ -71,7 +71,7 @@ impl FaultPeriod {
     }
 }
 
-/// Requests and faults with their times, for any configuration.
+/// The timed requests and faults of a scenario, in a form that can be applied to a cluster of any size.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScenarioInputs {
     seed: u64,
@@ -294,8 +294,8 @@ impl SiteFaults {
         site as usize % self.nodes.len()
     }
 
-    /// Returns the servers that a fault at `site` hits. Sites without servers are skipped in the numbering, so that the
-    /// fault has an effect even in a small cluster.
+    /// Returns the servers that a fault at `site` hits. Only sites that have servers are counted, and `site` wraps
+    /// around, so that the fault has an effect even in a small cluster.
     fn servers_at(&self, site: u32) -> Vec<NodeId> {
         let occupied: Vec<&Vec<NodeId>> = self.servers.iter().filter(|servers| !servers.is_empty()).collect();
         if occupied.is_empty() {
@@ -304,7 +304,7 @@ impl SiteFaults {
         occupied[site as usize % occupied.len()].clone()
     }
 
-    /// Returns the links between a site and all others that are not cut off themselves.
+    /// Returns the links between `site` and every other site that is not currently cut off.
     fn links_of(&self, site: usize) -> Links {
         let mut others = Vec::new();
         for (other, nodes) in self.nodes.iter().enumerate() {

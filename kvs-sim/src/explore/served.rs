@@ -23,12 +23,12 @@ pub(super) const REPLY_DEADLINE: Span = Span::from_secs(1);
 pub struct ServedTime {
     /// The measured time, added up over all clients.
     pub total: Span,
-    /// The part of that time in which they were served.
+    /// The part of `total` during which the clients were served.
     pub served: Span,
 }
 
 impl ServedTime {
-    /// Returns the served part in thousandths; `None` if there are no clients.
+    /// Returns `served / total` in thousandths, or `None` if `total` is zero.
     pub fn per_mille(self) -> Option<u32> {
         let per_mille = self
             .served
@@ -39,7 +39,7 @@ impl ServedTime {
     }
 }
 
-/// Formats the share as a percentage. A partial share is never rounded to 0% or 100%.
+/// Formats the share of served time as a percentage. It only shows 0% or 100% if that is exact.
 impl fmt::Display for ServedTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.per_mille() {

@@ -13,14 +13,16 @@ use crate::edit::without_traffic;
 use crate::shrink::Shrinker;
 use crate::{Recording, Runner};
 
-/// After this many steps in all replays, which take a few seconds, shrinking only tries to remove inputs.
+/// Once all replays together have taken this many steps (a few seconds of work), shrinking is limited to removing
+/// inputs.
 const SOFT_STEP_LIMIT: u64 = 1_500_000;
 /// After this many steps, shrinking stops altogether. Only a run with hundreds of inputs gets this far.
 const HARD_STEP_LIMIT: u64 = 6_000_000;
 
 /// The number of seeds that are tried when random traffic is replaced with explicit calls.
 const SEEDS_FOR_CALLS: u64 = 8;
-/// How much later a run may fail once its random traffic is replaced with explicit calls.
+/// The extra simulated time that a run gets to reproduce its failure after its random traffic is replaced with explicit
+/// calls.
 const SLACK_FOR_CALLS: Span = Span::from_secs(1);
 
 /// The progress of shrinking.
@@ -50,7 +52,8 @@ pub(crate) fn without_needless_inputs(counterexample: &Counterexample) -> Counte
 /// Shrinks a long run with an anomaly until it is [small enough](is_small) to be explained step by step. The result
 /// breaks the same guarantee, but possibly in another way. Returns `None` if no such run is found.
 pub fn shrink_anomaly(recording: &Recording, anomaly: &Anomaly) -> Option<Counterexample> {
-    /// The number of events after which shrinking gives up, counted as if each attempt were as long as the run.
+    /// Shrinking gives up after simulating about this many events. Each attempt is assumed to take as many events as
+    /// the original run.
     const EVENTS_MAX: u64 = 20_000_000;
 
     let events = Runner::until(recording.clone(), anomaly.at).world().events();
@@ -66,9 +69,9 @@ pub fn shrink_anomaly(recording: &Recording, anomaly: &Anomaly) -> Option<Counte
 enum ShrinkGoal {
     /// Only removes inputs.
     NeededInputs,
-    /// Also simplifies the remaining inputs and the cluster.
+    /// Removes inputs, and simplifies the remaining inputs and the cluster.
     FewInputs,
-    /// Also searches for a run with fewer events, which takes most of the time.
+    /// Like `FewInputs`, but also searches for a run with fewer events. That search takes most of the shrinking time.
     Shortest,
 }
 
@@ -109,8 +112,9 @@ fn shrink_with(
             if only_removes {
                 break;
             }
-            // A run with random traffic can't be explained step by step, so start over with explicit calls. If the run
-            // then no longer fails, the new shrinker is soon done, and the next seed is tried.
+            // A run with random traffic can't be explained step by step, so replace the traffic with explicit calls and
+            // shrink again. If that makes the failure disappear, the new shrinker soon finishes, and the loop comes
+            // back here to try the next seed.
             let Some(seed_offset) = seed_offsets.next() else { break };
             let Some(recording) = with_calls_for_traffic(&best, seed_offset) else {
                 break;
@@ -155,7 +159,8 @@ impl Replayer<'_> {
             Some(at)
         });
 
-        // The shrinker may reject a run that fails, for example because it has more events.
+        // Only return the run if the shrinker has adopted it as its best. The shrinker may reject a run that reproduces
+        // the failure, for example for having more events.
         latest.filter(|found| found.at == shrinker.fails_at && found.recording == shrinker.best)
     }
 
@@ -175,8 +180,8 @@ impl Replayer<'_> {
     }
 }
 
-/// Returns the number of servers that a shrunk run must keep. If a store with replicas lacks a guarantee, a run with a
-/// single server wouldn't show why.
+/// Returns the number of servers that a shrunk run must keep. A run that breaks a guarantee is not shrunk below two,
+/// because a single server wouldn't show why a replicated store lacks the guarantee.
 fn servers_min(counterexample: &Counterexample) -> u32 {
     let is_about_guarantee = counterexample.violation.property.guarantee().is_some();
     if is_about_guarantee {

@@ -20,7 +20,7 @@ use super::{Measurements, ScenarioInputs};
 use crate::check::{CheckedRun, Judge, Judgment, settling_time};
 use crate::{Input, Recording};
 
-/// When the final reads end.
+/// When clients stop reading. Between the end of the faults and this time, they send only reads.
 const READ_UNTIL: Time = Time::from_us(11_000_000);
 /// How long the last requests get to be answered or to time out.
 const DRAIN_TIME: Span = Span::from_secs(20);
@@ -149,7 +149,8 @@ pub struct ScenarioRun {
     pub recording: Recording,
     /// The strongest level that held.
     pub level: ConsistencyLevel,
-    /// False if the check of a stronger level was undecided, so that `level` may be too low.
+    /// Whether all levels stronger than `level` were ruled out. If a check was undecided, this is false, and `level`
+    /// may be too low.
     pub is_sure: bool,
     /// The time during which clients were served. There is one entry for all clients, except that a partition has two:
     /// first the minority side, then the majority.
@@ -159,7 +160,8 @@ pub struct ScenarioRun {
 }
 
 impl ScenarioRun {
-    /// Compares the levels first. At the same level, a run that has lost a write is worse than a run that hasn't.
+    /// Whether this run reached a weaker consistency level than `other`. At the same level, a run that has lost a write
+    /// is worse than one that hasn't.
     fn is_worse_than(&self, other: &Self) -> bool {
         if self.level != other.level {
             return self.level < other.level;
@@ -224,8 +226,8 @@ pub fn measure_cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) 
     Measurements::from_recording(&recording, Time::ZERO + ScenarioInputs::LENGTH, ScenarioInputs::LENGTH)
 }
 
-/// Returns the inputs that make clients read and write at random until the faults end, and then only read. A URL that
-/// shares the run contains all its inputs, so a list of single requests would make it much longer.
+/// Returns the inputs that make clients read and write at random until the faults end, and then only read. Using
+/// `Input::Traffic` instead of individual requests keeps a link to the run short, because its URL contains every input.
 fn traffic() -> impl Iterator<Item = (Time, Input)> {
     let mixed = Traffic {
         every: Span::from_ms(100),

@@ -24,8 +24,8 @@ use crate::{Input, Operation, Runner};
 const OUT_OF_BUDGET_HINT: &str = "so many writes got no reply that the check gave up; send fewer requests per \
                                   run, or have the store return an error when it knows that a request had no effect";
 
-/// A store whose reads never return a value doesn't pass. But in a short search, faults alone can cause that. So the
-/// rule only applies once more than this many reads have missed an acknowledged write.
+/// A search fails if no read ever returns a value, and more than this many reads have missed an acknowledged write. The
+/// threshold is needed because in a short search, faults alone can leave every read empty.
 const EMPTY_READS_MAX: u64 = 30;
 
 /// The counts that show what the runs of a search have tested.
@@ -33,7 +33,7 @@ const EMPTY_READS_MAX: u64 = 30;
 pub struct Tally {
     /// The total number of runs, including those that have tested nothing.
     pub runs: u32,
-    /// The number of runs in which faults have voided every guarantee that the store claims.
+    /// The number of runs that tested nothing, because they had faults under which the store claims no guarantee.
     pub unclaimed: u32,
     /// The number of runs that a check could not decide, grouped by the reason.
     pub undecided: BTreeMap<String, u32>,
@@ -70,13 +70,14 @@ pub struct Tally {
     empty_reads: u64,
     /// Whether any get has returned a value.
     has_read_value: bool,
-    /// Whether a server was the leader at the end of a run. This is expected once a server reports a term.
+    /// Whether any run has ended with a leader. It stays `NotExpected` until a server reports a term.
     leader: Occurrence,
-    /// Whether a log entry was committed. This is expected once a server has an entry in its log.
+    /// Whether any run has committed a log entry. It stays `NotExpected` until a server has an entry in its log.
     commit: Occurrence,
 }
 
-/// Whether the runs have had an event without which a pass would mean little, such as an answered read.
+/// Tracks whether an essential event, such as an answered read, has happened in any run of a search. If it never does,
+/// passing the search means little.
 ///
 /// A value only ever advances to a later variant, so a single run with the event is enough.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -134,7 +135,8 @@ impl Tally {
         self.runs - self.unclaimed - self.undecided.values().sum::<u32>()
     }
 
-    /// Counts the run for each guarantee that it has tested. If there is none, counts the reason.
+    /// Adds the run to the count of each guarantee that it has tested. A run that has tested none is counted as
+    /// `undecided` or `unclaimed` instead.
     fn count_guarantees(&mut self, runner: &Runner, checks: &RunCheck, guarantees: &[Guarantee]) {
         let mut tested = Vec::new();
         let mut undecided = None;
@@ -230,9 +232,11 @@ impl Tally {
         let lossless_since = end_of_configured_loss(runner);
         for operation in runner.history().operations() {
             let is_answered_by_store = operation.ended.as_ref().is_some_and(|ended| {
-                // A store that is configured with lossy links must answer while they are still lossy.
+                // If the store is configured with lossy links, a reply doesn't count if it only came after the run made
+                // the links reliable.
                 let is_late = lossless_since.is_some_and(|since| ended.at > since);
-                // Inside a transaction, the client acknowledges puts at once, without asking a server.
+                // An instant reply doesn't count, because it didn't come from a server: inside a transaction, the
+                // client acknowledges puts by itself.
                 let is_by_client = ended.at == operation.called && config.links.latency_min > Span::ZERO;
                 ended.outcome.is_success() && !is_late && !is_by_client
             });
@@ -352,7 +356,8 @@ fn link_repair(runner: &Runner) -> Input {
     Input::LinksEverywhere(reliable_links(runner.config()))
 }
 
-/// If the store is configured with lossy links, returns when the run has made them reliable.
+/// Returns the time at which the run made all links reliable. Returns `None` if it never did, or if the store isn't
+/// configured with lossy links.
 fn end_of_configured_loss(runner: &Runner) -> Option<Time> {
     if runner.config().links.loss == Probability::NEVER {
         return None;

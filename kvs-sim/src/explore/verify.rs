@@ -23,7 +23,8 @@ pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutco
     outcome
 }
 
-/// Returns an error unless the first violated invariant, if any, is exactly what the schedule expects.
+/// Replays the run, and returns an error if an invariant is violated unexpectedly, or if the violation that the
+/// schedule expects is not the first to occur.
 fn invariant_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
     let mut check = RunCheck::for_invariants(&outcome.recording.config);
     let found = replay_checked(&mut check, &outcome.recording, outcome.end);

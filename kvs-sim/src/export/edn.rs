@@ -12,7 +12,7 @@ use kvs_process::model::{
     OperationOf, Outcome, Value, Version, Versioned, Workload,
 };
 
-/// Returns the `:f` of an operation, without the colon.
+/// Returns the name of an operation in a Jepsen history, such as `put` for `:f :put`.
 pub(super) fn function_name<B>(op: &OperationOf<B>) -> &str {
     match op {
         OperationOf::Put(..) | OperationOf::PutIf(..) => "put",
@@ -38,7 +38,8 @@ pub(super) fn function_name<B>(op: &OperationOf<B>) -> &str {
     }
 }
 
-/// Returns the `:value` of an operation. `response` is `None` for its call, and for a return without a response.
+/// Returns the `:value` field for a line of a Jepsen history. Pass `None` as the `response` if the line is the call of
+/// `op`, or if `op` ended without a response.
 pub(super) fn operation_value(op: &KVSOperation, response: Option<&KVSResponse>, workload: Workload) -> Datum {
     // A counter's values are stored as text, but checkers expect numbers.
     let is_counter = workload.model() == Some(ObjectModel::Counter);

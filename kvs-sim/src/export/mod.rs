@@ -27,13 +27,13 @@ use crate::{History, HistoryEvent, Operation, OperationEnd};
 /// {:process 0, :type :ok, :f :put, :key "k", :value "v", :time 21000000, :index 1}
 /// ```
 ///
-/// - The first line is a comment. It names the model with which `kvs_check::foreign` checks the history. An
-///   object without a model has no such line.
+/// - The first line is a comment. It names the model with which `kvs_check::foreign` checks the history. The line is
+///   omitted if the store holds a data type for which there is no model.
 /// - Operations that the model lacks are left out, unless they are known to have read or written a value. This omits
 ///   moves of keys between shards, and requests that the store refuses.
 /// - For a counter or a set, `:f` is `:add` or `:read`, which returns a number or a vector.
-/// - `:f` is `:put`, `:get` or `:delete`. The `:value` of a completed get is `nil`, a string, or a vector of concurrent
-///   values. `:mget` and `:getall` have maps from keys to such values.
+/// - For a plain key-value store, `:f` is `:put`, `:get` or `:delete`. The `:value` of a completed get is `nil`, a
+///   string, or a vector of concurrent values. For `:mget` and `:getall`, it is a map from keys to such values.
 /// - If values have versions, a put is invoked with `["v" 2]`, where 2 is the version to replace. Its return has the
 ///   new version.
 /// - For a store with compare-and-set, `:f` is `:read`, `:write` or `:cas`, whose `:value` is
@@ -226,7 +226,7 @@ impl fmt::Display for LineType {
 #[derive(Clone, Copy)]
 struct CallOrReturn<'a> {
     operation: &'a Operation,
-    /// `None` if the event is the call.
+    /// How the operation ended if this event is its return, or `None` if it is its call.
     ended: Option<&'a OperationEnd>,
 }
 

@@ -16,13 +16,14 @@ use crate::{Fate, Input, Runner, Trace, TraceEvent};
 /// A run that needs more moves than this is not converted.
 const MOVES_MAX: usize = 600;
 
-/// The steps of a run as moves.
+/// A timed run, translated into a list of moves.
 #[derive(Default)]
 pub(super) struct ConvertedRun {
     moves: Vec<Move>,
     /// The IDs of the moves whose writes a crash has undone.
     undone: Vec<u32>,
-    /// The last disk write of every move that has written since its server last crashed.
+    /// The disk writes that a crash could still undo: for each move that wrote to a disk since that server's last
+    /// crash, the move's final write.
     writes: Vec<MoveWrite>,
 }
 
@@ -48,10 +49,11 @@ impl ConvertedRun {
         Some(converted)
     }
 
-    /// Returns the lists of moves that may reproduce the run: first all moves, then those that no crash has undone.
+    /// Returns up to two lists of moves that may reproduce the run. The first has all moves. The second omits the moves
+    /// whose disk writes were lost in a crash, if there are any.
     ///
-    /// In a run of moves, disks sync instantly, so a crash can't come between a step and its sync. Leaving out the step
-    /// imitates the lost write.
+    /// When moves are replayed, disks sync instantly, so a crash can't lose a write. Omitting the move that made the
+    /// write imitates that loss.
     pub(super) fn variants(&self) -> impl Iterator<Item = Vec<Move>> {
         let mut variants = vec![self.moves.clone()];
         if !self.undone.is_empty() {
@@ -143,7 +145,8 @@ fn move_for_event(event: &TraceEvent, sent: &SentMessages, runner: &Runner) -> O
     }
 }
 
-/// Inserts a move that duplicates a message before each delivery that is repeated later, so that a copy remains.
+/// Returns `moves` with a `Duplicate` move inserted before each delivery of a message that is delivered again later.
+/// That leaves a copy for the later delivery.
 fn with_duplicates(moves: &[Move]) -> Vec<Move> {
     let mut all = Vec::new();
     let mut last_id = moves.last().map_or(0, |last| last.id);

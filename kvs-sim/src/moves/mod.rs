@@ -50,7 +50,7 @@ pub struct Move {
     pub action: MoveInput,
 }
 
-/// The input of a [`Move`].
+/// What a [`Move`] does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MoveInput {
     /// A waiting message is delivered, duplicated or dropped.
@@ -78,13 +78,13 @@ impl MoveInput {
     }
 }
 
-/// How closely a move from another run must match this run.
+/// When a move from another run is replayed, how closely a message or request in this run must match the original.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fit {
-    /// The message must have the same content, or have been sent by the same move.
+    /// The waiting message must have the same content as the original, or have been sent by the same move.
     Strict,
-    /// Without a strict match, the newest message of the same kind on the same link will do. If the client of a read is
-    /// busy, an idle client sends the read instead.
+    /// Like `Strict`, but falls back to the newest message of the same kind on the same link. Also, if the client that
+    /// should send a read is busy, an idle client sends it instead.
     Loose,
 }
 
@@ -106,7 +106,7 @@ pub struct Play {
 }
 
 impl Play {
-    /// Starts a run without moves.
+    /// Starts a run in which no move has been made yet.
     pub fn new(config: &ClusterConfig, seed: u64, network: ManualNetwork) -> Self {
         let mut observed = Observations::default();
         let runner = network.start(config, seed, &mut observed);
@@ -277,7 +277,8 @@ impl Play {
             let is_strict_match = name.content == wanted.content || name.origin == wanted.origin;
             is_on_link && (is_strict_match || (fit == Fit::Loose && name.kind == wanted.kind))
         };
-        // Equal content matters most, then the origin, then the kind. The newest message wins a tie.
+        // Prefer a message with the same content, then one that was sent by the same move, then one of the same kind.
+        // The newest message wins a tie.
         let likeness = |name: &MessageName| {
             (
                 name.content == wanted.content,

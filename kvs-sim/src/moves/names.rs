@@ -39,7 +39,8 @@ pub struct MessageName {
 pub struct MessageInfo {
     /// The name by which moves refer to the message.
     pub name: MessageName,
-    /// The ballot that the message belongs to or, if it has none, the sender's term at the time.
+    /// The term of the ballot that the message belongs to. For a message without a ballot, the sender's term at the
+    /// time of sending.
     pub term: Option<Term>,
 }
 

@@ -17,20 +17,20 @@ use super::{BOOT_ORIGIN, Fit, Move, MoveInput, Play, SceneRequest};
 use crate::explore::{Counterexample, first_violation};
 use crate::{Fate, Input};
 
-/// How many ways to substitute the scene's requests are tried at most.
+/// The maximum number of ways to replace an attack's requests with the scene's requests that are tried.
 const SUBSTITUTIONS_MAX: usize = 120;
-/// How many of the substitutions that still fail are kept.
+/// The maximum number of variants of an attack to keep, out of those that use the scene's requests and still fail.
 const VARIANTS_MAX: usize = 4;
 
 /// How many random continuations of an attack ([`walk`]s) may be tried to find a failure that a client sees.
 const WALKS_MAX: usize = 300;
-/// The search stops after this many walks have found a failure, and takes the shortest of them.
+/// Once this many random continuations of an attack have found a failure, the search stops and takes the shortest.
 const FAILURES_MAX: usize = 3;
 const ROUNDS_PER_WALK: usize = 7;
 const DELIVERIES_PER_ROUND: usize = 12;
 /// The seed is fixed, so that the same attack is always extended in the same way.
 const WALK_SEED: u64 = 1;
-/// The chance that a round starts with a timer rather than a request.
+/// The chance that a round of random moves starts by firing a timer rather than by sending a request.
 const TIMER_ODDS: Odds = Odds::new(2, 5);
 /// The chance that a round may also deliver messages that are left over from earlier rounds.
 const OLD_MESSAGES_ODDS: Odds = Odds::new(1, 4);
@@ -172,7 +172,8 @@ fn walk(mut play: Play, requests: &[SceneRequest], random: &mut Stream) -> Optio
             play.act(MoveInput::Message(Fate::Deliver, name));
         }
 
-        // The verdict can only change if the clients' history has grown.
+        // Only check linearizability if this round has added a call or a return. Otherwise, the result can't have
+        // changed.
         let has_new_events = play.runner().history().events().len() > events_before;
         if has_new_events && play.holds(Guarantee::Linearizability) == Some(false) {
             return Some(play);
@@ -181,7 +182,8 @@ fn walk(mut play: Play, requests: &[SceneRequest], random: &mut Stream) -> Optio
     None
 }
 
-/// Draws the server and the move that start a round: a timer of any server, or a request, preferably to a leader.
+/// Randomly chooses the first move of a round, and returns it with the server that it targets. The move either fires a
+/// timer at any server, or sends a request, preferably to a leader.
 fn first_move(play: &Play, requests: &[SceneRequest], random: &mut Stream) -> Option<(NodeId, MoveInput)> {
     let world = play.runner().world();
     let config = play.runner().config();

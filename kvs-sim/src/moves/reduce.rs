@@ -18,11 +18,12 @@ use crate::{Fate, Input, ManualNetwork, Pattern};
 
 /// Minimizing stops once this many moves have been replayed in total, which takes a few seconds in a browser.
 const REPLAYED_MOVES_MAX: usize = 60_000;
-/// Minimizing starts by removing chunks whose length is the run's length divided by this number.
+/// The minimizer starts by splitting a run's moves into this many chunks, and tries to remove a whole chunk at a time.
 const INITIAL_CHUNKS: usize = 4;
 /// In a run of up to this many moves, the minimizer tries to remove every pair of moves.
 const ALL_PAIRS_MAX: usize = 20;
-/// In a run with more than [`ALL_PAIRS_MAX`] moves, a pair is only tried if it lies within this many consecutive moves.
+/// In a run with more than [`ALL_PAIRS_MAX`] moves, the minimizer only tries to remove two moves together if both lie
+/// within a window of this many moves.
 const PAIR_WINDOW: usize = 3;
 /// The cluster is given at least this many clients. While time stands still, a client never gives up on an unanswered
 /// request, so each request may need a client of its own.
@@ -71,21 +72,23 @@ fn depends_on_time(counterexample: &Counterexample) -> bool {
     let property = counterexample.violation.property;
     let is_liveness = matches!(property, Property::Progress | Property::Invariant(ENDLESS))
         || property.guarantee() == Some(Guarantee::Convergence);
-    // A store whose guarantees end when clocks drift relies on leases. While time stands still, a lease never expires,
-    // which would cause failures that the original run doesn't have.
+    // If clock drift voids one of the store's guarantees, the store relies on leases. Time stands still in a run of
+    // moves, so its leases would never expire, causing failures that the original run doesn't have.
     let claims = counterexample.recording.config.claims();
     let has_leases = claims.iter().any(|claim| claim.ended_by.contains(&Fault::Drift));
     is_liveness || has_leases
 }
 
-/// Starts runs that differ only in which messages need a move.
+/// Starts runs with the same configuration and seed, which differ only in which messages must be delivered by an
+/// explicit move.
 struct PlayFactory {
     config: ClusterConfig,
     seed: u64,
 }
 
 impl PlayFactory {
-    /// Starts a run in which messages need a move if they go from one server to another, or match a `manual` pattern.
+    /// Starts a run in which messages between different servers, and those that match a `manual` pattern, wait for a
+    /// move to deliver them. All others arrive automatically.
     fn start(&self, manual: Vec<Pattern>) -> Play {
         Play::new(
             &self.config,
@@ -98,8 +101,8 @@ impl PlayFactory {
     }
 }
 
-/// Tries to reproduce the failure while requests, replies and a server's messages to itself arrive automatically. These
-/// messages only deserve moves if the failure needs them to be late.
+/// Tries to reproduce the failure while requests, replies and a server's messages to itself arrive automatically.
+/// Explicit moves for these messages are only worth keeping if the failure depends on delaying them.
 fn automate_deliveries(play: &Play, factory: &PlayFactory, reducer: &mut Reducer) -> Option<Play> {
     let config = &factory.config;
     let moves = play.cloned_moves();
@@ -119,8 +122,9 @@ fn automate_deliveries(play: &Play, factory: &PlayFactory, reducer: &mut Reducer
         }
     }
 
-    // None of that has reproduced the failure, so keep these messages manual. Give each client and direction a pattern
-    // of its own, so that `automate_each_pattern` can still automate some of them.
+    // The failure doesn't occur with automatic delivery, so keep delivering client messages and loopback messages by
+    // explicit moves. Use one pattern per client and direction, so that `automate_each_pattern` can still automate some
+    // of them.
     let mut manual = Vec::new();
     for client in config.client_ids() {
         manual.push(Pattern {
@@ -138,7 +142,8 @@ fn automate_deliveries(play: &Play, factory: &PlayFactory, reducer: &mut Reducer
     reducer.attempt(&factory.start(manual), &moves)
 }
 
-/// Tries to deliver the messages of each manual pattern automatically, and keeps each change that still fails.
+/// Goes through the patterns of messages that are delivered by explicit moves, and switches each to automatic delivery
+/// if the run then still fails.
 fn automate_each_pattern(mut best: Play, factory: &PlayFactory, reducer: &mut Reducer) -> Play {
     for pattern in best.network().manual.clone() {
         let mut manual = best.network().manual.clone();
@@ -176,8 +181,8 @@ enum Senders {
 
 /// Rewrites moves for a network that delivers requests instantly.
 ///
-/// Each call takes the place of the last delivery of its request, and goes straight to the server that received it
-/// then. Earlier deliveries and the clients' timers are dropped.
+/// A request may be delivered several times in `moves`. The client's call is moved to the position of the last
+/// delivery, and addressed to that delivery's receiver. The earlier deliveries and the clients' timers are dropped.
 fn with_direct_requests(moves: &[Move], config: &ClusterConfig, senders: Senders) -> Vec<Move> {
     struct PendingCall<'a> {
         client: NodeId,
@@ -221,10 +226,10 @@ fn with_direct_requests(moves: &[Move], config: &ClusterConfig, senders: Senders
     direct
 }
 
-/// Moves all timers to the front, so that the elections start before the first call.
+/// Reorders `moves` so that all timers fire first, and elections start before the first call.
 ///
-/// This is for clients that coordinate transactions. They contact several servers per call, so their calls can't be
-/// directed to a single server.
+/// This is an alternative to `with_direct_requests` for clients that coordinate transactions. Such a client contacts
+/// several servers per call, so a call can't be addressed to a single server.
 fn with_timers_first(moves: &[Move]) -> Vec<Move> {
     let mut sorted = moves.to_vec();
     sorted.sort_by_key(|made| !matches!(made.action, MoveInput::Input(Input::Fire { .. })));

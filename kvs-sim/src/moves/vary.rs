@@ -11,13 +11,15 @@ use super::random::{Odds, pick};
 use super::{MessageName, MoveInput, Play, SceneRequest};
 use crate::Fate;
 
-/// The number of random rounds in a variation.
+/// The number of random rounds in a variation of an attack. Each round fires a timer or sends a request, and then
+/// delivers a few messages.
 const ROUNDS: usize = 16;
 /// The chance that a round starts with a request rather than a timer, if the server could take either.
 const REQUEST_ODDS: Odds = Odds::new(1, 2);
 /// The chance that a round may also deliver messages that are left over from earlier rounds.
 const OLD_MESSAGES_ODDS: Odds = Odds::new(1, 8);
-/// The chance that a round may deliver more messages than a majority needs.
+/// The chance that a round delivers a random number of extra messages, beyond those that a server needs to hear from a
+/// majority.
 const LONG_ROUND_ODDS: Odds = Odds::new(1, 3);
 /// The chance that a message is duplicated before it is delivered.
 const DUPLICATE_ODDS: Odds = Odds::new(1, 12);
@@ -94,7 +96,8 @@ fn claims_linearizability(config: &ClusterConfig) -> bool {
 enum Deliverable {
     /// Any message, even one that is left over from an earlier round.
     All,
-    /// Only the messages of the round's latest move that has any waiting. `round_start` is the ID of its first move.
+    /// Only the newest waiting messages, which were all sent by the same move. That move must belong to the current
+    /// round, which began with the move ID `round_start`.
     Newest { round_start: u32 },
 }
 

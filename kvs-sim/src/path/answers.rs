@@ -15,7 +15,7 @@ use kvs_process::status::ServerRole;
 use super::graph::{CausalGraph, MessageOutcome, Transmission, Trigger};
 use super::walk::{Leg, LegPurpose};
 
-/// The answers that a server has, as in "2 of 3".
+/// How many answers a server has received after asking several servers, as in "2 of 3".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AnswerCount {
     /// The number of servers that have answered so far.
@@ -26,7 +26,8 @@ pub struct AnswerCount {
     pub includes_own: bool,
 }
 
-/// Counts the answers up to and including a leg's message. Returns `None` if that message isn't one of several answers.
+/// Counts the answers that the receiver of `leg.message` has once that message arrives. Returns `None` unless the
+/// message answers a question that was sent to several servers.
 pub(super) fn count(graph: &CausalGraph<'_>, leg: &Leg) -> Option<AnswerCount> {
     let answer = &graph.messages[leg.message];
     let MessageOutcome::Handled(step) = answer.outcome else {
@@ -46,14 +47,16 @@ pub(super) fn count(graph: &CausalGraph<'_>, leg: &Leg) -> Option<AnswerCount> {
     let mut answered = SortedSet::new();
     for other in &graph.messages {
         if other.to == answer.to && is_same_round(graph, answer, other) {
-            // A server may answer itself, without a question on the network.
+            // Count every sender of an answer as asked, because a server may answer itself without sending itself the
+            // question.
             asked.insert(other.from);
             if matches!(other.outcome, MessageOutcome::Handled(earlier) if earlier <= step) {
                 answered.insert(other.from);
             }
         }
     }
-    // A server that broadcasts a question may get a copy itself. That looks like a vote, but no one has answered yet.
+    // Report no count if the server has only heard from itself. Its own copy of a broadcast question looks like a vote,
+    // but no one has answered yet.
     if answered.iter().all(|server| *server == answer.to) {
         return None;
     }
@@ -73,7 +76,8 @@ pub(super) fn count(graph: &CausalGraph<'_>, leg: &Leg) -> Option<AnswerCount> {
     })
 }
 
-/// Returns the indices of the answers to the same question that have arrived before a leg's message.
+/// Given that `leg.message` answers a question, returns the indices of the other answers to that question that arrived
+/// before it.
 pub(super) fn earlier_answers(graph: &CausalGraph<'_>, leg: &Leg) -> Vec<usize> {
     let answer = &graph.messages[leg.message];
     let MessageOutcome::Handled(step) = answer.outcome else {
@@ -137,7 +141,8 @@ fn is_same_round(graph: &CausalGraph<'_>, one: &Transmission, other: &Transmissi
         return own == theirs;
     }
 
-    // Without labels, two answers belong together if they are equal, or react to messages from the same step.
+    // Without round labels, two answers belong together if they are equal, or if the questions that they answer were
+    // sent in the same step.
     let asking_step = |answer| graph.messages[trigger_of(graph, answer)?].cause;
     one.message == other.message || (asking_step(one).is_some() && asking_step(one) == asking_step(other))
 }

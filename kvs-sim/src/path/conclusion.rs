@@ -30,7 +30,7 @@ enum Coordination {
         last: NodeId,
         rounds: usize,
     },
-    /// This server has replied at once, although it has peers.
+    /// The given server has replied at once, without waiting for the other replicas.
     Alone(NodeId),
     /// Only one server stores the key.
     OneCopy,
@@ -111,7 +111,8 @@ impl Narrator<'_> {
         }
     }
 
-    /// Says how many servers the reply has waited for. Returns `None` if there is only one copy, or no simple answer.
+    /// Returns a sentence about how many servers the reply has waited for. Returns `None` if only one server stores the
+    /// key, or if the path fits no known pattern.
     fn describe_coordination(&self, coordination: Coordination) -> Option<String> {
         match coordination {
             Coordination::Answers { count, last, rounds } => {
@@ -159,7 +160,8 @@ impl Narrator<'_> {
         }
 
         match coordination {
-            // A participant in two-phase commit votes before it has the write, so the next arm's text would be wrong.
+            // Give no explanation for two-phase commit. A participant votes before it has the write, so "all servers
+            // have the write before the reply" would be wrong.
             Coordination::Answers { last, .. } if self.is_participant(last) => None,
             Coordination::Answers { count, .. } if count.received == count.total => Some(
                 "If all servers have the write before the reply, it survives as long as any one of them does. \
@@ -186,7 +188,8 @@ impl Narrator<'_> {
         }
     }
 
-    /// If a replica stores the write but hides it from reads, returns the [`Mark`] with which it explains that.
+    /// If a replica stores the write but hides it from reads, returns the note ([`Mark`]) in which the replica says
+    /// why.
     fn why_held_back(&self) -> Option<Mark> {
         let mut holding = self.graph.steps.iter().filter(|step| step.progress.is_held_back);
         holding.find_map(|step| step.marks.first().copied())

@@ -15,7 +15,7 @@ use kvs_process::time::Time;
 
 use super::progress::{ProgressTracker, StepProgress};
 
-/// Everything that happens in a run from one call on, whether or not the call has caused it.
+/// Everything that happens in a run after a client calls an operation, whether or not that call has caused it.
 pub(super) struct CausalGraph<'a> {
     pub(super) config: &'a ClusterConfig,
     pub(super) client: NodeId,
@@ -44,11 +44,12 @@ pub(super) struct NodeStep {
     pub(super) time: Time,
     pub(super) node: NodeId,
     pub(super) trigger: Trigger,
-    /// The step that sent the triggering message or set the timer, unless that was before the call.
+    /// The index of the step that sent this step's message or set its timer. `None` if that happened before the call
+    /// that is being traced.
     pub(super) cause: Option<usize>,
     /// The step that determines when this step happens. See [`Transmission::timed_by`].
     pub(super) timed_by: Option<usize>,
-    /// Whether the chain of causes leads back to the request.
+    /// Whether the request that is being traced has caused this step, directly or through other steps.
     pub(super) is_caused_by_request: bool,
     /// The remarks that the node leaves in this step, such as why it ignores a message.
     pub(super) marks: Vec<Mark>,
@@ -73,7 +74,7 @@ pub(super) struct Transmission {
     pub(super) from: NodeId,
     pub(super) to: NodeId,
     pub(super) message: Message,
-    /// The step that created the message, unless that was before the call.
+    /// The index of the step that created the message. `None` if that happened before the call that is being traced.
     pub(super) cause: Option<usize>,
     /// The step that determines when the message leaves. This is usually its cause. But if the message has to wait for
     /// a disk that was already syncing, it is the step that made the disk busy.
@@ -130,7 +131,8 @@ impl CausalGraph<'_> {
             .filter(move |(_, message)| message.cause == Some(step))
     }
 
-    /// Returns the rest of a message's broadcast: the messages of the same kind that its step sends to other nodes.
+    /// If the message at `index` is part of a broadcast, returns the indices of the other copies: messages of the same
+    /// kind that the same step sent to other nodes.
     pub(super) fn other_copies(&self, index: usize) -> Vec<usize> {
         let own = &self.messages[index];
         let Some(step) = own.cause else { return Vec::new() };

@@ -54,7 +54,8 @@ pub struct RequestPath {
     pub ending: PathEnd,
     /// A sentence or two about the whole path: what the client has waited for, or that the request is stuck.
     pub conclusion: String,
-    /// Why the client has waited for these servers and no others, in a sentence or two. It may be empty.
+    /// A sentence or two about what the store gains and loses by waiting for the servers that it does, such as a
+    /// majority. It may be empty.
     pub reason: String,
     /// All messages that the request has caused, including those that are not on the path.
     caused: SortedSet<Sequence>,
@@ -93,7 +94,7 @@ pub struct PathStep {
     pub side_messages: Vec<(NodeId, NodeId)>,
     /// Why the message is lost, if it is.
     pub loss: Option<LossReason>,
-    /// When the previous step ends.
+    /// When this step begins, which is when the previous step ends.
     pub start: Time,
     /// Whether the sender is waiting for a timer from `start` to `ready`, rather than for some other event.
     pub has_timer: bool,
@@ -117,7 +118,7 @@ pub struct PathStep {
 /// Says whether the reply waits for a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Urgency {
-    /// If the message took a little longer, so would the reply.
+    /// The reply waits for this message, so any delay of the message delays the reply.
     Critical,
     /// The request has to wait for a timer, a busy disk or another event anyway, so a small delay changes nothing.
     Slack,
@@ -126,8 +127,8 @@ pub enum Urgency {
 }
 
 impl RequestPath {
-    /// Follows the call that is the next input of a replay. Simulates at most 30 s up to the reply, 10 s after it, and
-    /// 10,000 events in all.
+    /// Simulates the client call that is the next input of `replay`, and returns the path of its request. The
+    /// simulation is limited to 30 s before the reply, 10 s after it, and 10,000 events in all.
     ///
     /// Returns `None` if the next step of the replay is not a call.
     pub fn find(replay: Replay, recording: &Recording) -> Option<Self> {
@@ -190,7 +191,8 @@ impl RequestPath {
     }
 }
 
-/// Returns the senders and receivers of a step's [side messages](PathStep::side_messages) that arrive.
+/// Returns the sender and receiver of each of the [side messages](PathStep::side_messages) of `step`, leaving out
+/// messages that never arrive.
 fn side_messages(graph: &CausalGraph<'_>, leg: &Leg, step: &PathStep) -> Vec<(NodeId, NodeId)> {
     if leg.purpose == LegPurpose::Replication {
         return Vec::new();
@@ -233,7 +235,7 @@ impl PathEnd {
 }
 
 impl PathStep {
-    /// Creates a step without its texts and side messages, which the caller derives from the other fields.
+    /// Creates a step whose `sentence`, `detail` and `side_messages` are empty. The caller fills them in.
     fn new(graph: &CausalGraph<'_>, leg: &Leg, start: Time, urgency: Urgency) -> Self {
         let transmission = &graph.messages[leg.message];
         // Steps must not overlap, but a message that the request hasn't caused may have left before the previous step

@@ -29,7 +29,7 @@ const NAMED_MAX: usize = 2;
 /// If the label of a message has more characters than this, a sentence only names the kind of the message.
 const LABEL_LENGTH_MAX: usize = 40;
 
-/// Shown once, in the step in which the request first enters a log.
+/// Explains the word "slot" to the reader. It is shown once, in the step in which the request first enters a log.
 const SLOT_DEFINITION: &str = "A **slot** is a position in the log, the order in which requests are executed. An \
                                outlined value is in the log, but hasn't been executed yet.";
 
@@ -226,15 +226,15 @@ impl Narrator<'_> {
         }
     }
 
-    /// Returns the message to which the sender of a leg reacts, if any.
+    /// Returns the incoming message that made a node send `leg.message`, if any.
     fn trigger_of(&self, leg: &Leg) -> Option<&Message> {
         let cause = self.graph.messages[leg.message].cause?;
         let trigger = self.graph.steps[cause].message()?;
         Some(&self.graph.messages[trigger].message)
     }
 
-    /// Mentions that a server replicates the write as it replies. If that message arrives before the reply does, it has
-    /// no step of its own, so this is its only mention.
+    /// If a server sends the write to other replicas as it replies, returns a sentence that says so. A replication
+    /// message that arrives before the reply has no step on the path, so it would otherwise go unmentioned.
     fn describe_write_sent_with(&self, reply: &Leg) -> Option<String> {
         let index = self.graph.write_sent_with(reply.message)?;
         let sent = &self.graph.messages[index];
@@ -302,7 +302,8 @@ impl Narrator<'_> {
         }
     }
 
-    /// Returns `Tokyo and Lima`, or `3 acceptors`.
+    /// Refers to a few nodes by name, as in `Tokyo and Lima`, and to a larger group by its size and role, as in
+    /// `3 acceptors`.
     pub(super) fn name_group(&self, nodes: &[NodeId]) -> String {
         if nodes.len() <= NAMED_MAX {
             return list(nodes.iter().map(|node| self.name(*node).into()).collect());
@@ -363,8 +364,8 @@ impl Narrator<'_> {
     }
 }
 
-/// Whether a message is a client's request or forwards one. Each protocol has its own messages for that, so we go by
-/// the color that it gives them in pictures.
+/// Whether a message is a client's request or forwards one. Every protocol forwards requests with its own message
+/// types, so we recognize them by the color in which they are drawn.
 fn carries_request(message: &Message) -> bool {
     message.label().look().color == Color::Request
 }

@@ -17,7 +17,7 @@ use kvs_process::store::ClusterConfig;
 
 use crate::world::World;
 
-/// What one step of a node means for the request.
+/// The progress that the traced request makes in one step of a node, such as entering the node's log or storage.
 #[derive(Clone, Debug, Default)]
 pub(super) struct StepProgress {
     /// The node's role, if it leads other servers.
@@ -47,14 +47,15 @@ pub(super) struct RequestEntry {
 
 /// Remembers the state of each server, to find out what a step has changed.
 pub(super) struct ProgressTracker {
-    /// `None` until the client begins the operation.
+    /// The ID of the request that is being traced. `None` until the client begins the operation.
     request: Option<RequestId>,
     /// The key of the request. An object such as a counter is stored under a fixed key.
     key: Option<Key>,
     is_write: bool,
     /// The put or deletion that the request makes. `None` for other requests, such as the update of a counter.
     write: Option<Write>,
-    /// The CRDT of the first replica that got the write, right after it did. `None` for other kinds of values.
+    /// A copy of the key's CRDT, taken at the first replica to apply the write, right after it did so. `None` until
+    /// then, and if the store's values are not CRDTs.
     written_crdt: Option<StoredCrdt>,
     servers: Vec<TrackedServer>,
 }
@@ -68,15 +69,16 @@ struct TrackedServer {
     was_down: bool,
     /// Whether the server may keep a copy of its shard's values.
     is_replica: bool,
-    /// Whether we know that the server should get every write to its shard. We assume so if it reports a role or a
-    /// shard, or stores CRDTs. Any other store may divide its keys among servers in a way that we can't see.
+    /// Whether the server is known to receive every write to its shard. We assume that it does if it reports a role or
+    /// a shard, or stores CRDTs. Otherwise, the store might divide its keys among servers in a way that we can't see.
     expects_writes: bool,
     has_peers: bool,
     leads: bool,
     entry: Option<RequestEntry>,
     /// The server's CRDT for the key when we last looked, if it had one.
     crdt: Option<StoredCrdt>,
-    /// Whether the server had the written value even before the call. If so, seeing the value there proves nothing.
+    /// Whether the server already had the value that the request writes before the request was made. If so, finding
+    /// that value there doesn't prove that the write has arrived.
     had_value: bool,
     has_write: bool,
 }
@@ -141,7 +143,8 @@ impl ProgressTracker {
             .is_some_and(|state| state.role == Some(role))
     }
 
-    /// Inspects a node that has just taken a step, and returns what the step means for the request.
+    /// Inspects a node that has just taken a step, and returns the progress that the traced request has made in that
+    /// step.
     pub(super) fn after_step(&mut self, node: NodeId, is_caused_by_request: bool, world: &World) -> StepProgress {
         let Some(state) = self.servers.get_mut(node.index()) else {
             return StepProgress::default();
@@ -246,7 +249,8 @@ impl ProgressTracker {
         servers.filter(move |(_, state)| (state.is_replica || state.has_write) && Some(state.shard) == shard)
     }
 
-    /// Returns the number of servers that should get the write, or `None` if we can't be sure about every server.
+    /// Returns the number of servers that should get the write. Returns `None` if that is unknown, for example because
+    /// a server of the key's shard was down at the time of the call.
     pub(super) fn replica_count(&self) -> Option<usize> {
         let (_, first) = self.replicas().next()?;
         let is_one_down = self
@@ -259,7 +263,8 @@ impl ProgressTracker {
         (are_all_known && !is_one_down).then(|| self.replicas().count())
     }
 
-    /// Whether a server has yet to get or execute the write. A store may reply before any server executes it.
+    /// Whether some replica has yet to receive or execute the write. This includes a write that is only in the logs so
+    /// far, because a store may reply before any server executes it.
     pub(super) fn is_spreading(&self) -> bool {
         let is_pending = |state: &TrackedServer| {
             state.is_replica && !state.has_write && state.entry.is_some_and(|entry| entry.state != EntryState::Applied)
@@ -277,7 +282,8 @@ impl ProgressTracker {
         lacking
     }
 
-    /// Returns the replicas that are known to lack the write. If a replica had the same value before, we may not know.
+    /// Returns the replicas that are known to lack the write. A replica that already had the written value before the
+    /// request is left out, unless its log or its CRDT shows whether the write has arrived.
     fn lacking(&self) -> Vec<NodeId> {
         let lacks = |state: &TrackedServer| {
             let can_tell = self.written_crdt.is_some() || state.entry.is_some() || !state.had_value;
@@ -304,7 +310,8 @@ impl TrackedServer {
             state: found.state,
         };
         let previous = self.entry.replace(entry);
-        // A slot is only worth mentioning if the servers agree on their logs.
+        // Report nothing if the entry is unchanged. A slot number is also not worth reporting if the servers' logs may
+        // differ.
         if previous == Some(entry) || status.may_diverge {
             return None;
         }

@@ -19,7 +19,7 @@ use super::progress::{ProgressTracker, StepProgress};
 use crate::world::World;
 use crate::{Input, Recording, Replay, Trace, TraceEvent};
 
-/// How long the run is simulated without a reply. The built-in clients give up earlier.
+/// How long the simulation waits for the reply to the traced request. The built-in clients time out sooner than this.
 const REPLY_WAIT_MAX: Span = Span::from_secs(30);
 /// How long the run is simulated after the reply, if a replica still lacks the write.
 pub(super) const SPREAD_WAIT_MAX: Span = Span::from_secs(10);
@@ -66,7 +66,7 @@ struct Recorder<'a> {
     graph: CausalGraph<'a>,
     /// Maps the ID of a message to its index in the graph.
     message_indices: SortedMap<Sequence, usize>,
-    /// The ancestry of each message that has had to wait for a disk.
+    /// For each message that has had to wait for a disk sync, the steps that created it and made the disk busy.
     parked: SortedMap<Sequence, Ancestry>,
     /// For each node whose disk is syncing, the step that made the disk busy, or `None` if that was before the call.
     busy_disks: SortedMap<NodeId, Option<usize>>,
@@ -80,12 +80,14 @@ struct Recorder<'a> {
     is_client_busy: bool,
 }
 
-/// The earlier steps that a message or a step depends on. A field is `None` if there is no such step since the call.
+/// The indices of the earlier steps that a message or a step depends on. A field is `None` if there is no such step, or
+/// if it happened before the call that is being traced.
 #[derive(Clone, Copy, Default)]
 struct Ancestry {
     /// The step that sent the message or set the timer.
     cause: Option<usize>,
-    /// The step that determines the timing. After a wait for the disk, this is the step that made the disk busy.
+    /// The step that determines when the message leaves or the step happens. This is usually `cause`, but after a wait
+    /// for the disk, it is the step that made the disk busy.
     timed_by: Option<usize>,
 }
 
@@ -208,8 +210,8 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Records whether a node's disk is busy after `step`. Returns the step that made the disk busy, even if the disk
-    /// has just become idle again. If the disk wasn't busy before, returns `step`.
+    /// Updates `busy_disks` for `node` after `step`, and returns the step that started the disk's current or just
+    /// finished sync. If the disk was idle before, returns `step` itself.
     fn note_disk(&mut self, node: NodeId, step: Option<usize>, world: &World) -> Option<usize> {
         if world.is_syncing(node) {
             *self.busy_disks.entry(node).or_insert(step)
@@ -218,13 +220,14 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Whether a request belongs to one of our client's calls, rather than to another client or to open-loop traffic.
+    /// Whether `request` comes from a call of the client that is being traced, rather than from another client or from
+    /// open-loop traffic.
     fn is_own(&self, request: RequestId) -> bool {
         request.client.node == self.graph.client && request.client.session < ClientId::FIRST_OPEN_SESSION
     }
 
-    /// Notes that the client begins an operation in the latest step. Once the calls that were queued ahead of ours have
-    /// begun, that step becomes the root of the request.
+    /// Records that the client has begun an operation in the latest step. If it is the traced call, and not one that
+    /// was queued ahead of it, that step becomes `graph.root`.
     fn note_operation_start(&mut self, request: RequestId) {
         if self.calls_before > 0 {
             self.calls_before -= 1;
@@ -252,7 +255,8 @@ impl<'a> Recorder<'a> {
                 message,
                 why,
             } => {
-                // A message that is lost as it leaves its sender is not reported as sent.
+                // A message that is lost as it leaves its sender has no `Sent` event, so it may have to be added to the
+                // graph here.
                 let ancestry = self.ancestry_of(*id, *from);
                 let index = self.note_message(*id, *from, *to, message, ancestry, time);
                 self.graph.messages[index].outcome = MessageOutcome::Lost(time, *why);
@@ -267,7 +271,7 @@ impl<'a> Recorder<'a> {
             TraceEvent::Fired { node, timer } => self.note_timeout(time, *node, timer),
             TraceEvent::Booted { node } => self.add_step(time, *node, Trigger::Boot, Ancestry::default()),
             TraceEvent::FromOutside { node, message } => {
-                // The very first step of the graph is the client receiving the call that we follow.
+                // The traced call is the very first step of the graph, so any call after that step is a later one.
                 let is_later_call = matches!(message, Message::Invoke(_)) && !self.graph.steps.is_empty();
                 if is_later_call && *node == self.graph.client {
                     self.calls_after += 1;
@@ -286,7 +290,7 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Returns the ancestry of a message that is leaving its sender right now.
+    /// Returns the earlier steps that the message `id` depends on. The message must be leaving `from` right now.
     fn ancestry_of(&self, id: Sequence, from: NodeId) -> Ancestry {
         match self.parked.get(&id) {
             Some(ancestry) => *ancestry,
@@ -294,7 +298,7 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Adds a message unless it is known, and returns its index.
+    /// Adds a message to the graph unless it is already there, and returns its index.
     fn note_message(
         &mut self,
         id: Sequence,
@@ -331,7 +335,8 @@ impl<'a> Recorder<'a> {
         let (trigger, ancestry) = match origin {
             Some(TimerOrigin::Step(cause)) => (Trigger::Timer(timer.clone()), Ancestry::from_step(Some(cause))),
             Some(TimerOrigin::Sync(timed_by)) => {
-                // One sync covers the writes of several steps. As the cause, we pick the request's latest step.
+                // One sync covers the writes of several steps, so it has no single cause. Use the latest step that the
+                // traced request has caused at this node.
                 let cause = self.graph.last_caused_step(node, self.graph.steps.len());
                 (Trigger::Sync, Ancestry { cause, timed_by })
             }
@@ -365,8 +370,8 @@ impl<'a> Recorder<'a> {
         }
     }
 
-    /// Whether the outcome that the client has just reported ends the call. A client library may turn one call into
-    /// several operations, such as those of a transaction.
+    /// Whether the outcome that the client has just reported ends the traced call. It may not, because a client library
+    /// can turn one call into several operations, such as those of a transaction.
     fn is_call_over(&self, world: &World) -> bool {
         let Some(client) = world.node(self.graph.client).as_client() else {
             return false;

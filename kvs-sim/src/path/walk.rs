@@ -19,7 +19,7 @@ const ATTEMPTS_MAX: usize = 2;
 /// The maximum number of messages that the path shows after the reply.
 const BACKGROUND_MAX: usize = 6;
 
-/// One message on the path.
+/// One message on the path that a request takes through the store.
 pub(super) struct Leg {
     /// The index of the message in the graph.
     pub(super) message: usize,
@@ -76,7 +76,8 @@ pub(super) fn legs(graph: &CausalGraph<'_>) -> Vec<Leg> {
         walk.connect(pair[0], pair[1]);
     }
 
-    // If the path ends in a wait, then a timeout or a similar event has ended the call, and not a reply.
+    // Only show replication after the reply if there was a reply. A path that ends in a wait means that the call was
+    // ended by a timeout or a similar event.
     if walk.wait.is_none() {
         walk.add_background(end.step);
     }
@@ -92,8 +93,9 @@ fn steps_to(last: usize, root: usize, graph: &CausalGraph<'_>) -> Vec<usize> {
         return chain;
     }
 
-    // Something else has started this chain, such as a periodic timer or another request. Our request joins the chain
-    // at the first node where it was already waiting. In the worst case, that node is its own client.
+    // The chain of causes doesn't lead back to the traced request, but to something else, such as a periodic timer.
+    // Find the first node on the chain where the request was already waiting (possibly its own client), and join the
+    // request's steps to the chain there.
     for (position, step) in chain.iter().enumerate() {
         if let Some(waiting) = graph.last_caused_step(graph.steps[*step].node, *step) {
             let mut steps = steps_to(waiting, root, graph);
@@ -104,7 +106,8 @@ fn steps_to(last: usize, root: usize, graph: &CausalGraph<'_>) -> Vec<usize> {
     chain
 }
 
-/// A message without its content. Two attempts with the same outlines count as repetitions.
+/// The sender, receiver and kind of a message. It is used to recognize a failed attempt that merely repeats an earlier
+/// one.
 #[derive(PartialEq, Eq)]
 struct MessageOutline {
     from: NodeId,
@@ -118,24 +121,26 @@ struct Walk<'a> {
     legs: Vec<Leg>,
     /// The wait before the next message.
     wait: Option<Wait>,
-    /// The failed attempts that are shown.
+    /// The messages of each failed attempt that has been added to the path, kept to avoid showing the same attempt
+    /// twice.
     attempts: Vec<Vec<MessageOutline>>,
 }
 
 impl Walk<'_> {
-    /// Adds the legs, and possibly a wait, between two consecutive steps of the path.
+    /// Extends the path from step `previous` to step `next`, by adding the messages and any wait between them.
     fn connect(&mut self, previous: usize, next: usize) {
         let step = &self.graph.steps[next];
         let is_cause = step.cause == Some(previous);
         if !is_cause {
-            // The legs so far didn't cause this step, so they turn out to be an attempt that has stalled.
+            // The messages on the path so far didn't cause `next`, so relabel them as an attempt that has stalled.
             for leg in &mut self.legs {
                 leg.purpose = LegPurpose::Attempt;
             }
         }
         match step.trigger {
             Trigger::Message(message) if is_cause => self.add_leg(message, LegPurpose::Progress),
-            // A disk sync needs no leg of its own. It shows as the time between the next leg's `ready` and its sending.
+            // A disk sync adds nothing to the path. It appears as the delay between the next message being ready and
+            // being sent.
             Trigger::Sync if is_cause => {}
             _ => {
                 // The request has stalled at `previous`. Show how far its messages got, and then wait for `next`.
@@ -152,7 +157,7 @@ impl Walk<'_> {
         }
     }
 
-    /// Appends a leg, which takes over the pending wait.
+    /// Appends `message` to the path. If a wait is pending in `self.wait`, it is attached to this message.
     fn add_leg(&mut self, message: usize, purpose: LegPurpose) {
         self.legs.push(Leg {
             message,

@@ -15,8 +15,8 @@ use kvs_process::data::quotes::in_quotes;
 pub struct LatticeScene {
     /// The depth of the search, which tries every run with up to this many updates.
     pub search_depth: u8,
-    /// The size of the figure. In addition to the states of the run, it draws those that are reachable with this many
-    /// updates per replica.
+    /// How many extra states the figure draws: besides those of the run, it shows all states that can be reached with
+    /// this many updates per replica.
     pub figure_depth: u8,
     /// Whether the figure shows the full contents of each state below the state's label.
     pub shows_contents: bool,
@@ -31,7 +31,8 @@ pub struct LatticeScene {
 }
 
 impl LatticeScene {
-    /// The maximum number of replicas. Three are enough, because no law involves more than three states.
+    /// The maximum number of replicas. Three are enough, because no law of merging, not even associativity, involves
+    /// more than three states.
     pub const REPLICAS_MAX: usize = 3;
 }
 
@@ -60,7 +61,7 @@ pub enum LatticeCheck {
     Convergent,
     /// The value's `answer` method returns `Some` for some states, and `None` for others.
     Nontrivial,
-    /// Once `answer` returns `Some` at a replica, the result never changes.
+    /// Once the value's `answer` method returns `Some` at a replica, it keeps returning the same result there.
     Monotonic,
     /// A custom check, written as a method of the value, passes in every state.
     Method {

@@ -116,8 +116,8 @@ impl Schedule {
         })
     }
 
-    /// Returns the lines with which the alternative ending after `instead` begins. They repeat this part up to its last
-    /// caption, question or task, but leave out the earlier captions and questions.
+    /// Returns the lines that are replayed before the alternative ending that an `instead` line starts. These are all
+    /// lines before the last caption, question or task, without the earlier captions and questions.
     fn setup_for_alternative_ending(&self) -> Vec<Line> {
         let is_narration = |line: &Line| {
             matches!(

@@ -31,7 +31,7 @@ pub struct SceneHeader {
     pub shows_clocks: bool,
     /// Whether the stage follows each request along its critical path, step by step.
     pub shows_path: bool,
-    /// A fixed playback speed for the time in which the reader is in control. One of [`SceneHeader::SPEEDS`].
+    /// A fixed playback speed that applies while the reader is in control of the scene. One of [`SceneHeader::SPEEDS`].
     pub speed: Option<&'static str>,
     /// The reader's buttons.
     pub buttons: Vec<SceneButton>,
@@ -51,10 +51,10 @@ pub struct SceneHeader {
     pub shows_people: bool,
     /// Which messages a puzzle delivers automatically, and which are left to the reader.
     pub network: ManualNetwork,
-    /// The moves that a puzzle offers in addition to delivering messages and pressing buttons.
+    /// The timers that the reader may fire and the servers that the reader may reboot in a puzzle.
     pub allowed_moves: Vec<AllowedMove>,
-    /// The request that finishes a puzzle, such as a read that exposes a lost write. The puzzle sends it for the reader
-    /// as soon as doing so would win. It is stored as an unlabeled button.
+    /// The request that finishes a puzzle, such as a read that exposes a lost write. It is sent automatically as soon
+    /// as it would solve the puzzle. It is stored as a button without a label.
     pub finish: Option<SceneButton>,
 }
 
@@ -63,7 +63,7 @@ impl SceneHeader {
     pub const SPEEDS: [&str; 11] = ["1/50", "1/20", "1/10", "1/5", "1/2", "1", "2", "5", "10", "20", "50"];
     /// A special name for `hide`, which stops figures from labeling log entries and proposals as no-ops.
     pub const NO_OP: &str = "no-op";
-    /// The card fields that are available in every store. `disk` shows whether all writes are synced.
+    /// The fields that a server's status card can show in every store. `disk` shows whether all writes are synced.
     pub const COMMON_CARD_FIELDS: [&str; 4] = ["term", "log", "values", "disk"];
     /// The maximum number of settings and sliders in a scene, taken together.
     pub const CONTROLS_MAX: usize = 2;
@@ -97,7 +97,7 @@ impl SceneHeader {
     }
 }
 
-/// A kind of move that a puzzle offers at some nodes.
+/// Permission for the reader of a puzzle to fire a timer at certain nodes, or to reboot them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AllowedMove {
     /// The timer that the reader may fire, or `None` if the move is a reboot.
@@ -119,7 +119,7 @@ pub struct TimerButton {
 /// order exists.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OrderTask {
-    /// One of [`OrderTask::GUARANTEES`].
+    /// The guarantee that the reader's order must satisfy. One of [`OrderTask::GUARANTEES`].
     pub guarantee: Guarantee,
     /// The instruction for the reader.
     pub text: String,
@@ -152,9 +152,10 @@ pub struct ShownCode {
 pub struct Excerpt {
     /// The name of the function, or of an `// ANCHOR` around several items.
     pub function: String,
-    /// The text with which the first line begins. If `None`, the range starts at the top of the function's body.
+    /// The range starts at the line that begins with this text. If `None`, it starts at the top of the function's body.
     pub from: Option<String>,
-    /// The text with which the first line after the range begins. If `None`, the range extends to the function's end.
+    /// The range ends just before the line that begins with this text. If `None`, it extends to the end of the
+    /// function.
     pub until: Option<String>,
 }
 
@@ -168,10 +169,10 @@ pub struct Hole {
     pub folds: Vec<FoldedLines>,
     /// The instruction for the reader.
     pub text: String,
-    /// The code with which the reader starts, line by line. It behaves like the scene's store, in which the safety
-    /// rules in question are switched off.
+    /// The code that the reader starts with, line by line. Like the store that the scene runs, it lacks the safety
+    /// rules that the reader has to write.
     pub code: Vec<String>,
-    /// The answers that the reader can try without typing.
+    /// Ready-made solutions, right or wrong, that the reader can try without typing.
     pub suggestions: Vec<Suggestion>,
     /// The paths of other scenes whose runs the reader's code must also survive.
     pub attacks: Vec<String>,
@@ -196,7 +197,8 @@ pub struct FoldedLines {
 /// The role of a scene in a chapter in which the reader builds one program, rule by rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChapterRole {
-    /// The reader writes one rule. The answer carries over to the chapter's scenes with higher numbers.
+    /// The reader writes one rule of the program. That code is reused in the chapter's scenes that have a higher
+    /// `number`.
     Rule {
         /// The number of the rule in its chapter.
         number: u32,
@@ -212,7 +214,7 @@ pub enum ChapterRole {
 pub struct Suggestion {
     /// A short description of the suggestion, and the explanation that is shown once it has been tested.
     pub answer: QuizAnswer,
-    /// The lines for the hole.
+    /// The suggested code, line by line, which is inserted where the reader would type.
     pub code: Vec<String>,
     /// Edits that the suggestion needs elsewhere in the file, such as a new field.
     pub changes: Vec<CodeReplacement>,
@@ -265,7 +267,8 @@ pub struct Slider {
     pub label: String,
     /// The selectable numbers in ascending order, each with the statement that it executes. There are at least two.
     pub positions: Vec<(i32, Statement)>,
-    /// The initial position, as an index into `positions`. Starting there doesn't execute its statement.
+    /// The slider's initial position, as an index into `positions`. The statement for this position is not executed
+    /// when the scene starts.
     pub start: usize,
     /// The statement as it was written, with `{}` for the number.
     pub template: String,

@@ -51,8 +51,8 @@ pub enum Statement {
         requests: Option<Probability>,
         replies: Option<Probability>,
     },
-    /// Drops, holds, releases, delivers or duplicates messages that match `pattern`. The optional number picks one
-    /// match, counting from 1 for the oldest.
+    /// Drops, holds, releases, delivers or duplicates messages that match `pattern`. If `index` is set, it picks one of
+    /// the matches, counting from 1 for the oldest.
     Message {
         fate: Fate,
         pattern: Pattern,
@@ -84,7 +84,7 @@ pub enum Statement {
     ExpectAgree(bool),
     /// Expects that a server is up, or that it is down.
     ExpectUp { node: NodeId, up: bool },
-    /// Expects an outcome of the client's last operation.
+    /// Expects that the last operation of `client` has the outcome `expected`.
     ExpectLast { client: NodeId, expected: ExpectedOutcome },
     /// Expects that a node has reported an event, such as "elected leader".
     ExpectMark { mark: String, node: NodeId },

@@ -13,11 +13,13 @@ use crate::check::Property;
 use crate::explore::{Counterexample, ShrinkProgress, Tally, shrink};
 use crate::story::Story;
 
-/// If the [`Story`] of a shrunk failure is longer than this, the search looks for a shorter one in later seeds.
+/// If the [`Story`] of a shrunk failure has more steps than this, the search tries further seeds for a failure that is
+/// shorter to explain.
 const SHORT_STORY_LEN: usize = 8;
-/// The maximum number of later seeds that are tried for a shorter failure. Stores with costly steps get fewer.
+/// After the first failure, how many more seeds are tried at most in search of a shorter one. Stores that are slow to
+/// simulate get fewer.
 const EXTRA_RUNS: u64 = 40;
-/// The maximum number of failures from later seeds that are shrunk.
+/// After the first failure, how many more failures are shrunk at most in search of a shorter one.
 const EXTRA_FAILURES: usize = 2;
 /// No further failure is shrunk once shrinking has simulated this many steps, which take about half a second.
 const SHRINKING_STEPS_MAX: u64 = 150_000;
@@ -107,7 +109,8 @@ impl Search {
             is_stopped: false,
         };
         let mut shortest = session.shrink(self.seed(index), first);
-        // The extra runs are only checked for safety, so they can't find another stall.
+        // If the failure is a stall, don't try more seeds. Those runs would only be checked for safety, so they
+        // couldn't find a shorter stall.
         if first.violation.property == Property::Progress {
             return shortest;
         }

@@ -77,11 +77,12 @@ pub(super) fn check_repeatable(found: &Counterexample) -> Result<(), Nondetermin
 /// Whether a plain replay of a counterexample is enough to detect a violation of `property` again.
 fn is_detected_by_replay(property: Property) -> bool {
     match property {
-        // The recording of a stall ends long before the stall is certain.
+        // A stall is only detected after a long wait, and its recording is cut off well before that wait ends.
         Property::Progress => false,
         // A panic may come from a user's progress condition, which a replay doesn't evaluate.
         Property::Invariant(name) => name != PANIC,
-        // The servers' data is compared when a phase of the random run ends, and a replay doesn't know the phases.
+        // Convergence and durability are checked by comparing the servers' data at the end of a phase of a random run.
+        // A replay doesn't know when those phases end.
         Property::Claim(guarantee) | Property::Goal(guarantee) => {
             !matches!(guarantee, Guarantee::Convergence | Guarantee::Durability)
         }

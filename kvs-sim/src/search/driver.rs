@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::explore::{Counterexample, Tally};
 
-/// Some runs of a search, for one thread or worker.
+/// A range of a search's runs, which one thread or web worker simulates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeedBatch {
     /// The indices of the runs in the search, from 0.
@@ -40,7 +40,7 @@ pub(super) enum SeedOutcome {
     Stalled,
     /// The run has failed a safety check.
     Failed,
-    /// Code outside of any step has panicked, with this message.
+    /// Code outside of a node's step, such as a user's request generator, has panicked with this message.
     Aborted(String),
 }
 
@@ -51,7 +51,8 @@ pub struct Driver {
     counted: u32,
     /// The number of runs that have been handed out.
     started: u32,
-    /// The number of runs that the verdict needs. It drops when a run fails or stalls.
+    /// The number of runs that must finish before the search can give its verdict. It is lowered when a run fails or
+    /// stalls.
     needed: u32,
     /// See [`Search::runs_after_stall`](super::Search::runs_after_stall).
     runs_after_stall: u32,
@@ -88,7 +89,8 @@ impl Driver {
         })
     }
 
-    /// Ends the search early. The verdict needs only the runs that are handed out already.
+    /// Ends the search early. No further runs are handed out, and the verdict is based on those that have already
+    /// started.
     pub fn stop(&mut self) {
         self.needed = self.needed.min(self.started);
     }
@@ -115,7 +117,8 @@ impl Driver {
         self.counted += 1;
         match &result.outcome {
             SeedOutcome::Passed(tally) => self.tally.merge(tally),
-            // An earlier run has stalled, and only a safety violation may take its place.
+            // Ignore this result. An earlier stall is already recorded as the failure, and only a safety violation may
+            // replace it.
             SeedOutcome::Stalled | SeedOutcome::Aborted(_) if self.failure.is_some() => {}
             // Keep searching for a while, because a safety violation would explain the bug better than a stall.
             SeedOutcome::Stalled => {

@@ -137,7 +137,7 @@ impl Search {
 
         Self {
             // A user who turns off one of the protocol's safety rules wants to see the wrong reply that this causes,
-            // however rare it is. So a stall doesn't shorten such a search.
+            // however rare it is. So in that case, keep searching through all runs even after one has stalled.
             runs_after_stall: if config.rules_off().is_empty() {
                 RUNS_AFTER_STALL
             } else {
@@ -235,8 +235,8 @@ impl Search {
         }
     }
 
-    /// Whether a failure may be reduced to [moves](crate::moves), which fire timers at any moment and drop the messages
-    /// that they don't deliver. That is only fair to a store that must tolerate clock drift, message loss and delays.
+    /// Whether a failing run may be simplified to a list of [moves](crate::moves). Moves can fire timers at any moment
+    /// and leave messages undelivered, which is only fair if the search includes clock drift, message loss and delays.
     pub fn allows_moves(&self) -> bool {
         [Fault::Drift, Fault::Loss, Fault::Delay]
             .into_iter()

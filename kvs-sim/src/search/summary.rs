@@ -33,10 +33,10 @@ pub struct Summary {
     /// The number of runs that count toward the pass. If the search checks guarantees, each of these runs has tested at
     /// least one.
     pub runs: u32,
-    /// The number of additional runs in which faults have voided all guarantees. These runs have only tested
-    /// invariants, progress, and that no code panics.
+    /// The number of runs that had faults under which the store claims no guarantee. They are not included in `runs`,
+    /// and have only tested invariants, progress, and that no code panics.
     pub unclaimed: u32,
-    /// The number of additional runs that a check could not decide, grouped by the reason.
+    /// The number of runs that a check could not decide, grouped by the reason. They are not included in `runs`.
     pub undecided: BTreeMap<String, u32>,
     /// The number of requests in all runs.
     pub requests: u64,
@@ -56,7 +56,8 @@ pub struct Summary {
     /// The number of runs in which progress was checked. In the other runs, the faults were worse than the store
     /// promises to survive, or the store was too busy for the check.
     pub with_progress: u32,
-    /// The elections, dropped entries and actions in all runs, and the rules that never applied.
+    /// What the runs have exercised inside the servers: counts of elections, dropped log entries and actions, and the
+    /// safety rules that never came into play.
     pub coverage: Coverage,
     /// The kinds of request and the checks that were not part of any run.
     pub untested: Vec<Untested>,
@@ -147,7 +148,8 @@ impl Summary {
         }
     }
 
-    /// Returns the clauses about an interpreted file, such as "3 tests of the file passed".
+    /// Returns the summary lines that only apply if the store is an interpreted source file, such as "3 tests of the
+    /// file passed".
     pub fn file_notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
         if self.passed_tests > 0 {
@@ -178,7 +180,8 @@ impl Summary {
         }
     }
 
-    /// Names a guarantee. If only some runs could test it, adds their number, and the faults that void it.
+    /// Returns the title of the claimed guarantee. If only some runs could test it, adds how many, and which faults
+    /// they had to be free of, as in "Linearizable (in 40 runs without crash)".
     fn describe_claim(&self, claim: &Claim, runs: u32) -> String {
         // Clock drift is not listed, because a search keeps it within what the claim allows.
         let voiding_faults: Vec<&str> = claim

@@ -154,7 +154,8 @@ impl Search {
                 let builder = thread::Builder::new().name(name).stack_size(STACK_BYTES);
                 let spawned = builder.spawn_scoped(scope, || work(&mut |_| {}));
                 if spawned.is_err() {
-                    // The threads that are already running will do all the work.
+                    // Failing to spawn a thread is not fatal: the threads that are already running will do all the
+                    // work.
                     break;
                 }
             }

@@ -20,8 +20,8 @@ use crate::edit::{ScriptStep, renumbered};
 use crate::world::Moment;
 use crate::{Input, Recording};
 
-/// The earlier times to which the shrinker tries to move the start of a script. Some stores need the first second to
-/// elect a leader.
+/// The shrinker tries to shift a run's inputs so that the first one happens at one of these times. The later time is
+/// for stores that need a second to elect a leader.
 const START_TIMES: [Time; 2] = [Time::ZERO, Time::from_us(1_000_000)];
 /// The units to which the times of inputs are rounded, roundest first.
 const ROUNDING_UNITS: [Span; 3] = [Span::from_ms(100), Span::from_ms(10), Span::from_ms(1)];
@@ -34,7 +34,8 @@ pub(super) enum ShrinkCandidate {
 }
 
 impl ShrinkCandidate {
-    /// If this candidate removes a chunk, returns the removal to try next, given that the run now has `inputs` inputs.
+    /// If this candidate removes a chunk of inputs, returns the candidate that removes the next chunk. `inputs` is the
+    /// number of inputs that the run has now.
     pub(super) fn next_removal(&self, inputs: usize) -> Option<Self> {
         match self {
             Self::Recording(RecordingEdit::Without(chunk)) => {
@@ -46,14 +47,15 @@ impl ShrinkCandidate {
     }
 }
 
-/// Lists only the first removal of inputs. The others follow from [`ShrinkCandidate::next_removal`], because they
-/// depend on which removals succeed.
+/// Returns a list with one candidate, which removes the first chunk of inputs. Further chunks come from
+/// [`ShrinkCandidate::next_removal`], because they depend on which removals succeed.
 pub(super) fn removals(recording: &Recording) -> Vec<ShrinkCandidate> {
     let chunk = Chunk::first(recording.inputs().len());
     vec![ShrinkCandidate::Recording(RecordingEdit::Without(chunk))]
 }
 
-/// Lists the candidates that shorten the script of a run.
+/// Lists the candidates that edit a run's script (its inputs in an editable form): removing steps, removing all
+/// requests for one key, and starting earlier.
 pub(super) fn script_edits(recording: &Recording) -> Vec<ShrinkCandidate> {
     let mut edits = vec![ScriptEdit::Without(Chunk::first(recording.inputs().len()))];
     let keys: SortedSet<&Key> = recording
@@ -173,7 +175,8 @@ fn views(inputs: &mut [(Moment, Input)]) -> impl Iterator<Item = &mut ShardView>
 
 fn remove_node(config: &mut ClusterConfig, inputs: &mut Vec<(Moment, Input)>, removed: NodeId) -> Option<()> {
     let is_server = config.is_server(removed);
-    // Only a gossiping store can do without a server. In other protocols, that would change the quorums or the roles.
+    // A server can only be removed from a store that gossips. In other protocols, removing one would change the quorums
+    // or the roles.
     if is_server && config.servers > 1 && config.replication().gossips() {
         config.servers -= 1;
     } else if !is_server && config.clients > 1 {
@@ -224,7 +227,8 @@ fn round_up(inputs: &mut [(Moment, Input)], index: usize, unit: Span) -> Option<
     inputs.is_sorted_by_key(|(at, _)| *at).then_some(())
 }
 
-/// A change to the script of a run, which is then played to get a new recording.
+/// A change to a run's script: its inputs, in a form that keeps its meaning when earlier steps change. The edited
+/// script is then played to get a new recording.
 #[derive(Clone, Debug)]
 pub(super) enum ScriptEdit {
     Without(Chunk),

@@ -18,9 +18,9 @@ use self::tighten::Tightening;
 use crate::Recording;
 use crate::edit::{ScriptStep, play_script, transcribe_run};
 
-/// How much later a run may fail after steps were removed from its script.
+/// The extra simulated time that a run gets to reproduce its failure after steps were removed from it.
 const SLACK: Span = Span::from_secs(2);
-/// The number of seeds with which an edited script is tried.
+/// How many seeds are tried to make a run fail again after its steps were edited.
 const SEEDS: u64 = 4;
 /// A script with fewer steps than this is cheap to play, so it is tried with more seeds.
 const SHORT_SCRIPT_STEPS: usize = 16;
@@ -44,13 +44,13 @@ pub fn shrink(recording: Recording, at: Time, replays_max: u64, fails: &mut Fail
     (shrinker.best, shrinker.fails_at)
 }
 
-/// Shrinks a run in single attempts, so that the caller can do other work in between.
+/// Shrinks a run one attempt at a time, so that the caller can do other work in between.
 pub(crate) struct Shrinker {
     /// The smallest failing run so far.
     pub(crate) best: Recording,
     /// When `best` fails.
     pub(crate) fails_at: Time,
-    /// The script of `best`. `None` until an attempt needs it.
+    /// The inputs of `best` as an editable script. Computed on demand, and cleared whenever `best` changes.
     script: Option<Vec<ScriptStep>>,
     /// The number of runs that have been tried.
     pub(crate) replays: u64,
@@ -65,13 +65,13 @@ pub(crate) struct Shrinker {
     tightening: Option<Tightening>,
 }
 
-/// The kind of changes that a round tries, in the order in which the phases follow each other.
+/// The phases of shrinking, in order. Each phase tries a different kind of change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ShrinkPhase {
     /// Checks that the run fails. If it doesn't, there is nothing to preserve.
     Confirm,
     /// Removes inputs. This must come before `Simplify`, which moves requests so close together that they queue up.
-    /// After that, each request is needed for the timing of the next.
+    /// Queued requests are hard to remove, because each one determines when the next starts.
     Remove,
     /// Removes steps from the script, or starts the script earlier.
     EditScript,
@@ -79,11 +79,13 @@ enum ShrinkPhase {
     Tighten,
     /// Removes inputs, nodes and link faults, and moves inputs to earlier times.
     Simplify,
-    /// Rounds the times of inputs up. If this were part of `Simplify`, the two would undo each other forever.
+    /// Rounds the times of inputs up. This is a separate phase because `Simplify` moves inputs earlier, so together
+    /// they would undo each other forever.
     RoundTimes,
     /// Removes the inputs that the earlier phases have made unnecessary.
     RemoveAgain,
-    /// Edits the script again if the run has become shorter. A success leads back to `Simplify`.
+    /// Repeats `EditScript` if the run has lost inputs since that phase last began. If an edit succeeds, shrinking goes
+    /// back to `Simplify`.
     EditAgain,
     /// Removes inputs, and then stops. Only [`Shrinker::removing_only`] leads to this phase.
     RemoveOnly,

@@ -16,7 +16,7 @@ use crate::{Input, Recording};
 
 /// The total number of events that all attempts may simulate, which takes a few seconds.
 const EVENTS_MAX: u64 = 1_000_000;
-/// The search gives up once it has made this many unsuccessful attempts in a row for each step of the script.
+/// The search gives up after this number times the script's length of unsuccessful attempts in a row.
 const ATTEMPTS_PER_STEP: u64 = 150;
 /// A run with one input and at most this many events is not worth shrinking further.
 const TINY_EVENTS: u64 = 10;
@@ -25,10 +25,10 @@ const STARTUP_EVENTS: u64 = 50;
 /// New seeds are drawn below this bound.
 const SEED_BOUND: u32 = 1_000_000;
 
-/// The state of the random search.
+/// The state of a random search for a failing run with fewer inputs and events.
 pub(super) struct Tightening {
     random: Stream,
-    /// `None` until the first attempt.
+    /// The smallest failing run so far. `None` until the first attempt.
     smallest: Option<SmallestRun>,
     events_spent: u64,
     attempts_since_success: u64,
@@ -60,8 +60,9 @@ impl Tightening {
         is_tiny || is_stuck || self.events_spent >= EVENTS_MAX
     }
 
-    /// Tries one mutation of `best`, which fails at the time `at`. If the result is smaller and still fails, returns it
-    /// with the time of its failure. The first call only prepares the script.
+    /// Tries one random mutation of `best`, a run that fails at the time `at`. If the mutated run is smaller and still
+    /// fails, returns it with the time of its failure. The first call only records `best` as the run to beat, and
+    /// returns `None`.
     pub(super) fn attempt(&mut self, best: &Recording, at: Time, fails: &mut Fails<'_>) -> Option<(Recording, Time)> {
         let Some(SmallestRun { script, size }) = &self.smallest else {
             self.keep(best, at);
@@ -79,7 +80,7 @@ impl Tightening {
         } else {
             self.random.choose(SEED_BOUND).into()
         };
-        // The new run may take a quarter longer to fail.
+        // Give the mutated run 25% more time to fail than `best` needed.
         let until = at + Span::from_us(at.as_us() / 4);
         let mut recording = play_paced_steps(&steps, &best.config, seed, until);
 
@@ -116,14 +117,16 @@ impl Tightening {
         }
     }
 
-    /// Removes the step at `index`, if there is one. Later steps either keep their times or move up.
+    /// Removes the step at `index`, if there is one. A random choice decides whether the later steps keep their times
+    /// or happen earlier.
     fn remove(&mut self, steps: &mut Vec<PacedStep>, mut index: usize) {
         if index >= steps.len() {
             return;
         }
         let mut removed = steps.remove(index);
 
-        // A step that waits for a message usually only serves to time the step after it, so it can go as well.
+        // If the previous step waits for a message, it probably only served to time the step that was just removed. So
+        // usually remove it, too.
         let follows_wait = index > 0 && matches!(steps[index - 1].cue, PacedCue::Sent { .. });
         let next_needs_wait = steps.get(index).is_some_and(|next| next.gap == Span::ZERO);
         if follows_wait && !next_needs_wait && !self.one_in(4) {
@@ -184,8 +187,8 @@ impl Tightening {
         }
     }
 
-    /// Resets one aspect of the first step that changes links. If there is no such step, the script stays the same,
-    /// and the attempt can only differ in its seed.
+    /// Finds the first step that changes link options, and resets its loss, duplication or latency (chosen at random)
+    /// to the value in `usual`. Does nothing if there is no such step.
     fn soften_link_fault(&mut self, steps: &mut [PacedStep], usual: LinkOptions) {
         for step in steps {
             if let PacedCue::Input { original, .. } = &mut step.cue
@@ -217,7 +220,8 @@ fn swap_with_next(steps: &mut [PacedStep], index: usize) {
 
 #[derive(Clone, Copy)]
 struct RunSize {
-    /// The number of inputs. An input that changes links counts once for each [`LinkAspect`] that it makes unusual.
+    /// The number of inputs. An input that changes link options counts once for each [`LinkAspect`] (loss, duplication
+    /// or latency) in which it differs from the store's configuration.
     inputs: u64,
     events: u64,
 }

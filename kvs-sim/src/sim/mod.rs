@@ -25,25 +25,27 @@ use views::{ShardHome, shard_homes, view_refusal};
 use crate::Refusal;
 use crate::world::{Moment, Observer, World};
 
-/// A world of server and client nodes, with the user's rules for messages.
+/// A simulated store: a `World` of servers and clients, plus the user's rules for holding or dropping messages.
 #[derive(Clone)]
 pub struct Sim {
     world: World,
-    /// The servers have the lowest node IDs, and the clients follow them.
+    /// The number of servers. They have the lowest node IDs, and the clients follow them.
     server_count: u32,
-    /// All announced views, oldest first. Empty unless the store has shards or takes its views from outside.
+    /// All views (versions of the shard map) that have been announced, oldest first. Empty unless the store has shards,
+    /// or lets an administrator change its members.
     views: Arc<[Arc<ShardView>]>,
-    /// Why this store takes no views from outside, such as having no shards. Only used if `views` is empty.
+    /// The error to return for an `Input::View` if this store doesn't accept any, for example because it has no shards.
+    /// Only used if `views` is empty.
     view_refusal: Refusal,
-    /// Whether a restarted server is sent the views even if the initial view is still the only one.
+    /// Whether a restarted server is sent `views` even if the shard map has never changed.
     always_resends_views: bool,
-    /// The home shard of each server, indexed by node ID. Servers that all shards share, such as proxies, have the
-    /// highest IDs among the servers, and no entry.
+    /// The shard that each server belongs to, indexed by node ID. Servers that all shards share, such as proxies, have
+    /// no entry. They have the highest server IDs, so they leave no gaps.
     homes: Arc<[ShardHome]>,
     may_reshard: bool,
     /// Whether each shard is a consensus group, whose servers can only join and leave together.
     has_groups: bool,
-    /// Whether servers replicate their data, so that a shard may have more than one.
+    /// Whether servers replicate their data, so that a shard may have more than one server.
     is_replicated: bool,
     /// The kinds of operations that the store supports.
     operations: OperationKinds,
@@ -56,7 +58,7 @@ pub struct Sim {
     rules: Vec<MessageRule>,
     /// The messages that declared shards lost. They are sent again to servers that restart.
     lost_shards: Vec<sharding::Message>,
-    /// Whether a user has written the values or the state machine in Rust.
+    /// Whether the store uses a user-defined value type or state machine.
     has_custom_types: bool,
 }
 
@@ -124,7 +126,8 @@ impl Sim {
 
     /// Executes all events up to a moment.
     pub fn advance_to_moment(&mut self, until: Moment, observer: &mut dyn Observer) {
-        // The world doesn't know the message rules, so go step by step to apply them after each event.
+        // The world doesn't know the rules for holding and dropping messages, so execute one event at a time and apply
+        // the rules after each.
         while self.next_moment().is_some_and(|next| next <= until) {
             self.step(observer);
         }

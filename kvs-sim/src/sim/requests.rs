@@ -17,8 +17,8 @@ impl Sim {
     pub fn input_for_request(&self, request: &Request) -> Option<Input> {
         let client = request.id.client.node;
         let call = if self.clients_run_transactions {
-            // Rebuild the call from the request. The client may no longer have it, because an operation of a
-            // transaction ends at once if it needs no message.
+            // Rebuild the call from the request instead of asking the client for it. The client may already be done
+            // with the call, because an operation in a transaction ends at once if it needs no message.
             Call {
                 op: request.op.clone(),
                 to: None,

@@ -13,7 +13,8 @@ use super::Sim;
 use crate::Pattern;
 use crate::world::{Observer, World};
 
-/// A rule for messages that are sent from now on. If several rules match a message, the oldest one applies.
+/// A rule that holds or drops matching messages as they are sent. If several rules match a message, the oldest rule
+/// applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct MessageRule {
     pattern: Pattern,

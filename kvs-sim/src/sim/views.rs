@@ -23,7 +23,8 @@ pub(super) struct ShardHome {
 }
 
 impl Sim {
-    /// Returns all announced views, oldest first. Empty if the store takes no views from outside.
+    /// Returns all announced views (versions of the shard map), oldest first. Empty if the store doesn't accept
+    /// `Input::View`.
     pub fn views(&self) -> &[Arc<ShardView>] {
         &self.views
     }
@@ -33,7 +34,8 @@ impl Sim {
         self.views.last()
     }
 
-    /// Returns the newest view as the basis for the next one, or an error if the store takes no views from outside.
+    /// Returns the newest view (shard map), on which the next one must build. Fails if the store doesn't accept
+    /// `Input::View`.
     pub(crate) fn view_to_follow(&self) -> Result<&Arc<ShardView>, Refusal> {
         self.newest_view().ok_or(self.view_refusal)
     }
@@ -88,8 +90,8 @@ impl Sim {
         self.lost_shards.push(lost);
     }
 
-    /// Sends all views and lost shards to a server that has restarted. Unless the store always needs them, this is
-    /// skipped while the initial view is the only one.
+    /// Sends all announced views (shard maps) and lost shards to a server that has restarted. Does nothing if the view
+    /// has never changed, unless `always_resends_views` is set.
     pub(super) fn repeat_announcements(&mut self, server: NodeId, observer: &mut dyn Observer) {
         if self.views.len() > 1 || self.always_resends_views {
             self.send_views(&[server], observer);
@@ -121,7 +123,8 @@ impl Sim {
     }
 }
 
-/// Returns the reason for refusing a view, given that the store takes no views from outside.
+/// Returns the error that explains why this store doesn't accept `Input::View`. Only meaningful for a store that
+/// doesn't.
 pub(super) fn view_refusal(config: &ClusterConfig) -> Refusal {
     if config.membership().spares.is_some() {
         Refusal::NoSpares

@@ -58,9 +58,9 @@ pub(super) fn data_lines(config: &ClusterConfig, world: &World, node: NodeId) ->
 
 /// Whether a story shows the `Debug` fields of a server's process.
 ///
-/// These fields only mean something to the author of the code, so they are a last resort for servers that expose
-/// neither their storage nor any status fields. They are also limited to runs that catch panics in the user's code,
-/// as those of tests and the CLI do.
+/// `Debug` fields only mean something to the author of the code, so they are a last resort for servers that expose
+/// neither their storage nor any status fields. They are also only shown in runs that catch panics in the user's code,
+/// as tests and the CLI do.
 pub(super) fn shows_debug_fields(config: &ClusterConfig, server: &Server) -> bool {
     config.custom.guard.is_some() && !server.has_storage() && server.status().into_fields().is_empty()
 }

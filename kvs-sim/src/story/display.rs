@@ -55,7 +55,8 @@ impl fmt::Display for Story {
 impl Story {
     /// Returns the numbered and wrapped text of each line.
     fn format_lines(&self, lines: &[StoryLine], number_width: usize) -> Vec<String> {
-        // Time stands still in a story of moves, so its times aren't worth printing.
+        // Only a story about a run of moves has `short_forms`. Time stands still in such a run, so its times aren't
+        // printed.
         let is_timed = self.short_forms.is_none();
         let mut cited_rules = Vec::new();
         let mut output = Vec::new();

@@ -35,7 +35,8 @@ pub(super) enum FactKind {
     Fault,
     /// A client starts a request. `to` is the first server that it asks.
     Call { request: RequestId, to: Option<NodeId> },
-    /// A server appends a client's request to its log. `short` replaces the text if this directly follows the call.
+    /// A server appends a client's request to its log. If this fact directly follows the client's call, the two share a
+    /// sentence, which uses `short` ("appends it as entry 2") instead of the full text.
     Append {
         request: RequestId,
         server: NodeId,
@@ -44,7 +45,8 @@ pub(super) enum FactKind {
     /// A server stores copies of existing log entries. The fact's text is just their names, such as `entry 2`, so that
     /// several servers can share a sentence: "S2 and S3 store entry 2".
     Copy(NodeId),
-    /// A server replies. `short` omits the result, and replaces the text if the next fact is the client getting it.
+    /// A server replies. If the next fact is the client getting this reply, the two share a sentence, which uses
+    /// `short` (the text without the result).
     Reply { request: RequestId, short: String },
     /// A client gets the reply to its request.
     Return(RequestId),
@@ -67,7 +69,7 @@ pub(super) enum FactKind {
         server: NodeId,
         mark: Mark,
     },
-    /// The last of several similar facts. The text says how many there were.
+    /// Stands for several similar facts. It is the last of them, with their count added to its text.
     Repeated,
     /// Anything else.
     Change,
@@ -81,7 +83,8 @@ impl StoryFact {
         }
     }
 
-    /// Returns the key by which repetitions of this fact are recognized, or `None` if it must always be told.
+    /// Returns the key by which repetitions of this fact are recognized, or `None` if the fact is too important to be
+    /// merged with others.
     fn to_repeatable(&self) -> Option<Repeatable> {
         let key = match self.kind {
             FactKind::Tick(server) => format!("{} {}", server.0, without_digits(&self.text)),
@@ -139,7 +142,8 @@ pub(super) fn count_repeats(facts: &mut Vec<StoryFact>) {
         let Some((last, earlier)) = group.split_last() else {
             continue;
         };
-        // Removing facts now would shift the indices of the other groups, so we only clear their texts.
+        // Removing facts now would shift the indices of the other groups. So only clear their texts here, and remove
+        // the empty facts at the end.
         for index in earlier {
             facts[*index].text.clear();
         }

@@ -14,7 +14,7 @@ use super::repeats::{Repeatable, Repetition, find_repetitions, without_digits};
 use super::words::join_clauses;
 use crate::words::list;
 
-/// A story with up to this many lines is short enough to go without summaries.
+/// Consecutive moves are only merged into summaries if the story would otherwise have more lines than this.
 const SHORT_STORY_LINES: usize = 8;
 /// The maximum number of characters in a summary, chosen so that it fits on one line after the step numbers.
 const SUMMARY_LENGTH_MAX: usize = 112;
@@ -46,16 +46,19 @@ impl StoryLine {
     }
 }
 
-/// The ways in which the caption of a move may be shortened. The default allows none.
+/// Shorter versions of a move's caption, which let a printed story merge several moves into one line. The default has
+/// none, so the move is printed in full.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ShortForms {
-    /// The parts of the caption, if the move may be counted.
+    /// The caption, split so that a count such as "3 times" can be inserted. `None` if repetitions of the move must not
+    /// be merged.
     pub(super) countable: Option<Countable>,
-    /// The effects of the move, if it may be summarized.
+    /// The effects of the move, such as "S2 enters term 2", for a summary of several moves. `None` if the move must not
+    /// be summarized.
     pub(super) effects: Option<Vec<MoveEffect>>,
 }
 
-/// A caption that is split at the place where a count can be inserted.
+/// The caption of a move, split at the place where a count such as "3 times" goes if the move repeats.
 #[derive(Clone, Debug)]
 pub(super) struct Countable {
     /// The part before the count, such as "S2 gets `ping 7` from S1".
@@ -96,7 +99,8 @@ pub(super) enum MoveEffect {
 }
 
 impl MoveEffect {
-    /// Whether this is a reply or a change of leadership. Later effects belong on a new line.
+    /// Whether a summary line should end after this effect, which is the case for a reply to a client and for a change
+    /// of leadership.
     fn ends_line(&self) -> bool {
         match self {
             Self::Call(_) => false,
@@ -113,7 +117,8 @@ impl MoveEffect {
     }
 }
 
-/// Divides a story of moves into lines. Both slices have one element per move.
+/// Groups the steps of a story into printed lines, merging moves that repeat or are unremarkable. `steps` and `forms`
+/// both have one element per move.
 pub(super) fn merge_moves(steps: &[StoryStep], forms: &[ShortForms]) -> Vec<StoryLine> {
     let events: Vec<_> = forms
         .iter()
@@ -146,7 +151,8 @@ pub(super) fn merge_moves(steps: &[StoryStep], forms: &[ShortForms]) -> Vec<Stor
     lines
 }
 
-/// Describes the last move of each kind in a repetition, and says how many such moves there are.
+/// Returns one line for a stretch of repeating moves. Each kind of move is described once, with the caption of its last
+/// occurrence and a count.
 fn describe_repetition(forms: &[ShortForms], repetition: &Repetition) -> StoryLine {
     let mut sentences = Vec::new();
     for group in &repetition.groups {
@@ -190,7 +196,7 @@ fn summarize(steps: &[StoryStep], forms: &[ShortForms], range: Range<usize>) -> 
     let mut is_complete = false;
     for index in range.clone() {
         let Some(effects) = &forms[index].effects else { break };
-        // After a reply or a change of leadership, the line only takes further moves that add nothing to its text.
+        // A reply or a change of leadership completes the line. After that, only moves without any effects may join it.
         if is_complete && !effects.is_empty() {
             break;
         }

@@ -66,7 +66,8 @@ impl KnownEntries {
         is_new
     }
 
-    /// Marks a known entry as committed if this copy of it is committed. Returns true the first time that happens.
+    /// If `entry` is committed in the log that it comes from, marks the matching known entry as committed. Returns true
+    /// if it wasn't marked before.
     pub(super) fn note_commit(&mut self, entry: &LogEntry) -> bool {
         let Some(position) = self.position(entry) else {
             return false;

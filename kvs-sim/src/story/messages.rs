@@ -43,7 +43,7 @@ impl MessageHistory {
         self.origins.get(&id).copied()
     }
 
-    /// Records that a message is sent, and returns the origin on record.
+    /// Records the `origin` of the message `id` unless it already has one, and returns the origin that is now stored.
     ///
     /// A held message is reported as sent a second time when it is released. It keeps its first origin.
     pub(super) fn note_sent(&mut self, id: Sequence, origin: MessageOrigin) -> MessageOrigin {

@@ -67,7 +67,8 @@ pub struct Story {
     pub servers: Vec<String>,
     /// The step in which the run goes wrong, if that is known.
     pub culprit: Option<Culprit>,
-    /// In a story of moves, the ways to shorten each step for printing. `None` for a timed run.
+    /// Shorter versions of each step's text, which let `Display` merge several steps into one line. `None` if the story
+    /// describes a timed run rather than a list of moves.
     short_forms: Option<Vec<ShortForms>>,
     naming: Naming,
 }
@@ -85,8 +86,8 @@ pub struct Culprit {
 }
 
 impl Culprit {
-    /// If a disabled rule would have acted in at most this many moves, the story points out all of them. The culprit is
-    /// then the first such move after the puzzle's setup.
+    /// If a disabled safety rule would have acted in at most this many moves, the story points out all of them, and
+    /// blames the first. In a puzzle, it prefers the first of them that the reader made.
     pub const SUSPECTS_MAX: usize = 3;
 }
 
@@ -141,7 +142,7 @@ impl Story {
         (story.steps.len() <= STEPS_MAX).then_some(story)
     }
 
-    /// Describes a run of moves, and checks it to find the failing move.
+    /// Describes a run of moves. Replays the run with the store's checks to find the move at which it fails, if any.
     ///
     /// In a puzzle, the first `setup_len` moves are made before the reader takes over, so the story prefers to blame a
     /// later move. For other runs, pass 0.
@@ -151,7 +152,8 @@ impl Story {
         Self::from_checked_moves(play, setup_len, found.map(|found| found.at))
     }
 
-    /// Describes a run of moves for a caller that already knows whether and when the run fails.
+    /// Like `from_moves`, but doesn't check the run. The caller passes the time of the failure as `fails_at`, or `None`
+    /// if the run doesn't fail.
     pub fn from_checked_moves(play: &Play, setup_len: usize, fails_at: Option<Time>) -> Self {
         let config = play.runner().config();
         let naming = Naming::new(play.runner().recording());
@@ -182,7 +184,7 @@ impl Story {
         story
     }
 
-    /// Replaces node IDs such as `NodeId(0)` with the nodes' names in another text about this run.
+    /// Replaces node IDs such as `NodeId(0)` in `text` with the names that the story uses for those nodes.
     pub fn with_names(&self, text: &str) -> String {
         self.naming.apply(text)
     }

@@ -29,11 +29,11 @@ impl StoryStep {
     }
 }
 
-/// The parts of a [`Story`](super::Story) of moves.
+/// The description of a run of moves, from which a [`Story`](super::Story) is built.
 #[derive(Default)]
 pub(super) struct MoveNarration {
     pub(super) steps: Vec<StoryStep>,
-    /// The ways to shorten each of the steps.
+    /// For each of `steps`, the shorter versions of its text that are used to merge steps when the story is printed.
     pub(super) short_forms: Vec<ShortForms>,
     pub(super) culprit: Option<Culprit>,
     /// The full text of the messages that made a server drop log entries or panic.
@@ -51,11 +51,12 @@ struct UnguardedMove {
     line: SourceLine,
     /// The fields of the server's status that the move has set.
     fields: Vec<Field>,
-    /// Whether the server has since lost one of these fields or an unsynced write in a crash.
+    /// Whether a later crash of the server has lost one of `fields`, or an unsynced write.
     is_undone: bool,
 }
 
-/// Replays and describes the moves of a run. The first `setup_len` moves prepare a puzzle.
+/// Replays and describes the moves of a run. In a puzzle, the first `setup_len` moves are made before the reader takes
+/// over.
 pub(super) fn narrate(play: &Play, setup_len: usize, fails_at: Option<Time>, names: &Names) -> MoveNarration {
     let mut narration = MoveNarration::default();
     let mut unguarded = Vec::new();
@@ -89,8 +90,8 @@ pub(super) fn narrate(play: &Play, setup_len: usize, fails_at: Option<Time>, nam
 
     if let Some(failing_step) = failing_step {
         narration.keep_in_full(failing_step);
-        // Without a suspect, the reader has to work backward from the failure. So the move that sent the fatal message
-        // must not disappear in a summary.
+        // If no disabled rule is to blame, the reader has to work backward from the failure. So don't let a summary
+        // hide the move that sent the message on which the run fails.
         if suspects.is_empty()
             && let Some(sending_step) = sending_move(play, failing_step)
         {
@@ -109,7 +110,8 @@ pub(super) fn narrate(play: &Play, setup_len: usize, fails_at: Option<Time>, nam
     narration
 }
 
-/// Blames the first suspect after a puzzle's setup, which is not meant to cause the failure, or else the first suspect.
+/// Picks the move to blame: the first of `suspects` after the `setup_len` moves that prepare a puzzle, since those
+/// aren't meant to cause the failure. If all suspects are in the setup, picks the first.
 fn blame_suspect(suspects: &[&UnguardedMove], setup_len: usize) -> Option<Culprit> {
     let after_setup = suspects.iter().find(|suspect| suspect.step >= setup_len);
     let suspect = after_setup.or(suspects.first())?;
@@ -140,7 +142,8 @@ impl MoveNarration {
         });
     }
 
-    /// Mentions the disabled rule in a suspect's step, and makes sure that the step is printed in full.
+    /// Appends a sentence about the disabled rule to the step in which that rule would have acted, and makes sure that
+    /// the step is printed in full.
     fn point_out(&mut self, suspect: &UnguardedMove, names: &Names) {
         let step = &mut self.steps[suspect.step];
         step.text += &format!(
@@ -159,7 +162,9 @@ impl MoveNarration {
     }
 }
 
-/// Updates `unguarded` after a move. A crash may undo earlier moves, and each mark of a disabled rule adds an entry.
+/// Updates `unguarded`, the list of moves in which a disabled safety rule would have acted, after the move at index
+/// `step`. Adds an entry for each such rule in this move. If the move is a crash, marks the earlier entries whose
+/// effects it loses as undone.
 fn track_unguarded_moves(unguarded: &mut Vec<UnguardedMove>, step: usize, caption: &MoveCaption<'_>) {
     if let MoveInput::Reboot(node) | MoveInput::Input(Input::Crash(node)) = *caption.action {
         let lost_fields = caption.lost_fields(node);
@@ -187,14 +192,15 @@ fn track_unguarded_moves(unguarded: &mut Vec<UnguardedMove>, step: usize, captio
     }
 }
 
-/// Selects the unguarded moves that may have caused the failure, in order.
+/// Out of the moves in which a disabled safety rule would have acted, returns those that may have caused the failure,
+/// in order.
 ///
-/// If a crash has undone any of the moves, the last of those is the only suspect. Otherwise, we consider the rule that
-/// was missed last. If it was missed only a few times, we can't know which time mattered, so we return them all. If it
-/// was missed often, we return only the last time.
+/// If a crash has undone some of these moves, returns only the last undone move. Otherwise, looks at the rule that
+/// would have acted most recently. If that rule comes up in only a few moves, returns them all, because we can't know
+/// which one mattered. If it comes up often, returns only the last.
 fn suspects(unguarded: &[UnguardedMove]) -> Vec<&UnguardedMove> {
-    // If one move has missed two rules, blame the first, which would have stopped the server before it got to the
-    // second. `max_by_key` returns the last of equal elements, hence the `rev`.
+    // If two disabled rules would have acted in one move, blame the first, which would have stopped the server before
+    // it got to the second. `max_by_key` returns the last of equal elements, hence the `rev`.
     let Some(likeliest) = unguarded
         .iter()
         .rev()

@@ -13,7 +13,8 @@ use crate::{Input, Recording};
 #[derive(Clone, Debug)]
 pub(super) struct Naming {
     names: Names,
-    /// The words in the run's keys and values. These are printed without quotes, so a key `n0` looks like a node ID.
+    /// The words in the run's keys and values, which must not be replaced. They are printed without quotes, so a key
+    /// `n0` would otherwise be mistaken for a node ID.
     user_words: BTreeSet<String>,
 }
 

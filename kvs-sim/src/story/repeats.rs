@@ -22,14 +22,15 @@ pub(super) struct Repeatable {
     pub(super) is_idle: bool,
 }
 
-/// A range of events in which every event is idle or occurs at least [`TIMES_MIN`] times.
+/// A range of events in which every event either has no visible effect, or occurs at least [`TIMES_MIN`] times.
 pub(super) struct Repetition {
     pub(super) events: Range<usize>,
     /// The indices of the events, grouped by key. The groups are ordered by their last event.
     pub(super) groups: Vec<Vec<usize>>,
 }
 
-/// Returns all maximal repetitions, in no particular order. `None` stands for an event that is too important to count.
+/// Returns the longest stretches of `events` in which the same few things keep happening, in no particular order. A
+/// `None` in `events` is too important to be merged with others, so no stretch includes it.
 pub(super) fn find_repetitions(events: &[Option<Repeatable>]) -> Vec<Repetition> {
     let mut repetitions = Vec::new();
     let whole_run = 0..events.len();

@@ -44,7 +44,8 @@ impl Report {
         let story = Story::from_checked_moves(&play, 0, Some(counterexample.at));
         let mut report = Self::new(counterexample, outline, Some(story));
 
-        // Fixes are tested on the timed run, because another store sends messages that these moves would never deliver.
+        // Look for a fix with the original timed run, not with the moves. A fixed store may send other messages, which
+        // these moves would never deliver.
         if let Some(explanation) = shrunk.explanation() {
             report.conclusion.extend(explanation.advice());
             report.fix = explanation.fix;

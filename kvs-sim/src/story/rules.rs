@@ -13,9 +13,9 @@ use kvs_process::store::Names;
 use super::facts::{FactKind, StoryFact};
 use crate::world::Moment;
 
-/// How many of a rule's earliest relevant steps are mentioned.
+/// If a disabled rule would have acted in many equally relevant steps, the story mentions this many of the earliest.
 const FIRST_STEPS: usize = 1;
-/// How many of a rule's latest relevant steps are mentioned.
+/// If a disabled rule would have acted in many equally relevant steps, the story mentions this many of the latest.
 const LAST_STEPS: usize = 2;
 
 /// A step in which a disabled rule would have acted.
@@ -34,7 +34,8 @@ pub(super) struct UnguardedStep {
     pub(super) is_undone: bool,
 }
 
-/// How likely an unguarded step is to have caused the failure, in ascending order.
+/// For a step in which a disabled rule would have acted, how likely it is to have caused the failure. Later variants
+/// are more likely.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Relevance {
     NoVisibleEffect,
@@ -43,7 +44,8 @@ enum Relevance {
     Undone,
 }
 
-/// The unguarded steps of a run, with the information that is needed to rank them.
+/// Collects the steps in which a disabled safety rule would have acted, so that the story can mention the most relevant
+/// ones.
 #[derive(Default)]
 pub(super) struct MissedRules {
     steps: Vec<UnguardedStep>,
@@ -70,7 +72,8 @@ impl MissedRules {
         }
     }
 
-    /// Inserts facts about the most relevant steps of each rule, keeping `facts` in chronological order.
+    /// For each disabled rule, inserts facts about the most relevant steps in which it would have acted. Keeps `facts`
+    /// in chronological order.
     pub(super) fn insert_facts(&self, facts: &mut Vec<StoryFact>, names: &Names) {
         let rule_names: SortedSet<_> = self.steps.iter().map(|step| step.rule_name).collect();
         for rule_name in &rule_names {

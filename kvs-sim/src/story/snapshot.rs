@@ -22,7 +22,8 @@ pub(super) struct ServerSnapshot {
     log: Option<Vec<LogEntry>>,
     /// The index of the log entry that the server will execute next.
     pub(super) next_to_apply: u64,
-    /// One line per key or field. Empty if the server has a log, because the story then follows the log instead.
+    /// The server's data, with one line per key or field. Empty if the server has a log, because the story then
+    /// describes the log instead.
     pub(super) data: Vec<String>,
     /// Whether `data` holds the `Debug` fields of the server's process rather than keys and values.
     pub(super) has_debug_fields: bool,
@@ -82,7 +83,8 @@ impl ServerSnapshot {
             if let Some(last) = log.iter().rfind(|entry| entry.state >= EntryState::Chosen) {
                 parts.push(format!("committed up to {}", last.index));
             } else if self.next_to_apply > 1 && self.term.is_some_and(Term::identifies_entries) {
-                // All committed entries have been compacted away, so the last executed index stands in for them.
+                // The committed entries have all been compacted out of the log, so report the last executed index
+                // instead.
                 parts.push(format!("committed up to {}", self.next_to_apply - 1));
             }
         }

@@ -15,7 +15,8 @@ use crate::words::list;
 
 /// An event starts a new step if it would make the current step's text longer than this many bytes.
 const STEP_LENGTH_MAX: usize = 105;
-/// A longer pause between two facts starts a new step. Steps only show their start time, which would hide the pause.
+/// If two facts are further apart than this, the second starts a new step. A step only shows its start time, so a pause
+/// inside it would be invisible.
 const PAUSE_MAX: Span = Span::from_secs(2);
 
 /// Groups facts, which must be in chronological order, into steps.
@@ -85,7 +86,8 @@ fn may_share_step(previous: &StoryFact, next: &StoryFact) -> bool {
 
 /// Merges two consecutive steps. Returns `None` if they have to stay separate.
 fn merge(first: &StoryStep, second: &StoryStep, names: &Names) -> Option<StoryStep> {
-    // Pictures show the end of a step, so a step must end at the moment when a disabled rule would have acted.
+    // Don't extend a step in which a disabled rule would have acted. Pictures show the state at the end of a step, and
+    // should show that very moment.
     if first.missed_rule_line.is_some() {
         return None;
     }
@@ -100,8 +102,8 @@ fn merge(first: &StoryStep, second: &StoryStep, names: &Names) -> Option<StorySt
     })
 }
 
-/// Appends the sentences in `more` to `text`. Where two simple sentences about the same node meet, they become one:
-/// `S1 commits entry 1, and answers …`.
+/// Appends the sentences in `more` to `text`. If the last sentence of `text` and the first of `more` are both simple
+/// and about the same node, they are joined: `S1 commits entry 1, and answers …`.
 fn join_sentences(text: &str, more: &str, names: &Names) -> String {
     let Some(unfinished) = text.strip_suffix('.') else {
         return more.into();

@@ -65,8 +65,9 @@ impl World {
         self.start_disk_work(node);
     }
 
-    /// Starts a sync if something waits for the disk, and otherwise a write-back. Does nothing if all writes are
-    /// durable, or while a sync is running, whose completion leads here again.
+    /// Starts to make the node's writes durable: with a sync if a message or timer is waiting for them, and otherwise
+    /// with a background write-back. Does nothing if all writes are durable, or if a sync is already running. This
+    /// method is called again when that sync completes.
     fn start_disk_work(&mut self, node: NodeId) {
         let slot = &mut self.nodes[node.index()];
         let last_write = slot.disk.last_write();

@@ -24,8 +24,8 @@ impl NodeSlot {
 
     /// Whether the node drops this message if its work queue is full. Only the requests of clients are dropped.
     ///
-    /// A request that moves keys between servers is exempt. It arrives right behind the other messages of that move,
-    /// so if those fill the queue, the request would be dropped again on every retry.
+    /// A request that moves keys between servers is never dropped. It arrives right behind the other messages of that
+    /// transfer, so if those filled the queue, every retry would be dropped as well.
     fn may_drop_when_full(&self, message: &Message) -> bool {
         let moves_keys = message
             .as_request()
@@ -66,7 +66,7 @@ impl World {
         let slot = &self.nodes[envelope.to.index()];
         let queue = &slot.work_queue;
         let is_droppable = slot.may_drop_when_full(&envelope.message);
-        // The event in progress does not count toward the limit.
+        // The event that the node is working on doesn't count toward the queue's size limit.
         let waiting = queue.len().saturating_sub(1);
 
         if queue.is_empty() && slot.service_time(&envelope.message, &self.load) == Span::ZERO {

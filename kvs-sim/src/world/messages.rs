@@ -209,10 +209,10 @@ impl World {
     }
 
     /// Holds a message on its link until it is released, delivered or dropped by hand. On a FIFO link, later messages
-    /// wait behind it. Returns false unless the message is traveling or blocked.
+    /// wait behind it. Returns false if the message is not on a link, or if the user is already holding it.
     pub fn hold_message(&mut self, id: Sequence) -> bool {
-        // A message that is blocked behind another one is already in `held`. Once it no longer counts as blocked, it
-        // stays there instead of continuing when its turn comes.
+        // A message that is waiting behind another one on a FIFO link is already in `held`. Removing it from `blocked`
+        // is enough to keep it there when its turn comes.
         let was_blocked = self.blocked.remove(&id);
         if was_blocked {
             return true;

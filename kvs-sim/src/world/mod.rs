@@ -128,7 +128,8 @@ enum PendingEvent {
         incarnation: u32,
         write: WriteNumber,
     },
-    /// The node finishes the first event in its work queue. Also ignored if the node has crashed since.
+    /// The node finishes the first event in its work queue. Ignored if the node has crashed since the work began, which
+    /// changes its `incarnation`.
     WorkDone {
         node: NodeId,
         incarnation: u32,
@@ -162,7 +163,7 @@ pub struct World {
     actions_triggered: u64,
     /// The safety rules that have taken effect on any node so far, each listed once.
     applied_rules: Arc<Vec<Mark>>,
-    /// How many events were queued again after a pause or a hold.
+    /// How many events were queued a second time, because a paused node resumed or a held message was released.
     events_resumed: usize,
     queue: EventQueue<PendingEvent>,
     network: NetworkState,
@@ -170,10 +171,10 @@ pub struct World {
     /// The initial state of each node's process, for its first boot and for restarts after a crash.
     initial_nodes: Arc<[Node]>,
     disk_options: DiskOptions,
-    /// Decides what a crash does to unsynced writes.
+    /// The random stream that decides what a crash does to unsynced writes.
     disk_random: Stream,
     load: LoadOptions,
-    /// Messages that are on a link, but have no arrival time.
+    /// Messages that are stopped on their link, either by the user or behind an earlier message on a FIFO link.
     held: Vec<(Sequence, Envelope)>,
     /// The messages in `held` that only wait for an earlier message on their FIFO link, and not for the user.
     blocked: SortedSet<Sequence>,
@@ -278,7 +279,8 @@ impl World {
         self.actions_triggered
     }
 
-    /// Returns the marks of the [safety rules](kvs_process::process::Context::rule) that have applied on any node.
+    /// Returns the [safety rules](kvs_process::process::Context::rule) that have taken effect on any node so far, each
+    /// identified by its `Mark`.
     pub fn applied_rules(&self) -> &[Mark] {
         &self.applied_rules
     }
@@ -339,7 +341,7 @@ impl World {
         self.network.is_cut((from, to))
     }
 
-    /// Returns all cut links, each in one direction.
+    /// Returns a `(from, to)` pair for each direction in which a link is cut.
     pub fn cuts(&self) -> impl Iterator<Item = (NodeId, NodeId)> {
         self.network.cut.iter().copied()
     }

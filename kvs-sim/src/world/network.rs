@@ -1,7 +1,8 @@
 //! The links between nodes: latency, loss, duplication and partitions.
 //!
-//! The network draws what happens to each message, but doesn't store the messages themselves. For FIFO links it tracks
-//! the order of their IDs, because arrival times can't keep that order once a message is held or duplicated by hand.
+//! The network randomly decides each message's latency, loss and duplication, but doesn't store the messages
+//! themselves. For FIFO links, it tracks the order of their IDs, because arrival times alone can't preserve that order
+//! once a message is held or duplicated by hand.
 
 use alloc::collections::VecDeque;
 

@@ -24,7 +24,8 @@ pub(super) struct ActiveTimer {
 }
 
 impl ActiveTimer {
-    /// Whether the event `id` for `timer` belongs to this timer, and was not made obsolete by a reset.
+    /// Whether the queued event with the number `id`, which fires `timer`, is the one that this timer is waiting for.
+    /// It isn't if the timer has been reset since the event was queued.
     pub(super) fn is_fired_by(&self, id: Sequence, timer: &Timer) -> bool {
         self.timer == *timer && self.ticket.sequence == id
     }
@@ -46,8 +47,8 @@ pub(super) struct ParkedMessage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DiskWork {
     Idle,
-    /// Flushing, in the background, writes that nothing waits for. The ticket refers to the event that completes this
-    /// write-back, so that a sync can cancel it and take over.
+    /// The disk is flushing writes in the background, and no message or timer is waiting for them. The ticket refers to
+    /// the event that completes this write-back, so that a sync can cancel it and take over.
     WritingBack(Ticket),
     /// Flushing writes that a message or timer waits for.
     Syncing,

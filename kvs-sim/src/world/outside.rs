@@ -150,8 +150,8 @@ impl World {
         Arc::make_mut(&mut self.nodes[node.index()].disk).damage(how, byte)
     }
 
-    /// Pauses a node, like a long garbage collection. Its events are queued. Returns false if it is down or already
-    /// paused.
+    /// Pauses a node, as a long garbage collection would. Its events wait until it resumes. Returns false if the node
+    /// is down or already paused.
     pub fn pause(&mut self, node: NodeId) -> bool {
         let slot = &mut self.nodes[node.index()];
         if !slot.is_up || slot.is_paused {

@@ -26,7 +26,8 @@ pub(super) struct QueueEntry<T> {
     pub(super) event: T,
 }
 
-/// Refers to an entry of the slab. The order of the fields determines the order of the events.
+/// A heap element, which points to an event in `EventQueue::slots`. The field order matters: events are sorted by time
+/// first, and then by sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct HeapKey {
     at: Time,
@@ -36,8 +37,8 @@ struct HeapKey {
 
 #[derive(Clone, Debug)]
 pub(super) struct EventQueue<T> {
-    /// Canceling an event only empties its slot. Its key stays in the heap until it reaches the top, where
-    /// `skip_canceled` discards it.
+    /// The keys of the queued events, with the earliest on top. Canceling an event only empties its entry in `slots`.
+    /// Its key stays here until it reaches the top, where `skip_canceled` discards it.
     heap: BinaryHeap<Reverse<HeapKey>>,
     slots: Vec<Option<QueueEntry<T>>>,
     free_slots: Vec<u32>,

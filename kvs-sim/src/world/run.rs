@@ -134,7 +134,8 @@ impl World {
         };
 
         let context = Some((node, event.clone()));
-        // The guard takes an `FnMut`, which can only move the arguments by taking them out of an `Option`.
+        // `guard.catch` takes an `FnMut`, which can't move out of its captures. So put `event` and `host` in an
+        // `Option` that the closure can `take`.
         let mut arguments = Some((event, host));
         let mut step = || {
             if let Some((event, host)) = arguments.take() {
@@ -151,8 +152,8 @@ impl World {
     /// Carries out the effects of a node's step. Returns true if one of them has to wait for the disk.
     fn apply_effects(&mut self, node: NodeId, observer: &mut dyn Observer) -> bool {
         let mut effects = mem::take(&mut self.effects);
-        // Observers attach a source line to the last event they saw. The line that changed the data belongs to the
-        // event that caused this step, so report it before the other effects add events.
+        // Report the source line that changed the node's data before anything else. Observers attach a line to the last
+        // event they saw, which must still be the event that caused this step.
         if let Some(Effect::Changed(line)) = effects.iter().find(|effect| matches!(effect, Effect::Changed(_))) {
             observer.on_source_line(*line);
         }

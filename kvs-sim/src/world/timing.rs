@@ -28,13 +28,13 @@ impl DrawSite {
         Self { from, to }
     }
 
-    /// Returns the site of a node's own choices, which is the same as that of its link to itself.
+    /// Returns the `DrawSite` for a node's own random choices. It is represented as the node's link to itself.
     pub(super) fn node(node: NodeId) -> Self {
         Self::link(node, node)
     }
 }
 
-/// The state of a random stream just before a site's first draw at some instant.
+/// The state of a random stream just before a link or node (`site`) first draws from it at the time `at`.
 #[derive(Clone, Debug)]
 struct StreamSnapshot {
     at: Time,
@@ -60,7 +60,7 @@ impl Timing {
     }
 }
 
-/// Follows the timing of another run while recording the timing of the current run.
+/// Makes a run draw the same random numbers as another run (`followed`), while recording the current run's own draws.
 #[derive(Clone)]
 pub(super) struct TimingReplay {
     followed: Arc<Timing>,
@@ -68,10 +68,11 @@ pub(super) struct TimingReplay {
 }
 
 impl TimingReplay {
-    /// Resets `stream` to the state that it had at this instant and site in the followed run, if that is known. Then
-    /// records its state for the timing of the current run.
+    /// Must be called before `site` draws from `stream`. If the run that is being repeated also drew at this site and
+    /// time, resets `stream` to the state that it had there. Then records the stream's state for the current run.
     pub(super) fn before_draws(&mut self, now: Time, site: DrawSite, stream: &mut Stream) {
-        // A site resets the stream only once per instant. Otherwise it would draw the same numbers again.
+        // Reset the stream only before a site's first draw at each instant. Otherwise, its later draws would repeat the
+        // same numbers.
         if self.recorded.snapshots.len() >= SNAPSHOTS_MAX || self.recorded.get(now, site).is_some() {
             return;
         }
@@ -88,7 +89,8 @@ impl TimingReplay {
 }
 
 impl World {
-    /// Starts to repeat the draws of `followed`, and to record this world's draws. Pass an empty timing to only record.
+    /// From now on, repeats the random draws that `followed` has recorded from another run, and records this world's
+    /// own draws. Pass an empty `Timing` to only record.
     pub(crate) fn follow_timing(&mut self, followed: Arc<Timing>) {
         self.timing = Some(TimingReplay {
             followed,
@@ -96,7 +98,7 @@ impl World {
         });
     }
 
-    /// Returns the timing that was recorded, and stops following and recording.
+    /// Returns the random draws recorded since `follow_timing`, and stops repeating and recording draws.
     pub(crate) fn take_timing(&mut self) -> Arc<Timing> {
         self.timing
             .take()

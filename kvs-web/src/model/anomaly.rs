@@ -42,14 +42,16 @@ pub struct AnomalyExplanation {
     pub highlight: Option<AnomalyHighlight>,
     /// A label for each highlighted message, in order.
     pub hop_labels: Vec<HopLabel>,
-    /// Whether the run is too long for the main thread to replay. The panel then reserves room for the worker's text.
+    /// Whether the run is too long for the main thread to replay. If so, the explanation panel reserves room for the
+    /// text that a web worker will deliver later.
     pub is_long: bool,
     /// Whether a worker still has to complete this explanation.
     pub is_partial: bool,
 }
 
 impl AnomalyExplanation {
-    /// Says what is wrong in a player's run, in as much detail as a few milliseconds allow.
+    /// Returns a quick explanation that only says what is wrong, without steps or a fix. It takes a few milliseconds at
+    /// most, so it can run on the main thread.
     pub fn preliminary(player: &Player, anomaly: &Anomaly) -> Self {
         let outline = if is_short(player) {
             Explanation::outline(player.recording(), anomaly)
@@ -179,7 +181,7 @@ pub struct RunWithFix {
     pub advice: String,
     /// Says how this run ends.
     pub outcome: String,
-    /// The run, as a link to the instant that corresponds to the anomaly.
+    /// A link that opens the fixed run at the instant that corresponds to the anomaly in the original run.
     pub run: String,
     /// The instant that the link opens.
     pub at: Time,

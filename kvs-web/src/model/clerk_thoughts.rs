@@ -15,10 +15,10 @@ use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Version};
 use kvs_process::process::Mark;
 use kvs_sim::{Operation, TraceEntry, TraceEvent};
 
-/// Explains what the client currently knows about an operation. Returns `None` if there is nothing to explain, or if
-/// the store's clients have no clerk.
+/// Explains in the first person what a client currently knows about an operation. Returns `None` if there is nothing to
+/// explain, or if this is not the store with conditional puts.
 pub fn thoughts(player: &Player, operation: &Operation) -> Option<String> {
-    // Only the store with conditional puts has clerks.
+    // Only the clients of the store with conditional puts record the reasons for their decisions.
     player.config().protocol.downcast_ref::<ConditionalPuts>()?;
     let outcome = operation
         .ended
@@ -39,12 +39,13 @@ pub fn thoughts(player: &Player, operation: &Operation) -> Option<String> {
         .or_else(|| explain_outcome(op, outcome, attempts))
 }
 
-/// How often a clerk has tried a request.
+/// How often a clerk (the client library) has tried to send a request.
 #[derive(Clone, Copy)]
 struct Attempts {
     /// The first attempt and all retries.
     tried: usize,
-    /// The attempts that reached the network. The clerk dropped the others itself, so it knows they had no effect.
+    /// The number of attempts that reached the network. The client dropped the others itself, so it knows that they had
+    /// no effect.
     sent: usize,
 }
 
@@ -112,8 +113,8 @@ fn explain_waiting(op: &KVSOperation, Attempts { tried, sent }: Attempts) -> Opt
     })
 }
 
-/// Explains a mark that says why the clerk ended an operation, or went on to overwrite the key. Returns `None` for any
-/// other mark.
+/// Turns a mark (a note that the client left in the trace) into a sentence about why the client ended the operation, or
+/// went on to overwrite the key. Returns `None` for marks about anything else.
 fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
     let cause = match op {
         KVSOperation::PutIf(_, _, Version::ABSENT) => String::from("the key exists now"),
@@ -161,7 +162,8 @@ fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
     })
 }
 
-/// Explains an outcome that no mark accounts for. An ordinary reply needs no explanation.
+/// Explains an operation's outcome when the client has left no note about it in the trace. Returns `None` for an
+/// ordinary reply, which needs no explanation.
 fn explain_outcome(op: &KVSOperation, outcome: &Outcome, Attempts { tried, sent }: Attempts) -> Option<String> {
     Some(match outcome {
         Outcome::Maybe | Outcome::MaybeClosed => format!(

@@ -17,9 +17,9 @@ use kvs_sim::{Replay, Trace, TraceEntry, TraceEvent, describe};
 
 use super::guide::GuidedPlayer;
 
-/// How many of the latest trace entries are searched for a notable line.
+/// How many of the latest trace entries are searched for a source line that is worth showing.
 const LOOKBACK_ENTRIES: usize = 6_000;
-/// How many steps of a new run are simulated to find its first notable line.
+/// How many steps of a new run are simulated ahead to find the first source line that is worth showing.
 const LOOKAHEAD_STEPS: u64 = 300;
 
 /// A line of code, and what it has done.
@@ -85,11 +85,12 @@ pub fn sending_line(player: &Player, id: Sequence) -> Option<ExecutedLine> {
     })
 }
 
-/// Returns the line to show at the current instant: usually the last notable line, or else the first one to come.
+/// Returns the source line to show at the current instant. This is usually the last line that did something notable, as
+/// opposed to routine work such as heartbeats. At the start of a run, it is the first such line that will run.
 pub fn latest(run: &GuidedPlayer) -> Option<ExecutedLine> {
     let player = &run.player;
 
-    // A user who steps through a paused run sees the line of every step, notable or not.
+    // While the user steps through a paused run, show the source line of every step, even of routine ones.
     let is_stepping = !player.is_playing() && run.playthrough.is_none() && !run.shows_code;
     if is_stepping && let Some(line) = last_step_line(player) {
         return Some(line);
@@ -110,7 +111,7 @@ pub fn latest(run: &GuidedPlayer) -> Option<ExecutedLine> {
         .or_else(|| recent.iter().rev().find_map(|entry| ExecutedLine::new(entry, player)))
 }
 
-/// Returns the first line of the last step, if that step happened at the current instant.
+/// Returns the first source line recorded for the latest step, if that step happened at the current instant.
 fn last_step_line(player: &Player) -> Option<ExecutedLine> {
     player
         .last_step_entries()
@@ -137,7 +138,8 @@ fn arriving_reply_line(trace: &[TraceEntry], player: &Player) -> Option<Executed
     ExecutedLine::new(reply, player)
 }
 
-/// Simulates a run that has just begun up to its first notable line, so that there is code to read from the start.
+/// Simulates ahead in a run that has just begun, and returns the first source line that will be worth showing. This
+/// gives the reader code to look at from the start.
 fn first_notable_line(run: &GuidedPlayer) -> Option<ExecutedLine> {
     if run.player.progress() > LOOKAHEAD_STEPS {
         return None;
@@ -164,7 +166,8 @@ fn steps(trace: &[TraceEntry]) -> impl DoubleEndedIterator<Item = &[TraceEntry]>
     trace.chunk_by(|_, next| matches!(next.event, Sent { .. } | Lost { .. } | Marked { .. } | ToOutside { .. }))
 }
 
-/// Returns the first notable line of a step, ignoring the nodes and messages that the pictures hide.
+/// Returns the source line to show for `step`: one at which a server left a mark, changed its data, or sent a message
+/// that isn't routine. Ignores hidden nodes and messages.
 fn notable_line(step: &[TraceEntry], run: &GuidedPlayer) -> Option<ExecutedLine> {
     let is_hidden = |name: &str| run.hidden().iter().any(|hidden| hidden == name);
     let is_shown = |node: NodeId| run.player.config().is_server(node) && !is_hidden(run.player.names().name(node));

@@ -1,8 +1,8 @@
 //! Parses the attributes of a `<kvs-zoo>` element, or the same options from JavaScript, into the [`Start`] of a run.
 //!
-//! The run comes from the first of these attributes that is given: `run` (a shared link), `preset` (a store with its
-//! prepared opening), `schedule` (a scene), or `store` (a new cluster). `options` and `seed` modify the last two. The
-//! remaining attributes say how the run is presented.
+//! The run comes from one of four attributes, in this order of precedence: `run` (a shared link), `preset` (a store
+//! with its prepared opening), `schedule` (a scene), or `store` (a new cluster). With `schedule` or `store`, the
+//! attributes `options` and `seed` can modify the run. All other attributes say how the run is presented.
 
 use kvs_draw::command::Speed;
 use kvs_lesson::author::{self, Mistake, ReadFile};
@@ -23,7 +23,7 @@ pub const ATTRIBUTES: [&str; 11] = [
     "preset", "store", "options", "seed", "schedule", "run", "at", "speed", "autoplay", "figure", "code",
 ];
 
-/// The most characters of an invalid value that an error message quotes.
+/// An error message quotes at most this many characters of an invalid value.
 const QUOTED_CHARS_MAX: usize = 40;
 
 /// Why the attributes are invalid.
@@ -51,7 +51,8 @@ pub enum EmbedError {
         /// The attribute's store.
         in_attribute: String,
     },
-    /// `preset` is combined with the named attribute, although a preset has its own store, options, seed and schedule.
+    /// The given attribute can't be combined with `preset`, because a preset brings its own store, options, seed and
+    /// schedule.
     #[error("`preset` opens a store with its own story, so it can't have `{0}`: remove one of them")]
     WithPreset(&'static str),
     /// An attribute has an invalid value.
@@ -76,7 +77,7 @@ pub enum EmbedError {
     /// One of the author's files has a mistake, or the scene fails the checks of [`author::check_on_open`].
     #[error(transparent)]
     Author(#[from] Mistake),
-    /// The file of the `store` attribute can't be read, for this reason.
+    /// The file that the `store` attribute names can't be read. The string says why.
     #[error("{0}")]
     File(String),
     /// A statement or expectation of the schedule failed.
@@ -102,8 +103,8 @@ impl EmbedError {
     }
 }
 
-/// Formats an error in the `run` attribute. The usual message goes on to announce a new run in place of the broken
-/// link. That sentence is cut off here, because an embedded element doesn't fall back to a new run.
+/// Formats the error for an invalid link in the `run` attribute. Cuts off the part of the message that says "Here is a
+/// new run", because an embedded element doesn't fall back to a new run.
 fn describe_link_error(error: &ShareError) -> String {
     let message = error.to_string();
     message
@@ -142,7 +143,7 @@ impl Start {
     }
 }
 
-/// The given values, in the order of [`ATTRIBUTES`].
+/// The value of each attribute, in the order of [`ATTRIBUTES`]. `None` for an attribute that wasn't given.
 #[derive(Debug, Default)]
 struct AttributeValues<'a>([Option<&'a str>; ATTRIBUTES.len()]);
 
@@ -294,7 +295,8 @@ fn check_same_store(name: &str, config: &ClusterConfig, library: &Library) -> Re
     })
 }
 
-/// Turns a schedule's error into [`EmbedError::Unsuitable`] if the schedule works without `options` and `seed`.
+/// Checks whether the `options` or `seed` attribute caused `error`, by running the schedule again without them. Returns
+/// [`EmbedError::Unsuitable`] if it then succeeds, and `error` otherwise.
 fn blame_attributes(error: EmbedError, text: &str, attributes: &AttributeValues<'_>, library: &Library) -> EmbedError {
     let problem = match &error {
         EmbedError::Parse(problem) => problem.to_string(),

@@ -25,11 +25,11 @@ pub struct Tree {
 /// How a field or element differs from the state before the last step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FieldChange {
-    /// It is unchanged.
+    /// The value is unchanged.
     Same,
-    /// It has another value.
+    /// The value has changed.
     Changed,
-    /// It is new.
+    /// The field or element didn't exist before.
     Added,
 }
 
@@ -125,7 +125,7 @@ fn convert_fields(label: String, name: String, fields: &Fields, names: &Names) -
     }
 }
 
-/// Converts values without names. Their labels are numbers, from 1.
+/// Converts the elements of a list or tuple to trees, labeled 1, 2, 3 and so on.
 fn convert_items(items: &[SerdeValue], names: &Names) -> Vec<Tree> {
     items
         .iter()

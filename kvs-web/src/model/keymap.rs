@@ -41,7 +41,7 @@ pub enum KeyAction {
 pub struct Binding {
     /// The keys, as shown in the help.
     pub keys: &'static str,
-    /// Their action, as shown in the help.
+    /// What the keys do, as shown in the help.
     pub description: &'static str,
     /// The action for each value of `KeyboardEvent.key`. Empty if the keys are handled elsewhere.
     actions: &'static [(&'static str, KeyAction)],

@@ -1,7 +1,7 @@
 //! A reader's report of a problem with a scene.
 //!
-//! A report is only a link to an address that the site's owner has chosen, such as an issue form or an email. The
-//! reader sees all of it, and sends it from there.
+//! Nothing is sent automatically. The report only prefills an issue form or an email, at an address that the site's
+//! owner has chosen. The reader sees the whole text, and sends it from there.
 
 use kvs_lesson::playthrough::{Playthrough, RunDiagram};
 use kvs_lesson::share;
@@ -39,7 +39,8 @@ impl ProblemReport {
     }
 }
 
-/// Returns a link to the run, or its schedule if no playground could open that link.
+/// Returns the part of the report that reproduces the run: a link to the playground if possible, and otherwise the run
+/// written as a schedule.
 fn describe_run(run: &GuidedPlayer, playthrough: &Playthrough, playground: &str) -> String {
     // In a puzzle, the reader's moves are recorded by the diagram, while the player keeps the author's run.
     let puzzle_runner = playthrough

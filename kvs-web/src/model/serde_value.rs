@@ -2,7 +2,7 @@
 //!
 //! The compiler generates code for each type that is serialized, and a server's state has hundreds of types. To keep
 //! that code small, all intermediate values live in one shared [`Stack`], and every method returns only `()` or a
-//! reference. That leaves the generated code nothing to move or to drop.
+//! reference. That way, the generated code never has to move or drop a value.
 
 use std::fmt::Display;
 
@@ -59,7 +59,8 @@ pub(crate) fn serialize(value: &impl Serialize) -> Option<SerdeValue> {
     stack.values.pop()
 }
 
-/// The serializer. Each value pushes itself, and a compound value then replaces its parts on the stack.
+/// A serializer that builds values on a stack. A primitive is simply pushed. For a list, map or struct, the elements
+/// are pushed first, and then replaced by one value that contains them.
 #[derive(Default)]
 struct Stack {
     /// Finished values that have not been moved into their parent yet.
@@ -113,7 +114,7 @@ impl Stack {
         }
     }
 
-    /// Replaces the parts of the innermost compound value with the finished value.
+    /// Ends the innermost compound value: pops its elements or fields, and pushes one value that contains them.
     fn finish(&mut self) -> Result<(), Unserializable> {
         let Some(Compound {
             first_part,
@@ -160,7 +161,7 @@ impl Error for Unserializable {
     }
 }
 
-/// The kind of value that is built from its parts when all of them are on the stack.
+/// Which kind of `SerdeValue` a `Compound` becomes when it is finished.
 #[derive(Clone, Copy)]
 enum CompoundKind {
     List,
@@ -296,7 +297,7 @@ impl Serializer for &mut Stack {
     }
 }
 
-/// Implements the traits for values whose parts have no names.
+/// Implements serde's traits for sequences and tuples, whose elements have no names.
 macro_rules! parts {
     ($($kind:ident::$method:ident)*) => {
         $(impl $kind for &mut Stack {
@@ -316,7 +317,7 @@ macro_rules! parts {
 parts!(SerializeSeq::serialize_element SerializeTuple::serialize_element);
 parts!(SerializeTupleStruct::serialize_field SerializeTupleVariant::serialize_field);
 
-/// Implements the traits for values whose parts have names.
+/// Implements serde's traits for structs and struct variants, whose fields have names.
 macro_rules! named_parts {
     ($($kind:ident)*) => {
         $(impl $kind for &mut Stack {

@@ -1,6 +1,6 @@
 //! The HTML that an author pastes into a page.
 //!
-//! The files of the playground are expected in the folder `kvs` beside that page, as the reference recommends.
+//! The snippets assume that the playground's files are in a folder named `kvs` next to the author's page.
 
 const SCRIPT: &str = r#"<script type="module" src="kvs/kvs-zoo.js"></script>"#;
 
@@ -12,8 +12,8 @@ pub fn scene(schedule: &str) -> String {
     format!("{SCRIPT}\n<div><kvs-zoo schedule='\n{schedule}\n'>Write a caption here.</kvs-zoo></div>")
 }
 
-/// Returns an element with the menus for composing a store. It opens with `run`, a URL fragment, if that is given, and
-/// otherwise with the opening of `store`.
+/// Returns the HTML for a `<kvs-zoo>` element that has the menus for composing a store. If `run` (a URL fragment) is
+/// given, the element shows that run. Otherwise it plays the opening of `store`.
 pub fn zoo(store: &str, run: Option<&str>) -> String {
     let run = run
         .map(|run| format!(" run=\"{}\"", escape_attribute(run)))

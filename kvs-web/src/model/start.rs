@@ -25,10 +25,10 @@ pub struct Start {
     pub recording: Recording,
     /// The instant shown first.
     pub at: Time,
-    /// Several events and inputs can happen at the instant `at`. To open between two of them, the run executes all of
-    /// them, and then steps back this many times.
+    /// How many steps to go back after executing everything that happens at the instant `at`. This lets a run open
+    /// between two events of the same instant.
     pub steps_back: u32,
-    /// The scene to play, if any. `recording` is then the scene's first part, as its author wrote it.
+    /// The scene to play, if any. In that case, `recording` is the first run of the scene, as its author wrote it.
     pub scene: Option<Rc<Scene>>,
     /// The playback speed.
     pub speed: Speed,
@@ -42,7 +42,7 @@ pub struct Start {
     pub shows_code: bool,
     /// Whether to open the panels for the options and the search for a counterexample.
     pub opens_search: bool,
-    /// Whether an element also shows the menus for choosing and composing a store.
+    /// Whether an embedded `<kvs-zoo>` element shows the menus for choosing and composing a store.
     pub is_zoo: bool,
 }
 

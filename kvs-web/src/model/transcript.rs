@@ -9,7 +9,7 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::{TraceEntry, TraceEvent, describe};
 
-/// Selects the entries shown.
+/// Selects which trace entries the log shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Filter {
     /// The [key events](TraceEntry::is_key_event).

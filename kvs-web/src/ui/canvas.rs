@@ -13,12 +13,13 @@ pub(crate) struct DomCanvas {
     /// The element. Any render may remove, hide or replace it.
     pub(crate) node: NodeRef,
     painter: Option<Painter>,
-    /// The picture that is drawn, but not shown yet.
+    /// The picture that `prepare` has drawn, and that `show` will put into the document.
     next: Option<Element>,
 }
 
 impl DomCanvas {
-    /// Paints what `draw` returns for the element's width and height, in pixels. A hidden element is skipped.
+    /// Calls `draw` with the element's width and height in pixels, and shows the resulting picture. Does nothing if the
+    /// element is hidden.
     pub(crate) fn paint(&mut self, draw: impl FnOnce(f64, f64) -> Element) -> Result<(), JsValue> {
         self.prepare(draw);
         self.show()

@@ -21,9 +21,10 @@ extern "C" {
 }
 
 thread_local! {
-    /// How often loading the script of an element has failed.
+    /// How many times the script of a `LazyElement` has failed to load.
     static FAILURES: Cell<u32> = const { Cell::new(0) };
-    /// The cached attacks. Empty until a download has succeeded.
+    /// The schedules from `attacks.txt`, which a reader's store is tested against. Empty until the download has
+    /// succeeded.
     static ATTACKS: RefCell<Rc<[String]>> = RefCell::default();
 }
 
@@ -44,8 +45,9 @@ pub(crate) const CODE: LazyElement = LazyElement("code");
 /// The code editor.
 pub(crate) const EDITOR: LazyElement = LazyElement("editor");
 
-/// Returns the URL of a part of this program. For example, the part `worker.js` of `NAME.js` is `NAME_worker.js`.
-/// `NAME` contains a checksum of all parts, so a program never loads a part of another release.
+/// Returns the URL of a file that ships with this program. For example, if the program is `NAME.js`, then `worker.js`
+/// is at `NAME_worker.js`. `NAME` contains a checksum of all these files, so a program never loads a file from another
+/// release.
 pub(super) fn url_of(part: &str) -> String {
     PROGRAM.with(|program| format!("{}_{part}", program.trim_end_matches(".js")))
 }

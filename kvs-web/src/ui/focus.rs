@@ -1,8 +1,8 @@
 //! Manages the keyboard focus.
 //!
 //! When the focused element is removed or disabled, browsers send the user back to the top of the page. A
-//! [`FocusKeeper`] prevents that: whenever the focus moves, it records a *trail* of nearby elements, and it falls back
-//! on them when the focused element goes away. The public functions move the focus on purpose.
+//! [`FocusKeeper`] prevents that: whenever the focus moves, the keeper records a *trail* of nearby elements to fall
+//! back on if the focused element goes away. This module also has helpers for moving the focus explicitly.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -78,8 +78,9 @@ fn observe_changes(root: &Element, on_change: &Closure<dyn Fn()>) -> Option<Muta
     Some(observer)
 }
 
-/// Returns the trail of a newly focused element: the element itself, and then the panels around it. Inside an overlay,
-/// the trail leads out to the overlay, and continues with the trail of the control that opened it.
+/// Returns `target`, followed by the elements to focus if it goes away. These fallbacks are its enclosing panels,
+/// innermost first. If `target` is in an overlay such as a dialog, the panels outside the overlay are replaced by the
+/// control that opened the overlay, and that control's own fallbacks.
 fn trail_from(target: Element, old_trail: &[Element]) -> Vec<Element> {
     let overlay = target.closest(OVERLAYS).ok().flatten();
     let is_overlay = |element: &Element| Some(element) == overlay.as_ref();
@@ -102,8 +103,8 @@ fn trail_from(target: Element, old_trail: &[Element]) -> Vec<Element> {
     trail
 }
 
-/// Moves the focus along the trail if the focused element has been removed or disabled. If no element accepts the focus
-/// yet, as while a page is loading, the next change of the document causes another attempt.
+/// If the focused element has been removed or disabled, focuses the first fallback in `trail` that accepts the focus.
+/// If none does, for example while a page is loading, the next change to the document triggers another attempt.
 fn restore_focus(root: &Element, trail: &FocusTrail) {
     let Some(focused) = trail.borrow().first().cloned() else {
         return;
@@ -126,7 +127,8 @@ fn restore_focus(root: &Element, trail: &FocusTrail) {
 fn try_focus(element: &Element) -> bool {
     let element: &HtmlElement = element.unchecked_ref();
     if element.tab_index() < 0 {
-        // Headings and panels are focusable only with a `tabindex`. Yew leaves attributes alone that it didn't set.
+        // Headings and panels need a `tabindex` to be focusable. Yew won't remove it, because it ignores attributes
+        // that it didn't set.
         let _never_fails = element.set_attribute("tabindex", "-1");
     }
     let options = FocusOptions::new();
@@ -154,7 +156,8 @@ pub fn focus_near(click: &MouseEvent, selector: &str) {
     }
 }
 
-/// Searches the playground that contains `element`. A chapter may embed several playgrounds.
+/// Finds the first match for `selector` within the same playground as `element`. Other playgrounds on the page are
+/// ignored.
 pub fn find_near(element: &Element, selector: &str) -> Option<Element> {
     element.closest(".page").ok()??.query_selector(selector).ok()?
 }

@@ -11,7 +11,7 @@ use gloo_timers::callback::Timeout;
 use wasm_bindgen::JsCast;
 use yew::Callback;
 
-/// If nothing moves for less than this time, the loop keeps requesting frames, because a timer isn't worth it.
+/// The shortest idle time that is worth sleeping on a timer. For anything shorter, the loop keeps requesting frames.
 const SLEEP_MIN_MS: f64 = 40.0;
 /// The longest time for which the loop sleeps, so that the displayed clock keeps ticking. It must stay below 250 ms,
 /// because the player advances by at most that much per frame, and would otherwise fall behind.
@@ -22,8 +22,8 @@ enum PendingFrame {
     Frame {
         _handle: AnimationFrame,
     },
-    /// A timer that will request a frame. Timers keep firing in a hidden tab while frames don't, so going through a
-    /// frame suspends the animation there.
+    /// A timer that requests a frame when it fires. The timer doesn't advance the animation itself, because timers also
+    /// fire in a hidden tab. Frames don't, so the animation is suspended while the tab is hidden.
     AfterSleep {
         _timer: Timeout,
         _frame: Rc<Cell<Option<AnimationFrame>>>,
@@ -88,8 +88,9 @@ impl FrameLoop {
     /// Takes back the request for the next frame. A component calls this before it renders, and requests the frame
     /// again in `rendered`.
     ///
-    /// After 16 ms of work, Yew yields to the browser, and then handles new messages before it calls `rendered` and
-    /// runs effects. If every frame took that long and requested the next one, `rendered` would never be called.
+    /// This keeps slow frames from starving `rendered`. After 16 ms of work, Yew yields to the browser, and when it
+    /// resumes, it handles new messages first. If the next frame were always waiting by then, Yew would never get to
+    /// call `rendered`.
     pub fn wait_for_render(&mut self) {
         self.requested = None;
     }
@@ -99,7 +100,8 @@ impl FrameLoop {
         *self = Self::default();
     }
 
-    /// Pauses the animation: the time until the next frame doesn't count.
+    /// Forgets when the previous frame was, so that the next frame doesn't advance the animation by the time spent
+    /// paused.
     pub fn pause(&mut self) {
         self.last_ms = None;
     }

@@ -17,9 +17,9 @@ pub(super) const PRIMARY_BUTTON: i16 = 0;
 /// What a pointer or the keyboard does on the stage. Positions are relative to the stage.
 #[derive(Clone, Copy, Debug)]
 pub enum Gesture {
-    /// A pointer is pressed on a part.
+    /// A pointer was pressed on this part of the stage.
     Press(StagePart, Point),
-    /// A pointer has moved to a part.
+    /// A pointer has moved, and is now over this part of the stage.
     Move(StagePart, Point),
     /// The pointer is released, or has left the stage.
     Release,

@@ -1,8 +1,8 @@
 //! The user interface: Yew components, the painter, and everything else that uses web APIs. It shows the
 //! [`model`](crate::model).
 //!
-//! There are two ways in. On the playground's own page, [`start`] renders [`root`], which picks a page by the URL. In
-//! a chapter of a book, a script creates a run through the [`js`] API, and mounts it with [`element`]. Either way,
+//! There are two entry points. On the playground's own page, [`start`] renders [`root`], which picks a page by the URL.
+//! In a chapter of a book, a script creates a run through the [`js`] API, and mounts it with [`element`]. Either way,
 //! [`app`] shows the run, with the help of the components in `panels`. Pictures change in every frame, so they bypass
 //! Yew and go through the [`painter`]. Long computations run in a [`worker`].
 //!
@@ -42,8 +42,9 @@ pub(crate) fn library() -> &'static Library {
     LIBRARY.get_or_init(|| Library::from(kvs_core::catalog::built_in()).with_plain_names())
 }
 
-/// Starts the program with these stores, and shows the playground if this is its own page. In a chapter, in a worker
-/// and in Node.js, nothing more happens until JavaScript calls in.
+/// Starts the program with the stores in `library`. If the document has an element with the ID `kvs-zoo-page`, renders
+/// the playground there. Otherwise (in a chapter, a worker or Node.js), the program just waits for calls from
+/// JavaScript.
 pub fn start(library: impl Into<Library>) {
     panic::report_panics();
     LIBRARY.get_or_init(|| library.into().with_plain_names());

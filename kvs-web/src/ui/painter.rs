@@ -75,7 +75,7 @@ impl PaintedNode {
         })
     }
 
-    /// Updates the DOM node of an element to a new version of the element.
+    /// Updates this DOM node's attributes, text and children to match `new`.
     fn update(&mut self, mut new: Element, document: &Document) -> Result<(), JsValue> {
         for (name, value) in &new.attributes {
             if !self
@@ -137,7 +137,8 @@ impl PaintedNode {
             }
         }
 
-        // Any children that are left have moved. The loop has created new nodes for them at their new positions.
+        // Children that are still in `kept` have changed their position among their siblings. The loop has created new
+        // DOM nodes for them, so remove the old ones.
         for left_over in kept {
             left_over.node.remove();
         }

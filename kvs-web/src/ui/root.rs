@@ -32,7 +32,8 @@ pub fn Root() -> Html {
 fn listen_for_navigation(dispatcher: UseReducerDispatcher<Navigation>) -> Option<EventListener> {
     let window = web_sys::window()?;
     Some(EventListener::new(&window.clone(), "hashchange", move |_| {
-        // When the user goes back or forward, the browser restores the scroll position itself.
+        // Scroll to the top only for a new history entry. When the user goes back or forward, the browser restores the
+        // scroll position itself.
         let is_first_visit = mark_visited();
         if is_first_visit {
             window.scroll_to_with_x_and_y(0.0, 0.0);

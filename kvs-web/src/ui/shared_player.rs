@@ -43,12 +43,12 @@ impl SharedPlayer {
         change(&mut self.run.borrow_mut().player)
     }
 
-    /// Reads the player with its scene.
+    /// Calls `look` with the whole `GuidedPlayer`, which includes the scene as well as the player.
     pub fn guided<T>(&self, look: impl FnOnce(&GuidedPlayer) -> T) -> T {
         look(&self.run.borrow())
     }
 
-    /// Changes the player with its scene.
+    /// Calls `change` with mutable access to the whole `GuidedPlayer`, which includes the scene as well as the player.
     pub fn guided_mut<T>(&self, change: impl FnOnce(&mut GuidedPlayer) -> T) -> T {
         change(&mut self.run.borrow_mut())
     }

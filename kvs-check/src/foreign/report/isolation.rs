@@ -77,8 +77,8 @@ impl ForeignHistory {
         lines
     }
 
-    /// If the anomaly is a read that no write explains, describes it with the value at fault. The isolation checker
-    /// can't name that value, because it sees only numeric codes.
+    /// If the anomaly is a read that no write explains, returns a sentence that names the offending value. The
+    /// isolation checker can't name that value itself, because it sees only numeric codes.
     fn describe_invented_read(&self, anomaly: &IsolationAnomaly, initial: Option<&Datum>) -> Option<String> {
         if anomaly.kind != Phenomenon::Invented {
             return None;

@@ -48,8 +48,8 @@ impl ForeignHistory {
         })
     }
 
-    /// Suggests the option `initial` if the proof is a single read, and the history would be linearizable had it
-    /// started with the value of that read.
+    /// Returns a hint to set the option `initial`, if the violation consists of a single read and the history becomes
+    /// linearizable with that read's result as the initial value.
     fn hint_at_initial_value(
         &self,
         model: ModelName,

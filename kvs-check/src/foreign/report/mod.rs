@@ -33,7 +33,7 @@ pub struct HistoryReport {
     pub verdict: Verdict<Vec<u32>>,
     /// The verdict in a few words, such as `not linearizable`.
     pub headline: String,
-    /// The reasons. If the verdict is "broken", the first paragraph is about its proof.
+    /// The explanation of the verdict. If a violation was found, the first paragraph describes it.
     pub paragraphs: Vec<Paragraph>,
 }
 
@@ -77,7 +77,8 @@ impl ForeignHistory {
     ///
     /// # Errors
     ///
-    /// Fails if the history is of an unknown workload, or if the options or the model don't fit its operations.
+    /// Fails if the history comes from a kind of test that the checker doesn't support, or if the options or the model
+    /// don't fit its operations.
     pub fn report(
         &self,
         options: &CheckOptions,

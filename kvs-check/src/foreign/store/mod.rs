@@ -25,16 +25,17 @@ use crate::model::{Access, Id, Modification, Observed, StoreOp};
 use crate::store::{Semantics, StoreHistory};
 use crate::{Budget, CheckProgress, Datum, Verdict};
 
-/// The key of the only register in a history without keys.
+/// The key that all operations use if the history has no keys, and so describes a single register.
 const DEFAULT_KEY: Id = Id::MAX;
 
-/// The value that is stored under each element of a set. Only its presence matters.
+/// The placeholder value for members of a set. A set is modeled as a store whose keys are the elements, so the value
+/// doesn't matter.
 const SET_MEMBER: Id = 0;
 
 /// How error messages describe the expected answer of `mget` and `getall`.
 const MAP_SHAPE: &str = "{key value, …}";
 
-/// Searches for an order of all operations.
+/// Checks whether the history is linearizable, after translating its operations into `StoreOp`s.
 pub(super) fn judge(
     history: &ForeignHistory,
     model: ModelName,
@@ -51,7 +52,8 @@ pub(super) fn judge(
     let translate =
         |operation: &ForeignOperation| translator.translate(&ModelCall::new(operation, keys, &history.datums)?);
 
-    // Keys that one atomic operation touches must be searched together. Grouping them later would reset the search.
+    // Keys that one atomic operation touches must be searched together. Group them up front, because grouping them
+    // later would reset the search.
     let mut search = StoreHistory::new(semantics);
     if semantics.is_atomic {
         for operation in history.operations() {
@@ -90,7 +92,8 @@ pub(super) fn judge(
 struct Translator<'a> {
     history: &'a ForeignHistory,
     model: ModelName,
-    /// The initial value of every key, or nil. The model's keys start out empty, so this is translated as "no value".
+    /// The initial value of every key, or nil. In the store model, keys start out empty, so wherever this value occurs
+    /// in the history, it is translated to "no value".
     initial: &'a Datum,
     /// Whether all versions belong to the first [generation](crate::model::Version::generation). If so, creating a key
     /// is known to give it version 1.
@@ -192,8 +195,8 @@ impl<'a> Translator<'a> {
         {
             return Err(call.wrong_answer(MAP_SHAPE, answer));
         }
-        // Unlike `call.answer`, this includes the return value of an operation that didn't succeed. Only its keys are
-        // used in that case.
+        // Use the raw return value instead of `call.answer`, which is None unless the operation succeeded. Even the
+        // return value of an unsuccessful `mget` tells us its keys.
         let entries = match call.operation.answer.map(|id| self.history.datums.get(id)) {
             Some(Datum::Map(entries)) => entries.as_slice(),
             _ => &[],
@@ -226,7 +229,8 @@ impl<'a> Translator<'a> {
     }
 
     fn get_all(&self, call: &ModelCall<'_>) -> Result<StoreOp, Error> {
-        // A store that isn't atomic returns the data of one server, which may be stale, so there is nothing to check.
+        // In a store that isn't atomic, `getall` returns the data of one server, which may be stale, so there is
+        // nothing to check.
         if !self.model.is_atomic() {
             return Ok(StoreOp::nothing());
         }

@@ -44,7 +44,8 @@ impl Translator<'_> {
                 .parse_versioned(answer.datum)
                 .ok_or_else(|| call.wrong_answer(VERSIONED_SHAPE, answer.datum))?;
             if returned_value != value {
-                // A pair with another value is no acknowledgment either, so this returns the fitting error.
+                // The put returned a different value than it was called with. That isn't a valid acknowledgment, so let
+                // `check_acknowledgment` produce the error.
                 call.check_acknowledgment()?;
             }
             Some(version)
@@ -65,7 +66,8 @@ impl Translator<'_> {
             Some("version") => match self.history.error_argument(put).and_then(parse_version) {
                 Some(actual) if actual == expected => Observed::Impossible,
                 Some(actual) => Observed::Version(actual),
-                // Without the actual version and its generation, the error says only that the key exists.
+                // The error doesn't include the key's actual version. If the put tried to create the key, or the
+                // history has versions from several generations, all we can conclude is that the key exists.
                 None if creates_key || !self.is_one_generation => Observed::Something,
                 None => Observed::NotVersion(expected),
             },

@@ -16,14 +16,14 @@ use super::groups::Groups;
 use super::versions::{ListOrder, VersionTable, WriteVisibility};
 use super::{NONE, to_u32};
 
-/// A version gets a junction if it has at least this many readers and this many successors. With fewer on either side,
-/// the number of direct dependencies is still linear.
+/// The number of readers and of overwriters that a version must have before they are connected through one extra node
+/// (a junction) instead of pairwise. With fewer on either side, the number of pairs is still linear.
 const JUNCTION_DEGREE_MIN: usize = 3;
 
 /// The dependencies between the transactions that took effect.
 pub(super) struct KnownDependencies {
     pub(super) transaction_count: u32,
-    /// The number of transactions and junctions.
+    /// The number of transactions, plus the number of junctions (extra nodes that bundle many dependencies).
     pub(super) node_count: u32,
     /// The dependencies that reads and writes show.
     pub(super) from_data: Vec<Dependency>,
@@ -35,7 +35,7 @@ struct DependencyBuilder<'a> {
     versions: &'a VersionTable<'a>,
     dependencies: KnownDependencies,
     anomalies: &'a mut Vec<IsolationAnomaly>,
-    /// Pairs of a version and one of its successors.
+    /// Pairs of a version and a transaction that changed the key after that version.
     successors: Vec<(u32, u32)>,
 }
 
@@ -65,7 +65,7 @@ impl KnownDependencies {
         }
 
         let version_count = versions.writes.len() + versions.key_count();
-        // Reads reveal further successors, so they must be added before the successors are grouped.
+        // `add_reads` adds to `builder.successors`, so it has to run before the successors are grouped.
         let readers = builder.add_reads(version_count);
         let successors = Groups::new(version_count, &core::mem::take(&mut builder.successors));
         for version in 0..to_u32(version_count) {
@@ -132,8 +132,8 @@ impl DependencyBuilder<'_> {
         }
     }
 
-    /// Makes each reader depend on the writer of the version that it saw, where that is certain. A reader that also
-    /// changes the key becomes a successor of the version. Returns the readers of each version.
+    /// Makes each reader depend on the writer of the version that it saw, where that version is certain. A reader that
+    /// also writes the key is recorded as overwriting that version. Returns the readers of each version.
     fn add_reads(&mut self, version_count: usize) -> Groups {
         let versions = self.versions;
         let mut readers = Vec::new();
@@ -167,7 +167,8 @@ impl DependencyBuilder<'_> {
         Groups::new(version_count, &readers)
     }
 
-    /// Whether a list or timestamps already give the order in which the `writers` changed a key.
+    /// Whether the order in which the `writers` changed `key` is already known, either from reads of the key's list or
+    /// from commit timestamps.
     fn is_ordered(&self, key: u32, writers: &[u32]) -> bool {
         matches!(self.versions.lists[key as usize], Some(ListOrder::Known { .. }))
             || writers
@@ -175,8 +176,8 @@ impl DependencyBuilder<'_> {
                 .all(|writer| self.versions.timestamps[*writer as usize].is_some())
     }
 
-    /// Makes the `readers` of a version, which must be sorted, precede its `successors`. Also reports stale reads and
-    /// lost updates among them.
+    /// Orders the `readers` of a version before its `successors`, the transactions that changed the key afterward. Also
+    /// reports stale reads and lost updates among them. `readers` must be sorted.
     fn add_anti_dependencies(&mut self, key: u32, readers: &[u32], successors: &[u32]) {
         if readers.is_empty() || successors.is_empty() {
             return;
@@ -190,7 +191,8 @@ impl DependencyBuilder<'_> {
             }
         }
 
-        // An updater both read this version and changed the key. Two updaters make a lost update.
+        // Find the updaters: transactions that both read this version and changed the key. If there are two, that is a
+        // lost update.
         let mut updaters: Vec<u32> = successors
             .iter()
             .copied()
@@ -211,8 +213,9 @@ impl DependencyBuilder<'_> {
         }
     }
 
-    /// Makes the `readers` of a version precede its `successors` by way of a new junction. `updaters` are the
-    /// transactions that are in both lists, in ascending order.
+    /// Orders the `readers` of a version before its `successors` (the transactions that overwrote it) through one new
+    /// node, a junction, instead of pairwise. `updaters` are the transactions that are in both lists, in ascending
+    /// order.
     fn connect_through_junction(&mut self, key: u32, readers: &[u32], successors: &[u32], updaters: &[u32]) {
         let junction = self.add_junction();
         self.add_missed(junction, successors, key);
@@ -220,11 +223,12 @@ impl DependencyBuilder<'_> {
             if updaters.binary_search(&reader).is_err() {
                 self.add_missed(reader, &[junction], key);
             } else if reader == updaters[0] {
-                // An updater must bypass the junction, which would lead back to the updater itself.
+                // This reader is also a successor, so an edge to the junction would lead back to the reader itself.
+                // Connect it to the other successors directly.
                 self.add_missed(reader, successors, key);
             } else {
-                // Further updaters only need to point to the first one. Their lost update already breaks every level
-                // that has anti-dependencies.
+                // For any other updater, an edge to the first updater is enough. The two form a lost update, which
+                // already breaks every level that takes anti-dependencies into account.
                 self.add_missed(reader, &updaters[..1], key);
             }
         }
@@ -238,7 +242,7 @@ impl DependencyBuilder<'_> {
             .extend(others.map(|&to| Dependency::missed(from, to, key)));
     }
 
-    /// Reports a stale read if a reader missed the change of a transaction that had ended before it began.
+    /// Reports a stale read if `writer`, whose change `reader` missed, had ended before `reader` began.
     fn report_if_stale(&mut self, reader: u32, writer: u32, key: u32) {
         if self.versions.ends_before(writer, reader) {
             let missed = Dependency::missed(reader, writer, key);

@@ -12,8 +12,9 @@ use crate::transactions::groups::Groups;
 use crate::transactions::versions::{CommitEvidence, VersionTable};
 
 impl DependencyBuilder<'_> {
-    /// Models real time as a chain of junctions. Each junction follows the transactions that have ended by then, and
-    /// precedes the transactions that begin later. `readers` has the transactions that read each version of a key.
+    /// Adds the dependencies that follow from real time, using a chain of extra nodes (junctions) that stand for points
+    /// in time. Each junction follows the transactions that have ended by then, and precedes those that begin later.
+    /// `readers` lists the transactions that read each version.
     pub(super) fn add_real_time(&mut self, readers: &Groups) {
         let versions = self.versions;
         let mut unreplaced = vec![Vec::new(); versions.key_count()];
@@ -66,7 +67,7 @@ impl DependencyBuilder<'_> {
         let writer_of = |version: u32| versions.writes[version as usize].writer;
         for &write in versions.final_writes.get(writer) {
             let key = versions.key(write);
-            // Real time is only needed to order a key's versions if neither a list nor a timestamp does.
+            // Skip the key if reads of its list or commit timestamps already give the order of its versions.
             if self.is_ordered(key, &[writer]) {
                 continue;
             }

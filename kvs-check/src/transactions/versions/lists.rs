@@ -93,8 +93,9 @@ impl<'a> VersionTable<'a> {
         longest_reads
     }
 
-    /// Returns the write behind each value of a list, except those that were rolled back, and records that their
-    /// transactions have committed. Returns None if no order of the appends can produce the list.
+    /// Returns the append that wrote each value of a list, skipping appends that were rolled back. Also records that
+    /// the transactions of the returned appends have committed. Returns None if no order of the appends can produce the
+    /// list.
     ///
     /// `values_per_writer` is scratch space with a counter for each transaction. It is all zeros before and after the
     /// call.
@@ -169,7 +170,8 @@ impl<'a> VersionTable<'a> {
         anomalies: &mut Vec<IsolationAnomaly>,
     ) -> Option<ExternalRead> {
         let key = request.key();
-        // A list is only judged if each of its values has a unique append, and its reader was told of a commit.
+        // Skip the check if a value of the list was appended more than once, or if the client never heard that the
+        // reading transaction committed.
         let is_ambiguous = matches!(self.lists[key as usize], Some(ListOrder::Ambiguous));
         if is_ambiguous || self.transactions[reader as usize].ended().is_none() {
             return None;
@@ -179,7 +181,8 @@ impl<'a> VersionTable<'a> {
             MicroOp::ReadList { values, .. } => &values[..],
             MicroOp::Read { value: None, .. } => &[],
             MicroOp::Append { value, .. } => {
-                // The transaction can't have read this value before appending it.
+                // If the transaction read this value before appending it, that read returned a value that didn't exist
+                // yet.
                 if earlier.any(|read| matches!(read, MicroOp::ReadList { values, .. } if values.contains(value))) {
                     report_read(anomalies, Phenomenon::Invented, reader, reader, key);
                 }
@@ -224,8 +227,8 @@ impl<'a> VersionTable<'a> {
         })
     }
 
-    /// Returns the write that appended the last value of a list. Returns None unless that is another transaction's
-    /// final change of the key, and reports an anomaly if the write was intermediate or rolled back.
+    /// Returns the write that appended the last value of a list, provided that it was another transaction's final
+    /// change to the key. If the write was intermediate or rolled back, reports an anomaly and returns None.
     fn list_source(
         &self,
         ListRead { key, reader, values }: ListRead<'_>,

@@ -46,7 +46,8 @@ pub(super) enum WriteVisibility {
 #[derive(Clone, Debug)]
 pub(super) struct ExternalRead {
     pub(super) key: u32,
-    /// The indices of the final writes whose value the read returned. They may include a write of the reader itself.
+    /// The writes that the read may have seen, as a range in `VersionTable::writes`. The range may include a write by
+    /// the reader itself.
     pub(super) sources: Range<u32>,
     /// Whether the read needs no other transaction's write to explain it. Either it found the key's initial, empty
     /// version, or it returned a value that its own transaction had written earlier.
@@ -62,7 +63,8 @@ pub(super) enum CommitEvidence {
     None,
     /// The transaction got no reply, and may have written a value that was read.
     Possible,
-    /// The transaction had committed by this time, which is its own end or the end of a transaction that read from it.
+    /// The transaction is known to have committed by the given time. That is either when it ended, or when a
+    /// transaction that read from it ended.
     Certain(u32),
 }
 
@@ -101,15 +103,15 @@ pub(super) struct VersionTable<'a> {
     reads_by_transaction: Vec<Range<u32>>,
     /// For each key, the order of its values if it holds a list, or None if it holds a register (a single value).
     pub(super) lists: Vec<Option<ListOrder>>,
-    /// Whether a list was left out, because it has a value that was appended twice.
+    /// Whether some list couldn't be checked because one of its values was appended twice.
     pub(super) is_ambiguous: bool,
 }
 
 impl<'a> VersionTable<'a> {
     /// Builds the table, and adds the anomalies that single reads show to `anomalies`.
     ///
-    /// `reads_uncommitted` says that the isolation level allows reading uncommitted values. A read then doesn't prove
-    /// that the writer committed, so transactions without a reply count as rolled back.
+    /// `reads_uncommitted` says whether the isolation level allows reading uncommitted values. If so, a read doesn't
+    /// prove that the writer committed, and transactions without a reply count as rolled back.
     pub(super) fn new(
         transactions: &'a [Transaction],
         reads_uncommitted: bool,
@@ -187,7 +189,7 @@ impl<'a> VersionTable<'a> {
         self.write_offsets[key as usize]..self.write_offsets[key as usize + 1]
     }
 
-    /// Returns the indices of the writes of `value` to `key`. Final writes come first.
+    /// Returns the indices of the writes of `value` to `key`, with final writes before intermediate and aborted ones.
     fn writes_of_value(&self, key: u32, value: Option<u32>) -> Range<u32> {
         self.narrow(&self.writes_of(key), |write| write.value.cmp(&value))
     }
@@ -258,7 +260,7 @@ impl CommitEvidence {
 }
 
 impl WriteVisibility {
-    /// Returns the anomaly of reading a write that is not final.
+    /// Returns the anomaly to report when a transaction reads an aborted or intermediate write.
     fn phenomenon(self) -> Phenomenon {
         if self == Self::Aborted {
             Phenomenon::AbortedRead

@@ -14,7 +14,7 @@ use crate::transactions::anomaly::{IsolationAnomaly, Phenomenon, report_read};
 use crate::transactions::{CommitStatus, MicroOp, NONE, to_u32};
 
 impl VersionTable<'_> {
-    /// Matches the reads of all transactions that may have committed.
+    /// Finds the writes that each read may have seen, for all transactions that may have committed.
     pub(super) fn match_all_reads(&mut self, anomalies: &mut Vec<IsolationAnomaly>) {
         let all = 0..to_u32(self.transactions.len());
         let mut own = OwnRequests::new(self.key_count());
@@ -35,8 +35,8 @@ impl VersionTable<'_> {
             return;
         }
 
-        // An invalid read by a transaction in doubt is no anomaly. It only proves that the transaction didn't commit,
-        // which the search for an execution will find out.
+        // An invalid read is not an anomaly if its transaction may not have committed. It only proves that the
+        // transaction didn't commit, which the search for an execution will find out.
         let mut ignored_anomalies = Vec::new();
         for reader in in_doubt {
             self.match_reads(reader, &mut own, &mut committed, &mut ignored_anomalies);
@@ -44,7 +44,7 @@ impl VersionTable<'_> {
         self.mark_possible_commits();
     }
 
-    /// Marks each transaction without a reply as possibly committed if one of its writes is a source of some read.
+    /// Marks each transaction without a reply as possibly committed if some read may have seen one of its writes.
     fn mark_possible_commits(&mut self) {
         // The ranges of sources can overlap, so sweep over them once instead of visiting each. For each write, `ends`
         // holds the end of the longest range that begins there.
@@ -62,7 +62,8 @@ impl VersionTable<'_> {
         }
     }
 
-    /// Matches the reads of one transaction. Adds the transactions that it proves to have committed to `committed`.
+    /// Finds the writes that each read of the transaction `reader` may have seen. If a read proves that its writer has
+    /// committed, adds that writer to `committed`.
     fn match_reads(
         &mut self,
         reader: u32,
@@ -93,8 +94,8 @@ impl VersionTable<'_> {
         self.reads_by_transaction[reader as usize] = first..to_u32(self.reads.len());
     }
 
-    /// If the read of a committed transaction has only one source, records that the writer has committed, too, at the
-    /// `timestamp` that the read reported.
+    /// If only one write can explain this read by a committed transaction, records that the writer has committed too,
+    /// at the `timestamp` that the read reported.
     fn confirm_writer(&mut self, reader: u32, read: &ExternalRead, timestamp: Option<u64>, committed: &mut Vec<u32>) {
         let Some(writer) = self.only_source(reader, read).and_then(|version| self.writer(version)) else {
             return;
@@ -106,8 +107,8 @@ impl VersionTable<'_> {
         }
     }
 
-    /// Matches a read of a register. `earlier` are the transaction's earlier requests for the key, the latest first.
-    /// Returns None if the read simply returned the transaction's own latest write.
+    /// Finds the writes that a read of a register may have seen. `earlier` yields the transaction's earlier requests
+    /// for the key, the latest first. Returns None if the read simply returned the transaction's own latest write.
     fn match_register<'r>(
         &self,
         reader: u32,
@@ -153,8 +154,9 @@ impl VersionTable<'_> {
         })
     }
 
-    /// Narrows the writes of one value down to those that `reader` may have seen. They must be final. If the read
-    /// reported a `timestamp`, they must have that timestamp, or, if no such write exists, an unknown one.
+    /// Narrows the writes of one value down to those that `reader` may have seen. Aborted and intermediate writes never
+    /// qualify. If the read reported a `timestamp`, this returns the writes with that timestamp, or, failing that, the
+    /// writes whose timestamp is unknown.
     fn sources_among(&self, same_value: &Range<u32>, reader: u32, timestamp: Option<u64>) -> Range<u32> {
         let finals = self.narrow(same_value, |write| write.visibility.cmp(&WriteVisibility::Final));
         if timestamp.is_none() {
@@ -168,7 +170,7 @@ impl VersionTable<'_> {
     }
 }
 
-/// Links the requests of the current transaction that use the same key.
+/// An index for finding the current transaction's earlier requests for a given key.
 struct OwnRequests {
     /// The latest request for each key. Entries of earlier transactions are ignored, so they need not be cleared.
     latest: Vec<LatestRequest>,

@@ -67,7 +67,7 @@ struct HuntTarget {
 struct HuntResult {
     /// The failing run, if one was found.
     counterexample: Option<Counterexample>,
-    /// Why the failing run may not repeat, if the store turned out to be nondeterministic.
+    /// If the store turned out to be nondeterministic, the reason why the failing run may not be reproducible.
     nondeterminism: Option<String>,
     /// Statistics about the search, as an object for `--json`.
     summary: Value,
@@ -98,8 +98,8 @@ impl Arguments {
     }
 
     fn hunt_exhaustively(&self, target: &HuntTarget, format: OutputFormat) -> Result<Status> {
-        // This random search never runs. Starting it only verifies that the store has something to check, and its
-        // settings decide how a failure is reported.
+        // Set up a random search without running it. `start` verifies that the store has something to check, and
+        // `print_result` uses the search's settings to report a failure.
         let fixed_options = [];
         let search = Search::new(target.config.clone(), CheckTarget::Claims, &fixed_options);
         search
@@ -156,8 +156,8 @@ impl Arguments {
         Ok(Status::Failure)
     }
 
-    /// Explains a failing run. If the search allows it, a shrunk run is reduced further, to the few
-    /// [moves](kvs_sim::moves) that cause the failure.
+    /// Builds the report that explains a failing run. Unless `--keep` or the search's settings rule it out, the run is
+    /// first reduced to the few [moves](kvs_sim::moves), such as message deliveries, that cause the failure.
     fn report(&self, found: &Counterexample, search: &Search) -> Report {
         let mut report = if self.keep {
             Report::from_run(found)
@@ -189,8 +189,8 @@ impl Arguments {
         }
 
         let schedule = schedules::load(store, options, library)?;
-        // A schedule can cut a hole into its store for a reader to fill. The code that runs is then a placeholder, so a
-        // search would say nothing about the store's file.
+        // A schedule can replace part of its store's code with a placeholder for the reader to fill in (a hole). A
+        // search would then test the placeholder instead of the code in the store's file, so refuse to run.
         let has_hole = library
             .file(schedule.config.name())
             .is_some_and(|file| file.running_text() != file.text);

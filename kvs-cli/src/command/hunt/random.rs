@@ -20,7 +20,7 @@ use crate::command::output::progress;
 use crate::{Result, error, log};
 
 const DEFAULT_RUNS: u32 = 10_000;
-/// A lower bound for the measured time, which avoids a division by zero in the rate of runs.
+/// A lower bound on the elapsed time, so that computing the runs per second never divides by zero.
 const ELAPSED_SECONDS_MIN: f64 = 1e-3;
 
 #[derive(clap::Args)]
@@ -99,7 +99,7 @@ impl RandomOptions {
 
     /// Runs the search on several threads, with a progress bar.
     pub(super) fn run(&self, search: &Search) -> Result<HuntResult> {
-        // This runs nothing yet. It only verifies that the requested checks apply to the store.
+        // `start` doesn't simulate any runs. We only call it to verify that the requested checks apply to the store.
         search
             .start()
             .map_err(|why| error(format!("{why} (--guarantee NAME)")))?;
@@ -148,7 +148,8 @@ impl RandomOptions {
         }
     }
 
-    /// Returns the limits from the command line. Those that it leaves open come from the `KVS_HUNT_*` variables.
+    /// Returns the limits of the search. Any limit that isn't set on the command line comes from the `KVS_HUNT_*`
+    /// environment variables.
     fn limits(&self) -> Result<Limits> {
         let given = Limits {
             seed: self.seed,

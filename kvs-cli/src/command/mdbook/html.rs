@@ -43,7 +43,8 @@ pub(super) fn render_block(source: &ScheduleSource, words: &[&str], library: &Li
     ))
 }
 
-/// Returns the tag that loads the script at `url`, as a block of its own for the end of a chapter.
+/// Returns a `<script>` tag that loads `url`. It starts with a blank line, so that it forms a separate Markdown block
+/// when appended to a chapter.
 pub(super) fn script_tag(url: &str) -> String {
     format!("\n\n<script type=\"module\" src=\"{}\"></script>\n", escape(url))
 }
@@ -56,7 +57,8 @@ fn scene_element(scene: &Scene, source: &ScheduleSource, library: &Library) -> R
         .iter()
         .any(|passage| matches!(passage.text, PassageText::Ask(_) | PassageText::Task(_)));
     let content = if asks_reader {
-        // The picture would give away the answer, so it must not appear while the scene is loading.
+        // The scene has a question or task for the reader, and a picture of its end would give away the answer. So hide
+        // the picture while the scene is loading.
         format!("<noscript><img {image}></noscript><img hidden {image}>")
     } else {
         format!("<img {image}>")
@@ -69,8 +71,8 @@ fn scene_element(scene: &Scene, source: &ScheduleSource, library: &Library) -> R
     ))
 }
 
-/// Returns an attribute that embeds the files that a scene refers to. A chapter can appear on several pages of the
-/// book, and no relative path would work from all of them.
+/// Returns the `files` attribute, which embeds the contents of the files that a scene refers to. Linking to them
+/// wouldn't work: a chapter can appear on several pages of the book, and no relative path is valid on all of them.
 fn files_attribute(source: &ScheduleSource, library: &Library) -> Result<String, Mistake> {
     let mut files = Map::new();
     for path in named_files(&source.text, library) {
@@ -83,8 +85,8 @@ fn files_attribute(source: &ScheduleSource, library: &Library) -> Result<String,
     Ok(format!(" files=\"{}\"", escape(&Value::from(files).to_string())))
 }
 
-/// Draws the first part of a scene, and returns the `src` and `alt` attributes for the image. The image is a data URL,
-/// because a preprocessor can't add files to a book.
+/// Draws a scene's first run (before any `fix` or `instead`), and returns the `src` and `alt` attributes for the image.
+/// The image is a data URL, because a preprocessor can't add files to a book.
 fn image_attributes(scene: &Scene, pictures: &[StillKind], moments: Moments) -> String {
     let svg = Still::new(pictures).draw_scene(scene, &scene.parts[0], moments);
 

@@ -149,7 +149,8 @@ impl Preprocessor<'_> {
             |name| attribute(tag, name).filter(|path| !path.starts_with('/') && !path.contains([':', '?', '%']));
         if let Some(path) = local_path("src") {
             let scene = ScheduleSource::read(&chapter.resolve(path)).map_err(at_first_line)?;
-            // These attributes change the run, so checking the file would say nothing about what readers see.
+            // If the tag has one of these attributes, readers see a different run than the file describes, so there is
+            // no point in checking the file.
             let changes_run = ["at", "options", "seed"]
                 .iter()
                 .any(|name| attribute(tag, name).is_some());
@@ -172,8 +173,9 @@ impl Preprocessor<'_> {
         let mut replaced = String::new();
         let mut copied_up_to = 0;
         for SceneBlock { range, words, schedule } in &blocks {
-            // A mistake should point to a line that the author can edit, so look for the same block on disk. If
-            // there is none, an include has changed it, and we can only count lines in the expanded chapter.
+            // Errors should point to a line that the author can edit, so look for the same block in the files on disk.
+            // If it isn't there, an `{{#include}}` has changed it, and we fall back to line numbers in the expanded
+            // chapter.
             let source = match sources.iter().position(|source| has_same_lines(&source.text, schedule)) {
                 Some(index) => sources.remove(index),
                 None => ScheduleSource {
@@ -212,8 +214,8 @@ impl Preprocessor<'_> {
     }
 }
 
-/// Returns the source of each `kvs` block in a chapter whose includes aren't expanded. If a block consists of a single
-/// `{{#include}}`, its source is the included file.
+/// Returns the text and location of each `kvs` block in `chapter`, which is the file as it is on disk, before includes
+/// are expanded. For a block that consists of a single `{{#include}}`, returns the included file instead.
 fn sources_of_blocks(chapter: &ScheduleSource) -> Vec<ScheduleSource> {
     let mut sources = Vec::new();
     for SceneBlock { range, schedule, .. } in find_blocks(&chapter.text) {
@@ -237,7 +239,7 @@ fn has_same_lines(left: &str, right: &str) -> bool {
     left.trim_end().lines().eq(right.trim_end().lines())
 }
 
-/// Creates a mistake that concerns a block or a tag as a whole.
+/// Creates an error about a whole code block or `<kvs-zoo>` tag, located at its first line.
 fn at_first_line(message: impl Display) -> Mistake {
     Mistake::new(1, message)
 }

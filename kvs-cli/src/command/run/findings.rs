@@ -19,9 +19,10 @@ use super::describe_store;
 use crate::Result;
 use crate::command::output::{BAD, UNSURE, paint, progress, say};
 
-/// Up to this many operations, the whole history is checked after each operation. Longer runs are checked key by key.
+/// The maximum number of operations in a run that counts as short. In a short run, the whole history is checked after
+/// each operation. Longer runs are checked key by key.
 const SHORT_RUN_OPERATIONS_MAX: usize = 200;
-/// How many keys are checked for a lost write after each step of a long run. The keys take turns.
+/// How many keys are checked for a lost write after each step of a long run. The check cycles through all keys.
 const KEYS_PER_STEP: usize = 1;
 
 #[derive(Clone, Copy, Serialize)]

@@ -240,7 +240,7 @@ fn print_export(name: &str, options: &[String], export: Export, library: &Librar
     Ok(Status::success_if(failure.is_none()))
 }
 
-/// Returns the text of a caption. A quiz question is followed by its right answer.
+/// Returns the text to print for a caption or a quiz question. For a question, the correct answer is appended.
 fn caption(narration: &Narration) -> String {
     match narration {
         Narration::Caption(caption) => caption.clone(),

@@ -30,16 +30,16 @@ const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 /// A change since the last checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Record {
-    /// In a plain store: a client's write.
+    /// A client's write to a plain (non-lattice) store. Recovery executes it again.
     Write { id: RequestId, op: KVSOperation },
     /// A write was forwarded to another shard. Its retries must go to the same server.
     Forwarded(Forwarded),
-    /// In a lattice store: keys have changed.
+    /// The new values of keys that have changed in a lattice store.
     Changed {
         /// The new value of each changed key, or None if the key is no longer stored.
         new_values: Vec<(Key, Option<StoredCrdt>)>,
-        /// The response to the write that caused the change. It must be in the same record: if a crash lost only the
-        /// response, the client's retry would become a second write, newer than any write made since.
+        /// The response to the write that caused the change. It has to be saved atomically with the change: if a crash
+        /// lost only the response, the client's retry would be executed as a new write, and could overwrite later ones.
         response: Option<Arc<Response>>,
         /// The store's clock after the change, which can be ahead of all timestamps in the store.
         clock: HybridTimestamp,
@@ -64,8 +64,8 @@ pub(super) struct Checkpoint {
 impl DirectServer {
     /// Recovers the values and the state of sharding from disk.
     ///
-    /// Fails if the journal is damaged. The server confirms writes on its own and may have had their only copy, so it
-    /// must not start without them.
+    /// Fails if the journal is damaged. This server acknowledges writes without waiting for other servers, so the
+    /// journal may have held the only copy of a write, and starting anyway would lose it.
     pub(super) fn recover(&mut self, cx: &mut Context<'_, Self>) -> Result<(), StorageFault> {
         if !self.options.journal && self.sharding.is_none() {
             return Ok(());
@@ -105,9 +105,9 @@ impl DirectServer {
     /// state of sharding.
     pub(super) fn checkpoint(&mut self, cx: &mut Context<'_, Self>) {
         if let Entries::Lattice(store) = &mut self.entries {
-            // Discard the pending changes, because the checkpoint contains them. Logging them could even lose a key
-            // that is being handed over: a crash might keep the record of its removal, but lose the checkpoint that has
-            // the copy to hand over.
+            // Discard the changes that haven't been logged yet, because the checkpoint includes them. Logging them
+            // could even lose a key that is moving to another shard: a crash might keep the record that removes the
+            // key, but lose the checkpoint with the copy that still has to be sent.
             store.take_changes();
         }
 
@@ -151,7 +151,8 @@ impl DirectServer {
         }
     }
 
-    /// In lattice stores: appends the changed keys to the journal.
+    /// Appends the keys that have changed since the last call to the journal, together with `response`. Does nothing
+    /// unless this is a lattice store.
     pub(super) fn log_changes(&mut self, response: Option<&Arc<Response>>, cx: &mut Context<'_, Self>) {
         let Entries::Lattice(store) = &mut self.entries else {
             return;

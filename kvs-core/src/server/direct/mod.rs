@@ -1,4 +1,5 @@
-//! The server of stores without agreement: a single server, a replica that gossips, or a server of one shard.
+//! The server for stores that don't use consensus. It can act as a single server, a gossiping replica, or a server of
+//! one shard.
 //!
 //! This file has the server's state, and dispatches events to its optional components, gossip and sharding. The rest is
 //! in the submodules:
@@ -36,7 +37,7 @@ use crate::gossip::EpidemicGossip;
 use crate::sharding::{Forwarded, HostState, RequestSource, Sharding};
 use crate::storage::{Entries, LatticeKVSCore, Sessions};
 
-/// With [`Pipeline::Split`]: how often the snapshot that answers reads is taken.
+/// How often to refresh the snapshot from which reads are answered under [`Pipeline::Split`].
 const SNAPSHOT_INTERVAL: Span = Span::from_ms(100);
 
 /// A server that executes requests as they arrive. A crash loses everything but what is in the journal.
@@ -50,12 +51,14 @@ pub struct DirectServer {
     gossip: Option<EpidemicGossip>,
     /// The shard map and the state of handoffs, if the store is sharded.
     sharding: Option<Box<Sharding>>,
-    /// Requests that wait for updates that their sessions have seen, or for keys that are still being handed over.
+    /// Requests that can't be executed yet, either because this server lacks updates that their client has already
+    /// seen, or because their keys are still arriving from another shard.
     parked: SortedMap<ClientId, ParkedRequest>,
     journal: Journal<Checkpoint, Record>,
     /// With [`Pipeline::Split`]: the snapshot that answers reads.
     snapshot: Option<Box<Entries>>,
-    /// With [`ReplicatedInto::SecondStore`], a deliberate bug: the store that gossip updates, and that reads never use.
+    /// A separate store that receives gossiped updates but is never read by clients. This is a deliberate bug, enabled
+    /// by [`ReplicatedInto::SecondStore`].
     second_store: Option<Box<LatticeKVSCore>>,
     /// Hides writes from readers until their dependencies have arrived. None if the server doesn't check dependencies.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -183,8 +186,8 @@ impl DirectServer {
     /// The name of [`DirectTimer::Snapshot`] in schedules.
     pub(crate) const SNAPSHOT_TIMER: &str = "Batch";
 
-    /// Creates a server that has not started. It replicates if there is `gossip`, and stores a part of the keys if
-    /// there is `sharding`.
+    /// Creates a server that hasn't booted yet. With `gossip`, it replicates its data to other servers. With
+    /// `sharding`, it stores only the keys of its shard.
     pub fn new(
         options: Arc<ServerOptions>,
         entries: Entries,
@@ -213,8 +216,8 @@ impl DirectServer {
         }
     }
 
-    /// Makes the server hold writes back until their dependencies have [arrived](visibility). `empty` becomes the store
-    /// of the versions that readers get.
+    /// Makes the server hide writes from readers until their dependencies have [arrived](visibility). `empty` is an
+    /// empty store, which will hold the versions that are visible.
     pub(super) fn with_dependency_checks(self, empty: LatticeKVSCore) -> Self {
         Self {
             visibility: Some(Visibility::new(empty).into()),
@@ -269,7 +272,8 @@ impl DirectServer {
         cx.set_timer(DirectTimer::Snapshot, SNAPSHOT_INTERVAL);
     }
 
-    /// Passes an event to gossip, and then serves the parked requests whose updates have now arrived.
+    /// Passes an event to the gossip component, and then serves any requests that were waiting for the updates that it
+    /// brought.
     fn step_gossip(&mut self, event: Event<gossip::Message, gossip::Timer>, cx: &mut Context<'_, Self>) {
         self.run_gossip(event, cx);
         self.check_new_versions(cx);
@@ -302,7 +306,8 @@ impl DirectServer {
         }
     }
 
-    /// Passes an event to sharding, and then serves the parked requests whose keys have now arrived.
+    /// Passes an event to the sharding component, and then serves any requests that were waiting for keys that have now
+    /// arrived.
     fn step_sharding(&mut self, event: Event<sharding::Message, sharding::Timer>, cx: &mut Context<'_, Self>) {
         let Some(sharding) = &mut self.sharding else { return };
         let mut host = HostState::new(&mut self.entries, self.gossip.as_mut());

@@ -24,7 +24,7 @@ use crate::server::{OUTDATED, REPEATED};
 use crate::sharding::{RequestSource, ShardAdmission};
 use crate::storage::{Entries, RequestStatus, WriteOutcome};
 
-/// A request waits until the replica has the updates that the client's session has seen.
+/// Logged when a request has to wait because its client has seen updates that this replica doesn't have yet.
 pub const PARKED: Mark = Mark("request waits: its client has seen updates that this replica lacks");
 
 /// A request that can't be executed yet.
@@ -56,7 +56,8 @@ impl DirectServer {
         source: RequestSource,
         cx: &mut Context<'_, Self>,
     ) {
-        // The parts of a multi-key read have the same request ID, so they would be mistaken for retries.
+        // Don't deduplicate multi-key reads. They are split into several requests with the same ID, which would be
+        // mistaken for retries.
         let dedupes = self.options.dedupe && !request.op.is_splittable();
         match self.served.status(request.id) {
             RequestStatus::Outdated if dedupes => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
@@ -94,8 +95,8 @@ impl DirectServer {
         self.reply(from, response, cx);
     }
 
-    /// Returns true if sharding allows the server to execute a request now. Otherwise parks, refuses or forwards the
-    /// request, or drops it if it is outdated.
+    /// Returns true if sharding allows this server to execute the request now. If it returns false, the request has
+    /// already been dealt with: it was queued for later, refused, forwarded, or dropped as outdated.
     fn admit_to_shard(
         &mut self,
         from: NodeId,
@@ -217,7 +218,8 @@ impl DirectServer {
     }
 
     fn write(&mut self, request: &Request, cx: &mut Context<'_, Self>) -> KVSResponse {
-        // If tombstones expire, a deletion names the few replicas that keep a copy of its tombstone for longer.
+        // If tombstones can expire, a delete has to choose the few replicas that keep a dormant copy of its tombstone
+        // after that.
         let retained_by = match &request.op {
             KVSOperation::Delete(_) => self
                 .gossip
@@ -253,8 +255,8 @@ impl DirectServer {
         let Some(gossip) = &mut self.gossip else { return };
         let Some(key) = store.key_of(op) else { return };
 
-        // A deliberate bug gives gossip a second store of its own. Rumors are read from there, so it needs local
-        // writes, too.
+        // With the deliberate bug `ReplicatedInto::SecondStore`, gossip works on a separate store. Copy local writes
+        // there too, because gossip reads the values that it spreads from that store.
         if let Some(second) = &mut self.second_store
             && let Some(stored) = store.get(&key)
         {
@@ -280,8 +282,8 @@ impl DirectServer {
         }
     }
 
-    /// Sends a response. If needed, waits until the disk is synced: a crash must not undo a write that the response
-    /// confirms or shows.
+    /// Sends a response. If the options require it, the response is held until the disk is synced, so that a crash
+    /// can't undo a write that the client has been told about.
     #[track_caller]
     fn reply(&self, to: NodeId, response: Arc<Response>, cx: &mut Context<'_, Self>) {
         cx.durably_if(self.options.syncs_first())

@@ -1,9 +1,12 @@
 //! Session guarantees: a request waits until the [`DirectServer`] has everything that its client has already seen.
 //!
-//! Each response says what it reveals in a [`Seen`], which the client merges and sends with its later requests. With
-//! causal delivery, that is a vector clock of updates, and all requests wait for them. In stores that track
-//! dependencies, it is a version for each key, and only reads wait. Thanks to [dependency checks](super::visibility),
-//! such a read normally waits for another site (data center) only if its client has changed sites.
+//! Each response includes a [`Seen`], which describes the writes that the client now knows about. The client merges
+//! these and sends the result with its later requests.
+//!
+//! With causal delivery, `Seen` holds a vector clock, and every request waits for the updates that the clock covers. In
+//! stores that track dependencies, it holds a version for each key, and only reads wait. Thanks to [dependency
+//! checks](super::visibility), such a read normally waits for another site (data center) only if its client has changed
+//! sites.
 
 use alloc::sync::Arc;
 
@@ -23,7 +26,7 @@ impl DirectServer {
         self.gossip.as_ref()?.updates()
     }
 
-    /// Returns the versions of the written key that a write replaces.
+    /// Returns a vector clock that covers the existing versions of the key that the write in `request` replaces.
     pub(super) fn write_context(&self, request: &Request) -> VectorClock {
         let mut context = request.context.clone();
         if let Some(updates) = self.updates()
@@ -63,7 +66,8 @@ impl DirectServer {
                 seen_version.is_some_and(|version| !has_version(store, key, *version))
             }),
             KVSOperation::GetAll => {
-                // The response shows all values together, so it must also include their own dependencies.
+                // `GetAll` returns all values at once, so the store needs the versions that those values depend on, as
+                // well as those that the client has seen.
                 let value_dependencies = store.iter().filter_map(|(_, stored)| stored.dependencies());
                 seen.into_iter()
                     .chain(value_dependencies)
@@ -103,7 +107,8 @@ impl DirectServer {
         }
     }
 
-    /// Returns the versions that a response shows or creates, with their dependencies.
+    /// Returns the versions that the client comes to depend on through `request`: the version that it wrote, or the
+    /// versions that it read together with their own dependencies.
     fn dependencies_of(&self, request: &Request, cx: &mut Context<'_, Self>) -> Option<Arc<Dependencies>> {
         let Entries::Lattice(store) = &*self.entries_for(request) else {
             return None;
@@ -113,8 +118,8 @@ impl DirectServer {
         let mut depend_on = |key: &Key, stored: &StoredCrdt| {
             let Some(version) = stored.version() else { return };
             let Some(causes) = stored.dependencies() else { return };
-            // A client that finds a key deleted has seen the deletion, and must not get the old value later. Switching
-            // the rule off drops this dependency.
+            // A client that finds a key deleted has seen the deletion, and must not get the old value later. So the
+            // deletion counts as a dependency, unless the rule `NameDeletions` is switched off.
             let reads_deletion = !op.is_write() && stored.values().is_empty();
             if reads_deletion && !cx.rule(ServerRule::NameDeletions, true) {
                 return;

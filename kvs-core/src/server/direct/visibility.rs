@@ -6,14 +6,17 @@
 //!
 //! - COPS sends every write to every site. Gossip skips versions that were overwritten, so two writes can wait for
 //!   each other: `y` depends on an old `x`, and the new `x` on `y`. Such writes are released together.
-//! - Clients may change sites, so a local write is checked, too. Its own session reads it at once.
+//! - Clients may change sites, so even a write that was made at this site has its dependencies checked. The session
+//!   that made the write can still read it right away.
 //!
 //! **Guarantee**: a client that stays at one site never waits for another site.
 //!
-//! **Limits**: after a crash or a handoff, a server has no older version to show, so it shows what it has recovered or
-//! taken over without a check. Reads remain causal, because they [wait](super::seen) for what their session has seen,
-//! but may then wait for another site. If a crash erases the only copy of a version, the writes that depend on it are
-//! held back until its key gets a greater version.
+//! **Limits**: after a crash or a handoff, a server has no older versions to fall back on, so it makes the recovered or
+//! received values visible without checking their dependencies. Reads remain causal, because they [wait](super::seen)
+//! for what their session has seen, but they may then have to wait for another site.
+//!
+//! If a crash erases the only copy of a version, the writes that depend on it are held back until that version's key
+//! gets a greater version.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -30,22 +33,24 @@ use super::DirectServer;
 use crate::crdt::Causal;
 use crate::storage::{Entries, LatticeKVSCore};
 
-/// A replica has stored a write that it doesn't show yet.
+/// Logged when a replica has stored a write, but hides it from readers until its dependencies have arrived.
 pub const HELD_BACK: Mark = Mark("holds a write back until its site has all that the writer had seen");
 
 type Cx<'a> = Context<'a, DirectServer>;
 
-/// The versions that a replica shows, and those that it holds back.
+/// Tracks which of a replica's versions are visible to readers, and which are held back until their dependencies
+/// arrive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Visibility {
     /// The values that readers get.
     visible: LatticeKVSCore,
-    /// The versions that are newer than the visible ones.
+    /// The versions that are hidden from readers because they are still waiting for their dependencies.
     held: Vec<(Key, StoredCrdt)>,
-    /// The last reply of each other server of the site.
+    /// The versions that each other server at this site (data center) last reported having.
     #[serde(skip)]
     inventories: SortedMap<NodeId, Arc<Inventory>>,
-    /// Whether the timer is set that asks the other servers of the site for their inventories again.
+    /// Whether the `DepCheck` timer is running, which periodically asks the other servers at this site which versions
+    /// they have.
     is_checking: bool,
 }
 
@@ -71,8 +76,9 @@ impl Visibility {
         &self.held
     }
 
-    /// Returns the values that a session reads. They include the held versions that the session has already seen, such
-    /// as its own writes. That is safe, because the session already tracks the dependencies of these versions.
+    /// Returns the values that a session may read, given what it has `seen`. These include versions that are hidden
+    /// from others but that the session has already seen, such as its own writes. That is safe, because the session
+    /// already tracks their dependencies.
     pub(super) fn shown_to(&self, seen: &Seen) -> LatticeKVSCore {
         let mut shown = self.visible.clone();
         for (key, stored) in &self.held {
@@ -126,7 +132,7 @@ impl Visibility {
             .any(|(other, held)| other == key && held.version() == stored.version())
     }
 
-    /// Shows the held versions whose dependencies are at this site.
+    /// Makes held-back versions visible to readers if all of their dependencies have reached this site (data center).
     fn release(&mut self, cx: &mut Cx<'_>) {
         let mut site = self.inventory();
         for other in self.inventories.values() {
@@ -144,17 +150,17 @@ impl Visibility {
                 self.visible.merge(key, stored);
             }
         }
-        // Drop the released versions, and any older versions that they have overtaken.
+        // Remove from `held` the versions that are now visible, and any that a newer visible version has superseded.
         self.held
             .retain(|(key, held)| self.visible.get(key).and_then(StoredCrdt::version) < held.version());
     }
 }
 
-/// Returns the held versions that can be shown together: each of their dependencies is met by a visible version or by
-/// another version in the result.
+/// Returns the held-back versions that can be made visible together, because each of their dependencies is either
+/// visible already or satisfied by another version in the result.
 ///
-/// It starts from all held versions and removes the incomplete ones until nothing changes, so versions that depend on
-/// each other stay in the result.
+/// This starts with all held-back versions, and repeatedly removes those with a missing dependency. That way, versions
+/// that depend on each other stay in the result.
 fn complete_versions(Inventory { visible, mut held }: Inventory) -> Vec<HeldVersion> {
     loop {
         let mut available = visible.clone();
@@ -175,7 +181,8 @@ fn complete_versions(Inventory { visible, mut held }: Inventory) -> Vec<HeldVers
 }
 
 impl DirectServer {
-    /// Shows or holds back the versions that a client or gossip has just added to the store.
+    /// Checks the dependencies of the versions that a client or gossip has just added to the store, and either makes
+    /// each version visible to readers or holds it back.
     pub(super) fn check_new_versions(&mut self, cx: &mut Cx<'_>) {
         let Some(visibility) = &mut self.visibility else { return };
         let Entries::Lattice(store) = &self.entries else { return };
@@ -195,7 +202,8 @@ impl DirectServer {
         }
     }
 
-    /// Shows the versions that a recovery or a handoff has just added to the store, and drops the keys that have left.
+    /// Makes the versions that a recovery or a shard handoff has just added visible, without checking their
+    /// dependencies. Also forgets the keys that are no longer in the store.
     pub(super) fn show_new_versions(&mut self, cx: &mut Cx<'_>) {
         let Some(visibility) = &mut self.visibility else { return };
         let Entries::Lattice(store) = &self.entries else { return };
@@ -211,7 +219,8 @@ impl DirectServer {
         visibility.release(cx);
     }
 
-    /// Asks the other servers of the site for their versions. Repeats this as long as a version is held back.
+    /// Asks the other servers at this site (data center) which versions they have. A timer repeats the request as long
+    /// as any version here is waiting for its dependencies.
     pub(super) fn request_inventories(&mut self, cx: &mut Cx<'_>) {
         let Some(visibility) = &mut self.visibility else { return };
         let Some(sharding) = &self.sharding else { return };

@@ -100,7 +100,8 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
             Message::Sharding(sharding::Message::View { views }) if from == NodeId::OUTSIDE => {
                 self.with_agreement(cx, |agreement, cx| agreement.announce(&views, cx));
             }
-            // This server gets responses and redirects when it acts as a client to move keys.
+            // To move keys between shards, this server sends requests as if it were a client. These are the replies to
+            // those requests.
             Message::Response(response) => self.on_move_response(from, &response, cx),
             Message::Redirect { to: Some(to), .. } => self.on_redirect(from, to, cx),
             _ => {}
@@ -145,7 +146,7 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
 }
 
 impl<A: ?Sized> ReplicatedLog<A> {
-    /// Returns the state machine: the values and the client table.
+    /// Returns the state machine, which holds the stored values and the last response to each client.
     pub fn machine(&self) -> &Machine {
         &self.machine
     }
@@ -174,7 +175,8 @@ impl<A: Agreement> ReplicatedLog<A> {
         self.end_step(cx);
     }
 
-    /// Follows up on the requests that this step has executed: moves keys, and notifies subscribers.
+    /// Does the work that is due after every step: continues moving keys between shards, and notifies subscribers of
+    /// changes.
     fn end_step(&mut self, cx: &mut Context<'_, Self>) {
         self.move_keys(MoveAttempt::First, cx);
         if !self.subscribers.is_empty()
@@ -185,7 +187,8 @@ impl<A: Agreement> ReplicatedLog<A> {
         }
     }
 
-    /// Answers a retry from the client table, and submits any other request to the protocol.
+    /// Answers a retry with the response that was saved for its client, and submits any other request to the consensus
+    /// protocol.
     fn serve(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
         let from = request.id.client.node;
         // Only servers may move keys between shards.
@@ -194,9 +197,9 @@ impl<A: Agreement> ReplicatedLog<A> {
             return cx.reply(request.id, KVSResponse::UNSUPPORTED);
         }
 
-        // Skip the client table in two cases. The parts of a multi-key read share a request ID, so they would be
-        // mistaken for retries. And if the protocol executes requests before they are decided, only the protocol knows
-        // which saved responses are safe to send.
+        // Check whether the request is a retry, except in two cases. A multi-key read is split into requests with the
+        // same ID, which would be mistaken for retries. And if the protocol executes requests before they are decided,
+        // only the protocol knows which saved responses are safe to send.
         let executes_undecided = self.agreement.applied().is_none();
         if !request.op.is_splittable() && !executes_undecided {
             match self.machine.request_status(request) {
@@ -218,7 +221,8 @@ impl<A: Agreement> ReplicatedLog<A> {
         self.with_agreement(cx, |agreement, cx| agreement.submit(request, cx));
     }
 
-    /// Lets the protocol act on the machine, and sends its replies.
+    /// Calls `act` with the consensus protocol and a context that gives it access to the state machine. Then sends the
+    /// client replies that the call produced.
     fn with_agreement(&mut self, cx: &mut Context<'_, Self>, act: impl FnOnce(&mut A, &mut ReplicaContext<'_, A>)) {
         let replies = ReplicaContext::run(cx.part(), &mut self.machine, |cx| act(&mut self.agreement, cx));
         for reply in replies {
@@ -254,7 +258,8 @@ impl<A: Agreement> ReplicatedLog<A> {
             && pending == id
         {
             self.awaiting_reply.remove(&id.client);
-            // Wait for the disk: a crash must not undo what the reply shows.
+            // Send the reply only after the disk is synced, so that a crash can't undo anything that the client has
+            // been told.
             cx.durably().send_common_for(source_line, to, message);
             return;
         }

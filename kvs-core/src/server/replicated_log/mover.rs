@@ -1,8 +1,8 @@
 //! Moves keys between shards that are replica [groups](crate::storage::Group), each with its own log.
 //!
-//! A move has three *steps*, each of which is a request in a log. A group *enters* the next shard map. It then asks
-//! each new owner to *install* the keys, as if it were a client of that group. Once the owner has confirmed, the group
-//! *forgets* its own copy. A timer retries the steps until they are done.
+//! Moving keys takes three *steps*, each of which is a request in a log. First, a group *enters* the next shard map.
+//! Then it asks each new owner to *install* the keys, by sending a request as a client would. Once the owner has
+//! confirmed, the group *forgets* its own copy. A timer retries the steps until they are done.
 //!
 //! In each group, the server that orders requests drives the move. With chain replication, the tail sends the keys
 //! instead, because the head executes requests that a crash can still undo.
@@ -24,8 +24,8 @@ use crate::consensus::{Agreement, AgreementProgress};
 use crate::sharding::{HANDED_OVER, INSTALLED};
 use crate::storage::{Group, Machine};
 
-// The sequence numbers of the steps within an epoch. There is a forget step for each receiving shard, so these are
-// numbered by the shard's position in the map.
+// The sequence numbers of the requests that move keys within one epoch. A group makes one forget request per receiving
+// shard, numbered `FIRST_FORGET_SEQUENCE` plus that shard's position in the map.
 const ENTER_SEQUENCE: u32 = 0;
 const INSTALL_SEQUENCE: u32 = 1;
 const FIRST_FORGET_SEQUENCE: u32 = 2;
@@ -47,14 +47,17 @@ struct GroupProgress {
     receivers: usize,
 }
 
-/// A server's progress in moving keys. It needn't survive a crash, because the machine knows which steps remain.
+/// A server's progress in moving keys. This needn't survive a crash, because the replicated state machine records which
+/// steps are unfinished.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(super) struct Mover {
     /// All announced shard maps that the server knows, oldest first.
     views: Arc<[Arc<ShardView>]>,
-    /// The phase whose steps the server has already started, as `(epoch, is_settled)`. Each epoch has two phases: the
-    /// group exchanges keys until it is settled, and then enters the next shard map. Remembering the phase keeps every
-    /// event from starting the same steps again; only the timer repeats them.
+    /// The phase whose steps the server has already started, as `(epoch, is_settled)`. This keeps the server from
+    /// starting the same steps again on every event.
+    ///
+    /// Each epoch has two phases. First the group exchanges keys with other groups. When that is done, it is *settled*,
+    /// and works on entering the next shard map.
     started_phase: Option<(u32, bool)>,
     /// How often the server has repeated steps.
     retries: u32,
@@ -127,7 +130,8 @@ impl<A: Agreement> ReplicatedLog<A> {
     pub(super) fn move_keys(&mut self, attempt: MoveAttempt, cx: &mut Context<'_, Self>) {
         let Some(group) = self.machine.group() else { return };
         if self.agreement.is_idle() {
-            // The server takes no part in the protocol for now. If it joins again, it must start the steps anew.
+            // The server currently takes no part in the agreement protocol. If it rejoins, it must start moving the
+            // keys again.
             self.mover.started_phase = None;
             return;
         }
@@ -173,8 +177,8 @@ impl<A: Agreement> ReplicatedLog<A> {
         }
     }
 
-    /// Sends the shard maps to servers that may have missed the announcement. While keys are moving, these are the
-    /// groups that send or receive them. Otherwise they are the servers of this group.
+    /// Sends the known shard maps to servers that may have missed their announcement. While keys are moving, the maps
+    /// go to the groups that exchange keys with this one. Otherwise they go to this group's own servers.
     fn spread_views(&self, group: &Group, cx: &mut Context<'_, Self>) {
         let is_responsible = group.is_settled() || self.agreement.orders_requests();
         if self.mover.views.is_empty() || !is_responsible {
@@ -190,7 +194,7 @@ impl<A: Agreement> ReplicatedLog<A> {
         }
     }
 
-    /// Asks another group to store the keys that it owns now.
+    /// Asks `to`, a server of the shard `receiver`, to store the keys that its shard takes over from this one.
     fn hand_over(&self, receiver: &ShardName, to: NodeId, cx: &mut Context<'_, Self>) {
         if self.agreement.hands_over()
             && let Some(step) = self.machine.step_to_install(receiver)
@@ -214,7 +218,8 @@ impl<A: Agreement> ReplicatedLog<A> {
         let Some((shard, sequence)) = shards.find(|(shard, _)| shard.nodes.contains(&from)) else {
             return;
         };
-        // With some protocols, a server also gets replies to the steps of its own group.
+        // Only another group can confirm a handoff. With some protocols, a server also gets replies to the requests
+        // that it has submitted to its own group.
         if shard.name == *group.name() {
             return;
         }
@@ -242,7 +247,8 @@ impl<A: Agreement> ReplicatedLog<A> {
         }
     }
 
-    /// Wraps a step in a request, with this server as the client and the current epoch as its session.
+    /// Wraps `op`, one step of moving keys, in a request. The request's ID has this server as the client and the
+    /// current epoch as the session.
     fn step_request(&self, op: KVSOperation, sequence: u32, cx: &Context<'_, Self>) -> Arc<Request> {
         debug_assert!(self.machine.group().is_some(), "only the servers of shards move keys");
         let epoch = self.machine.group().map_or(0, Group::epoch);

@@ -24,15 +24,16 @@ const INCARNATIONS: &str = "incarnations";
 /// The directory's own bookkeeping files, which are not listed.
 const HIDDEN: [&str; 4] = [LOCK, INCARNATIONS, LEDGER, NEW_LEDGER];
 
-// The ledger's checksum covers the bytes that the last sync added to a file, because only there could damage be
-// mistaken for a torn write. The number of covered bytes is clamped to this range.
+// The minimum and maximum number of bytes at the end of a file that the ledger's checksum covers. Within these limits,
+// it covers what the last sync added, because only damage to those bytes could be mistaken for a torn write.
 const CHECKED_MIN: u64 = 64;
 const CHECKED_MAX: u64 = 1 << 20;
 
 /// The files in a directory, locked for exclusive use.
 ///
-/// It records how each file ended at its last sync, and so notices [losses](Self::losses) when it is opened again.
-/// A sync fails if another program has removed, moved or replaced the file or the directory.
+/// At each sync, it records the file's length and a checksum of the last bytes, so that it can detect
+/// [losses](Self::losses) when it is reopened. A sync fails if another program has removed, moved or replaced the file
+/// or the directory.
 #[derive(Debug)]
 pub struct Directory {
     lock: DirectoryLock,
@@ -79,8 +80,8 @@ impl Directory {
         self.incarnation
     }
 
-    /// Returns the files that have lost synced data, each with how it ended at its last sync. A file is reported until
-    /// it is restored or removed, even if the directory is reopened.
+    /// Returns the files that have lost synced data, each with the record of its last sync. A file is reported until it
+    /// is restored or removed, even if the directory is reopened.
     pub fn losses(&self) -> &BTreeMap<String, SyncedEnd> {
         &self.losses
     }
@@ -109,8 +110,9 @@ impl Directory {
         Ok(())
     }
 
-    /// Determines how often the directory was opened before, and adds one to the count on disk. The count is the length
-    /// of a file, which the ledger also records, so it survives the loss of either.
+    /// Determines how often the directory was opened before, and adds one to the count on disk. The count is stored as
+    /// the length of the `INCARNATIONS` file. The ledger records that length, too, so the count survives if one of the
+    /// two files is lost.
     fn count_incarnation(&mut self) -> Result<(), StorageFault> {
         let found = self.length(INCARNATIONS)?.unwrap_or(0);
         let count = found.max(self.synced_length(INCARNATIONS));
@@ -142,7 +144,7 @@ impl Directory {
 
     /// Records the end of a file that was just synced.
     fn record_sync(&mut self, file: &str) -> Result<(), StorageFault> {
-        // A loss must not be recorded as the new end, or it would go unnoticed after a restart.
+        // If the file has lost data, keep its old ledger entry. Otherwise the loss would go unnoticed after a restart.
         if self.losses.contains_key(file) {
             return Ok(());
         }

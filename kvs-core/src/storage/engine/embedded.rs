@@ -34,10 +34,10 @@ const NEW_MANIFEST: &str = "manifest.new";
 const LOG_PREFIX: &str = "wal-";
 const TABLE_PREFIX: &str = "table-";
 
-/// How many numbers of its own this engine stores in the seal that follows each log record.
+/// How many engine-specific numbers are stored in a seal, the trailer that marks a log record as fully written.
 const SEAL_WORDS: usize = 0;
 
-/// A table is left out of a merge if it has more than this many times the records of all newer data.
+/// A table is left out of a merge if its record count exceeds that of all newer data by more than this factor.
 const TABLE_SIZE_RATIO: u64 = 2;
 
 /// The list of the files that make up the database.
@@ -328,8 +328,8 @@ impl Storage for EmbeddedDbStorage {
     }
 }
 
-/// Checks that a database without a manifest is really new, and has not lost its manifest. Otherwise, all its tables
-/// would be removed as leftovers.
+/// Checks that a database without a manifest is really new. If it had lost its manifest instead, opening it would
+/// remove all its tables as leftovers.
 ///
 /// Until the first manifest is written, the only possible files are the first log and the table that it is flushed to.
 fn check_is_new(files: &dyn Files, options: EmbeddedDbOptions) -> Result<(), StorageFault> {

@@ -32,8 +32,8 @@ pub enum StorageError {
     Fault(#[from] StorageFault),
 }
 
-/// For callers that can only get a [`StorageError::Fault`], such as scans and unconditional puts. Any other error is
-/// reported as an I/O fault with the same message.
+/// A conversion for operations that can only fail with a [`StorageError::Fault`], such as scans and unconditional puts.
+/// Any other error becomes an I/O fault with the same message.
 impl From<StorageError> for StorageFault {
     fn from(error: StorageError) -> Self {
         match error {

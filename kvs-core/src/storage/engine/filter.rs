@@ -8,7 +8,7 @@ use xxhash_rust::xxh64::xxh64;
 
 /// The size of a filter. Ten bits per key give about 1% false positives.
 const BITS_PER_KEY: u64 = 10;
-/// The number of hashes with the fewest false positives at ten bits per key.
+/// How many bits each key sets. At ten bits per key, seven gives the fewest false positives.
 const PROBES: u64 = 7;
 const WORD_BITS: u64 = u64::BITS as u64;
 

@@ -23,7 +23,7 @@ use super::{
 
 /// The file of a flat file store.
 pub const STORE_FILE: &str = "store.jsonl";
-/// The new content, before it replaces the store's file.
+/// The temporary file that new content is written to. It is then renamed to replace the store's file.
 const REPLACEMENT: &str = "store.jsonl.new";
 
 /// Returns how many bytes at the end of a flat file belong to no intact block.
@@ -104,11 +104,12 @@ impl FlatFileStorage {
         Ok(content.broken_at.is_some())
     }
 
-    /// Whether unreadable lines can be the remains of a change that was never acknowledged.
+    /// Whether the file's unreadable lines could come from a write that a crash interrupted, and that was therefore
+    /// never acknowledged.
     fn may_be_torn(&self, content: &lines::ParsedFile) -> bool {
         match self.options.mode {
             FlatFileMode::RewriteInPlace => true,
-            // The file was synced before it got its name, so a crash never leaves it incomplete.
+            // In this mode, the file is synced before it is renamed into place, so a crash never leaves it incomplete.
             FlatFileMode::AtomicReplace => false,
             FlatFileMode::Append => !content.is_damaged,
         }

@@ -1,12 +1,16 @@
-//! The ledger: a file that records how each other file in a directory ended at its last sync.
+//! The ledger: a file that records, for every other file in a directory, its length and a checksum of its last bytes as
+//! of its last sync.
 //!
 //! A file that has lost synced data looks just like a file whose last write was interrupted by a crash. Comparing it
 //! with the ledger tells the two cases apart.
 //!
-//! A record is appended after the sync that it describes. A background thread syncs the ledger, because waiting for
-//! that would double the time of each write. After a power failure, the ledger may therefore lack the records of the
-//! last tenth of a second. But it never claims too much: before a file is removed or emptied, the ledger is rewritten
-//! without that file, and synced. The new ledger replaces the old one by a rename, so a crash leaves one of the two.
+//! After a file is synced, a record is appended to the ledger. The ledger itself is synced in the background, because
+//! waiting for a second sync would double the time of each write. So a power failure may lose the records of the last
+//! tenth of a second.
+//!
+//! But the ledger never lists data that was deleted on purpose: before a file is removed or emptied, the ledger is
+//! rewritten without that file, and synced. The new ledger replaces the old one by a rename, so a crash leaves one of
+//! the two.
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;
@@ -30,7 +34,7 @@ pub(super) const LEDGER: &str = "synced";
 pub(super) const NEW_LEDGER: &str = "synced.new";
 /// The ledger is rewritten when it has grown by this many bytes.
 const GROWTH_MAX: usize = 1 << 18;
-/// The pause between two syncs of the ledger, so that they hardly slow down those of other files.
+/// The pause between two syncs of the ledger. It keeps the ledger from slowing down the syncs of other files.
 const SYNC_PAUSE: Duration = Duration::from_millis(100);
 
 /// What the last sync of a file has made durable.
@@ -61,7 +65,7 @@ impl LedgerEntry {
 #[derive(Debug)]
 pub(super) struct Ledger {
     file: Arc<File>,
-    /// The same file, for the thread that syncs it. A rewrite swaps in the new file.
+    /// The ledger file, shared with the thread that syncs it. When the ledger is rewritten, the new file is swapped in.
     shared: Arc<Mutex<Arc<File>>>,
     entries: BTreeMap<String, LedgerEntry>,
     /// The number of bytes that were appended since the file was rewritten.
@@ -110,7 +114,7 @@ impl Ledger {
         &self.entries
     }
 
-    /// Records the end of a file whose content and name are durable.
+    /// Records how far the file `name` has been synced. Its content and its directory entry must already be durable.
     pub(super) fn record(&mut self, lock: &DirectoryLock, name: String, entry: LedgerEntry) -> Result<()> {
         let record = frame(&(&name, &entry));
         self.entries.insert(name, entry);
@@ -124,7 +128,7 @@ impl Ledger {
         self.syncer.request()
     }
 
-    /// Forgets files before they are removed, emptied or renamed.
+    /// Drops the entries of these files. Call this before they are removed, emptied or renamed.
     pub(super) fn forget(&mut self, lock: &DirectoryLock, names: &[&str]) -> Result<()> {
         let before = self.entries.len();
         self.entries.retain(|name, _| !names.contains(&name.as_str()));
@@ -176,7 +180,7 @@ impl Syncer {
 
     /// Asks for a sync that begins after this call. Fails if an earlier one has failed.
     fn request(&self) -> Result<()> {
-        // If a request is waiting already, its sync covers this one.
+        // If the channel is full, a sync is already pending, and will serve this request, too.
         let _ = self.requests.try_send(());
         if let Ok(error) = self.errors.try_recv() {
             return Err(error);

@@ -36,7 +36,7 @@ enum FileLine {
     },
     Delete(Key),
     Generation(Generation),
-    /// The checksum of the block's lines before this one.
+    /// The end of a block, with the checksum of all its other lines.
     Commit(u64),
 }
 
@@ -150,7 +150,8 @@ fn parse_json(bytes: &[u8]) -> ParsedFile {
 struct BrokenBlock {
     /// The offset at which the next block may begin.
     length: usize,
-    /// Whether a complete line is wrong. A power failure leaves only the last line incomplete.
+    /// Whether the block has a complete line that is invalid. That means corruption, because a power failure only cuts
+    /// off the last line.
     is_damaged: bool,
 }
 

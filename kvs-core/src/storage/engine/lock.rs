@@ -1,8 +1,8 @@
 //! Exclusive use of a real directory.
 //!
 //! An open file stays writable after another program has removed, moved or replaced it, and a file lock follows the
-//! file, not its name. Writes could therefore succeed and yet be missing after a restart. To prevent this, the lock is
-//! taken on the directory itself, and paths are checked to still refer to the directory or file that is open.
+//! file, not its name. Writes could therefore succeed and yet be missing after a restart. To prevent this, we lock the
+//! directory itself, and check that each path still leads to the directory or file that we have open.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{Error, ErrorKind, Result};
@@ -83,7 +83,8 @@ impl DirectoryLock {
     /// Makes the names of the files durable.
     pub(super) fn sync_directory(&self) -> Result<()> {
         self.check_directory()?;
-        // Only on Unix is `locked` the directory. Other systems write names along with the files.
+        // `locked` is a handle to the directory only on Unix. Other systems need no separate sync, because they write a
+        // file's name along with the file.
         if cfg!(unix) { self.locked.sync_all() } else { Ok(()) }
     }
 }

@@ -33,7 +33,7 @@ impl InMemoryStorage {
         self.entries.iter()
     }
 
-    /// Returns the effect that recreates this state in an empty store.
+    /// Returns all entries as one `BatchEffect`. Applying it to an empty store recreates this one.
     pub(super) fn to_effect(&self) -> BatchEffect {
         let entries = self
             .entries

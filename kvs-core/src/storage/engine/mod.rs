@@ -125,7 +125,8 @@ impl Incarnation {
         Self(Some(crashes))
     }
 
-    /// Turns generations off. After a key is deleted or lost, its versions are then used again for different values.
+    /// An incarnation that turns generations off. A key that is deleted or lost and then recreated will repeat its old
+    /// versions, with different values.
     pub const UNCOUNTED: Self = Self(None);
 
     /// Returns the generation of a store that begins empty.

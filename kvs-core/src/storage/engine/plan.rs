@@ -18,7 +18,8 @@ pub struct Plan {
     pub versions: Vec<Version>,
 }
 
-/// The result of a batch. Applying it is unconditional and idempotent.
+/// The changes that a batch makes to a store. Applying them needs no further checks, and applying them twice is
+/// harmless.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchEffect {
     /// The new state of each changed key, or None if the key is deleted.
@@ -30,15 +31,15 @@ pub struct BatchEffect {
 impl Plan {
     /// Checks a batch. Each change sees the effects of those before it.
     ///
-    /// - `generation` comes from the last effect stored, or from the [`Incarnation`](super::Incarnation) if the store
-    ///   is new.
+    /// - `generation` is the store's current generation. Take it from the previous batch's effect, or from the
+    ///   [`Incarnation`](super::Incarnation) if the store is new.
     /// - `counts_deletions` says whether each deletion starts a new generation. Pass
     ///   [`Incarnation::is_counted`](super::Incarnation::is_counted).
     /// - `current` looks up the stored value of a key.
     ///
     /// # Errors
     ///
-    /// Fails if a change expects another version, or if `current` fails.
+    /// Fails if a key doesn't have the version that a change expects, or if `current` fails.
     pub fn new(
         batch: &Batch,
         generation: Generation,

@@ -308,7 +308,8 @@ struct TableCursor {
 }
 
 impl TableCursor {
-    /// Begins at the start of the range. The caller must check the end of the range.
+    /// Creates a cursor at the start of `range`. The cursor doesn't stop at the end of the range, so the caller must
+    /// check for that.
     fn over_table(table: Arc<Table>, range: &KeyRange) -> Self {
         let next_block = match &range.from {
             Bound::Unbounded => 0,

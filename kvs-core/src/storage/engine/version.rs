@@ -10,7 +10,8 @@ use super::StorageError;
 pub enum ExpectedVersion {
     /// Any version, or no such key.
     Any,
-    /// This version. [`Version::ABSENT`], or any other version with number 0, means that the key must not exist.
+    /// Exactly the given version. [`Version::ABSENT`], or any other version with number 0, means that the key must not
+    /// exist.
     Version(Version),
 }
 

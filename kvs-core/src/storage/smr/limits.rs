@@ -91,8 +91,8 @@ impl Index {
 }
 
 impl ValueEntry {
-    /// Returns the log slot of the entry's last write or last use, depending on the policy. The entry with the lowest
-    /// rank is evicted first. None if eviction is off.
+    /// Returns the entry's rank for eviction, or None if eviction is off. The rank is the log slot of the last write or
+    /// the last use, depending on the policy. The lowest rank is evicted first.
     fn rank(&self, eviction: Eviction) -> Option<u64> {
         match eviction {
             Eviction::None => None,

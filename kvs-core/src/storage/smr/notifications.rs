@@ -21,11 +21,11 @@ pub struct NotificationBus {
     subscriptions: SortedMap<SubscriptionId, SubscriberQueue>,
     /// The latest changes, for subscribers that reconnect.
     latest: VecDeque<Arc<PublishedChange>>,
-    /// `latest` has every change from this position on. Earlier ones can no longer be delivered.
+    /// The position from which `latest` has every change. Earlier changes can no longer be delivered.
     recorded_from: ChangePosition,
 }
 
-/// The changes that a subscriber has not received.
+/// How many changes a subscriber has not received.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Backlog {
     /// The number of changes in its queue.
@@ -64,7 +64,8 @@ impl NotificationBus {
             queue: VecDeque::new(),
         };
         if let Some(after) = after {
-            // If `latest` does not cover all changes since then, the subscriber must read the store again.
+            // If `latest` doesn't reach back to `after`, some changes are missing, so the subscriber must read the
+            // store again.
             if self.recorded_from.is_beyond(after) {
                 subscription.resync = Some(self.recorded_from.slot);
             }
@@ -115,7 +116,8 @@ impl NotificationBus {
         }
     }
 
-    /// Queues a change for all subscribers that it concerns. Returns how many older changes were dropped for it.
+    /// Queues a change for every subscriber that watches its key. Returns how many older changes were dropped to make
+    /// room.
     pub(super) fn publish(&mut self, published: PublishedChange) -> u64 {
         if !self.is_on {
             return 0;
@@ -161,7 +163,8 @@ struct SubscriberQueue {
     prefix: Arc<str>,
     /// Only changes after this position are delivered.
     after: Option<ChangePosition>,
-    /// Set if the bus can't supply all changes up to this slot, so the subscriber must read the keys again.
+    /// The slot of a pending `Resync` notification. That tells the subscriber to read the keys again, because some
+    /// changes up to this slot can't be delivered.
     resync: Option<u64>,
     /// The number of changes that were dropped from the full queue, and not yet reported to the subscriber.
     lagged: u64,
@@ -169,7 +172,8 @@ struct SubscriberQueue {
 }
 
 impl SubscriberQueue {
-    /// Queues a change if it concerns the subscriber. Returns how many older changes were dropped for it.
+    /// Queues a change if it is new to the subscriber and matches its prefix. Returns how many older changes were
+    /// dropped to make room.
     fn push(&mut self, published: &Arc<PublishedChange>, buffer: u32) -> u64 {
         let is_new = self.after.is_none_or(|after| published.position > after);
         if !is_new || !published.change.is_about(&self.prefix) {

@@ -5,7 +5,7 @@
 
 use kvs_process::options::{Condition, SAFETY, STORE, choices, options};
 
-// Some options only have an effect if other options have these values.
+// Conditions for options that only have an effect when other options have certain values.
 const NOTIFICATIONS: &[Condition] = &[Condition::Is("notifications", "on")];
 const EXPIRATION: &[Condition] = &[Condition::Is("expiration", "on")];
 const LOCAL_USES: &[Condition] = &[Condition::Is("eviction", "lru"), Condition::Is("reads", "local")];
@@ -18,7 +18,7 @@ options! {
         #[option(STORE.named("max-entries", "Maximum keys").between(1, 1_000_000))]
         pub max_entries: u64 = 10_000,
         /// How many bytes the store can hold. Each entry counts as the size of its key and value, plus 48 bytes.
-        // `entry_size` in `limits.rs` implements this formula.
+        // `entry_size` in `limits.rs` computes the size of an entry.
         #[option(STORE.named("max-memory", "Maximum bytes").between(64, 16_777_216))]
         pub max_memory_bytes: u64 = 1 << 20,
         /// The maximum size of a value, in bytes.

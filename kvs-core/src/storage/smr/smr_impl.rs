@@ -63,8 +63,9 @@ impl StateMachine for KVStoreSMR {
         }
     }
 
-    /// A read of a value that is due to expire must go through the log, because values only expire when a slot begins.
-    /// If this replica merely hid the value, a later read at another replica could still find it.
+    /// Whether a read must go through the log, which is the case if it covers a value that is due to expire. Values
+    /// only expire when a log slot begins. If this replica merely hid the value, a later read at another replica could
+    /// still find it.
     fn needs_slot(&self, read: &KVSOperation, called: Time) -> bool {
         let due = match read.key() {
             Some(key) => self.state.data.get(key).and_then(|entry| entry.due),
@@ -81,7 +82,8 @@ impl StateMachine for KVStoreSMR {
         self.get(key).cloned()
     }
 
-    /// Leaves out the subscriptions and the metrics, which belong to one replica.
+    /// Takes a snapshot of the replicated state. Subscriptions and metrics are left out, because each replica has its
+    /// own.
     fn snapshot(&self) -> model::Snapshot {
         model::Snapshot::from_data(Snapshot {
             state: self.state.clone(),

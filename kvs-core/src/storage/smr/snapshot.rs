@@ -34,7 +34,7 @@ pub enum SnapshotError {
     /// The bytes do not begin with the header of a snapshot.
     #[error("this is not a snapshot")]
     NoSnapshot,
-    /// The bytes end in the header, or the body does not have the length that the header states.
+    /// The header is cut short, or the body doesn't have the length that the header states.
     #[error("the snapshot's length does not match its header")]
     Length,
     /// The checksum does not match.

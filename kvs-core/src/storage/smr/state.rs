@@ -16,11 +16,11 @@ pub struct KVStoreState {
     pub created_at: Time,
     /// The log time at the last change.
     pub last_modified: Time,
-    /// The log time: the latest time decided with any slot. It never decreases.
+    /// The log time: the latest time recorded in any slot so far. It never decreases.
     pub log_time: Time,
     /// The last slot that was begun; None before the first.
     pub slot: Option<u64>,
-    /// The number of changes made so far in the current slot, from which each notification gets its position.
+    /// The number of changes made so far in the current slot. It is used to number the slot's notifications.
     pub changes: u32,
 }
 

@@ -79,7 +79,7 @@ impl From<SerializedStore> for KVStoreSMR {
     }
 }
 
-/// The state from before a batch, as far as a rollback needs it, and the batch's pending notifications.
+/// What is needed to roll back a batch, along with the notifications that are held back until the batch ends.
 struct UndoLog {
     /// The previous entries of changed keys, in the order of the changes.
     old_entries: Vec<(Key, Option<ValueEntry>)>,
@@ -112,9 +112,11 @@ impl KVStoreSMR {
         }))
     }
 
-    /// Begins the next decided slot. `logged` is the time decided with it. `local` is this replica's own clock, which
-    /// must not affect the replicated state. Removes expired entries, ordered by expiry time and key. Returns false for
-    /// a slot that was begun before.
+    /// Begins the next decided slot of the log, and removes expired entries in order of expiry time and key. Returns
+    /// false if the slot was begun before.
+    ///
+    /// `logged` is the time recorded in the slot. `local` is the time on this replica's own clock, which must not
+    /// affect the replicated state.
     pub fn begin_slot(&mut self, slot: u64, logged: Time, local: Time) -> bool {
         if self.state.slot.is_some_and(|last| slot <= last) {
             return false;
@@ -160,8 +162,8 @@ impl KVStoreSMR {
         results.pop().unwrap_or(BatchResult::NotFound)
     }
 
-    /// Executes a batch in the current slot and returns one result per command. If a command is refused, the batch ends
-    /// there. If it is atomic, it is also rolled back.
+    /// Executes a batch in the current slot and returns one result per command. The batch stops at the first refused
+    /// command. If `mode` is `Atomic`, the earlier commands are then rolled back.
     pub(super) fn apply_all<B: Commands>(&mut self, commands: &[OperationOf<B>], mode: Batches) -> Vec<BatchResult> {
         let mut undo = UndoLog {
             old_entries: Vec::new(),
@@ -198,7 +200,7 @@ impl KVStoreSMR {
             }
         }
 
-        // This must come after the rollback, which also restores the metrics.
+        // Count the refusal after the rollback, because the rollback also restores the metrics.
         self.update_metrics(|metrics| metrics.refused += 1);
     }
 
@@ -459,7 +461,8 @@ impl KVStoreSMR {
         self.state.data.get(key).map(|entry| &entry.value)
     }
 
-    /// Reads a key locally for a client. With [`Touch::Local`], the read counts as a use on this replica only.
+    /// Reads a key for a client without going through the log. With [`Touch::Local`], this marks the key as recently
+    /// used, but only on this replica.
     pub fn read_here(&mut self, key: &Key) -> Option<&Value> {
         if self.config.touch == Touch::Local {
             self.touch(key, None);
@@ -509,8 +512,8 @@ impl KVStoreSMR {
     }
 }
 
-/// Returns a result for each command of an aborted batch, given the `results` of those before the refused one. The
-/// refused command gets its own `error`, so that the client can see what went wrong.
+/// Returns a result for each command of an aborted batch. `results` holds the results of the commands before the
+/// refused one. The refused command gets `error`, so that the client can see what went wrong.
 fn aborted_results(
     mut results: Vec<BatchResult>,
     error: KVStoreError,

@@ -122,7 +122,7 @@ impl AbdInvariants {
         }
     }
 
-    /// Checks that a write quorum has the value that a reply confirms or returns, or a newer value.
+    /// Checks that a write quorum has the value that the client just wrote or read, or a newer value.
     fn check_reply(&self, reply: &CoordinatorReply, cluster: &dyn ClusterView) -> InvariantResult {
         let Some(key) = reply.op.key() else { return Ok(()) };
         let Some(coordinator) = cluster.server(reply.server).and_then(Server::get::<Abd>) else {
@@ -149,8 +149,8 @@ impl AbdInvariants {
         })
     }
 
-    /// Returns the tag of a confirmed write, or the oldest tag of the value that a read returned. A read that found
-    /// nothing has no value to look up, and gives `None`.
+    /// Returns the tag that a response refers to. For a write, that is the write's own tag. For a read, it is the
+    /// oldest tag under which the returned value was stored, or `None` if the read found nothing.
     fn tag_of_response(&self, key: &Key, response: &Response) -> Option<Tag> {
         let Some([read, ..]) = response.result.values() else {
             return self.tags.get(&response.id).copied();

@@ -13,8 +13,7 @@ use kvs_process::process::NodeId;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-/// The version of a value. The tag with the higher number is newer; if the numbers are equal, the one with the higher
-/// replica ID.
+/// The version of a value. The tag with the higher number is newer. Ties go to the higher replica ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Tag {
     /// One more than the highest number that the coordinator had seen for the key.
@@ -23,7 +22,7 @@ pub struct Tag {
     pub replica: NodeId,
 }
 
-/// Writes `3.2` for the number 3 from the second replica.
+/// Formats a tag as `number.replica`, with replicas counted from 1: for example, `3.2`.
 impl fmt::Display for Tag {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.{}", self.number, self.replica.0.saturating_add(1))

@@ -37,10 +37,10 @@
 //!
 //! # Damaged disks
 //!
-//! A replica with a damaged disk refuses to start. It can't take the lost values from a majority and go on: a write
-//! that it had acknowledged may still be on its way to that majority, and a tag that it gave to a write could get a
-//! second value. After Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018: data can
-//! come from others, promises can't.
+//! A replica with a damaged disk refuses to start. Copying the lost values from a majority would not be safe, for two
+//! reasons. A write that the replica has acknowledged may not have reached that majority yet. And the replica could
+//! reuse a forgotten tag for a different value. As in Alagappan et al., *Protocol-Aware Recovery for Consensus-Based
+//! Storage*, FAST 2018, a server can recover data from others, but not its own promises.
 //!
 //! # Invariants
 //!
@@ -49,11 +49,11 @@
 //! # Pitfalls
 //!
 //! 1. *A read doesn't write back*: it returns a value that only one replica has, and a later read returns an older one.
-//! 2. *A write gets two tags*, because its client retries it and another replica, or a restarted one, executes it
-//!    again. It then overwrites a write that came between. So the tag is on disk before an Update leaves, and a client
-//!    retries a write only at the coordinator that it began with ([`Retries`](kvs_process::routing::Retries)). If that
-//!    one stays down, the outcome is unknown: a second coordinator can't know whether the first one's Update will still
-//!    arrive.
+//! 2. *A write gets two tags*: the client retries the write, and another replica, or a restarted one, executes it
+//!    again. The retry then overwrites any write that came in between. To prevent this, a coordinator saves the tag to
+//!    disk before it sends Update, and a client retries a write only at the same coordinator
+//!    ([`Retries`](kvs_process::routing::Retries)). If that coordinator stays down, the outcome is unknown: no other
+//!    replica can tell whether its Update will still arrive.
 
 mod invariants;
 mod message;
@@ -80,11 +80,11 @@ use serde::Serialize;
 pub use self::store::store;
 use crate::server::{OUTDATED, RECOVERED};
 
-/// A read has found older copies, so it stores the newest value at a majority.
+/// A read has found replicas with outdated values, so it stores the newest value at a majority before it returns.
 pub const WRITES_BACK: Mark = Mark("replicas differ: stores the newest value at a majority first");
-/// A retried write has a tag already.
+/// A retried write reuses the tag of its first attempt.
 pub const KEEPS_TAG: Mark = Mark("repeated write: continues with the same tag");
-/// An update was not stored, because its tag is older.
+/// A replica has ignored an update, because it already has a value with a newer tag.
 pub const HAS_NEWER: Mark = Mark("keeps its newer value");
 
 /// The minimum number of journal records between checkpoints, unless the `limits` option lowers it.
@@ -213,7 +213,7 @@ impl Process for Abd {
         }
     }
 
-    /// Sends the messages again that replicas have not answered.
+    /// Resends the messages that replicas have not answered yet.
     fn on_timer(&mut self, Timer::Resend: Timer, cx: &mut Context<'_, Self>) {
         for operation in self.operations.values() {
             operation.send(&self.servers, self.me, cx);
@@ -282,7 +282,7 @@ impl Abd {
         }
     }
 
-    /// Stores the values whose tags are newer.
+    /// Stores each entry whose tag is newer than this replica's tag for the same key.
     fn store_newer(&mut self, entries: &[Register], cx: &mut Context<'_, Self>) {
         for entry in entries {
             match self.tags().get(&entry.key) {
@@ -306,8 +306,10 @@ impl Abd {
         self.on_query_reply(self.me, round, own_entries, cx);
     }
 
-    /// Counts a reply to the first phase, unless that phase is over. With a read quorum, a write goes on to the second
-    /// phase, and a read is answered or first writes its value back.
+    /// Handles a reply to a query, unless that query is already finished.
+    ///
+    /// Once a read quorum has replied, a write goes on to the update phase. A read is answered at once if enough
+    /// replicas have the newest value, and otherwise writes that value back first.
     fn on_query_reply(&mut self, from: NodeId, round: Round, entries: RegisterList, cx: &mut Context<'_, Self>) {
         let Some(QuorumOperation {
             request,
@@ -342,8 +344,8 @@ impl Abd {
 
     /// Chooses the tag of a write, and starts the second phase.
     ///
-    /// The tag is above `newest`, the highest one that the first phase found. It is also above this replica's current
-    /// tag for the key, so that two concurrent writes that it coordinates can't get the same tag.
+    /// The tag is higher than `newest`, the highest tag that the first phase found. It is also higher than this
+    /// replica's own tag for the key, so that two concurrent writes at this replica can't get the same tag.
     fn tag_and_write(
         &mut self,
         request: &Arc<Request>,
@@ -367,7 +369,7 @@ impl Abd {
         self.start_update(request, [entry].into(), cx);
     }
 
-    /// Starts the second phase: stores values at a majority.
+    /// Starts the second phase: stores values at a write quorum.
     fn start_update(&mut self, request: &Arc<Request>, entries: RegisterList, cx: &mut Context<'_, Self>) {
         self.store_newer(&entries, cx);
         let round = self.start_phase(request, QuorumPhase::Update(entries, SortedSet::new()), cx);
@@ -472,7 +474,7 @@ fn quorums(cx: &mut Context<'_, Abd>) -> QuorumSizes {
 #[derive(Clone, Copy)]
 struct UntaggedWrite<'a> {
     key: &'a Key,
-    /// `None` for a delete.
+    /// The new value, or `None` for a delete.
     value: Option<&'a Value>,
 }
 

@@ -15,8 +15,8 @@ use crate::storage::KVSCore;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) entry: Register,
-    /// The client's write for which this replica chose the tag, if it was the coordinator. This shares a record with
-    /// the value, because if a crash lost only the value, another write could get the same tag.
+    /// The ID of the client's write, if this replica coordinated it and so chose its tag. The ID must be in the same
+    /// record as the value: if a crash lost only the value, another write could get the same tag.
     pub(super) coordinated_write: Option<RequestId>,
 }
 

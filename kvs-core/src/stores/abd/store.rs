@@ -38,7 +38,8 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    // A client retries a write only at its coordinator. With few retries, it soon moves on if the coordinator is down.
+    // A client retries a write only at the replica that coordinates it. Allow few retries, so that the client soon
+    // gives up if that replica is down.
     let client = ClientOptions {
         retries: 3,
         ..ClientOptions::default()

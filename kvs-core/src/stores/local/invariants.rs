@@ -2,8 +2,8 @@
 //!
 //! - **reference map**: the server equals a reference map that applies requests in order of arrival, each once.
 //! - **journal replay** (with a journal): replaying the journal gives the server's state.
-//! - **durable prefix** (with a journal): after a crash, a prefix of the writes is left that includes all acknowledged
-//!   ones.
+//! - **durable prefix** (with a journal): the writes that survive a crash are a prefix of all writes, and include every
+//!   acknowledged one.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -28,8 +28,8 @@ type ReferenceMap = SortedMap<Key, Value>;
 struct ExpectedReply {
     sequence: u32,
     values: Vec<Value>,
-    /// The number of writes that the reply depends on: for a read, those before it; for a write, also the write
-    /// itself.
+    /// How many writes the reply depends on: all that came before the request, plus the request itself if it is a
+    /// write.
     required_writes: usize,
 }
 
@@ -43,7 +43,7 @@ pub(super) struct LocalInvariants {
     expected: SortedMap<ClientId, ExpectedReply>,
     /// Every write that took effect and was not lost since, oldest first.
     writes: Vec<(RequestId, KVSOperation)>,
-    /// The number of these writes that a crash must not erase, because a reply that left the server depends on them.
+    /// How many of the first `writes` must survive a crash, because the server has sent a reply that depends on them.
     required_writes: usize,
     /// Whether the server has crashed, and its recovered state has yet to be checked.
     is_recovering: bool,
@@ -109,7 +109,8 @@ impl LocalInvariants {
         self.expected.insert(request.id.client, expected);
     }
 
-    /// Checks a reply as it leaves the server. From then on, a crash must not erase the writes that it depends on.
+    /// Checks a reply as it leaves the server, and records that the writes on which the reply depends must now survive
+    /// a crash.
     fn check_reply(&mut self, response: &Response) -> InvariantResult {
         let newest = self.expected.get(&response.id.client);
         let Some(expected) = newest.filter(|newest| newest.sequence == response.id.sequence) else {
@@ -200,8 +201,8 @@ impl LocalInvariants {
         Ok(())
     }
 
-    /// Returns the length of the longest prefix of the writes that explains the recovered state. Returns `None` if
-    /// there is no such prefix, or if it lacks a required write.
+    /// Returns how many writes survived a crash: the length of the longest prefix of `writes` that produces the
+    /// recovered state. Returns `None` if there is no such prefix, or if it is shorter than `required_writes`.
     fn surviving_writes(&self, sessions: &Sessions, stored: &ReferenceMap) -> Option<usize> {
         let mut map = ReferenceMap::new();
         let mut longest = stored.is_empty().then_some(0);

@@ -34,7 +34,7 @@ pub fn store() -> Store {
     Store::new(INFO, ClusterConfig::new(Unreplicated))
 }
 
-/// The protocol of stores with one copy of each key: its server executes requests as they arrive.
+/// The protocol of stores that keep only one copy of each key. Each server executes requests as they arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unreplicated;
 

@@ -1,6 +1,6 @@
 //! The acceptor of Multi-Paxos, whose promises and votes decide which command is chosen for each slot of the log.
 //!
-//! An acceptor only answers requests. It writes each promise and vote to a journal, and its reply leaves once that is
+//! An acceptor only answers requests. It writes each promise and vote to a journal, and replies only once the record is
 //! on disk, so that a crash can't take back what a proposer has already counted.
 
 use alloc::boxed::Box;
@@ -23,7 +23,7 @@ pub const STALE_BALLOT: Mark = Mark("rejected: promised a higher ballot");
 /// A request was ignored: the acceptor has granted a lease to another leader.
 pub const LEASED: Mark = Mark("no reply: its lease binds it to another leader");
 
-/// A new leader gets no promise: the acceptor has lost commands that it had accepted.
+/// The acceptor won't promise a new ballot, because disk damage may have destroyed some of its votes.
 pub const LOST_VOTES: Mark = Mark("its disk is damaged: no promise until the lost slots are truncated");
 
 /// The minimum number of journal records between checkpoints, unless the `limits` option lowers it.
@@ -34,7 +34,7 @@ const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 struct Durable {
     promised: Ballot,
     accepted: SortedMap<u64, LogValue>,
-    /// All slots before this one are chosen, and deleted here.
+    /// The first slot that the acceptor has not deleted. All earlier slots are chosen.
     truncated: u64,
     /// After damage to the disk, votes for slots before this one may be missing from `accepted`. Otherwise 0.
     lost_before: u64,
@@ -49,19 +49,19 @@ enum Record {
 }
 
 impl Durable {
-    /// Returns the first slot for which the acceptor has certainly accepted nothing.
+    /// Returns the slot after the last one in which the acceptor may have voted.
     fn next_slot(&self) -> u64 {
         let last = self.accepted.last_key_value();
         last.map_or(self.truncated, |(slot, _)| slot + 1).max(self.lost_before)
     }
 
-    /// Whether the acceptor can't tell which commands it has accepted.
+    /// Whether disk damage may have destroyed votes for slots that are not truncated yet.
     fn has_lost_votes(&self) -> bool {
         self.truncated < self.lost_before
     }
 
-    /// Returns what every journal record repeats, so that it survives damage to other records: the two parts of the
-    /// promised ballot, and [`next_slot`](Self::next_slot).
+    /// Returns the promised ballot's number and proposer, and [`next_slot`](Self::next_slot). Every journal record
+    /// repeats these three numbers, so that they survive even if some records are damaged.
     fn hard_state(&self) -> [u64; 3] {
         [
             self.promised.num.into(),
@@ -85,7 +85,7 @@ impl Durable {
     }
 }
 
-/// A promise to follow no other leader until a time.
+/// An acceptor's promise to follow only the leader of `ballot` until the lease expires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Lease {
     pub(super) ballot: Ballot,
@@ -207,8 +207,8 @@ impl Acceptor {
 
     /// Phase 1: promises the ballot if it is the highest so far. The reply names the promised ballot.
     ///
-    /// There is no reply while a lease binds the acceptor to another leader. There is none after a loss of votes
-    /// either, because an incomplete report could hide a chosen command from the new leader.
+    /// The acceptor doesn't reply while a lease binds it to another leader. It also stays silent if disk damage has
+    /// destroyed some of its votes, because an incomplete report could hide a chosen command from the new leader.
     fn on_p1a(&mut self, from: NodeId, ballot: Ballot, first: u64, cx: &mut Context<'_, Self>) {
         if self.is_leased_to_another(ballot, cx) {
             cx.mark(LEASED, u64::from(ballot.num));
@@ -334,7 +334,8 @@ impl Acceptor {
             self.journal.append(cx.disk(), record);
         }
 
-        // Wait for at least one record per accepted slot, so that a checkpoint costs no more than the records did.
+        // A checkpoint rewrites every accepted slot. Put it off until the journal has at least that many records, so
+        // that it costs no more than writing the records did.
         let accepted = u32::try_from(self.durable.accepted.len()).unwrap_or(u32::MAX);
         let min_records = accepted.max(self.config.limits.records(CHECKPOINT_AFTER_RECORDS));
         if self.journal.is_checkpoint_due(min_records, cx.disk()) {

@@ -18,7 +18,7 @@ use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 
 /// The proxy, proposer, acceptor and replica of one server. They share its disk, and crash together.
 ///
-/// The server that a client asks also replies, when its own replica has executed the request.
+/// The server that receives a client's request also sends the reply, once its own replica has executed the request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct AllRoles {
     #[serde(skip)]
@@ -75,7 +75,8 @@ impl Agreement for AllRoles {
 }
 
 impl AgreementProgress for AllRoles {
-    /// Returns the proposer's status. Its log has the chosen slots of the replica, then the accepted ones after them.
+    /// Returns the proposer's status, but with a combined log: the replica's chosen slots, followed by any later slots
+    /// that the acceptor has accepted.
     fn status(&self) -> ServerStatus<'_> {
         let mut status = self.proposer.status();
         if status.role == Some(ServerRole::Follower) {
@@ -146,8 +147,9 @@ impl AllRoles {
         }
     }
 
-    /// Handles the messages between this server's roles in the same step. Only replies that wait for the disk, such as
-    /// the acceptor's votes, are really sent: a vote must not count while a crash can undo it.
+    /// Delivers the messages that this server's roles have sent to each other, without waiting for another step.
+    /// Replies that must wait for the disk, such as the acceptor's votes, are still sent the usual way: a vote must not
+    /// count while a crash can undo it.
     fn handle_own_messages(&mut self, cx: &mut ReplicaContext<'_, Self>) {
         // `P1a` and `P2a` normally wait until the proposer's ballot is on disk. The local acceptor can have them at
         // once, because its replies wait for the same disk.

@@ -6,10 +6,11 @@
 //! - **chosen values stay**: once a command is chosen for a slot, every higher ballot proposes the same command.
 //! - **learned values are chosen**: replicas learn one command per slot, and it was chosen.
 //! - **safe truncation**: acceptors delete only slots that `f + 1` replicas have in snapshots on disk.
-//! - **recovery before reads**: a leader passes on no read before it knows what was chosen before its ballot.
+//! - **recovery before reads**: a leader doesn't forward a read to a replica until it knows every command chosen in
+//!   earlier ballots.
 //! - **one leader per ballot**: a ballot has one leader, and `f + 1` acceptors have promised it.
-//! - **ballot lease** (with leases): as long as a leader has a lease, `f + 1` acceptors would promise no higher ballot,
-//!   if clocks run at nearly the same speed.
+//! - **ballot lease** (with leases): while a leader holds a lease, `f + 1` acceptors would refuse to promise a higher
+//!   ballot. This assumes that clocks run at nearly the same speed.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -45,7 +46,8 @@ pub(super) struct PaxosInvariants {
     supporters: SortedMap<Ballot, SortedSet<NodeId>>,
     /// The ballot that each acceptor had promised after its last step, whether or not it has told anyone.
     last_promised: PreviousStates<Ballot>,
-    /// The proposed command for each slot and ballot. This is a tree because each new ballot inserts in the middle.
+    /// The proposed command for each slot and ballot. This is a `BTreeMap`, not a `SortedMap`, because each new ballot
+    /// inserts entries in the middle.
     proposed: BTreeMap<(u64, Ballot), LogCommand>,
     /// The acceptors that have accepted each proposal, according to their messages.
     votes: BTreeMap<(u64, Ballot), SortedSet<NodeId>>,
@@ -109,7 +111,7 @@ impl Invariant for PaxosInvariants {
         self.check_leases(step.cluster)
     }
 
-    /// Checks the leaders that have passed on reads in this step.
+    /// Checks that each leader that forwarded a read in this step knows all commands chosen under earlier leaders.
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for node in core::mem::take(&mut self.forwarders) {
             let Some(proposer) = proposer_of(cluster.node(node)) else {
@@ -184,7 +186,8 @@ impl PaxosInvariants {
         *known = ballot.max(*known);
     }
 
-    /// Checks that a proposal contradicts neither its own ballot nor a command that a lower ballot has chosen.
+    /// Checks that a proposal's command matches any command that the same ballot has already proposed for the slot, and
+    /// any that a lower ballot has chosen for it.
     fn check_proposal(&mut self, P2a { ballot, slot, command }: &P2a) -> InvariantResult {
         let known = self.proposed.entry((*slot, *ballot)).or_insert_with(|| command.clone());
         check(known == command, "one proposal per ballot", || {
@@ -276,7 +279,8 @@ impl PaxosInvariants {
             *known = truncated;
             let has_snapshot = |replica: &&NodeId| {
                 let disk = after_power_loss(cluster.disk(**replica));
-                // A replica with a damaged disk counts: it may have had the snapshot, and can get it from the others.
+                // Count a replica with a damaged disk as having the snapshot: it may have had one before the damage,
+                // and can get it back from the others.
                 disk.has_rotted() || Replica::durable_slot(&disk) >= truncated
             };
             let holders = self.replicas.iter().filter(has_snapshot).count();
@@ -292,8 +296,8 @@ impl PaxosInvariants {
         if let Some(lease) = acceptor.lease(now) {
             self.leased_until.insert(node, lease.until);
         } else if acceptor.promised() == Ballot::default() {
-            // A crash has undone the acceptor's first promise. The grant was waiting for that promise to reach the
-            // disk, so it was never sent.
+            // A crash has undone the acceptor's first promise, so it may forget the lease, too. Its `LeaseGrant` was
+            // waiting for that promise to reach the disk, and was never sent.
             self.leased_until.remove(&node);
         } else if self.leased_until.get(&node).is_some_and(|until| now < *until) {
             return violated("ballot lease", "it has forgotten a lease that it had granted".into());
@@ -317,8 +321,9 @@ impl PaxosInvariants {
         })
     }
 
-    /// Checks that as long as a leader has a lease, `f + 1` acceptors follow no higher ballot and would promise none.
-    /// An acceptor that is down counts as bound, because it must honor the lease when it restarts.
+    /// Checks that while a leader holds a lease, `f + 1` acceptors are bound by it: they haven't promised a higher
+    /// ballot, and would refuse to. An acceptor that is down counts as bound, because it must honor the lease when it
+    /// restarts.
     fn check_leases(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
         self.trusts_clocks = self.trusts_clocks && cluster.has_bounded_drift();
         if !self.trusts_clocks {

@@ -27,14 +27,14 @@ use super::{Ballot, Message, P2a, PaxosConfig, PaxosNodes, Proposer, Rule, Timer
 pub const FILLED_GAP: Mark = Mark("fills a gap with a no-op");
 /// A vote for another ballot, or for a slot that is not in the leader's log, was ignored.
 pub const STALE_VOTE: Mark = Mark("ignored: vote from another ballot");
-/// A request waits because the window of open slots is full.
+/// A request waits, because the leader already has the maximum number of slots that are proposed but not yet chosen.
 pub const QUEUED: Mark = Mark("request waits: too many open slots");
 /// A read found no valid lease, so the leader asks the acceptors.
 pub const NO_LEASE: Mark = Mark("no lease: asks the acceptors first");
 
 /// The maximum number of decisions that are resent to a replica per heartbeat, unless the `limits` option lowers it.
 const RESENT_AT_ONCE: u32 = 8;
-/// The part of a lease for which the leader trusts it, in tenths. The rest is a margin for clock drift.
+/// How many tenths of a lease's duration the leader relies on. The rest is a margin for clock drift.
 const TRUSTED_LEASE_TENTHS: u64 = 9;
 
 /// A command that this leader has proposed for a slot, and the acceptors that have accepted it.
@@ -62,8 +62,8 @@ struct Read {
     request: Arc<Request>,
     /// The proxy that forwarded the read most recently.
     proxy: NodeId,
-    /// The commit index when the read started: the slots before it must be executed. None while this leader does not
-    /// know all commands chosen earlier.
+    /// The commit index when the read started. A replica must execute all earlier slots before it answers. None while
+    /// the read waits for this leader to learn what earlier leaders have chosen.
     index: Option<u64>,
     votes: Votes,
 }
@@ -91,12 +91,12 @@ pub(super) struct Leader {
     ballot: Ballot,
     log: SortedMap<u64, Proposal>,
     next_slot: u64,
-    /// All slots before this one are chosen.
+    /// The commit index: all slots before this one are chosen.
     commit: u64,
-    /// The first slot after those that earlier leaders may have used. Once `commit` has passed it, this leader knows
-    /// all commands that were chosen before it led.
+    /// The first slot after those that earlier leaders may have used. Once this slot is committed, the leader knows all
+    /// commands that were chosen before its election.
     first_own_slot: u64,
-    /// Requests that wait for room in the window of open slots.
+    /// Requests that can't be proposed yet, because too many slots are still waiting to be chosen.
     queue: VecDeque<Arc<Request>>,
     reads: SortedMap<Sender, Read>,
     replicas: SortedMap<NodeId, ReplicaProgress>,
@@ -148,7 +148,7 @@ impl Leader {
         self.ballot
     }
 
-    /// Whether the leader knows all commands that were chosen before it led.
+    /// Whether the leader knows all commands that were chosen before its election.
     pub(super) fn has_recovered_log(&self) -> bool {
         self.commit > self.first_own_slot
     }
@@ -173,7 +173,8 @@ impl Leader {
         self.send_p2a(slot, command, cx);
     }
 
-    /// Leaves a slot of an earlier leader without a proposal. This happens only with unsafe options.
+    /// Skips a slot that an earlier leader has used, instead of proposing a command for it again. This happens only
+    /// with unsafe options.
     pub(super) fn skip_slot(&mut self, slot: u64) {
         self.next_slot = self.next_slot.max(slot + 1);
     }
@@ -294,7 +295,8 @@ impl Leader {
         self.propose_queued(cx);
     }
 
-    /// Skips to a slot because an acceptor has deleted all earlier ones, which means that they are chosen.
+    /// Advances the commit index to `slot`. Called when an acceptor reports that it has deleted all earlier slots,
+    /// which means that they are chosen.
     fn skip_to(&mut self, slot: u64, cx: &mut Context<'_, Proposer>) {
         if slot > self.commit {
             self.log = self.log.split_off(&slot);
@@ -312,7 +314,8 @@ impl Leader {
         }
     }
 
-    /// Resends proposals that were already open at the last resend, and all open reads.
+    /// Resends the proposals that have been waiting for votes since before the timer last fired. Also asks the
+    /// acceptors again about each unconfirmed read.
     pub(super) fn on_resend(&mut self, cx: &mut Context<'_, Proposer>) {
         self.is_resend_timer_set = false;
         let open = self.log.range(self.commit..self.resend_before.max(self.commit));
@@ -471,8 +474,8 @@ impl Leader {
 
     // ---- reads
 
-    /// Starts a read without a slot. A retry does not restart a read in progress; otherwise a read would never finish
-    /// if clients retry faster than messages travel.
+    /// Starts a read that bypasses the log. A retry does not restart a read in progress; otherwise a read would never
+    /// finish if clients retry faster than messages travel.
     pub(super) fn on_read(&mut self, proxy: NodeId, request: &Arc<Request>, cx: &mut Context<'_, Proposer>) {
         let sender = request.id.client.sender();
         if let Some(read) = self.reads.get_mut(&sender)
@@ -519,9 +522,11 @@ impl Leader {
         self.set_resend_timer(cx);
     }
 
-    /// Counts an acceptor's reply to a read. If `f + 1` acceptors had promised no higher ballot when they replied, no
-    /// other leader had a newer command chosen before the read arrived. A lower ballot counts too: an acceptor that
-    /// has missed the election hears of this ballot only with the next write.
+    /// Counts an acceptor's confirmation that this proposer still leads. Once `f + 1` acceptors report no higher
+    /// ballot, the read can be answered: no newer leader can have had a command chosen before the read arrived.
+    ///
+    /// A reply with a lower ballot also counts, because an acceptor that missed the election only learns this leader's
+    /// ballot with the next write.
     pub(super) fn on_read_index_reply(
         &mut self,
         from: NodeId,
@@ -563,8 +568,8 @@ impl Leader {
         }
     }
 
-    /// Counts an acceptor's grant. With `f + 1` grants the leader has a lease. The lease counts from the time of the
-    /// request, because no acceptor can have granted it earlier.
+    /// Counts an acceptor's grant. With `f + 1` grants, the leader has a lease. Its duration is measured from when the
+    /// leader asked, because no acceptor can have granted it earlier.
     pub(super) fn on_lease_grant(&mut self, from: NodeId, ballot: Ballot, round: u32) {
         if ballot != self.ballot || round != self.leases.round {
             return;

@@ -82,8 +82,8 @@ pub enum Message {
         ballot: Ballot,
         /// The slot of the proposal.
         slot: u64,
-        /// All slots before this one are chosen, and the acceptor has deleted them. It has not accepted a proposal for
-        /// such a slot.
+        /// The first slot that the acceptor has not deleted. All earlier slots are already chosen, so if `slot` is
+        /// among them, this reply is not a vote.
         truncated: u64,
     },
     /// Leader to replica: a command is chosen.
@@ -100,7 +100,7 @@ pub enum Message {
         /// All slots before this one are chosen.
         commit: u64,
     },
-    /// Replica to leader: its progress.
+    /// Replica to leader: how far the replica has executed the log, and how far its snapshot reaches.
     Applied {
         /// The first slot that the replica has not executed.
         slot_out: u64,

@@ -6,7 +6,7 @@
 //! (phase 2). Once a majority has accepted it, the request is *chosen*, and each [`Replica`] executes it.
 //!
 //! This follows Lamport 1998 and 2001 ("Paxos Made Simple"), and van Renesse and Altınbüken 2015 ("Paxos Made
-//! Moderately Complex"). The roles are from the last paper, except that proxies, not replicas, send requests to the
+//! Moderately Complex"). The roles are those of the 2015 paper, except that proxies, not replicas, send requests to the
 //! leader.
 //!
 //! **Guarantee**: at most one command is chosen for each slot, whatever messages are lost, late or repeated and
@@ -14,11 +14,11 @@
 //! single server. Requests are answered while `f + 1` of the `2f + 1` acceptors, a proposer, a replica and a proxy
 //! are connected. A request that gets no reply may still be executed.
 //!
-//! **Damaged disks**: each record of an acceptor repeats its promise and the last slot that it has voted on. If it
-//! loses votes, it still accepts proposals, but gives no promise to a new leader until these slots are truncated: the
-//! leader could miss a chosen command. A replica without its snapshot asks the others. After Alagappan et al.,
-//! *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018: others have copies of the data, but not of a
-//! node's promises.
+//! **Damaged disks**: every record in an acceptor's journal repeats the promised ballot and the last slot voted on. An
+//! acceptor that has lost votes still accepts proposals. But it makes no promise to a new leader until the affected
+//! slots are truncated, because that leader could miss a chosen command. A replica that has lost its snapshot asks the
+//! others for one. As in Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, a node can
+//! recover data from others, but not its own promises.
 //!
 //! Not implemented: membership changes, and removal of old clients (the last response to each client is kept forever).
 

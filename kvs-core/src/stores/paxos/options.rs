@@ -34,7 +34,7 @@ options! {
         #[option(CLUSTER.named("replicas", "Replicas").between(1, 1_000).needs(Needs::NoGroups).only_with(SEPARATE))]
         pub replicas: u32 = 3,
         /// How many nodes can become leader. Only one leads at a time.
-        // At least `f + 1`.
+        // There must be at least `f + 1` proposers.
         #[option(CLUSTER.named("proposers", "Proposers").between(2, 5).only_with(SEPARATE))]
         pub proposers: u32 = 3,
         /// How many nodes take requests from clients. A client that gets no reply tries the next one.
@@ -49,7 +49,7 @@ options! {
         pub i_am_leader_check_timeout: Span = Span::from_secs(1),
         /// On: a proposer that was preempted waits for a random time before it tries again. Off: it tries again
         /// immediately, and two proposers can block each other.
-        // The random time grows with each failure.
+        // The random wait grows with each failed election.
         #[option(ORDER.named("backoff", "Backoff"))]
         pub backoff: bool = true,
         /// The maximum number of requests that the leader puts into one slot.
@@ -199,8 +199,8 @@ impl PaxosConfig {
         }
     }
 
-    /// Returns the role of the node with this number, counted from 0, and its index among the nodes of that role. None
-    /// for a client, and for a server that plays all roles.
+    /// Returns the role of `node`, and its index among the nodes with that role. `node` counts from 0 within the group.
+    /// Returns None for a client, and for a server that plays all roles.
     pub fn role_of(&self, node: NodeId) -> Option<(PaxosRole, u32)> {
         if self.roles == Roles::Together {
             return None;
@@ -227,15 +227,16 @@ impl PaxosConfig {
         self.i_am_leader_send_timeout.saturating_mul(2)
     }
 
-    /// Returns how much longer this proposer waits for a heartbeat than the first one. Each waits one heartbeat longer
-    /// than the one before it, so that they don't compete.
+    /// Returns the extra time that a proposer waits for a heartbeat. Each proposer waits one heartbeat interval longer
+    /// than the previous one, so that they don't all try to lead at once.
     pub(super) fn stagger(&self, proposer_id: u32) -> Span {
         self.i_am_leader_send_timeout
             .saturating_mul(u64::from(proposer_id.saturating_sub(1)))
     }
 
-    /// Returns the longest time between two checks for a heartbeat, if no proposer was preempted. A proposer tries to
-    /// lead if none arrived since its last check, so up to two such times can pass after the last heartbeat.
+    /// Returns the longest interval between a proposer's checks for a heartbeat, not counting backoff after failed
+    /// elections. A proposer only tries to lead after a whole interval without a heartbeat, so it can take up to two
+    /// intervals to notice that the leader is gone.
     pub fn longest_silence(&self) -> Span {
         let proposers = if self.roles == Roles::Together {
             self.nodes()

@@ -55,7 +55,7 @@ struct Prepare {
 struct Promise {
     /// The commands that the acceptor has accepted, sorted by slot.
     accepted: Arc<[(u64, LogValue)]>,
-    /// All slots before this one are chosen, and the acceptor has deleted them.
+    /// The first slot that the acceptor has not deleted. All earlier slots are chosen.
     truncated: u64,
 }
 
@@ -90,9 +90,9 @@ pub struct Proposer {
     phase: ProposerPhase,
     /// Whether a heartbeat has arrived since the last check.
     has_heartbeat: bool,
-    /// How many of its attempts were preempted since it last heard a heartbeat or led.
+    /// How many elections this proposer has lost to a higher ballot since it last heard a heartbeat or was leader.
     failed_elections: u32,
-    /// Enough replicas have snapshots of all slots before this one, so acceptors may delete those slots.
+    /// The slot before which acceptors may delete the log, because enough replicas have snapshots of it.
     truncated: u64,
 }
 
@@ -374,8 +374,8 @@ impl Proposer {
         self.phase = ProposerPhase::Lead(leader);
     }
 
-    /// Returns the command to propose for a slot: the one that may have been chosen, otherwise a no-op. None if the
-    /// slot is to be skipped.
+    /// Returns the command that a new leader proposes for `slot`: the one that may already have been chosen, or a no-op
+    /// if no acceptor reports any. Returns None if an unsafe option makes the leader skip the slot.
     fn command_to_adopt(
         &self,
         slot: u64,
@@ -409,8 +409,8 @@ impl Proposer {
 
     // ---- leading
 
-    /// Calls `act` with the leader state, if this proposer leads. Also copies how far the leader has truncated the log,
-    /// because the leader state is dropped on stepping down, and the next election starts from that slot.
+    /// Calls `act` with the leader state, if this proposer leads. Afterward, saves how far the leader has truncated the
+    /// log: the next election needs to know that, and by then the leader state is gone.
     fn with_leader(&mut self, cx: &mut Context<'_, Self>, act: impl FnOnce(&mut Leader, &mut Context<'_, Self>)) {
         if let ProposerPhase::Lead(leader) = &mut self.phase {
             act(leader, cx);
@@ -418,8 +418,8 @@ impl Proposer {
         }
     }
 
-    /// Takes a request if this proposer leads, and rejects it otherwise. Only with [`ReadMode::Log`] does the request
-    /// get a slot.
+    /// Handles a request if this proposer leads, and rejects it otherwise. If `mode` is [`ReadMode::Log`], the request
+    /// goes into the log. Otherwise it is a read that bypasses the log.
     fn on_propose(&mut self, from: NodeId, request: &Arc<Request>, mode: ReadMode, cx: &mut Context<'_, Self>) {
         match &mut self.phase {
             ProposerPhase::Lead(leader) => {
@@ -459,8 +459,8 @@ impl Proposer {
         }
     }
 
-    /// Records a ballot. Steps down if it is higher than the proposer's own; without `backoff`, tries to lead again at
-    /// once.
+    /// Records a ballot seen in a message, and steps down if that ballot is higher than this proposer's own. If
+    /// `backoff` is off, stepping down immediately starts a new election.
     fn observe_ballot(&mut self, ballot: Ballot, cx: &mut Context<'_, Self>) {
         self.highest_ballot = self.highest_ballot.max(ballot);
         if ballot <= self.ballot || matches!(self.phase, ProposerPhase::Follower) {

@@ -1,6 +1,6 @@
 //! The proxy of Multi-Paxos, which hides from clients which proposer leads.
 //!
-//! It forwards each request to the proposer with the highest ballot that it knows of. If that proposer names another
+//! The proxy forwards each request to the proposer with the highest known ballot. If that proposer names another
 //! leader, the proxy follows the hint. If no reply comes, it tries the other proposers in turn.
 
 use alloc::sync::Arc;
@@ -28,7 +28,8 @@ pub struct Proxy {
     pending: SortedMap<Sender, Arc<Request>>,
     /// The highest ballot seen. Its proposer is assumed to lead.
     leader_ballot: Ballot,
-    /// The offset from the assumed leader to the proposer that gets the requests. It is 0 until a timeout.
+    /// Which proposer gets the requests, as an offset from the assumed leader in the list of proposers. It is 0 until a
+    /// request times out.
     target_offset: u32,
     /// How often the retry timer has moved on to another proposer. Unlike `target_offset`, this is not reset when a
     /// proposer names a leader, so the search doesn't start over if that leader is down.
@@ -67,8 +68,8 @@ impl Process for Proxy {
 
     fn on_common_message(&mut self, _from: NodeId, message: Common, cx: &mut Context<'_, Self>) {
         if let Common::Sharding(sharding::Message::View { .. }) = message {
-            // Pass the shard map on, in case the replicas have missed it. Clients and other groups can't send it to
-            // them, because they know only the proxies.
+            // Forward the shard map, in case the replicas have missed it. Clients and other groups know only the
+            // proxies, so they can't tell the replicas directly.
             for replica in &*self.cluster.replicas {
                 cx.send_common(*replica, message.clone());
             }
@@ -112,7 +113,8 @@ impl Proxy {
         }
     }
 
-    /// Takes a client's request. It replaces the client's previous request, for which the client no longer waits.
+    /// Forwards a client's request, and keeps it for retries. This replaces any older request of that client, which is
+    /// no longer waiting for it.
     pub(super) fn submit(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
         let sender = request.id.client.sender();
         if self
@@ -163,7 +165,8 @@ impl Proxy {
         self.target_offset = 0;
     }
 
-    /// Handles the reply of a proposer that does not lead. It names the highest ballot that it has seen.
+    /// Handles a rejection from a proposer that isn't the leader. `ballot` is the highest ballot that this proposer has
+    /// seen.
     fn on_not_leader(&mut self, from: NodeId, id: RequestId, ballot: Ballot, cx: &mut Context<'_, Self>) {
         if ballot < self.leader_ballot {
             return;
@@ -187,7 +190,8 @@ impl Proxy {
         self.retries = self.retries.wrapping_add(1);
         let is_back_at_leader = (self.retries as usize).is_multiple_of(self.cluster.proposers.len());
         if self.target_offset == 0 && is_back_at_leader {
-            // The assumed leader was asked just now, because another proposer named it. Skip it.
+            // The rotation has come around to the assumed leader, but that is the proposer that just failed to answer.
+            // Skip it.
             self.retries = self.retries.wrapping_add(1);
         }
         self.target_offset = self.retries;
@@ -196,7 +200,8 @@ impl Proxy {
         cx.set_timer(Timer::ProxyRetry, self.config.i_am_leader_check_timeout);
     }
 
-    /// Handles a heartbeat that another role of this server has received. A new leader gets the open requests at once.
+    /// Handles a leader's heartbeat on a server that plays all roles. If the leader is new, forwards all pending
+    /// requests to it at once.
     pub(super) fn on_i_am_leader(&mut self, ballot: Ballot, cx: &mut Context<'_, Self>) {
         if ballot > self.leader_ballot {
             self.follow(ballot);
@@ -210,8 +215,8 @@ impl Proxy {
         }
     }
 
-    /// Drops the pending requests that the server's state machine has already executed. A request whose effect arrived
-    /// in a snapshot produces no reply here, so it would otherwise stay pending.
+    /// Drops the pending requests that the server's state machine has already executed. Without this, a request would
+    /// stay pending if the replica had skipped over it by installing a snapshot, because that produces no reply.
     pub(super) fn drop_executed(&mut self, machine: &Machine) {
         self.pending
             .retain(|_, request| matches!(machine.request_status(request), RequestStatus::New));

@@ -1,8 +1,9 @@
 //! The replica of Multi-Paxos, which holds the data.
 //!
-//! The leader tells it which command was chosen for each slot of the log. These messages can be lost or reordered, so
-//! the replica buffers early slots, and asks the leader or another replica for missing ones. It doesn't write
-//! commands to disk, only an occasional [`Checkpoint`]: after a crash, it learns the later slots again.
+//! The leader tells the replica which command was chosen for each slot of the log. These messages can be lost or
+//! reordered, so the replica buffers early slots, and asks the leader or another replica for missing ones. The replica
+//! doesn't write commands to disk, only an occasional [`Checkpoint`]. After a crash, it fetches the slots after that
+//! checkpoint again.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -116,7 +117,7 @@ impl Agreement for Replica {
         }
 
         cx.mark(FORWARDED_TO_PROXY, u64::from(request.id.sequence));
-        // Each replica uses the proxy at its own position, which spreads the replicas over the proxies.
+        // Spread the load: the first replica uses the first proxy, the second uses the second, and so on.
         let proxies = &self.cluster.proxies;
         let index = self
             .cluster
@@ -153,7 +154,7 @@ impl AgreementProgress for Replica {
             .iter()
             .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Chosen));
 
-        // Show the missing slot as a hole in the log. The unsafe kinds of buffer don't know which slot that is.
+        // Show the first missing slot as a gap in the log. Only `GapBuffer::Kept` keeps track of which slot that is.
         let has_hole = self.buffer.has_gap() && self.config.gap_buffer == GapBuffer::Kept;
         let hole = has_hole.then_some(LogEntry {
             index: self.next_slot(),
@@ -383,7 +384,8 @@ impl Replica {
         self.set_gap_timer_if_behind(cx);
     }
 
-    /// Skips ahead to `slot` with another replica's snapshot of all earlier slots, unless it can't be decoded.
+    /// Installs another replica's snapshot of all slots before `slot`, and continues from there. Does nothing if the
+    /// snapshot can't be decoded.
     fn install_snapshot(&mut self, slot: u64, snapshot: &MachineSnapshot, cx: &mut ReplicaContext<'_, Self>) {
         let is_installed = cx.install(snapshot);
         if is_installed {
@@ -409,7 +411,7 @@ impl Replica {
     }
 
     /// Answers a read from this replica's state. A read that must go through the log, such as that of an expired value,
-    /// is sent to the leader instead. If no leader is known yet, it is dropped and has to be retried.
+    /// is sent to the leader instead. If no leader is known yet, such a read is dropped and has to be retried.
     fn read(&self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>) {
         if !cx.machine.needs_slot(request) {
             if self.config.reads == ReadMode::Local {

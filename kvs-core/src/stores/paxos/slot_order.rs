@@ -1,6 +1,7 @@
 //! The buffer in which a replica puts chosen commands back into the order of their log slots.
 //!
-//! Only [`GapBuffer::Kept`] does that correctly. The other two modes are deliberate bugs that users can switch on.
+//! Only [`GapBuffer::Kept`] restores the order correctly. The other two modes are deliberate bugs that users can switch
+//! on.
 
 use kvs_process::data::SortedMap;
 use kvs_process::replication::LogCommand;
@@ -41,7 +42,7 @@ impl SlotOrderEnforcer {
         !self.waiting.is_empty()
     }
 
-    /// Continues from a slot, because earlier ones are covered by a snapshot.
+    /// Skips ahead to `slot`, and drops any earlier commands. Used when a snapshot covers the earlier slots.
     pub fn skip_to(&mut self, slot: u64) {
         self.next_slot = self.next_slot.max(slot);
         self.waiting = self.waiting.split_off(&self.next_slot);

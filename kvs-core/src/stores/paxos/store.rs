@@ -88,8 +88,9 @@ impl StoreProtocol for PaxosConfig {
     }
 
     fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
-        // Acceptors delete a slot once f + 1 replicas have it in a snapshot, so at most f replicas may fail. Without
-        // backoff, two proposers can preempt each other forever.
+        // Surviving the loss of any minority takes two things. A minority must be at most `f` replicas, because
+        // acceptors delete a slot once `f + 1` replicas have it in a snapshot. And backoff must be on, or two proposers
+        // can preempt each other forever.
         let keeps_a_snapshot = Survives::AnyMinority.losses(self.replicas as usize) <= self.f as usize;
         (self.backoff && keeps_a_snapshot).then_some(Survives::AnyMinority)
     }

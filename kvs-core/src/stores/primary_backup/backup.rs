@@ -20,7 +20,8 @@ impl PrimaryBackup {
             self.on_view_mismatch(from, view, cx);
             return;
         }
-        // Operations build on the state with which the view starts, so they are useless until that has arrived.
+        // Ignore operations until this server is a backup and has received the view's initial state, which they build
+        // on.
         if !self.follows() || self.state_view != self.view.number {
             return;
         }
@@ -107,8 +108,11 @@ impl PrimaryBackup {
         cx.durably().send(from, Message::StateTransferAck { view });
     }
 
-    /// Replaces this server's state with that of view `state_view` after operation `opn`, and tells the view service.
-    /// `state` is `None` if state transfer is switched off. Returns false, and changes nothing, if it can't be decoded.
+    /// Replaces this server's state with `state`, and tells the view service. Returns false, and changes nothing, if
+    /// the snapshot can't be decoded.
+    ///
+    /// `state` is a snapshot from view `state_view`, taken after operation `opn`. It is `None` if state transfer is
+    /// switched off.
     pub(super) fn install(
         &mut self,
         opn: u64,
@@ -122,7 +126,8 @@ impl PrimaryBackup {
             }
             cx.mark(INSTALLED, u64::from(self.view.number));
         } else if self.view.number > 1 {
-            // The first view starts empty, so only in a later view does a backup miss anything.
+            // The backup joins without a state transfer. That only matters after the first view, which starts empty
+            // anyway.
             cx.mark(JOINED_WITHOUT_STATE, u64::from(self.view.number));
         }
 
@@ -137,7 +142,7 @@ impl PrimaryBackup {
 
     /// Handles a request from the primary of `view`, which lacks the state that its view starts with.
     pub(super) fn on_get_view_state(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
-        // Until this server has entered `view`, an earlier primary could still change its state.
+        // Don't send the state before entering `view`: until then, an earlier primary could still change it.
         if view > self.view.number {
             self.ask_for_views(from, cx);
             return;

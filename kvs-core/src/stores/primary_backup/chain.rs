@@ -11,12 +11,15 @@
 //! all     on an acknowledgment: remove it from Sent, pass the acknowledgment on towards the head
 //! ```
 //!
-//! So each server has every operation that its successors have (*update propagation*, section 3), and all servers have
-//! the operations of the tail. When a server fails (3.1 to 3.3), the next view is without it: its successor becomes
-//! head, its predecessor becomes tail, or its two neighbors are linked. A new server is added at the end (3.4). Then
-//! each server transfers its state to the next one, from the head down; this includes the operations in Sent, which the
-//! paper sends separately. When the tail has the state, an acknowledgment goes back to the head, and the view is *in
-//! place*, that is, ready to serve clients.
+//! Each server therefore has every operation that its successors have (*update propagation*, section 3), and all
+//! servers have the operations of the tail.
+//!
+//! The next view leaves out a failed server (3.1 to 3.3). A failed head is replaced by its successor, and a failed tail
+//! by its predecessor. If a middle server fails, its two neighbors are linked. A new server is added at the end (3.4).
+//!
+//! At the start of a view, each server transfers its state to the next one, from the head down. The state includes the
+//! operations in Sent, which the paper sends separately. When the tail has the state, an acknowledgment goes back to
+//! the head, and the view is *in place*, that is, ready to serve clients.
 //!
 //! The paper's servers are *fail-stop*: a removed server has stopped, so the tail can answer queries from its own
 //! memory. Here a server can be removed because its pings got lost, and keep running. So queries go down the chain like
@@ -69,8 +72,9 @@ impl PrimaryBackup {
             .map_or(self.last_op, |(opn, _)| opn.saturating_sub(1))
     }
 
-    /// Takes a client's request if this server is the head; otherwise redirects the client to the head. The head
-    /// answers a retried request if the whole chain has the operation. Otherwise the tail will reply.
+    /// Handles a client's request if this server is the head, and otherwise redirects the client to the head.
+    ///
+    /// Normally the tail replies. The head only answers retries of operations that the whole chain already has.
     pub(super) fn submit_to_chain(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
         if !self.leads() || !self.may_lead() {
             self.redirect(request.id, cx);
@@ -80,8 +84,9 @@ impl PrimaryBackup {
             return;
         }
 
-        // When keys move here from another shard, the `Move` operation also brings that shard's responses to clients. A
-        // crash can undo it until it reaches the tail, so don't answer retries from stored responses meanwhile.
+        // When keys move here from another shard, the `Move` operation also brings along that shard's stored responses.
+        // A crash can undo a `Move` that hasn't reached the tail, so don't answer retries from stored responses while
+        // one is pending.
         let is_moving = || {
             self.pending
                 .values()
@@ -110,7 +115,8 @@ impl PrimaryBackup {
         self.arm_resend_timer(cx);
     }
 
-    /// Handles a message in a chain. Messages that mean the same as with a primary and backups go to `on_message`.
+    /// Handles a message when the servers form a chain. Messages that need no special treatment in a chain go to
+    /// `on_message`.
     pub(super) fn on_chain_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) {
         match message {
             Message::Replicate { view, opn, request } => self.on_chain_replicate(from, view, opn, &request, cx),
@@ -220,15 +226,16 @@ impl PrimaryBackup {
     fn on_chain_transfer_ack(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
         let is_next = self.receivers().any(|next| next == from);
         if view == self.view.number && self.state_view == view && is_next && !self.is_in_place {
-            // The entry says that the successor has the state. It has acknowledged no operation in this view yet.
+            // An entry in `acked_ops` means that the successor has the state. Start at 0, because the successor has
+            // acknowledged no operation in this view yet.
             self.acked_ops.insert(from, 0);
             self.try_activate(cx);
         }
     }
 
-    /// Runs when all later servers have the state. Tells the predecessor, and sends the next server the operations
-    /// applied since. If this server is the only one left, the pending operations have reached the end of the chain,
-    /// and it replies to them.
+    /// Starts serving, once all servers further down the chain have the view's state. Tells the predecessor, and sends
+    /// the pending operations to the successor. If there is no successor, this server is the tail, and answers those
+    /// operations itself.
     pub(super) fn activate_chain(&mut self, cx: &mut Cx<'_>) {
         if let Some(predecessor) = self.predecessor() {
             cx.durably()

@@ -1,7 +1,7 @@
 //! The optional journal, with which a [`PrimaryBackup`] server keeps its data through a crash.
 //!
-//! It holds a [`Checkpoint`], followed by a [`Record`] for each later operation. The server's role is not stored: after
-//! a restart, the server is idle until a new [view](super::PrimaryView) names it.
+//! The journal holds a [`Checkpoint`], followed by a [`Record`] for each later operation. The server's role is not
+//! stored: after a restart, the server is idle until a new [view](super::PrimaryView) includes it.
 
 use alloc::sync::Arc;
 
@@ -35,8 +35,8 @@ const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 impl PrimaryBackup {
     /// Reads the state from the journal. Returns false if the server refuses to start.
     pub(super) fn recover(&mut self, cx: &mut Cx<'_>) -> bool {
-        // A server with a damaged journal has lost its state, as every server without a journal has after a crash. It
-        // is idle until a later view names it, and then gets the state from the primary.
+        // If the journal is damaged, start empty, just as a server without a journal does after a crash. The server
+        // stays idle until a later view includes it, and then gets the state from the primary.
         let recovered = self.journal.recover(cx.disk()).unwrap_or_else(|_| {
             cx.mark(LOST_STATE, 0);
             None

@@ -9,8 +9,8 @@
 //! - **equal backups**: servers that have applied a view up to the same operation have equal states.
 //! - **primary completeness**: a primary that takes over knows every request that an earlier view has answered.
 //! - **operations in order**: a server applies the operations of a view in order and without gaps.
-//! - **primary lease** (with leases): as long as a server has a lease, every new view includes it, and none is active
-//!   without it, provided that clock drift is bounded.
+//! - **primary lease** (with leases): while a server holds a lease, every new view includes that server, and no newer
+//!   view becomes active. This assumes that clock drift is bounded.
 //! - **state transfer**: a view becomes active only when all its members have the state with which it starts.
 //! - **complete tail** (in a chain): the tail has every operation that another server treats as complete.
 //! - **acknowledged views**: the view service counts a view as acknowledged only if its primary was active.
@@ -79,7 +79,8 @@ pub(super) struct PrimaryBackupInvariants {
     active_views: SortedSet<u32>,
     /// The view service, if there is one.
     service: Option<NodeId>,
-    /// By view and operation: the state after that operation on the first server that had applied it.
+    /// The state after each operation, keyed by view and operation number. It comes from the first server that applied
+    /// the operation, and the other servers are compared with it.
     states: SortedMap<(u32, u64), (NodeId, Arc<MachineSnapshot>)>,
     /// The sequence number of each client's last answered request, by the view that completed it.
     last_answered: SortedMap<(u32, ClientId), u32>,
@@ -163,7 +164,7 @@ impl PrimaryBackupInvariants {
             has_local_reads: options.reads == Reads::Lease
                 || (options.form == Form::Chain && options.reads != Reads::InOrder),
             trusts_clocks: options.reads == Reads::Lease,
-            // The first view has no earlier state to take over.
+            // The first view is active from the start, because it needs no state transfer.
             active_views: [FIRST_VIEW].into(),
             service: config.view_service(NodeId(servers.start)),
             ..Self::default()
@@ -172,9 +173,9 @@ impl PrimaryBackupInvariants {
 
     /// Checks that the newest active primary knows every request that was answered in this step.
     ///
-    /// A primary is exempt if its view is older than the one that completed the request. That can happen because a
-    /// reply waits for the disk: by the time it leaves, its sender may be in a view that isn't active yet, which leaves
-    /// a replaced primary as the newest active one.
+    /// The check is skipped if that primary's view is older than the view that completed the request. This can happen
+    /// because replies wait for the disk. By the time a reply is sent, its sender may have entered a view that isn't
+    /// active yet. The newest active primary may then be one that was already replaced.
     fn check_answers(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
         for (node, response) in core::mem::take(&mut self.new_answers) {
             let completing_view = completed_in(cluster, node, response.id);
@@ -203,7 +204,7 @@ impl PrimaryBackupInvariants {
         Ok(())
     }
 
-    /// In a chain: checks that the tail has every operation that a server before it no longer waits for.
+    /// In a chain, checks that the tail has every operation that any other server treats as complete.
     fn check_tail(&self, cluster: &dyn ClusterView) -> InvariantResult {
         if !self.is_chain {
             return Ok(());
@@ -233,9 +234,9 @@ impl PrimaryBackupInvariants {
         Ok(())
     }
 
-    /// Checks that the primary of an acknowledged view was active. The view service continues from such a view and
-    /// assumes that its members have the state, so an acknowledgment from another server or an earlier incarnation must
-    /// not count.
+    /// Checks that the view service counts a view as acknowledged only if the view's primary has been active. The
+    /// service assumes that all members of such a view have the state, so it must ignore acknowledgments from other
+    /// servers or from earlier incarnations.
     fn check_service(&self, cluster: &dyn ClusterView) -> InvariantResult {
         let Some(node) = self.service.filter(|node| cluster.is_up(*node)) else {
             return Ok(());
@@ -270,8 +271,8 @@ impl PrimaryBackupInvariants {
 
     /// Checks that a primary that becomes active knows every request that its view or an earlier one has answered.
     ///
-    /// Later views don't count. A delayed acknowledgment can activate a primary that has already been replaced, but
-    /// that is harmless, because it can't complete any operation.
+    /// Requests that later views have answered are exempt. A delayed acknowledgment can activate a primary that has
+    /// already been replaced, but that is harmless, because such a primary can't complete any operation.
     fn check_new_primary(&self, machine: &Machine, replica: &PrimaryBackup) -> InvariantResult {
         let view = replica.view.number;
         for ((completing_view, client), sequence) in &self.last_answered {
@@ -456,8 +457,8 @@ fn newest_primary<'a>(cluster: &'a dyn ClusterView, servers: &Range<u32>) -> Opt
 /// Whether a group of servers has stopped by design, because crashes have erased the state on all servers that may
 /// lead.
 ///
-/// This doesn't rely on what the view service or the servers claim: it looks for the state in the servers themselves.
-/// Only a server that has crashed may lack it. A member that has been up since it was named must have it.
+/// This inspects the servers directly, instead of trusting what they or the view service report. Only a crash excuses a
+/// missing state: a member that has been up since it joined the view is expected to have the state.
 pub(super) fn is_stuck(config: &ClusterConfig, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
     let service = config
         .view_service(NodeId(servers.start))
@@ -469,7 +470,7 @@ pub(super) fn is_stuck(config: &ClusterConfig, servers: &Range<u32>, cluster: &d
 }
 
 fn is_stuck_with_service(service: &ViewService, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
-    // A crash isn't enough, because a server with a journal recovers its state.
+    // A crash alone doesn't mean that the state is lost, because a server with a journal recovers it.
     let has_lost_state = |member: Member, view: u32| {
         let has_crashed = cluster.incarnation(member.node) > member.incarnation;
         has_crashed && find_replica(cluster, servers, member.node).is_none_or(|replica| replica.state_view < view)
@@ -486,8 +487,8 @@ fn is_stuck_with_service(service: &ViewService, servers: &Range<u32>, cluster: &
     }
 }
 
-/// Whether servers that get their views from an administrator are stuck. They go through those views one by one, so
-/// they are stuck if the primary of the first view that has not started has crashed since it was announced.
+/// Whether servers that get their views from an administrator are stuck. Such servers go through the views one by one.
+/// They are stuck if the next view to start has a primary that crashed after that view was announced.
 fn is_stuck_with_external_views(servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
     let replicas = || live_replicas(cluster, servers).map(|live| live.replica);
     let newest = replicas().map(|replica| replica.view.number).max().unwrap_or(0);

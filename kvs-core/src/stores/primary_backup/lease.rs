@@ -1,9 +1,9 @@
 //! Leases: which [`PrimaryBackup`] server may answer reads on its own, and for how long.
 //!
-//! A lease is a promise of the view service. After a ping from the server that answers reads, the service creates no
-//! view without that server for the time of the lease. The server counts from the moment at which it *sent* the ping,
-//! and trusts the lease for 10 % less time. Gray and Cheriton, *Leases*, SOSP 1989. The guarantee does not hold if
-//! clocks run at speeds that differ by more than this margin.
+//! A lease is a promise by the view service: after a ping from the server that answers reads, the service keeps that
+//! server in every view until the lease expires (Gray and Cheriton, *Leases*, SOSP 1989). To be safe, the server
+//! measures the lease from when it *sent* the ping, and stops relying on it 10% early. The guarantee does not hold if
+//! clock speeds differ by more than this margin.
 
 use alloc::sync::Arc;
 
@@ -18,8 +18,9 @@ pub const LEASED: Mark = Mark("no new view yet: a lease has not ended");
 pub const NO_LEASE: Mark = Mark("no lease: the read goes through the backups");
 
 impl PrimaryBackup {
-    /// Handles the reply of the view service: enters its view if that is newer. If the reply names this server's view
-    /// and the server answers reads there, its lease now counts from `asked_at`, when it sent the ping.
+    /// Handles a reply from the view service, and enters the view in it if that is newer. If this server answers reads
+    /// in that view, the reply also renews its lease. The lease starts at `asked_at`, the time when the server sent its
+    /// ping.
     pub(super) fn on_view_reply(&mut self, views: &[Arc<PrimaryView>], asked_at: Option<Instant>, cx: &mut Cx<'_>) {
         self.on_views(views, cx);
         let is_current_view = views.last().is_some_and(|view| view.number == self.view.number);

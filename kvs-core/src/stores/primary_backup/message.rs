@@ -21,15 +21,15 @@ use crate::storage::MachineSnapshot;
 pub enum Message {
     /// Server to view service: a heartbeat.
     Ping {
-        /// The newest view for which the server has the complete state; for a primary, one that all its backups have as
-        /// well. 0 if it has none: the server is new or has lost its state.
+        /// The newest view for which the server has the complete state, or 0 if the server is new or has lost its
+        /// state. A primary only reports a view once all its backups have that state, too.
         view: u32,
         /// How often the server has crashed.
         incarnation: u32,
         /// The server's monotonic clock. The service returns the value unchanged.
         at: Instant,
     },
-    /// The current view. With external views: all views newer than the one in the request.
+    /// The reply to `Ping`, with the current view, or to `GetView`, with all views that are newer than the requester's.
     ViewReply {
         /// The views, in order.
         views: Arc<[Arc<PrimaryView>]>,
@@ -38,7 +38,7 @@ pub enum Message {
         /// If this answers a ping: the clock value in the ping.
         asked_at: Option<Instant>,
     },
-    /// Server to server: asks for the views that an administrator has announced after this one.
+    /// Server to server: asks for the views that an administrator has announced after `view`.
     GetView {
         /// The newest view that the sender knows.
         view: u32,
@@ -60,14 +60,14 @@ pub enum Message {
         /// The number of the last operation.
         opn: u64,
     },
-    /// Backup to primary: asks for the operations after this one.
+    /// Backup to primary: asks for the operations after `opn`.
     GetOperations {
         /// The number of the view that the message belongs to.
         view: u32,
         /// The number of the last operation that the backup has.
         opn: u64,
     },
-    /// Rejects a message from an older view, and names the views after it.
+    /// Rejects a message from an older view, and tells the sender about the newer views.
     OldView {
         /// The newer views, in order.
         views: Arc<[Arc<PrimaryView>]>,

@@ -19,16 +19,15 @@
 //!   acknowledgments.
 //! - Every backup applies an operation before the primary applies it and replies. Reads take the same path.
 //! - A view names incarnations of servers. A server that restarts is idle until a later view names it.
-//! - An administrator can name a primary that never gets the state, because it is down. No request is answered in such
-//!   a view, and its members know that. So the next view can name another primary.
+//! - An administrator can name a primary that is down, and so never gets the state. The other members of that view then
+//!   know that it has answered no requests, so the next view can safely name another primary.
 //!
-//! **Damaged disks**: a server with a damaged journal begins without its state, as every server does that has no
-//! journal. A later view names it, and it gets the state from the primary. A view service with a damaged disk refuses
-//! to start.
+//! **Damaged disks**: a server with a damaged journal starts empty, just like a server without a journal. It gets the
+//! state from the primary once a later view includes it. A view service with a damaged disk refuses to start.
 //!
-//! There is one file each for the primary, the backup, how both learn of views, and the view service. One struct holds
-//! the state of primary and backup, because a server can be either over time. With [`Form::Chain`] the same servers,
-//! views and messages make a *chain*: see `chain.rs`.
+//! The primary, the backup, view changes and the view service each have their own file. One struct holds the state of
+//! primary and backup, because a server can be either over time. With [`Form::Chain`] the same servers, views and
+//! messages make a *chain*: see `chain.rs`.
 
 mod backup;
 mod chain;
@@ -83,7 +82,7 @@ pub const BEHIND: Mark = Mark("a newer view exists: asks for it first");
 pub const GAP: Mark = Mark("an operation is missing: asks for it");
 /// The server is no longer primary.
 pub const DEPOSED: Mark = Mark("no longer primary: forwards requests");
-/// The table of clients had the reply to a retried request.
+/// A retried request was answered from the client table.
 pub const REPEATED: Mark = Mark("repeated request: sends the known reply");
 /// The journal is damaged.
 pub const LOST_STATE: Mark = Mark("its disk is damaged: begins without its state");
@@ -114,22 +113,26 @@ pub struct PrimaryBackup {
     /// The number of crashes so far.
     incarnation: u32,
     view: Arc<PrimaryView>,
-    /// With external views: all known views, in order. The server enters them one by one.
+    /// All known views, in order, if views come from an administrator. The server enters them one by one.
     known_views: Vec<Arc<PrimaryView>>,
-    /// The newest view that an administrator had announced before this incarnation started. Such views don't name
-    /// incarnations, so the server counts itself as a member only of later ones. None after a restart, until the first
-    /// announcement arrives.
+    /// The number of the newest view that an administrator had announced before this server last started. None after a
+    /// restart, until the next announcement.
+    ///
+    /// An administrator's views don't say which incarnation of a server they mean, so the server only considers itself
+    /// a member of views after this one.
     view_at_boot: Option<u32>,
-    /// The views after `state_view`, up to and including this one, completed no operations, so this server's state is
-    /// still current. It knows that because it was a member of each and never got the state: a view answers no request
-    /// before all its members have it. Only used with external views.
+    /// The last in a run of views after `state_view` that are known to have completed no operations. This server's
+    /// state is still current up to that view. Only used if views come from an administrator.
+    ///
+    /// The server knows that a view completed nothing if it was a member and never received the state, because a view
+    /// answers no request until all members have the state.
     unused_views_until: u32,
     /// At the primary: whether all backups have the state. In a chain: whether all later servers have it.
     is_in_place: bool,
     /// At the primary: the number of the next operation.
     next_op: u64,
-    /// At the primary: requests that are not applied here yet. In a chain: operations applied here that are not known
-    /// to have reached the tail; the paper's *Sent*.
+    /// Unfinished operations, by number. A primary has not applied them yet. A server in a chain has applied them, but
+    /// doesn't know yet that they have reached the tail (*Sent* in the chain replication paper).
     pending: SortedMap<u64, Arc<Request>>,
     /// The last operation that other servers are known to have applied.
     ///
@@ -237,8 +240,9 @@ impl PrimaryBackup {
         }
     }
 
-    /// Starts the server. Its first incarnation is in the first view, with an empty state. After a restart it is idle,
-    /// because views name incarnations; with a journal it recovers its state, but not its place in the view.
+    /// Starts the server. On its first boot, it enters the first view with an empty state. After a restart it is idle,
+    /// because the view only includes its previous incarnation. A journal restores the server's state, but not its
+    /// place in the view.
     fn on_boot(&mut self, cx: &mut Cx<'_>) {
         self.incarnation = cx.incarnation();
         if self.options.journal {
@@ -310,7 +314,7 @@ impl PrimaryBackup {
         self.view.backups.iter().any(|backup| self.is_me(*backup))
     }
 
-    /// Whether a member of the current view is this incarnation of the server, and not one from before a crash.
+    /// Whether this incarnation of the server is a member of its view. Membership from before a crash doesn't count.
     fn is_member(&self) -> bool {
         self.leads() || self.follows()
     }
@@ -320,8 +324,8 @@ impl PrimaryBackup {
         self.leads() && self.is_in_place
     }
 
-    /// Returns the servers to which this one sends operations: all backups, if it is primary; in a chain, the next
-    /// server.
+    /// Returns the servers to which this one sends operations. A primary sends to all its backups, and a server in a
+    /// chain to its successor.
     fn receivers(&self) -> impl Iterator<Item = NodeId> + use<> {
         let view = self.view.clone();
         let indices = match self.options.form {
@@ -335,7 +339,7 @@ impl PrimaryBackup {
         indices.map(move |index| view.backups[index].node)
     }
 
-    /// Whether the server sends the response to a request that it applies.
+    /// Whether it is this server's job to send `response` to the client.
     fn should_reply(&self, response: &Response) -> bool {
         // A client accepts `WrongShard` only from the server that it asked, so even in a chain the head must send it.
         if response.result.refusal() == Some(KVStoreError::WrongShard) {
@@ -347,8 +351,8 @@ impl PrimaryBackup {
         }
     }
 
-    /// Whether all members have applied every operation that this server has applied. True for a primary in place and
-    /// for the tail of a chain, because they apply last.
+    /// Whether this server is the last to apply each operation, so that all members have whatever it has applied. True
+    /// for an active primary and for the tail of a chain.
     fn applies_last(&self) -> bool {
         match self.options.form {
             Form::PrimaryBackup => self.is_active_primary(),
@@ -366,7 +370,7 @@ impl PrimaryBackup {
         self.up_to_date_view() >= view.from
     }
 
-    /// Returns the external view with this number, if the server knows it.
+    /// Returns the view that an administrator has announced under this number, if the server knows it.
     fn known_view(&self, number: u32) -> Option<&PrimaryView> {
         self.known_views
             .iter()
@@ -374,7 +378,7 @@ impl PrimaryBackup {
             .map(|view| &**view)
     }
 
-    /// Whether this incarnation of the server was running when an external view was announced.
+    /// Whether this incarnation of the server was already running when the administrator announced view `number`.
     fn was_up_before(&self, number: u32) -> bool {
         self.view_at_boot.is_some_and(|view_at_boot| view_at_boot < number)
     }

@@ -139,7 +139,7 @@ choices! {
 impl Options {
     /// Returns the longest time from a server's last message until the view service announces a view without it.
     pub fn failover_time(&self) -> Span {
-        // The first check after the server's last ping still counts it as alive.
+        // Add one check, because the first check after the server's last ping still counts the server as alive.
         let detection = PING_CHECK_INTERVAL.saturating_mul((DEAD_AFTER_CHECKS + 1).into()) + PING_INTERVAL;
         match self.reads {
             Reads::Lease => detection + self.lease,

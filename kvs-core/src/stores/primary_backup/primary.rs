@@ -22,8 +22,8 @@ impl PrimaryBackup {
     /// Handles a client's request. Answers a read from this server's own state if the options allow that. Otherwise
     /// orders the request if this server is primary, or redirects the client to the primary.
     ///
-    /// Only a primary in place answers retried requests from the table of clients. A backup's table may include
-    /// operations that are not applied everywhere.
+    /// Only an active primary answers retries from its client table. A backup must not, because its table may include
+    /// operations that other members haven't applied.
     pub(super) fn on_request(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
         if !cx.machine.needs_slot(request) && self.may_read(cx) {
             cx.mark(READ_FROM_MEMORY, u64::from(request.id.sequence));
@@ -68,8 +68,10 @@ impl PrimaryBackup {
         }
     }
 
-    /// Starts to lead the view that the server has entered. Pending requests are kept and get new numbers. Without the
-    /// state, the server does not lead: it redirects waiting clients and, with external views, asks for the state.
+    /// Starts to lead the view that the server has just entered. Pending requests are kept and get new numbers.
+    ///
+    /// A server that lacks the state can't lead, so it redirects the waiting clients instead. If views come from an
+    /// administrator, it also asks the other servers for the state.
     pub(super) fn take_over(&mut self, cx: &mut Cx<'_>) {
         if !self.may_lead() {
             cx.mark(WITHOUT_STATE, u64::from(self.view.number));
@@ -94,13 +96,14 @@ impl PrimaryBackup {
         self.arm_resend_timer(cx);
     }
 
-    /// Whether the server has the state with which its view starts.
+    /// Whether the server may act as primary: it has the state with which its view starts, or state transfer is
+    /// switched off.
     pub(super) fn may_lead(&self) -> bool {
         self.has_state_for(&self.view) || !self.options.transfers_state
     }
 
-    /// Sends the state to the backups that lack it. No request is answered in this view until all have it, so it is the
-    /// state with which the view starts.
+    /// Sends this server's state to the backups that haven't confirmed it yet. This is the state with which the view
+    /// starts, because the view answers no request until all backups have it.
     pub(super) fn transfer_state(&self, cx: &mut Cx<'_>) {
         let state = self.options.transfers_state.then(|| Arc::new(cx.machine.snapshot()));
         for receiver in self
@@ -124,8 +127,7 @@ impl PrimaryBackup {
         }
     }
 
-    /// Puts the view in place once all backups have the state: forwards the waiting operations and tells the view
-    /// service.
+    /// Activates the view if all backups have the state: tells the view service, and forwards the waiting operations.
     pub(super) fn try_activate(&mut self, cx: &mut Cx<'_>) {
         if self.is_in_place || self.acked_ops.len() < self.receivers().count() {
             return;

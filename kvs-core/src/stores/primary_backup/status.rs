@@ -24,13 +24,14 @@ impl AgreementProgress for PrimaryBackup {
     }
 
     fn applied(&self) -> Option<u64> {
-        // Backups execute operations before they are decided, in which case this method must return None.
+        // This method must return None for protocols that execute operations before they are decided, as backups do.
         None
     }
 
     fn undecided(&self) -> Option<u64> {
         if self.is_in_place {
-            // A primary applies an operation after its backups. In a chain, the tail may still lack the pending ones.
+            // A primary has no undecided operations, because it applies each one after its backups. In a chain, the
+            // pending operations are undecided, because the tail may still lack them.
             return Some(if self.options.form == Form::Chain {
                 self.pending.len() as u64
             } else {

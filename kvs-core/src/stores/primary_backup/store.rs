@@ -84,8 +84,8 @@ impl StoreProtocol for Options {
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
-        // When all servers with the current state have lost it, the store stops answering: writes are lost, but no
-        // reply is wrong.
+        // If all servers with the current state lose it, the store stops answering. That breaks durability, but not
+        // linearizability, because no reply is wrong.
         let lost_by: &[Fault] = if self.journal {
             &[Fault::Wipe]
         } else {

@@ -48,7 +48,7 @@ impl PrimaryView {
         Self::new(1, 0, servers)
     }
 
-    /// Makes a view from one that an administrator has announced. The server with the lowest number is primary.
+    /// Converts an administrator's announcement into a view. The server with the lowest ID is primary.
     pub(super) fn announced(members: &ShardView) -> Self {
         let mut nodes: Vec<NodeId> = members.nodes().collect();
         nodes.sort_unstable();

@@ -22,8 +22,8 @@ impl PrimaryBackup {
         }
     }
 
-    /// Sends a heartbeat to the view service. A primary reports the previous view until all its backups have the state,
-    /// because the service takes the current view's number as confirmation of that.
+    /// Sends a heartbeat to the view service. A new primary keeps reporting the previous view until all its backups
+    /// have the state, because reporting the new view tells the service that the state transfer is done.
     pub(super) fn ping(&self, cx: &mut Cx<'_>) {
         let is_waiting = self.leads() && !self.is_in_place;
         let view = if is_waiting {
@@ -62,7 +62,8 @@ impl PrimaryBackup {
         }
     }
 
-    /// Handles new views: enters the newest one from the view service, or external ones in order.
+    /// Handles new views. With a view service, the server jumps to the newest one. Views from an administrator are
+    /// entered one by one.
     pub(super) fn on_views(&mut self, views: &[Arc<PrimaryView>], cx: &mut Cx<'_>) {
         match self.options.views {
             Views::Service => {
@@ -97,8 +98,8 @@ impl PrimaryBackup {
         }
     }
 
-    /// Like [`Self::enter_known_views`], but skips one view in which this server would wait for the state. Called when
-    /// another server has shown that this view is over.
+    /// Like [`Self::enter_known_views`], but if this server gets stuck in a view waiting for the state, it moves on
+    /// anyway, at most once. Called when another server has shown that the current view is over.
     pub(super) fn abandon_view(&mut self, cx: &mut Cx<'_>) {
         self.enter_known_views(cx);
         if let Some(next) = self.next_known_view() {
@@ -194,7 +195,8 @@ impl PrimaryBackup {
         }
     }
 
-    /// With external views: asks the other servers for the state with which this server's view starts.
+    /// Asks the other servers for the state with which this server's view starts. Does nothing unless views come from
+    /// an administrator.
     pub(super) fn ask_for_state(&self, cx: &mut Cx<'_>) {
         if self.options.views == Views::External {
             for server in self.servers.iter().filter(|server| **server != self.me) {

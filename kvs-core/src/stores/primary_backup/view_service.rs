@@ -54,9 +54,11 @@ enum ViewDecision {
     Stuck,
 }
 
-/// The view service. It names a new primary only after the current one has confirmed that all members have the state.
-/// So the next primary always has every operation done before. An unconfirmed view changes in two cases only: a backup
-/// that died during the state transfer is removed, and a primary that has restarted with its state is named again.
+/// The view service, which decides which server is the primary.
+///
+/// It only replaces a primary that has confirmed that all members of the view have the state, so the next primary
+/// always has every completed operation. Until then, the view can change in only two ways: a backup that died during
+/// the state transfer is removed, or a primary that restarted with its state is named again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ViewService {
     #[serde(skip)]
@@ -342,9 +344,13 @@ impl ViewService {
         })
     }
 
-    /// Returns the server that replaces a dead primary. If the view was confirmed, all its members had the complete
-    /// state: the first live backup takes over, or else a restarted member that still has the state. If it was not
-    /// confirmed, only the primary is known to have the state, so it must have kept it through its crash.
+    /// Returns the server that replaces a dead primary, if there is one.
+    ///
+    /// If the view was confirmed, all its members had the complete state. The first live backup then takes over, or
+    /// else a restarted member that still has the state.
+    ///
+    /// If the view was not confirmed, the only candidate is the old primary itself, provided that it has restarted with
+    /// its state intact.
     fn successor(&self, live_backups: &[Member]) -> Option<Member> {
         if self.acked
             && let Some(backup) = live_backups.first()
@@ -367,7 +373,7 @@ impl ViewService {
         None
     }
 
-    /// Returns the number of the newest view that its primary has confirmed. The next view starts from its state.
+    /// Returns the number of the newest confirmed view. The next view starts from that view's state.
     fn last_acked_view(&self) -> u32 {
         if self.acked { self.view.number } else { self.view.from }
     }

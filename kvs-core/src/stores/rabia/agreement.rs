@@ -7,7 +7,8 @@
 //! 1. Each replica sends its *state*, 0 or 1. The first state is 1 if it has seen a majority propose the same request.
 //! 2. Each replica *votes* for the state that a majority has sent, or `?` if it has seen no majority.
 //!
-//! `f + 1` votes for a value decide it. Otherwise the next state is the value that got a vote, or else a coin toss.
+//! A value is decided once it has `f + 1` votes. Otherwise another phase begins: the replica's next state is the value
+//! that got any vote, or a coin toss if all votes were `?`.
 //!
 //! This module does no I/O: it takes the messages received and returns the next one to send.
 
@@ -123,7 +124,8 @@ pub struct SlotAgreement {
     stage: AgreementStage,
     proposals: SortedMap<NodeId, LogCommand>,
     phases: SortedMap<u32, PhaseMessages>,
-    /// The request that a majority has proposed, as learned from another replica's state or recovered from disk.
+    /// The request that a majority has proposed, as learned from another replica's `State` message or recovered from
+    /// disk.
     learned_request: Option<LogCommand>,
 }
 
@@ -189,8 +191,8 @@ impl SlotAgreement {
         }
     }
 
-    /// Records the request that a majority has proposed. Another replica attaches it whenever its state is 1 ("fill the
-    /// slot"), in case this one has missed the proposals.
+    /// Records the request that a majority has proposed. Other replicas attach this request to each `State` message
+    /// that says "fill the slot", in case the receiver has missed the proposals.
     pub fn record_request(&mut self, request: LogCommand) {
         self.learned_request = Some(request);
     }
@@ -251,7 +253,8 @@ impl SlotAgreement {
             return Some(AgreementStep::Decide(value));
         }
 
-        // Even a single vote must be followed: another replica may have seen `f + 1` such votes and decided.
+        // If any replica voted for a value, adopt that value: another replica may have seen `f + 1` such votes and
+        // decided.
         let voted_value = [true, false].into_iter().find(|value| votes_for(*value) > 0);
         let value = voted_value.unwrap_or_else(|| match parameters.options.coin {
             Coin::Common => parameters.coin(phase),
@@ -263,7 +266,8 @@ impl SlotAgreement {
         })
     }
 
-    /// Computes the vote from the states received so far. States that arrive later do not change it.
+    /// Computes this replica's vote from the `State` messages received so far. Messages that arrive later do not change
+    /// the vote.
     fn vote(&mut self, phase: u32, parameters: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> AgreementStep {
         self.stage = AgreementStage::Votes(phase);
         let majority_state = self.majority_state(phase, parameters);
@@ -284,8 +288,8 @@ impl SlotAgreement {
             .find(|value| count(states.values().filter(|state| *state == value)) >= majority(parameters.replicas))
     }
 
-    /// Returns a new vote if states that arrived after the replica voted lead to a different one. Sending it is unsafe,
-    /// so this is used only if `votes_are_frozen` is off.
+    /// Returns a new vote if `State` messages that arrived after this replica voted would have made it vote
+    /// differently. Changing a vote is unsafe, so this is used only if `votes_are_frozen` is off.
     pub(super) fn changed_vote(&self, me: NodeId, parameters: Parameters<'_>) -> Option<SlotMessage> {
         let AgreementStage::Votes(phase) = self.stage else {
             return None;
@@ -300,7 +304,7 @@ impl SlotAgreement {
         self.majority_proposal(parameters).or(self.learned_request.as_ref())
     }
 
-    /// Returns the request that this replica has itself received in the proposals of a majority.
+    /// Returns the request for which this replica has received proposals from a majority, if there is one.
     fn majority_proposal(&self, parameters: Parameters<'_>) -> Option<&LogCommand> {
         self.proposals.values().find(|command| {
             let supporters = count(self.proposals.values().filter(|other| other == command));

@@ -1,7 +1,7 @@
 //! The coin that breaks ties in Rabia's agreement.
 //!
-//! A replica tosses it when all the votes that it has received are `?`, which means "I saw no majority". The coin is
-//! *common*: all replicas that toss it get the same result, so they enter the next phase with the same value.
+//! A replica tosses the coin when all the votes that it has received are `?`, which means "I saw no majority". The coin
+//! is *common*: every replica gets the same result, so all that toss it enter the next phase with the same value.
 
 use kvs_process::options::choices;
 use xxhash_rust::xxh64::xxh64;

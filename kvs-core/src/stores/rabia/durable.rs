@@ -4,7 +4,7 @@
 //! *open slot*, the first slot of the log that it has not decided. The journal holds a [`Checkpoint`], followed by a
 //! [`Record`] for each later change.
 //!
-//! This module adds the methods that recover and checkpoint that state to [`Rabia`].
+//! This module gives [`Rabia`] its methods for writing and recovering the journal.
 
 use alloc::vec::Vec;
 
@@ -22,7 +22,8 @@ use crate::storage::MachineSnapshot;
 pub(super) enum Record {
     /// A message that the replica is about to send.
     Sent { slot: u64, message: SlotMessage },
-    /// The request that a majority has proposed. Once the replica knows it, it is stored before the next message.
+    /// The request that a majority has proposed. A replica that has learned this request stores it before sending its
+    /// next message.
     MajorityRequest { slot: u64, command: LogCommand },
     /// The final content of a slot.
     Decided { slot: u64, command: LogCommand },
@@ -49,8 +50,8 @@ impl Rabia {
     pub(super) fn on_boot(&mut self, cx: &mut Cx<'_>) {
         let recovered = match self.journal.recover(cx.disk()) {
             Ok(recovered) => recovered,
-            // The replica may have lost messages that it has sent, and must not contradict them. So it only listens
-            // until the others have decided the slot that it was working on.
+            // The damaged journal may be missing messages that the replica has sent. To avoid contradicting them, the
+            // replica only listens until the others have decided the slot that it was working on.
             Err(damaged) => match damaged.promise {
                 Some([slot]) => {
                     self.silent_until = slot + 1;
@@ -139,8 +140,8 @@ impl Rabia {
     /// Writes a message about the open slot to the journal.
     #[track_caller]
     pub(super) fn persist_message(&mut self, message: &SlotMessage, cx: &mut Cx<'_>) {
-        // Store the majority's request too. After a crash, this replica may have to send it with a state of 1 while
-        // all other replicas that know it are down.
+        // Also store the request that a majority has proposed. After a crash, this replica may have to attach that
+        // request to a `State` message, and every other replica that knows the request may be down.
         if !self.has_stored_request
             && let Some(command) = self.agreement.majority_request(self.parameters()).cloned()
         {

@@ -11,8 +11,8 @@
 //! - **validity**: slots contain only requests that clients have sent, and no request is in two slots.
 //! - **common coin**: a replica tosses the coin only if it received nothing but `?` votes, and the coin is the same
 //!   everywhere.
-//! - **request retention**: a replica that has sent state 1 for a slot, in any phase, has the slot's request, even
-//!   after a crash.
+//! - **request retention**: a replica that has sent state 1 ("fill the slot") in any phase knows the request to fill
+//!   the slot with, even after a crash.
 
 use core::ops::Range;
 
@@ -38,8 +38,8 @@ type SlotPhase = (u64, u32);
 pub(super) struct RabiaInvariants {
     options: RabiaOptions,
     replicas: u32,
-    /// Whether a request may be in two slots. That is possible with batches, or if its keys move; the request is then
-    /// executed only once.
+    /// Whether the same request may appear in two slots. That can happen with batches, or when keys move between
+    /// shards. The request is still executed only once.
     may_repeat: bool,
     proposals: SortedMap<u64, SortedMap<NodeId, LogCommand>>,
     states: SortedMap<SlotPhase, SortedMap<NodeId, bool>>,
@@ -75,8 +75,8 @@ impl Invariant for RabiaInvariants {
         }
     }
 
-    /// Checks that a replica that has sent state 1 for its open slot has the slot's request, even after a crash.
-    /// It could be the only running replica that knows the request.
+    /// Checks that a replica that has sent state 1 ("fill the slot") for its current slot still knows the request to
+    /// fill it with, even after a crash. All other replicas that know the request may be down.
     fn on_step(&mut self, step: &ObservedStep<'_>) -> InvariantResult {
         let Some(rabia) = step.server().and_then(agreement::<Rabia>) else {
             return Ok(());
@@ -84,7 +84,7 @@ impl Invariant for RabiaInvariants {
         let slot = rabia.applied();
         let mut phases = self.states.range((slot, 1)..(slot, u32::MAX));
         let has_sent = phases.any(|(_, states)| states.get(&step.node) == Some(&true));
-        // A replica with a damaged disk sends nothing for the slot any more.
+        // A replica with a damaged disk is exempt, because it sends no more messages about this slot.
         let needs_request = has_sent && self.options.rules.is_on(Rule::PersistVotes) && !rabia.is_silent();
         if !needs_request {
             return Ok(());
@@ -147,8 +147,8 @@ impl RabiaInvariants {
         }
     }
 
-    /// Checks that a replica keeps its state within a phase, and that the state follows from the previous phase: from a
-    /// vote, or else from the common coin.
+    /// Checks that a replica sends only one state per phase. After the first phase, that state must match a vote from
+    /// the previous phase, or else the common coin.
     fn check_state(&mut self, from: NodeId, slot_phase: SlotPhase, value: bool) -> InvariantResult {
         let (slot, phase) = slot_phase;
         let known = *self.states.entry(slot_phase).or_default().entry(from).or_insert(value);
@@ -185,7 +185,8 @@ impl RabiaInvariants {
         })
     }
 
-    /// Checks that a replica keeps its vote within a phase, and that the states of a majority back the vote.
+    /// Checks that a replica never changes its vote within a phase, and only votes for a value that a majority has sent
+    /// as their state.
     fn check_vote(&mut self, from: NodeId, slot_phase: SlotPhase, vote: Option<bool>) -> InvariantResult {
         let (slot, phase) = slot_phase;
         let votes = self.votes.entry(slot_phase).or_default();
@@ -235,7 +236,8 @@ impl RabiaInvariants {
         })
     }
 
-    /// Checks that all replicas decide the same for a slot, that a majority proposed it, and that clients requested it.
+    /// Checks that all replicas decide the same command for a slot, that a majority proposed that command, and that its
+    /// requests came from clients.
     fn check_decision(&mut self, from: NodeId, slot: u64, command: &LogCommand, facts: &RunFacts) -> InvariantResult {
         if let Some((other, known)) = self.decisions.get(&slot) {
             return check(known == command, "slot agreement", || {

@@ -131,7 +131,8 @@ pub(super) const KINDS: &[MessageKind] = &[
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
-            // `State` doesn't count, although it can include the request: its purpose is only to say yes or no.
+            // A `State` message can include the request, too, but doesn't count as carrying the write: its purpose is
+            // only to say yes or no.
             Self::Forward { command } | Self::Proposal { command, .. } | Self::Decision { command, .. } => {
                 command.carries(write)
             }

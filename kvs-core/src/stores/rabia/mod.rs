@@ -14,16 +14,17 @@
 //! paper, a crashed replica stops for good. Here it can restart, so every proposal, state and vote is on disk before it
 //! is sent.
 //!
-//! The paper agrees on one bit, and finds the slot's request among the proposals that a replica has received. That
-//! needs every proposal to arrive, even from a replica that crashes. Here messages can be lost, so a state of 1 also
-//! carries the request. A replica can reach the decision 1 only after it has received or sent such a state.
+//! In the paper, replicas agree on one bit, and each finds the slot's request among the proposals that it has received.
+//! That only works if every proposal arrives, even from a replica that crashes. Here messages can be lost, so a message
+//! with state 1 also carries the request. A replica that decides 1 therefore has the request, because it has received
+//! or sent such a message.
 //!
-//! **Damaged disks**: each record repeats which slot the replica was working on. If it may have lost votes about that
-//! slot, it sends no new ones, and waits until the others have decided. It counts as failed until then. After Alagappan
-//! et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018: a node must keep its promises even if it
-//! loses data.
+//! **Damaged disks**: every journal record repeats which slot the replica was working on. A replica that may have lost
+//! its votes on that slot casts no new ones, and counts as failed until the others have decided the slot. As in
+//! Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, a node must keep its promises
+//! even if it loses data.
 //!
-//! Limits: replicas that are behind are noticed slowly, and the set of replicas cannot change.
+//! Limits: it takes a while to notice that a replica is behind, and the set of replicas cannot change.
 
 pub mod agreement;
 mod coin;
@@ -126,7 +127,7 @@ pub struct Rabia {
     later_agreements: SortedMap<u64, SlotAgreement>,
     /// Decisions received for slots that are not executed yet.
     received_decisions: SortedMap<u64, LogCommand>,
-    /// The open slot of each other replica, as far as known.
+    /// The slot that each other replica was last known to be working on.
     peer_slots: SortedMap<NodeId, u64>,
     /// Requests that wait for the batch to fill.
     batch: Vec<Arc<Request>>,
@@ -300,8 +301,8 @@ impl Rabia {
 
     // ---- messages about a slot
 
-    /// Handles a proposal, and queues its request here too. A replica with no requests of its own then proposes the
-    /// same one, which it must do because a slot needs the proposals of `n - f` replicas.
+    /// Handles a proposal, and adds its request to this replica's queue. That gives an idle replica something to
+    /// propose, which matters because a slot needs proposals from `n - f` replicas.
     fn on_proposal(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         if slot >= self.slot {
             let is_idle = self.pending.is_empty() && self.sent.is_empty();
@@ -476,8 +477,8 @@ impl Rabia {
         }
     }
 
-    /// Stores a slot's decision, executes it and moves to the next slot. Tells the other replicas if this one decided
-    /// by votes.
+    /// Stores the decision for the current slot, executes it and moves to the next slot. Also broadcasts the decision,
+    /// unless it came from another replica.
     fn decide(&mut self, command: &LogCommand, source: DecisionSource, cx: &mut Cx<'_>) {
         let slot = self.slot;
         self.journal.append(
@@ -500,7 +501,8 @@ impl Rabia {
             cx.mark(FORFEITED, slot);
         }
 
-        // Executing the slot clears `sent`, so take the proposal first. If it lost, it competes for a later slot.
+        // Save this replica's proposal first, because executing the slot clears `sent`. If the proposal lost, it is
+        // queued again for a later slot.
         let proposed = self.sent.first().cloned();
         self.execute(command.clone(), cx);
         if let Some(SlotMessage::Proposal(mine)) = proposed
@@ -522,7 +524,7 @@ impl Rabia {
         self.move_to_slot(self.slot + 1);
     }
 
-    /// Moves to a slot; all earlier ones are decided.
+    /// Starts working on `slot`. All earlier slots must already be decided.
     fn move_to_slot(&mut self, slot: u64) {
         self.slot = slot;
         self.promise_slot();

@@ -1,8 +1,8 @@
 //! Recovery from lost messages: resending, and helping replicas that are behind.
 //!
-//! A [`Rabia`] replica works on one slot of the log at a time, its *open slot*. From their messages, it learns the open
-//! slots of the others. As long as its own slot is in progress, or another replica may be at a different one, a timer
-//! makes it resend its messages and ask for missed decisions.
+//! A [`Rabia`] replica works on one slot of the log at a time, its *open slot*. The messages of other replicas reveal
+//! which slots they are at. The replica periodically resends its messages and asks for missed decisions, as long as its
+//! own slot is in progress or another replica may be at a different slot.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -86,9 +86,8 @@ impl Rabia {
         }
     }
 
-    /// Resends this replica's messages about the open slot. The paper assumes that no message is lost; here some are,
-    /// and another replica may still wait for an early one. Also asks replicas for their progress if they may be ahead
-    /// or behind.
+    /// Resends all of this replica's messages about the current slot, because any of them may have been lost. (The
+    /// paper assumes a reliable network.) Also sends `CatchUp` to replicas that may be ahead or behind.
     pub(super) fn on_resend(&mut self, cx: &mut Cx<'_>) {
         self.is_resend_timer_set = false;
         self.resend_messages(cx);
@@ -96,8 +95,8 @@ impl Rabia {
         let is_idle = self.sent.is_empty();
         for other in self.others() {
             let should_ask = match self.peer_slots.get(&other) {
-                // A replica that is behind finds that out from the messages that were just resent. If there were none,
-                // `CatchUp` tells it which slot this replica has reached.
+                // The peer is behind, which it will notice from the messages that were just resent. If there was
+                // nothing to resend, tell the peer our slot with a `CatchUp` instead.
                 Some(peer_slot) if *peer_slot < self.slot => is_idle,
                 Some(peer_slot) => *peer_slot > self.slot,
                 None => true,

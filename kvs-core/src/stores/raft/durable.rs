@@ -20,10 +20,11 @@ use crate::storage::MachineSnapshot;
 
 /// The minimum number of journal records before a checkpoint is written just to shorten the journal.
 const CHECKPOINT_AFTER_RECORDS: u32 = 256;
-/// A snapshot of at least this size takes long to send, so the server keeps the newest entries that it covers.
+/// The size from which a snapshot counts as large. A large snapshot is slow to send, so the server also keeps the
+/// newest log entries that the snapshot covers.
 const LARGE_SNAPSHOT_BYTES: u32 = 1 << 16;
-/// The maximum number of entries that are kept although a large snapshot covers them. This is enough for a follower
-/// that is a second behind.
+/// How many log entries a server keeps, at most, after a large snapshot has covered them. This is enough to catch up a
+/// follower that is one second behind.
 const COVERED_MAX: u32 = 10_000;
 
 /// A checkpoint of all the state on disk.
@@ -33,7 +34,7 @@ pub(super) struct Durable {
     pub(super) voted_for: Option<NodeId>,
     pub(super) log: Log,
     pub(super) snapshot: Arc<MachineSnapshot>,
-    /// The last position of the log before the disk was damaged; zero if it was not.
+    /// Where the log ended before disk damage destroyed entries. Zero if the disk was never damaged.
     pub(super) last_before_damage: Position,
 }
 
@@ -72,11 +73,13 @@ pub(super) type RaftJournal = Journal<Durable, Record, 4>;
 impl Raft {
     /// Reads the state from the journal. Returns None if the disk is empty.
     ///
-    /// If entries are damaged, the server still knows its [`HardState`]. It keeps its term and its vote, and votes only
-    /// for candidates that are as up to date as its log was. So every new leader has the committed entries that this
-    /// server has lost, and sends them. Until then, this server can't lead. This is the rule of Alagappan et al.,
-    /// *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, section 3.4. Fails if the hard state is
-    /// damaged, too.
+    /// If log entries are damaged, the server falls back on its [`HardState`]. It keeps its term and its vote, and
+    /// votes only for candidates whose logs are as up to date as its own was before the damage. Any new leader
+    /// therefore has the committed entries that this server has lost, and resends them. Until they arrive, this server
+    /// can't lead. This follows Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018,
+    /// section 3.4.
+    ///
+    /// Fails if the hard state is damaged, too.
     pub(super) fn recover(&mut self, cx: &mut Cx<'_>) -> Result<Option<Durable>, StorageFault> {
         let damaged = match self.journal.recover(cx.disk()) {
             Ok(found) => return Ok(found.map(|(durable, records)| durable.replay(records))),
@@ -160,7 +163,7 @@ impl Raft {
         self.journal.append(cx.disk(), record);
 
         let min_records = self.options.limits.records(CHECKPOINT_AFTER_RECORDS);
-        // A snapshot writes a checkpoint anyway, so don't write one now if a snapshot is about to be taken.
+        // Skip the checkpoint if a snapshot is about to be taken, because that writes a checkpoint anyway.
         if !self.is_compaction_due(self.commit) && self.journal.is_checkpoint_due(min_records, cx.disk()) {
             self.checkpoint(cx);
         }
@@ -177,7 +180,8 @@ impl Raft {
         };
         self.journal.promise(self.hard_state());
         self.journal.checkpoint(cx.disk(), &durable);
-        // Drop the copy first. While it shares its entries with the log, `keep_covered` would have to clone them.
+        // Drop the copy of the log first. It shares its entries with `self.log`, so `keep_covered` would otherwise have
+        // to clone them.
         drop(durable);
 
         // Keep some of the entries that a large snapshot covers, so that a follower that is only slightly behind can

@@ -79,8 +79,9 @@ impl Raft {
 
     /// Whether to ignore a vote request. That happens only while this server hears from a leader, in two cases:
     ///
-    /// - The candidate is not a member. It may have been removed without knowing it (thesis, section 4.2.3). If it is a
-    ///   new member that this server's log doesn't list yet, its requests count once the leader falls silent.
+    /// - The candidate is not a member, so it may have been removed without knowing it (thesis, section 4.2.3). It
+    ///   could also be a new member that this server's log doesn't list yet, which is why its requests count once the
+    ///   leader falls silent.
     /// - The leader may rely on a lease from this server.
     fn ignores_candidate(&self, candidate: NodeId, cx: &mut Cx<'_>) -> bool {
         let now = cx.now();
@@ -90,12 +91,13 @@ impl Raft {
         cx.rule(Rule::HeedLeader, self.has_granted_lease(now))
     }
 
-    /// At a leader, checks that a majority still replies. Any other server runs for leader, if it may.
+    /// Handles the election timer. A leader checks that a majority still replies. Any other server runs for leader, if
+    /// it is eligible.
     pub(super) fn on_election_timeout(&mut self, cx: &mut Cx<'_>) {
         let members = self.members().clone();
         if let RaftRole::Leader(leadership) = &mut self.role {
-            // A leader without contact to a majority can commit nothing, and clients should not wait for it. Thesis,
-            // section 6.2.
+            // Step down if a majority no longer replies: such a leader can commit nothing, and clients should not wait
+            // for it. Thesis, section 6.2.
             let responsive = leadership.take_responsive(&members);
             if responsive < members.majority() {
                 self.step_down(self.term, None, cx);
@@ -106,7 +108,7 @@ impl Raft {
         }
 
         if !self.may_start_election() {
-            // A server that is not a member only forgets the leader that has fallen silent.
+            // A server that is not a member can't run for leader, so it just forgets the leader that has fallen silent.
             self.leader = None;
             return;
         }
@@ -119,7 +121,8 @@ impl Raft {
         }
         self.leader = None;
         if self.log.last() < self.last_before_damage {
-            // The entries that its damaged disk has lost may be committed, so the server must not lead without them.
+            // Disk damage has destroyed entries that may be committed, so this server must not lead until it has them
+            // back.
             cx.mark(LOST_ENTRIES, self.log.last().index + 1);
             return;
         }
@@ -249,8 +252,8 @@ impl Raft {
         );
     }
 
-    /// Whether a candidate's log is at least as up to date as this server's. Then it has all committed entries that
-    /// this server has.
+    /// Whether a candidate's log is at least as up to date as this server's. If so, the candidate has every committed
+    /// entry that this server has.
     fn is_up_to_date(&self, last: Position, cx: &mut Cx<'_>) -> bool {
         if cx.rule(Rule::VoteForWholeLogs, last < self.last_known()) {
             cx.mark(OUTDATED_LOG, last.index);

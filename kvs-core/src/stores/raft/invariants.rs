@@ -1,7 +1,7 @@
 //! Invariants of Raft, which the simulator checks against each message and after each step of a server.
 //!
-//! The first two are from figure 3 of the Raft paper. The other three of that figure are among the
-//! [standard ones](kvs_process::store::invariant::ConsensusInvariants).
+//! Leader append-only and log matching come from figure 3 of the Raft paper. That figure's other three properties are
+//! among the [standard invariants](kvs_process::store::invariant::ConsensusInvariants).
 //!
 //! - **leader append-only**: a leader never changes or deletes entries of its own log.
 //! - **log matching**: logs with an entry of the same index and term are equal up to that entry.
@@ -12,14 +12,14 @@
 //!   clocks run at nearly the same speed.
 //! - **overlapping majorities**: any majority of one configuration and any majority of the next have a server in
 //!   common.
-//! - **commit quorum**: a majority of the members has every entry that a leader treats as committed; on disk, if they
-//!   are down.
+//! - **commit quorum**: a majority of the members has every entry that a leader treats as committed. A member that is
+//!   down counts if the entry is on its disk.
 //! - **match index**: a follower has all entries up to the index that the leader has recorded as matched.
 //! - **requested members** (once the run has settled): the members are those of the last requested configuration.
 //! - **pre-vote quorum** (with pre-votes): a server starts an election only with the pre-votes of a majority for
 //!   exactly that term.
 //! - **election quorum**: a leader has the votes of a majority.
-//! - **snapshot members**: a snapshot has the members that were committed last before its end.
+//! - **snapshot members**: a snapshot records the members from the last committed membership change that it covers.
 
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -51,7 +51,7 @@ struct RaftState {
 
 impl RaftState {
     fn new(raft: &Raft) -> Self {
-        // Copies of a log share their entries.
+        // Cloning the log is cheap, because the copies share their entries.
         Self {
             term: raft.term(),
             leads: raft.leads(),
@@ -90,8 +90,8 @@ pub(super) struct RaftInvariants {
     servers: Range<u32>,
     /// The members at the start: all servers except the spares.
     first_members: Members,
-    /// Servers that crashed in the current step, and have been the cluster's only member. Such a server may lose
-    /// committed entries without violating anything; see [`Self::forget_lost_entries`].
+    /// The servers that crashed in the current step and had been the cluster's only member. Such a server is allowed to
+    /// lose committed entries; see [`Self::forget_lost_entries`].
     crashed_alone: Vec<NodeId>,
 }
 
@@ -180,7 +180,7 @@ impl RaftInvariants {
 
     /// Forgets the entries that a cluster's only member has lost in a crash. `kept` is the log on its disk.
     ///
-    /// Such a server commits an entry before its disk has it, but sends nothing until the disk does. So no other node
+    /// A lone member commits an entry before the entry is on disk, but sends no message until then. So no other node
     /// has seen the lost entries, and losing them violates nothing.
     fn forget_lost_entries(&mut self, node: NodeId, kept: &Log) {
         let highest_term = self.terms.get(&node).copied().unwrap_or(0);
@@ -333,7 +333,8 @@ impl RaftInvariants {
 
     /// Records the entries that a server has just committed, and executes the new ones on the reference machine.
     fn execute_commits(&mut self, before: Option<&RaftState>, raft: &Raft) {
-        // A leader's snapshot may have replaced the entry in this step, so also look in its previous log.
+        // A leader can commit an entry and replace it with a snapshot in the same step, so also look in the log from
+        // before the step.
         let known = before.map_or(0, |before| before.committed);
         let led = before.filter(|before| before.led_in(raft.term()));
         for index in known + 1..=raft.committed() {
@@ -353,12 +354,13 @@ impl RaftInvariants {
         }
     }
 
-    /// Checks that a snapshot has the members of the last committed change that it covers. A later change may
-    /// still be deleted from the log.
+    /// Checks that a snapshot records the members from the last committed membership change that it covers. It must not
+    /// use a later change, which could still be deleted from the log.
     fn check_snapshot(&self, log: &Log) -> InvariantResult {
         let end = log.base().index;
         let found = log.base_members();
-        // A cluster's only member can commit an entry and compact it in one step, so these checks never see the entry.
+        // Skip the check if there is no snapshot, or if it covers entries that we never saw. That happens when a
+        // cluster's only member commits and compacts an entry in one step.
         if end == 0 || self.reference.executed() < end {
             return Ok(());
         }
@@ -451,7 +453,7 @@ fn has_entry(log: &Log, index: u64, term: u64) -> bool {
     index <= log.base().index || log.term_at(index) == Some(term)
 }
 
-/// Whether a server was the only member at some time since its snapshot.
+/// Whether `node` has been the cluster's only member at any point in `log`, including at the end of the snapshot.
 fn was_alone(node: NodeId, log: &Log) -> bool {
     let mut members = log.changes().map(|(_, members)| members).chain([log.base_members()]);
     members.any(|members| *members.servers == [node])

@@ -25,7 +25,8 @@ pub(super) struct Leadership {
     pub(super) responsive: Votes,
     /// The number of the latest heartbeat round.
     pub(super) round: u64,
-    /// The number and start time of each round, from the last confirmed one on. A lease counts from such a time.
+    /// The number and start time of each heartbeat round, beginning with the last one that a majority has answered. The
+    /// lease is measured from the start of that round.
     pub(super) round_starts: VecDeque<TimedRound>,
     /// The last confirmed round, and when it was confirmed.
     pub(super) confirmed: TimedRound,
@@ -35,7 +36,7 @@ pub(super) struct Leadership {
     pub(super) removal_round: Option<u64>,
 }
 
-/// A heartbeat round, and a time from which a lease can count.
+/// The number of a heartbeat round, with the time when it started or was confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct TimedRound {
     pub(super) round: u64,
@@ -70,8 +71,8 @@ impl Leadership {
         responsive.voters().filter(|server| members.contains(*server)).count() as u32
     }
 
-    /// Returns the greatest log index or round number that a majority of the members has reached. `number_of` reads
-    /// that number for a follower. The leader itself has reached `mine`, which counts only if it is a member.
+    /// Returns the greatest log index or round number that a majority of the members has reached. `number_of` returns a
+    /// follower's number. `mine` is the leader's own, and counts only if the leader is a member.
     pub(super) fn reached_by_majority(
         &self,
         members: &Members,
@@ -169,10 +170,11 @@ impl Leadership {
             .is_some_and(|progress| progress.catching_up.is_none())
     }
 
-    /// Updates a learner's goal after its reply, and returns true if it has just caught up.
+    /// Checks the progress of a learner (a joining server) after its reply. Returns true if it has just caught up.
     ///
-    /// A learner has caught up if it reaches its goal within `timeout`. If it takes longer, the log may have grown a
-    /// lot in the meantime, so the current end of the log, `last_index`, becomes its new goal.
+    /// Each learner has a log index as its goal, and has caught up if it gets there within `timeout`. If it takes
+    /// longer, the log may have grown a lot in the meantime, so the current end of the log, `last_index`, becomes the
+    /// new goal.
     pub(super) fn update_learner(&mut self, server: NodeId, last_index: u64, now: Instant, timeout: Span) -> bool {
         let Some(progress) = self.followers.get_mut(&server) else {
             return false;
@@ -210,7 +212,8 @@ pub(super) struct FollowerProgress {
     round: u64,
     /// When the follower last replied. Until its first reply: when the leader started to replicate to it.
     pub(super) heard_at: Instant,
-    /// The goal of a learner that has not caught up yet. None for all other followers.
+    /// The log index that a joining server must reach before it may vote. None once it has caught up, and for all other
+    /// followers.
     catching_up: Option<CatchingUp>,
 }
 

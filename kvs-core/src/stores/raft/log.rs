@@ -37,8 +37,8 @@ pub struct Log {
     /// The members at the end of the snapshot.
     base_members: Members,
     entries: SharedVec<Entry>,
-    /// The newest entries up to `base`. They stay in memory so that a follower that is only slightly behind doesn't
-    /// need the snapshot.
+    /// The newest of the entries that the snapshot has replaced. They stay in memory so that a follower that is only
+    /// slightly behind doesn't need the snapshot.
     #[serde(skip)]
     covered: SharedVec<Entry>,
     /// The indices of the membership changes in `entries`.
@@ -221,7 +221,7 @@ impl Log {
         self.base = base;
     }
 
-    /// Drops the entries that the snapshot covers, except for the newest ones.
+    /// Keeps the newest `at_most` of the entries that the snapshot covers, and drops the rest.
     pub(super) fn keep_covered(&mut self, at_most: usize) {
         let surplus = self.covered.len().saturating_sub(at_most);
         if surplus > 0 {

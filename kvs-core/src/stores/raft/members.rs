@@ -14,8 +14,8 @@ use super::leadership::FollowerProgress;
 use super::{CATCHES_UP, Cx, JOINS, LEAVES, RETIRED, Raft, RaftRole, Rule, Timer};
 
 impl Raft {
-    /// Returns the current members by this server's log. A membership entry counts as soon as it is in the log, until
-    /// it is truncated.
+    /// Returns the current members according to this server's log. A membership change takes effect as soon as it is
+    /// appended, and is undone if its entry is truncated.
     pub(super) fn members(&self) -> &Members {
         self.log.members()
     }
@@ -30,9 +30,9 @@ impl Raft {
         self.members().contains(self.me)
     }
 
-    /// Whether this server may start an election. Members may, and so may a removed server until it knows that its
-    /// removal is committed: if only that server has the newest entry, the others may be unable to win. Thesis, section
-    /// 4.2.2.
+    /// Whether this server may start an election. Every member may. So may a removed server that doesn't know yet that
+    /// its removal is committed, because it could be the only server with the newest entry, and so the only one able to
+    /// win. Thesis, section 4.2.2.
     pub(super) fn may_start_election(&self) -> bool {
         self.is_member() || self.log.last_change_index() > self.commit
     }
@@ -60,7 +60,7 @@ impl Raft {
 
         let is_last_change_committed = self.log.last_change_index() <= self.commit;
         let members = self.members().clone();
-        // If the log already has members of a newer view, the known request is outdated.
+        // Ignore the administrator's request if the log already has the members from a newer request.
         let requested = match &self.requested {
             Some(requested) if requested.view >= members.view => requested.clone(),
             _ => members.clone(),
@@ -79,8 +79,9 @@ impl Raft {
         }
 
         let next = if cx.rule(Rule::OneChangeAtATime, true) {
-            // Majorities are only sure to overlap if no other change is in progress. That includes a change by an
-            // earlier leader that this one never received, which is ruled out once an entry of this term is committed.
+            // Old and new majorities are only sure to overlap if no other membership change is in progress. An earlier
+            // leader may have started a change that this leader never received. Committing an entry of the current term
+            // ensures that such a change can't take effect.
             if !is_last_change_committed || cx.rule(Rule::ChangeAfterOwnEntry, !self.has_committed_own_entry()) {
                 return;
             }
@@ -99,12 +100,14 @@ impl Raft {
         self.replicate(cx);
     }
 
-    /// Returns the next set of members, which differs from the current one by one server; None if the leader has to
-    /// wait. Dead servers leave first, because every later step is safer without them. Then new servers join as they
-    /// catch up. The other servers leave last, the leader after all of them.
+    /// Returns the next set of members, which differs from the current one by one server, or None if the leader has to
+    /// wait.
     ///
-    /// A new server that does not reply blocks nothing: the others can leave without it, as long as a majority of the
-    /// requested members are members already.
+    /// Of the servers that have to leave, the dead ones go first, because every later step is safer without them. Then
+    /// new servers join as they catch up. Finally, the running servers leave, with the leader last.
+    ///
+    /// A new server that doesn't reply won't hold up the removals, as long as a majority of the requested servers are
+    /// already members.
     fn next_members(&mut self, members: &Members, requested: &Members, cx: &mut Cx<'_>) -> Option<Members> {
         let RaftRole::Leader(leadership) = &self.role else {
             return None;
@@ -149,8 +152,8 @@ impl Raft {
         self.without_running_server(members, requested.view, leaving, cx)
     }
 
-    /// Returns `members` without one of the `leaving` servers, which all still reply. Returns None until a heartbeat
-    /// round has shown that one of them can be spared, and starts that round if necessary.
+    /// Returns `members` minus one of the `leaving` servers, all of which are still running. Returns None until a
+    /// majority of the servers that would remain has answered a heartbeat round, and starts that round if necessary.
     fn without_running_server(
         &mut self,
         members: &Members,
@@ -209,8 +212,8 @@ impl Raft {
         }
     }
 
-    /// Stops replicating to removed servers, after one last message that tells them. If it is lost, a removed server
-    /// may request votes, which the members ignore.
+    /// Stops replicating to removed servers, after one last message that tells them of their removal. A server that
+    /// misses this message may request votes, but the members will ignore it.
     fn drop_removed_followers(&mut self, members: &Members, requested: &Members, cx: &mut Cx<'_>) {
         let RaftRole::Leader(leadership) = &self.role else {
             return;
@@ -226,8 +229,8 @@ impl Raft {
         }
     }
 
-    /// Steps down after its own removal is committed. A last heartbeat round tells the other servers, which then elect
-    /// one of them.
+    /// Steps down after this leader's own removal is committed. A last round of heartbeats tells the other servers,
+    /// which then elect a new leader.
     fn retire_from_lead(&mut self, cx: &mut Cx<'_>) {
         self.begin_round(cx);
         self.step_down(self.term, None, cx);
@@ -242,8 +245,9 @@ impl Raft {
         cx.cancel_timer(Timer::Election);
     }
 
-    /// Handles a learner's reply. The learner has caught up if it took less than one election timeout to receive
-    /// everything that was in the log. Otherwise it must next receive what was added meanwhile.
+    /// Checks the progress of a learner (a joining server) after its reply. The learner has caught up if it received
+    /// the whole log within one election timeout. Otherwise it gets another try, with the entries that were added in
+    /// the meantime.
     pub(super) fn update_learner(&mut self, server: NodeId, cx: &mut Cx<'_>) {
         let last = self.log.last().index;
         let RaftRole::Leader(leadership) = &mut self.role else {

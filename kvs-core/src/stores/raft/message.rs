@@ -15,8 +15,8 @@ use strum::{IntoStaticStr, VariantNames};
 use super::log::{Entry, Position};
 use crate::storage::MachineSnapshot;
 
-/// A message between servers. Requests and replies are separate messages, unlike the remote procedure calls of figure
-/// 2, because a reply can get lost on its own.
+/// A message between servers. The Raft paper's figure 2 uses remote procedure calls. Here, requests and replies are
+/// separate messages, because either can get lost.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Message {
     /// Asks whether the receiver would vote for the sender. Thesis, section 9.6.
@@ -95,8 +95,8 @@ pub enum AppendResult {
     Refused {
         /// The term of the follower's conflicting entry, if it has one at that index.
         term: Option<u64>,
-        /// The first index of that term in the follower's log; if the entry is missing, the index after the end of the
-        /// log.
+        /// The index of the follower's first entry with the conflicting term. If the follower's log is too short, the
+        /// index just past its end.
         index: u64,
     },
     /// Rejected without a check: the sender's term is outdated.
@@ -104,8 +104,8 @@ pub enum AppendResult {
 }
 
 impl Message {
-    /// Returns the sender's term. For a [`PreVote`](Self::PreVote) and a granted reply to one, returns the term that
-    /// would start.
+    /// Returns the sender's term. For a [`PreVote`](Self::PreVote), or a reply that grants one, returns the term that
+    /// the candidate would start instead.
     pub fn term(&self) -> u64 {
         match self {
             Self::PreVote { term, .. }

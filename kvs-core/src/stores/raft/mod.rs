@@ -28,17 +28,17 @@
 //! A message leaves only once the disk holds the state that the message reveals. `log` holds the entries after
 //! `snapshot`. `leader` is the current leader, if known, and `heard_at` the time of its last message.
 //!
-//! The newest membership entry in the log defines the members, committed or not. Without one, the snapshot defines
-//! them; without a snapshot, they are the first servers of the store. The members that an administrator has requested
-//! (`requested`) are in memory only, and a server that restarts has to be told again.
+//! The newest membership entry in the log defines the members, whether or not it is committed. If there is no such
+//! entry, the snapshot defines them. Initially, all servers except the spares are members. An administrator's request
+//! for new members (`requested`) is kept only in memory, so a server that restarts has to be told again.
 //!
 //! # Damaged disks
 //!
-//! Each journal record repeats the term, the vote and the last position of the log. So a damaged record can cost a
-//! server entries, but the server still knows these three. It votes only for candidates that are as up to date as its
-//! log was before the damage, and doesn't run for leader until it has caught up again. If no intact copy of the three
-//! is left, it refuses to start. This follows Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*,
-//! FAST 2018, sections 3.3 and 3.4.
+//! Each journal record repeats the term, the vote and the last position of the log. Damage to a record can therefore
+//! destroy log entries, but not these three values. A server that has lost entries votes only for candidates that are
+//! as up to date as its log was before the damage, and doesn't run for leader until it has caught up again. If every
+//! copy of the three values is damaged, the server refuses to start. This follows Alagappan et al., *Protocol-Aware
+//! Recovery for Consensus-Based Storage*, FAST 2018, sections 3.3 and 3.4.
 //!
 //! # Messages
 //!
@@ -48,8 +48,11 @@
 //!
 //! # Timers
 //!
-//! *Election*: a random timeout from E to 2·E. It restarts when a server hears from the leader or grants a vote. A
-//! server that is not a member runs it only while a leader sends it entries. *Heartbeat*: runs at the leader only.
+//! *Election*: fires after a random time between E and 2·E, where E is the `election_timeout` option. The timer
+//! restarts when a server hears from the leader or grants a vote. On a server that is not a member, the timer runs only
+//! while a leader is sending entries.
+//!
+//! *Heartbeat*: runs only at the leader.
 //!
 //! # Rules
 //!
@@ -89,9 +92,9 @@
 //! # Members
 //!
 //! An administrator announces a view: the members that the cluster should have. The leader gets there by adding or
-//! removing *one server at a time*. Majorities of two sets that differ by one server always overlap, so the joint
-//! consensus of the paper (section 6) is not needed. Larger changes take several steps, each of which can be watched.
-//! That is why the thesis' method is used here.
+//! removing *one server at a time*, as in Ongaro's thesis. Majorities of two sets that differ by one server always
+//! overlap, so the joint consensus of the paper (section 6) is not needed. We use this method because it breaks a
+//! larger change into steps that users can watch.
 //!
 //! ```text
 //! view      keep it if it is newer. The leader starts to send its log to each new server, a learner: it has no vote
@@ -124,9 +127,9 @@
 //! | `Lease` | the leader replies at once if a majority has answered a round that started less than 0.9·E ago |
 //! | `Local` | the contacted server replies from its own state |
 //!
-//! With `ReadIndex` and `Lease`, the leader must first have committed an entry of its own term. It replies from the
-//! state it has executed, which includes all committed entries. A lease is safe because a server that answered a round
-//! votes for no one else for E, even after a crash.
+//! With `ReadIndex` and `Lease`, the leader must first commit an entry of its own term. It then replies from its own
+//! state, which includes all committed entries. A lease is safe because a server that has answered a heartbeat votes
+//! for no one else for one election timeout, even after a crash.
 //!
 //! # Guarantees and invariants
 //!
@@ -151,7 +154,8 @@
 //! 6. *Reading before an entry of the leader's own term is committed*: a new leader has all committed entries, but does
 //!    not know which ones are committed.
 //! 7. *Leaving the table of clients out of the snapshot*: a request that is retried later takes effect twice.
-//! 8. *Forgetting lease promises in a crash*: a server that restarts must not vote for a new leader for E.
+//! 8. *Forgetting lease promises in a crash*: a server that restarts must wait one election timeout before it votes for
+//!    a new leader.
 //! 9. *No pre-votes*: a server that was partitioned away returns with a high term and deposes a working leader, again
 //!    and again.
 //! 10. *A new leader changes the members before it has committed an entry*: a change by an earlier leader, which the
@@ -171,10 +175,12 @@
 //!
 //! # Scenarios
 //!
-//! In `raft_*.kvs`: a first write, a split vote, conflicting logs, figure 8 with and without the rule, a snapshot,
-//! a stale read and its fix, leases and clocks, a disruptive server with and without pre-votes; a server that joins,
-//! one that counts at once, a leader that leaves, a removed server that was not told, and two majorities with the rule
-//! that prevents them.
+//! The `raft_*.kvs` files show a first write, a split vote, conflicting logs, the paper's figure 8 with and without the
+//! commit rule, a snapshot, a stale read and its fix, leases and clocks, and a disruptive server with and without
+//! pre-votes.
+//!
+//! For membership changes, they show a server that joins, one that votes before it has caught up, a leader that leaves,
+//! a server that never learns of its removal, and two disjoint majorities along with the rule that prevents them.
 
 mod durable;
 mod election;
@@ -234,9 +240,9 @@ pub const OVERWRITTEN: Mark = Mark("deletes conflicting entries");
 pub const COMPACTED: Mark = Mark("replaces executed entries with a snapshot");
 /// A snapshot from the leader was installed.
 pub const INSTALLED: Mark = Mark("installs a snapshot");
-/// The disk is damaged. The server lacks entries that it has stored.
+/// Disk damage has destroyed some of the server's log entries.
 pub const LOST_ENTRIES: Mark = Mark("its disk is damaged: can't lead until it has the lost entries again");
-/// A majority has stored an entry of an earlier term, which does not commit it.
+/// A majority has stored an entry from an earlier term, but that is not enough to commit the entry.
 pub const NOT_YET_COMMITTED: Mark = Mark("stored by a majority, but from an earlier term: not committed yet");
 /// A retried request was dropped: its first copy is in the log and not executed yet.
 pub const ALREADY_IN_LOG: Mark = Mark("repeated request: already in the log");
@@ -283,7 +289,7 @@ pub struct Raft {
     log: Log,
     #[serde(skip)]
     snapshot: Arc<MachineSnapshot>,
-    /// The last position of the log before the disk was damaged; zero if it was not.
+    /// Where the log ended before disk damage destroyed entries. Zero if the disk was never damaged.
     #[serde(skip)]
     last_before_damage: Position,
 

@@ -7,7 +7,7 @@ use kvs_process::options::{CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, Rul
 use kvs_process::replication::{READS, ReadMode};
 use kvs_process::time::Span;
 
-/// The part of the election timeout for which a leader trusts its lease, in tenths.
+/// How long a leader relies on its lease, in tenths of the election timeout.
 const TRUSTED_LEASE_TENTHS: u64 = 9;
 
 // Some options have an effect only under one of these conditions.

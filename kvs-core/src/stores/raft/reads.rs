@@ -47,7 +47,8 @@ impl Raft {
     }
 
     fn append_request(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
-        // If retries were appended too, slow replies would cause more work, which would slow the replies even more.
+        // Don't append a retry of a request that is already in the log. Slow replies would otherwise cause more work,
+        // which would slow the replies even more.
         if self.is_uncommitted(request) {
             cx.mark(ALREADY_IN_LOG, u64::from(request.id.sequence));
             return;
@@ -125,8 +126,8 @@ impl Raft {
         self.serve_reads(cx);
     }
 
-    /// Answers the reads whose round is confirmed. This server has executed everything it has committed, so there is
-    /// nothing else to wait for.
+    /// Answers each waiting read whose heartbeat round a majority has answered. The reads needn't wait for anything
+    /// else, because the leader has already executed all committed entries.
     pub(super) fn serve_reads(&mut self, cx: &mut Cx<'_>) {
         let members = self.members().clone();
         let has_committed_own_entry = self.has_committed_own_entry();

@@ -4,8 +4,8 @@
 //! backs up and tries again, or sends its snapshot if it no longer has the entries. See sections 5.3, 5.4.2 and 7 of
 //! the Raft paper. The quotations are from its figures 2 and 13.
 //!
-//! This module adds both the leader's and the follower's side to [`Raft`]. [`super::leadership`] explains the heartbeat
-//! *rounds* whose numbers the messages carry.
+//! This module adds both sides of replication to [`Raft`]. Each message carries the number of a heartbeat *round*; see
+//! [`super::leadership`].
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -76,8 +76,8 @@ impl Raft {
         }
     }
 
-    /// Sends a follower its next batch of entries, which may be empty. Sends the snapshot instead if it has replaced
-    /// those entries.
+    /// Sends a follower its next batch of entries, which may be empty. If those entries have been compacted away, sends
+    /// the snapshot instead.
     pub(super) fn send_entries(&mut self, to: NodeId, cx: &mut Cx<'_>) {
         let RaftRole::Leader(leadership) = &mut self.role else {
             return;
@@ -178,7 +178,8 @@ impl Raft {
 
     /// Returns the rejection if this server's log has no matching entry at `prev`; None if the entries can be appended.
     fn refusal(&self, prev: Position) -> Option<AppendResult> {
-        // The snapshot replaced only committed entries, and those are equal on all servers.
+        // If `prev` is inside the snapshot, it must match: snapshots cover only committed entries, which are equal on
+        // all servers.
         if prev.index < self.log.base().index {
             return None;
         }
@@ -260,8 +261,8 @@ impl Raft {
             }
             AppendResult::Refused { term, index } => {
                 if term.is_none() {
-                    // The follower's log ends before `index`. That can be less than it has acknowledged, if a damaged
-                    // disk has lost entries.
+                    // The follower's log ends before `index`. If disk damage has destroyed entries, the log can be
+                    // shorter than what the follower has acknowledged.
                     follower.matched = follower.matched.min(index.saturating_sub(1));
                 }
                 // Back up by a whole term instead of one entry at a time.
@@ -299,8 +300,9 @@ impl Raft {
         self.change_members(cx);
     }
 
-    /// Executes committed entries in order, and takes a snapshot after `snapshot_every` of them. A large snapshot is
-    /// expensive to write, so it also waits until the journal's records take as much space as the last one.
+    /// Executes committed entries in order, and takes a snapshot after `snapshot_every` of them. Because a large
+    /// snapshot is expensive to write, the next one is put off until the journal's records are as large as the previous
+    /// snapshot.
     pub(super) fn apply(&mut self, cx: &mut Cx<'_>) {
         while self.applied < self.commit {
             let Some(entry) = self.log.get(self.applied + 1) else {

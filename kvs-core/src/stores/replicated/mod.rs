@@ -81,8 +81,8 @@ impl StoreProtocol for GossipConfig {
         };
         // A replica with a damaged disk never restarts, so the writes that it hasn't passed on are lost.
         let lost_by = [data_loss, clock_faults, &[Fault::DamagedDisk]].concat();
-        // Replicas that wait for a write's dependencies hide it forever if one of them was lost. Other replicas may
-        // already show that write, so they never converge.
+        // If a crash loses a write's dependency, replicas that wait for that dependency hide the write forever. Other
+        // replicas may already show it, so the replicas never converge.
         let diverges_after = if checks_dependencies(config) { data_loss } else { &[] };
         let mut claims = vec![
             Claim::new(Guarantee::Convergence, diverges_after),
@@ -92,7 +92,7 @@ impl StoreProtocol for GossipConfig {
         if let Some(guarantee) = causal_guarantee(config) {
             claims.push(Claim::new(guarantee, data_loss));
         } else if config.routing != RoutingOptions::RoundRobin && config.custom.router.is_none() {
-            // A client that stays with one replica reads at least what that replica has shown before.
+            // A client that stays with one replica never sees older data than that replica has shown it before.
             let ended_by = [
                 &[Fault::Crash, Fault::Wipe, Fault::Roaming, Fault::Resharding],
                 clock_faults,
@@ -221,7 +221,8 @@ fn has_timestamps(config: &ClusterConfig) -> bool {
 /// Whether only wall clocks decide which of two values is newer.
 fn trusts_clocks(config: &ClusterConfig) -> bool {
     let has_wall_clock_stamps = has_timestamps(config) && config.server.timestamps == Timestamps::WallClock;
-    // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
+    // With causal delivery, wall clocks don't decide alone: a replica has seen everything that its client has seen, and
+    // picks a later timestamp.
     has_wall_clock_stamps && !config.replication().delivers_causally()
 }
 

@@ -3,8 +3,8 @@
 //! A *site* has one replica of every shard. A replica holds a version back from readers until the versions that it
 //! depends on have reached the replica's site.
 //!
-//! - **dependencies at the site**: a replica shows a version only if its site stores all that the version depends on.
-//!   This holds until a server of the site crashes, or the shard map changes.
+//! - **dependencies at the site**: a replica shows a version to readers only if its site stores all of that version's
+//!   dependencies. This is no longer checked after a server of the site crashes or the shard map changes.
 //! - **writes become visible** (when quiet): no version is held back, unless a crash may have erased a dependency.
 
 use kvs_process::data::SortedSet;

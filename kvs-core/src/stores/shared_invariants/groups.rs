@@ -5,7 +5,7 @@
 //! - **one group per write**: a client's write takes effect in one group only.
 //! - **groups settle** (when quiet): all groups use the newest shard map, and each key is in its own group only.
 //! - **move before deletion**: a group deletes keys that have moved only after their new owner has stored them.
-//! - **complete moves**: keys arrive with everything that their former owner has stored.
+//! - **complete moves**: a moved key arrives with all the data that its former owner had for it.
 //!
 //! Each server's [`Group`] says which shard map it uses (maps are numbered by *epoch*), which groups it still expects
 //! keys from ([`Group::waiting_for`]), and which groups it still keeps keys for ([`Group::leaving`]).
@@ -168,8 +168,8 @@ impl GroupInvariants {
         }
     }
 
-    /// Forgets what a crash may have undone. That only happens if a server can execute requests on its own, before any
-    /// other server has stored them.
+    /// Discards the observations that the crash of `node` may have invalidated. A crash can only undo requests that a
+    /// server has executed before any other server stored them.
     fn on_crash(&mut self, node: NodeId) {
         if self.has_single_server_groups {
             self.replaying.insert(node);
@@ -186,7 +186,8 @@ impl GroupInvariants {
         }
     }
 
-    /// Records a server's state if no server of its group has come this far, and checks any change of ownership.
+    /// Records a server's state as that of its group, if the server is further along in the log than any other so far.
+    /// If the group's keys have changed, checks that no other group serves them.
     fn advance_group(&mut self, position: DecidedPosition, group: &Group) -> InvariantResult {
         let known = self.groups.get(group.name());
         if known.is_some_and(|known| known.position >= position) {
@@ -220,8 +221,8 @@ impl GroupInvariants {
         Ok(())
     }
 
-    /// Checks that only one group executes each write. No keys may have arrived between `before` and `now`, because a
-    /// move also brings entries from the other group's client table.
+    /// Checks that only one group executes each write. Don't call this if keys have arrived between `before` and `now`:
+    /// they bring along entries from another group's client table, which would look like new writes.
     fn check_writes(&mut self, before: &Sessions, now: &Sessions, group: &Group) -> InvariantResult {
         let is_new = |id: &RequestId| before.last_sequence(id.client) != id.sequence;
         for id in now.iter().map(|response| response.id).filter(is_new) {

@@ -59,7 +59,7 @@ pub(super) struct LogInvariants {
 struct LogProgress {
     /// The number of slots that the server has executed.
     applied: u64,
-    /// See [`LogProtocol::was_alone`].
+    /// Whether the server is or was the only member of its group. See [`LogProtocol::was_alone`].
     was_alone: bool,
 }
 
@@ -140,7 +140,8 @@ impl Invariant for LogInvariants {
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         for (node, id) in core::mem::take(&mut self.answered_reads) {
             if let Some(server) = cluster.server(node) {
-                // Leases rely on bounded clock drift. Once a read is answered without it, stop checking freshness.
+                // Leases rely on bounded clock drift. If the clocks have drifted too far, stop expecting fresh reads
+                // for the rest of the run.
                 if self.trusts_clocks && !cluster.has_bounded_drift() {
                     self.expects_fresh_reads = false;
                 }
@@ -151,8 +152,8 @@ impl Invariant for LogInvariants {
             self.forget_after(self.protocol.last_slot_on(cluster.disk(node)));
         }
 
-        // Wait with the comparison until the server's writes are on disk. Before that, a crash could undo its state
-        // without any other node having seen it.
+        // Put off comparing a server's state until its writes are on disk. Until then, a crash could undo that state
+        // before any other node has seen it.
         let is_durable = |node: &NodeId| cluster.disk(*node).reports_durable(cluster.disk(*node).last_write());
         while let Some(index) = self.uncompared.iter().position(is_durable) {
             let node = self.uncompared.remove(index);
@@ -213,8 +214,8 @@ impl LogInvariants {
         self.protocol.log(server)?.agreement().applied()
     }
 
-    /// Forgets that anything after the first `slots` slots was executed. This is needed when the only member of a group
-    /// crashes before later slots reach its disk, since it may then fill them with other requests.
+    /// Forgets that any slots after the first `slots` were executed. If a group's only member crashes before some slots
+    /// reach its disk, it may fill those slots with other requests after the restart.
     fn forget_after(&mut self, slots: u64) {
         self.states.retain(|applied, _| *applied <= slots);
         self.max_applied = self.max_applied.min(slots);

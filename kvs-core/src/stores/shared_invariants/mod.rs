@@ -101,7 +101,7 @@ pub(super) trait LogProtocol: Send + Sync + 'static {
 /// A server's progress through the decided slots, ordered by view first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct DecidedPosition {
-    /// See [`LogProtocol::view`].
+    /// The view that the server's state belongs to. See [`LogProtocol::view`].
     pub(super) view: u32,
     pub(super) slots: u64,
 }

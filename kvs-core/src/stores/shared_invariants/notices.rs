@@ -26,10 +26,11 @@ struct ReceivedNotices {
     prefix: Key,
     /// The position of the last change received.
     latest: Option<ChangePosition>,
-    /// Like `latest`, but reset by a notice that is not a change, such as a warning that changes were dropped.
+    /// The position of the last change received, or `None` if another kind of notice has arrived since, such as a
+    /// warning that changes were dropped.
     latest_since_gap: Option<ChangePosition>,
-    /// The positions of changes that arrived one after the other, with no warning of a gap. If another change to the
-    /// prefix lies between such a pair, the subscriber has missed it.
+    /// The positions of each two changes that arrived back to back, with no warning of a gap. If a watched key changed
+    /// between the two, the subscriber has missed that change.
     pairs: Vec<(ChangePosition, ChangePosition)>,
 }
 

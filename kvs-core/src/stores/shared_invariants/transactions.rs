@@ -4,10 +4,10 @@
 //! - **one commit timestamp**: all writes of a transaction have one commit timestamp.
 //! - **primary commits first**: a transaction is committed at its primary key before any other.
 //! - **unique timestamps**: no two requests get the same timestamp.
-//! - **committed writes stay** (when quiet): a committed transaction has its write, or still its lock, on each key that
-//!   it wrote.
+//! - **committed writes stay** (when quiet): each key that a committed transaction wrote either has that write or is
+//!   still locked by the transaction.
 //! - **read locks** (if serializable): a transaction commits only if it has locked every key that it has read.
-//! - **lock ownership**: a lock ends only by a command that commits or rolls back its own transaction.
+//! - **lock ownership**: a lock is only released by a commit or a rollback of the transaction that holds it.
 //! - **rollbacks stay**: a key never forgets that a transaction was rolled back.
 //!
 //! The checks reconstruct each transaction from the commands that clients send and the replies that servers give. A
@@ -46,7 +46,8 @@ struct TransactionState {
     /// The keys whose lock may be gone, because some client has asked to commit this transaction there, to roll it
     /// back, or to treat it as expired.
     released: SortedSet<Key>,
-    /// Whether the client has sent the commit of the primary key, so that retries of it aren't checked again.
+    /// Whether the client has already sent the commit of the primary key. Only the first attempt is checked, not its
+    /// retries.
     is_committing: bool,
     committed_at: Option<Timestamp>,
     is_rolled_back: bool,
@@ -128,8 +129,8 @@ impl Invariant for TransactionInvariants {
             }
             (TransactionOp::Command(command), TransactionReply::RolledBack) => {
                 let transaction = self.transactions.entry(command.start).or_default();
-                // A key that was only read keeps no record of the commit, and answers a repeated commit with
-                // `RolledBack`. So only written keys count.
+                // `RolledBack` only proves a rollback at a key that the transaction wrote. A key that was only read
+                // keeps no record of a commit, so it also gives this answer to a repeated commit.
                 if transaction.written.contains(&command.key) {
                     transaction.is_rolled_back = true;
                 }
@@ -187,7 +188,8 @@ impl Invariant for TransactionInvariants {
 }
 
 impl TransactionState {
-    /// Records that a server has confirmed the commit of a key, and checks its timestamp and its order.
+    /// Records that a server has confirmed the commit of a key. Checks that the transaction has only one commit
+    /// timestamp, and that its primary key was committed first.
     fn record_commit(&mut self, command: &ShardCommand, at: Timestamp) -> InvariantResult {
         let ShardCommand { key, start, .. } = command;
         if let Some(other) = self.committed_at

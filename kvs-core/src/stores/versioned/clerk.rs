@@ -17,8 +17,8 @@
 //! A *conflict* means that the key has another version, or that it exists although the put was meant to create it.
 //! "Unknown" is reported as [`Outcome::Maybe`], and "unknown, but final" as [`Outcome::MaybeClosed`].
 //!
-//! A request that the client itself drops was never sent. The server executes each copy at most once: it ignores
-//! duplicates made by the network, except after a restart.
+//! A request that the client itself drops doesn't count as a copy. The server executes each copy at most once: it
+//! ignores duplicates made by the network, except after a restart.
 
 use alloc::sync::Arc;
 
@@ -93,24 +93,26 @@ choices! {
 
 /// The client has dropped its own request.
 pub const REQUEST_DROPPED: Mark = Mark("request dropped before it was sent: no copy can arrive");
-/// Only one copy was sent, so the refusal is final.
+/// A put got a version conflict. It was sent only once, so it certainly didn't happen.
 pub const CONFLICT_ON_ONLY_ATTEMPT: Mark = Mark("version conflict on the only attempt: the write did not happen");
-/// An earlier copy may have been executed.
+/// A retried put got a version conflict, possibly because an earlier attempt succeeded.
 pub const MAY_HAVE_ARRIVED: Mark = Mark("version conflict on retry: the first attempt may have succeeded (ErrMaybe)");
-/// An earlier copy may have been executed before the server restarted.
+/// A put was refused, but the server has restarted and may have executed a copy of the put before that.
 pub const BEFORE_RESTART: Mark =
     Mark("version conflict after a server restart: an earlier attempt may have succeeded (ErrMaybe)");
-/// The network may have duplicated the request.
+/// A put got a version conflict, possibly because the network duplicated it and the duplicate succeeded.
 pub const COPIES_POSSIBLE: Mark = Mark("version conflict, but the network may have duplicated the request (ErrMaybe)");
-/// Only one copy was sent, so the refusal is final.
+/// A put was refused because its key doesn't exist. It was sent only once, so it certainly didn't happen.
 pub const NO_KEY_ON_ONLY_ATTEMPT: Mark = Mark("no such key on the only attempt: the write did not happen");
-/// Another copy may arrive after the key has reached the expected version.
+/// A put was refused because the key hasn't reached the expected version yet. A delayed copy of the put may still
+/// succeed.
 pub const MAY_STILL_ARRIVE: Mark = Mark("no such version yet: another copy of the request may still succeed");
-/// Not safe: the clerk may mistake another client's write for its own.
+/// The clerk has reported a refused retry as a success. This is unsafe, because the conflict may come from another
+/// client's write.
 pub const TAKEN_FOR_SUCCESS: Mark = Mark("took a refused retry for the success of its write");
-/// Not safe: the clerk overwrites an existing key.
+/// The clerk was asked to create a key, found that it exists, and overwrites it anyway. This is unsafe.
 pub const OVERWRITES: Mark = Mark("found that the key exists, and went on to overwrite it");
-/// Not safe: the clerk overwrites a newer version.
+/// After a version conflict, the clerk overwrites the newer version without reading it. This is unsafe.
 pub const BLIND_OVERWRITE: Mark = Mark("got a version conflict, and overwrote the new version unread");
 
 /// The client library of the versioned store.
@@ -124,7 +126,7 @@ pub(super) struct Clerk {
     known_versions: SortedMap<Key, Version>,
     /// The number of attempts for the current operation, including requests that the client dropped.
     attempt: u32,
-    /// The number of those attempts that reached the network.
+    /// The number of attempts for the current operation that reached the network.
     copies_sent: u32,
     /// The value of `incarnation` when the current operation began.
     incarnation_at_start: u32,
@@ -236,8 +238,8 @@ impl Clerk {
             Conclusion::FollowUp(op) => connection.follow_up(from, op, self, cx),
             Conclusion::Finished(outcome) => {
                 connection.take_pending(cx);
-                // The operations of a session take effect in order, but this put may still take effect after later
-                // ones. So the client continues in a new session.
+                // A put with an unknown outcome may still take effect after later operations. Operations within a
+                // session must take effect in order, so the client starts a new session.
                 if outcome == Outcome::Maybe {
                     connection.start_session();
                 }
@@ -287,7 +289,8 @@ impl Clerk {
                 KVSOperation::PutIf(..),
                 KVSResponse::Refused(error @ (KVStoreError::KeyAlreadyExists | KVStoreError::VersionMismatch { .. })),
             ) => self.on_version_conflict(op, *version, *error, sequence, cx),
-            // An earlier copy may have succeeded or may still succeed, so this error proves nothing.
+            // The put was sent more than once, and another copy may have succeeded or may still succeed. So this error
+            // proves nothing.
             (KVSOperation::PutIf(..), _, KVSResponse::Refused(KVStoreError::StorageError)) if self.copies_sent > 1 => {
                 Conclusion::KeepWaiting
             }
@@ -345,7 +348,7 @@ impl Clerk {
             return Conclusion::Finished(Outcome::Maybe);
         }
 
-        // No copy can succeed from now on. What remains open is whether an earlier copy did.
+        // No copy of the put can succeed from now on. The only question is whether an earlier copy already did.
         let (mark, outcome) = if !self.options.assumes_no_copies {
             (COPIES_POSSIBLE, Outcome::MaybeClosed)
         } else if self.copies_sent > 1 {

@@ -3,13 +3,13 @@
 //!
 //! - **consecutive versions**: the versions of a key go 1, 2, 3, … without gaps between two crashes, and no key
 //!   disappears.
-//! - **one put per version**: of the puts that name one version of a key, at most one is confirmed, by the server and
-//!   to clients.
-//! - **versions count puts** (when quiet): a version counts all confirmed puts, and otherwise only puts with an unknown
-//!   outcome.
+//! - **one put per version**: if several puts expect the same version of a key, at most one is confirmed. This holds
+//!   both for the server's replies and for the outcomes that clients report.
+//! - **versions count puts** (when quiet): a key's version number equals the number of its confirmed puts, plus at most
+//!   the number of puts with an unknown outcome.
 //! - **confirmed puts on disk** (with an engine on disk): a confirmed put is on disk.
-//! - **durable versions** (with an engine on disk): after a crash, a prefix of the writes is left that includes all
-//!   writes that clients have seen.
+//! - **durable versions** (with an engine on disk): the writes that survive a crash are a prefix of all writes, and
+//!   include every write that a client has seen.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -32,7 +32,7 @@ use crate::stores::versioned::storage::KeyValueServer;
 
 type VersionMap = SortedMap<Key, Versioned>;
 
-/// The invariants of one server. With shards, each has its own.
+/// Checks the invariants of one server. In a sharded store, each server has its own instance.
 #[derive(Clone)]
 pub(super) struct VersionedInvariants {
     server: NodeId,
@@ -41,7 +41,7 @@ pub(super) struct VersionedInvariants {
     stored: VersionMap,
     /// Every write that took effect and was not lost since, oldest first.
     writes: Vec<(Key, Versioned)>,
-    /// The number of these writes that a crash must not erase, because replies depend on them.
+    /// How many of the first `writes` must survive a crash, because the server has sent replies that depend on them.
     required_writes: usize,
     /// The number of crashes so far.
     crashes: u32,
@@ -216,7 +216,7 @@ impl VersionedInvariants {
             }
             self.check_versions(store)?;
         }
-        // This comes last, because a reply can reveal a write that `check_versions` has only just recorded.
+        // Check the replies last, because one can mention a write that `check_versions` has only just recorded.
         self.check_revealed(cluster)
     }
 
@@ -291,8 +291,9 @@ impl VersionedInvariants {
         Ok(())
     }
 
-    /// Checks the state after a crash, and forgets the writes that it lacks. With an engine on disk, that state must be
-    /// the result of a prefix of the writes that includes all those that replies have revealed.
+    /// Checks the state that the server has recovered after a crash, and stops tracking the lost writes. With an engine
+    /// on disk, the surviving writes must be a prefix of all writes, and include every write that a reply has
+    /// mentioned.
     fn on_recovery(&mut self, store: &VersionMap) -> InvariantResult {
         let kept = if self.is_durable() {
             self.surviving_writes(store)
@@ -315,8 +316,8 @@ impl VersionedInvariants {
         Ok(())
     }
 
-    /// Returns the length of the longest prefix of the writes that results in `store`. Returns `None` if there is no
-    /// such prefix, or if it lacks a required write.
+    /// Returns how many writes survived a crash: the length of the longest prefix of `writes` that results in `store`.
+    /// Returns `None` if there is no such prefix, or if it is shorter than `required_writes`.
     fn surviving_writes(&self, store: &VersionMap) -> Option<usize> {
         let mut map = VersionMap::new();
         let mut longest = store.is_empty().then_some(0);

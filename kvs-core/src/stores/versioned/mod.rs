@@ -82,7 +82,7 @@ impl Options for ConditionalPuts {
     }
 
     fn set(&mut self, option: &str, value: OptionValue) {
-        // Each part ignores the options that it doesn't have.
+        // Offer the option to the server, the engine and the clerk. Each ignores options that aren't its own.
         self.server.set(option, value);
         self.server.engine.set(option, value);
         self.clerk.set(option, value);

@@ -21,13 +21,13 @@ use crate::stores::versioned::{ClerkMessage, Insert, PacketLossWrapper, Rule, Ve
 
 /// The server has executed a request and dropped its own response.
 pub const REPLY_DROPPED: Mark = Mark("executed, but the reply is dropped");
-/// The server has ignored a duplicate request.
+/// The server has ignored a request that is a duplicate or is outdated.
 pub const COPY_DROPPED: Mark = Mark("duplicate request: ignored");
 /// The server has checked a put's version, but stores its value in a later step. This is the deliberate mistake
 /// [`Insert::AfterCheck`].
 pub const CHECKED: Mark = Mark("version checked: stores the value later");
 
-/// The delay between checking the version and storing the value, if these are two steps.
+/// The delay between checking a put's version and storing its value. It only applies with `Insert::AfterCheck`.
 const INSERT_DELAY: Span = Span::from_ms(5);
 
 /// A server of versioned values. A crash loses everything but the engine's files.
@@ -36,7 +36,8 @@ pub struct VersionedServer {
     #[serde(skip)]
     options: VersionedOptions,
     store: KeyValueServer,
-    /// The latest attempt received from each sender. An attempt that isn't newer is a duplicate or outdated.
+    /// The latest request attempt received from each sender. An incoming attempt that isn't newer than this one is a
+    /// duplicate or outdated.
     latest_attempts: SortedMap<Sender, AttemptId>,
     /// The puts whose versions have been checked and whose values are not stored yet, oldest first.
     pending_inserts: VecDeque<(NodeId, Arc<Request>)>,
@@ -53,7 +54,7 @@ struct AttemptId {
 impl Process for VersionedServer {
     type Message = ();
     type Timer = ();
-    /// The options, and a user-defined storage engine that replaces the built-in one.
+    /// The store's options and, optionally, a user-defined storage engine to use instead of the built-in one.
     type Options = (VersionedOptions, Option<CustomPart<dyn CustomEngine>>);
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
@@ -154,8 +155,8 @@ impl VersionedServer {
         }
     }
 
-    /// Sends a response, unless the server drops it. The response waits for synced writes, so that a crash can't undo
-    /// what it says.
+    /// Sends a response, or drops it to simulate packet loss. The response is held back until pending disk syncs have
+    /// finished, so that a crash can't undo a write that it acknowledges.
     fn respond(&self, to: NodeId, request: &Arc<Request>, result: KVSResponse, cx: &mut Context<'_, Self>) {
         if PacketLossWrapper::new(self.options.reply_loss).drops(cx) {
             cx.mark(REPLY_DROPPED, u64::from(request.id.sequence));
@@ -168,7 +169,8 @@ impl VersionedServer {
             result,
             seen: Seen::default(),
         });
-        // Waits only for what the engine has synced. An engine that forgets to sync can lose acknowledged writes.
+        // This only waits for the syncs that the engine has requested, so an engine that forgets to sync can lose
+        // acknowledged writes.
         cx.when_synced()
             .send_common(to, ClerkMessage::Answer { response, incarnation });
     }

@@ -13,7 +13,7 @@ use crate::stores::versioned::VersionedOptions;
 /// Executes gets and conditional puts on any storage engine.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct KeyValueServer {
-    /// `None` until the store has been opened successfully.
+    /// The storage engine, or `None` until the store has been opened successfully.
     engine: Option<AnyEngine>,
     /// A copy of all values for the simulator, which displays and checks them without access to the engine's files.
     values: SortedMap<Key, Versioned>,
@@ -68,7 +68,7 @@ impl KeyValueServer {
         }
     }
 
-    /// Stores a value if the key has this version: read, check and write in one step.
+    /// Stores `value` if the key's current version is `version`. The check and the write happen in one atomic step.
     pub fn put(&mut self, files: &mut dyn Files, key: &Key, value: &Value, version: Version) -> KVSResponse {
         self.write(files, key, value, version.into())
     }

@@ -14,25 +14,29 @@ use kvs_process::time::{Span, Time};
 use crate::geometry::Extent;
 use crate::player::Stamp;
 
-/// The smallest scale of a logical axis that may be cropped. If it still doesn't fit, its beginning is cut off.
+/// The smallest factor to which `AxisOverflow::Crop` scales an axis of logical time. If the axis is still too long, its
+/// beginning is cut off.
 pub(super) const LOGICAL_SCALE_MIN: f64 = 0.62;
 const LOGICAL_SCALE_MAX: f64 = 3.0;
-/// When the beginning of a logical axis is cut off, at least this many columns up to the current moment are kept.
+/// The minimum number of columns at or before the current moment that stay visible when the beginning of a logical axis
+/// is cut off.
 const PAST_COLUMNS_MIN: usize = 3;
 /// How far a logical axis may overflow, in pixels, so that a rounding error doesn't cut off a column.
 const ROUNDING_SLACK: f64 = 0.5;
 
-/// In real time, a pause of this many microseconds adds one unit to the distance between two knots.
+/// The length of a pause, in microseconds, that moves two knots of a real-time axis one unit farther apart. The units
+/// are later scaled to pixels.
 const UNIT_PAUSE_US: f64 = 8_000.0;
-/// The most units that a pause can add, however long it is.
+/// The maximum distance, in unscaled units, that a pause adds between two knots.
 const PAUSE_UNITS_MAX: f64 = 6.0;
-/// Keeps a short run from filling the whole width, so that its knots stay in place while it grows.
+/// The maximum scale of a real-time axis. It keeps a short run from filling the whole width, so that earlier events
+/// stay in place while the run grows.
 const PIXELS_PER_UNIT_MAX: f64 = 32.0;
 
 /// A piecewise linear mapping between simulated times and positions in pixels.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Axis {
-    /// Sorted by time, and never empty.
+    /// The moments that have a fixed position. Sorted by time, and never empty.
     pub(super) knots: Vec<Knot>,
     /// Whether time runs down instead of to the right.
     pub runs_down: bool,
@@ -89,8 +93,8 @@ impl Axis {
         };
         let scale = (extent.length() / length).clamp(scale_min, LOGICAL_SCALE_MAX);
 
-        // Leave out the oldest columns until the rest fit. If the run has been rewound, stop before that would cut off
-        // the current moment.
+        // Leave out the oldest columns until the rest fit. But never cut off the current moment, which may be among the
+        // oldest columns if the run has been rewound.
         let room = extent.length() + ROUNDING_SLACK;
         let overflowing = columns.partition_point(|column| (length - column.position) * scale > room);
         let past = columns.partition_point(|column| column.stamp <= now);
@@ -107,7 +111,7 @@ impl Axis {
         Self::from_knots(knots)
     }
 
-    /// Creates an axis on which time zero and these instants are equally far apart.
+    /// Creates an axis that starts at time zero and spaces `instants` evenly, however much time passes between them.
     pub(in crate::figure) fn evenly_spaced(instants: &[Time], extent: Extent) -> Self {
         let pitch = extent.length() / instants.len().max(1) as f64;
         let knots = std::iter::once(&Time::ZERO)

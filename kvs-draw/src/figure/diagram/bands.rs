@@ -26,7 +26,7 @@ const VERTICAL_LABEL_WIDTH_MAX: f64 = 20.0;
 /// The color of a band that shows something other than a term or a ballot.
 const NEUTRAL_HUE: &str = "muted";
 
-/// Whether a server has a term or a field in any of these states.
+/// Whether `node` gets status bands on its line. It does if any of its recorded states has a term or a status field.
 pub(super) fn has_status_bands(states: &[RecordedState], node: NodeId) -> bool {
     states
         .iter()
@@ -37,7 +37,7 @@ pub(super) fn has_term_or_field(state: &RecordedState) -> bool {
     state.term().is_some() || !state.fields.is_empty()
 }
 
-/// What a band shows. A new band begins whenever this changes.
+/// The label and color of a band on a server's line. A new band begins whenever they change.
 #[derive(PartialEq)]
 pub(super) struct StatusBand {
     /// A label such as `term 2`.
@@ -49,7 +49,10 @@ pub(super) struct StatusBand {
 }
 
 impl StatusBand {
-    /// Returns the band for a server's state. There is none in term 0, or if the field is unset or holds a log entry.
+    /// Returns the band for a server's state. It shows the server's term or, if the server has no term, one of its
+    /// status fields.
+    ///
+    /// Returns `None` in term 0, or if that status field is unset or holds a log entry.
     pub(super) fn from_state(run: RunView<'_>, state: &RecordedState) -> Option<Self> {
         let is_leader = state.is_leader();
         if let Some(term) = state.term() {
@@ -157,7 +160,8 @@ impl Diagram<'_> {
             let band = StatusBand::from_state(self.run, state);
             let position = self.axis.position(state.stamp());
 
-            // Forget a state that takes up no room, such as the crash in a reboot, so that it doesn't split a band.
+            // Drop the previous change if its band would have zero length, as with the crash in an instant reboot.
+            // Otherwise, it would split the surrounding band in two.
             changes.pop_if(|previous| previous.position >= position);
             if changes.last().is_none_or(|previous| previous.band != band) {
                 changes.push(BandChange { position, band });
@@ -201,7 +205,8 @@ impl Diagram<'_> {
                 spots,
             });
         }
-        // A term can be recognized by its color, but other fields need a label even if it doesn't fit inside.
+        // Fall back to a label beside the band. A horizontal band that shows a term can do without one, because its
+        // color identifies the term.
         if self.axis.runs_down || !shows_term {
             let spots = self.spots_beside_band(*across, along.start);
             choices.push(LabelChoice {
@@ -211,8 +216,8 @@ impl Diagram<'_> {
             });
         }
 
-        // First look for a spot that no line crosses. Skip this if time runs down: labels then avoid the nodes' lines
-        // too, and the server's line runs through every spot inside its band.
+        // First look for a spot that no line crosses. Skip this if time runs down, because the server's own line then
+        // counts as crossing every spot inside the band.
         if !self.axis.runs_down {
             for LabelChoice { look, text, spots } in &choices {
                 if canvas.clear_label(look, text, spots) {

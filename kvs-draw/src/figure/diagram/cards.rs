@@ -173,7 +173,8 @@ impl CardLayout {
         let mut offset = point(PADDING, TITLE_HEIGHT);
         let mut bottom = TITLE_HEIGHT;
         for mut field in card_fields(run, node) {
-            // A field with cells stays in the current row if two of its cells fit. In the debugger, all must fit.
+            // Work out how much width the field needs to stay in the current row. A field with cells only needs room
+            // for two of them, except in the debugger, where all of them must fit.
             let has_cells = matches!(field.content, FieldContent::Cells { .. });
             let mut width_needed = field.content.width();
             if has_cells && !run.options.mode.is_debugger() {

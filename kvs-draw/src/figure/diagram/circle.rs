@@ -1,7 +1,8 @@
 //! Extends [`Diagram`] with a circle around one step, usually the step where the run goes wrong.
 //!
-//! If the run fails because a safety rule is switched off, servers leave a mark in the trace wherever the rule would
-//! have acted. The circle's label is then the text of that mark, which is how this module finds those steps.
+//! If the run fails because a safety rule is switched off, servers leave a mark (a short note) in the trace wherever
+//! the rule would have acted. The circle's label is then the text of that mark, so this module finds those steps by
+//! comparing each mark's text with the label.
 
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
@@ -75,8 +76,8 @@ impl Diagram<'_> {
         }
         let center = self.point_on_line(circle.node, stamp)?;
 
-        // The label names a safety rule that is switched off. If that rule would have acted in other steps too, any of
-        // them may have caused the failure, so they get dashed circles, unless there are too many.
+        // If the circle blames a safety rule that is switched off, find the other steps in which that rule would have
+        // acted. Any of them may have caused the failure, so they get dashed circles, unless there are too many.
         let other_suspects: Vec<Point> = marks
             .iter()
             .filter(|event| event.at.time != stamp.time && self.shows(event.at) && circle.is_labeled_with(event))
@@ -107,7 +108,8 @@ impl Diagram<'_> {
             return stop.stamp();
         }
 
-        // A server can take several steps at the same time. Prefer the step that left the rule's mark.
+        // A server can take several steps at the same time. Prefer the step that left a mark with the same text as the
+        // circle's label.
         marks
             .iter()
             .filter(|event| circle.is_around(event.at.time, event.node))

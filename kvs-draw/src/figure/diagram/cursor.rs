@@ -24,7 +24,7 @@ const SQUARE_CORNER_RADIUS: f64 = 2.5;
 /// The steps of a run in the debugger, and which of them is selected.
 #[derive(Clone, Copy)]
 pub struct StepCursor<'a> {
-    /// All stops, in order. A diagram in real time begins shortly before the first stop.
+    /// The steps at which the cursor can stop, in order. A real-time diagram begins shortly before the first of them.
     pub stops: &'a [CursorStop],
     /// The stop that the cursor points at.
     pub selected: CursorStop,
@@ -61,8 +61,8 @@ impl Axis {
     }
 }
 
-/// Draws the parts of the debugger that stay in view while the diagram with this axis scrolls: the nodes' names if
-/// time runs down, and the servers' cards if the cursor has a world.
+/// Draws the parts of the debugger that stay in view while its diagram scrolls: the nodes' names if time runs down, and
+/// the servers' cards if `StepCursor::world` is set.
 pub fn draw_margins(player: &Player, options: &FigureOptions<'_>, axis: &Axis) -> Vec<Drawing> {
     let run = RunView::new(player, options);
     let width = options.width.max(WIDTH_MIN);
@@ -108,7 +108,8 @@ fn draw_cards(run: RunView<'_>, nodes: &[NodeId], width: f64) -> Drawing {
 }
 
 impl Diagram<'_> {
-    /// Draws the cursor as a line across the diagram up to `far_edge`, fades what follows it, and marks the stops.
+    /// Draws the cursor as a line across the diagram up to `far_edge`, fades everything after it, and draws the squares
+    /// that show where the cursor can stop.
     pub(super) fn draw_cursor(&self, canvas: &mut Canvas, cursor: &StepCursor<'_>, far_edge: f64) {
         let along = self.axis.position(cursor.selected.stamp());
         canvas.line(

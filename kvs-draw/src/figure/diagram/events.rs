@@ -17,8 +17,8 @@ use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 use crate::figure::RunView;
 use crate::player::Stamp;
 
-/// Messages are looked up by binary search on their IDs, but a few are out of order. If that search fails, this many
-/// of the latest messages are checked one by one.
+/// How many of the latest messages are checked one by one if a binary search by ID fails. The binary search can miss a
+/// message because a few IDs are out of order.
 const LINEAR_SEARCH_MAX: usize = 300;
 
 /// The events in a part of a run. Each list is in the order of the trace.
@@ -29,16 +29,18 @@ pub(super) struct Events<'a> {
     pub(super) bars: Vec<OperationBar<'a>>,
     pub(super) flights: Vec<TracedFlight<'a>>,
     pub(super) marks: Vec<MarkEvent>,
-    /// Empty in a diagram in real time, which doesn't show timers.
+    /// The timers that have fired. Always empty for a real-time diagram, which doesn't show timers.
     pub(super) timers: Vec<TimerEvent>,
 }
 
 impl<'a> Events<'a> {
-    /// Reads a range of the player's whole trace. The range must not start after the current moment.
+    /// Collects the events in `range`, which indexes the player's `whole_trace`. The range must not start after the
+    /// current moment.
     pub(super) fn collect(run: RunView<'a>, range: Range<usize>) -> Self {
         let trace = run.player.whole_trace();
 
-        // Trace entries don't say how many inputs came before them, so count back from the current moment.
+        // Work out how many inputs were applied before the range. Trace entries don't record that, so take the current
+        // count and subtract the inputs since the start of the range.
         let until_now = &trace[range.start..run.player.trace().len()];
         let later_inputs = until_now
             .iter()
@@ -117,8 +119,8 @@ pub(super) struct TracedFlight<'a> {
     pub(super) has_effect: bool,
     /// Whether this is a periodic message, such as a heartbeat, or the usual reply to one.
     pub(super) is_routine: bool,
-    /// The number of inputs and operations before this message. Two messages are in the same round if no input and no
-    /// new operation came between them.
+    /// The number of inputs applied and operations called before this message was sent. So two messages have the same
+    /// `round` if no input and no new operation came between them.
     pub(super) round: usize,
 }
 
@@ -163,7 +165,7 @@ struct EventCollector<'a> {
     events: Events<'a>,
     /// The moment of the entry that is being read.
     now: Stamp,
-    /// What caused the step that this entry belongs to.
+    /// What caused the step that produced the current trace entry.
     trigger: StepTrigger,
 }
 
@@ -231,7 +233,8 @@ impl<'a> EventCollector<'a> {
     }
 
     fn on_sent(&mut self, id: Sequence, from: NodeId, to: NodeId, message: &'a Message, due: Time) {
-        // A held message is sent again when an input releases it, but it should remain a single arrow.
+        // When an input releases a message that was held back, the trace gets a second `Sent` entry for the message.
+        // Don't add a second arrow for that entry.
         let follows_input = matches!(self.trigger, StepTrigger::Duplication | StepTrigger::OtherInput);
         let is_released = follows_input && self.events.flight_mut(id).is_some();
         if !is_released {
@@ -320,7 +323,7 @@ impl<'a> EventCollector<'a> {
             return;
         }
 
-        // A diagram in real time only shows the first time that a node leaves a mark.
+        // If a node leaves the same mark several times, a real-time diagram shows only the first one.
         let keeps_repeats = self.run.options.moves.is_some();
         let is_same = |earlier: &MarkEvent| earlier.node == node && earlier.mark == mark;
         if keeps_repeats || !self.events.marks.iter().any(is_same) {
@@ -336,8 +339,8 @@ impl<'a> EventCollector<'a> {
         let Self { run, mut events, .. } = self;
         events.bars.retain(|bar| !run.hides(bar.operation.client()));
 
-        // Drop the responses to operations that aren't shown. This doesn't work for transactions that a client runs,
-        // because their requests have different IDs than their operations.
+        // Drop the responses to operations that aren't shown. Skip this if clients run transactions, because their
+        // responses can't be matched to operations by ID.
         if !run.config.clients_run_transactions() {
             let has_bar = |id| events.bars.iter().any(|bar| bar.operation.id == id);
             events

@@ -20,7 +20,7 @@ pub(super) const CELL_GAP: f64 = 3.0;
 const CELL_TEXT_PADDING: f64 = 6.0;
 const CELL_TERM_PADDING: f64 = 3.0;
 
-/// Returns the fields that the scene has chosen, or the default fields if it has chosen none.
+/// Returns the fields to show on a server's card: those that the scene has chosen, or else the default ones.
 pub(super) fn card_fields(run: RunView<'_>, node: NodeId) -> Vec<CardField> {
     let reported = run.world.node(node).status().into_fields();
     if run.options.card_fields.is_empty() {
@@ -32,8 +32,8 @@ pub(super) fn card_fields(run: RunView<'_>, node: NodeId) -> Vec<CardField> {
         .iter()
         .filter_map(|name| field_by_name(run, node, name, &reported));
 
-    // A server may report extra fields for a while, after those that it has had since its first state. A scene can't
-    // choose these extra fields, so they are always shown.
+    // If the server now reports more fields than in its first recorded state, the extra fields at the end are
+    // temporary. A scene can't choose them, so they are always shown.
     let states = run.player.server_states();
     let first_state = states.iter().find(|state| state.node == node);
     let permanent_count = first_state.map_or(reported.len(), |state| state.fields.len());
@@ -101,7 +101,7 @@ impl CardField {
         }
     }
 
-    /// Returns None if the server doesn't expose its values.
+    /// Creates the field that lists a server's stored values. Returns `None` if the server doesn't expose them.
     fn values(run: RunView<'_>, server: &Node) -> Option<Self> {
         if server.as_server().is_some_and(Server::hides_values) {
             return None;
@@ -145,8 +145,8 @@ impl CardField {
         }
     }
 
-    /// Returns the field's name, or a text such as `log: last 2 of 5` if cells are omitted. If that text is wider than
-    /// `width`, the name is left out.
+    /// Returns the heading to show above the field. That is its name or, if cells are omitted, a text such as
+    /// `log: last 2 of 5`, which is cut to `last 2 of 5` if it is wider than `width`.
     pub(super) fn heading(&self, width: f64) -> String {
         let FieldContent::Cells {
             cells,

@@ -47,8 +47,8 @@ const LABEL_OFFSET: f64 = HALF_STRIP + 8.0;
 /// The room at the top of a diagram of moves. If time runs down, it holds the nodes' names.
 const HEADER_HEIGHT: f64 = 20.0;
 const NAME_WIDTH_MIN: f64 = 16.0;
-/// [`Diagram::spots_around`] proposes places for a label in *rings* around a point, from the nearest ring outward.
-/// Each ring has this many spots.
+/// The number of candidate spots for a label at each distance from a point. [`Diagram::spots_around`] returns the spots
+/// in groups of this size, called *rings*, nearest first.
 const SPOTS_PER_RING: usize = 6;
 
 pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> FigureGeometry {
@@ -74,7 +74,8 @@ struct Diagram<'a> {
     pitch: f64,
     /// The height of the diagram, not counting a row of cards that is added below it.
     height: f64,
-    /// The faults to shade in red. Empty in a diagram of moves, which draws faults as signs.
+    /// The faults to shade in red. Empty in a diagram of a puzzle's moves, which shows each fault as a small label on
+    /// the server's line.
     faults: Vec<FaultSpan<'a>>,
     /// Whether there are so many messages that minor ones are drawn faintly, and each kind is labeled only once.
     is_crowded: bool,
@@ -162,7 +163,8 @@ impl Diagram<'_> {
             }
         }
 
-        // A label beside a vertical line may seem to belong to the next line, so these spots come after the first ring.
+        // If the lines are vertical, also offer spots to the left and right. A label there may seem to belong to the
+        // neighboring line, so these spots rank after the nearest ones above and below.
         if self.axis.runs_down {
             let sideways = [HALF_STRIP, 2.0 * HALF_STRIP, 3.0 * HALF_STRIP]
                 .map(|offset| [spot(x + gap + offset, y, START), spot(x - gap - offset, y, END)]);
@@ -187,8 +189,8 @@ impl Diagram<'_> {
     }
 }
 
-/// Places a label in the nearest ring of spots that has room, even if a line crosses it there. Farther away, the label
-/// would seem to describe something else.
+/// Places a label in the nearest group of `spots` that has room, even if a line crosses it there. Farther away, the
+/// label would seem to describe something else. `spots` must be sorted nearest first, in groups of `SPOTS_PER_RING`.
 fn label_nearby(canvas: &mut Canvas, plate: &str, look: &str, text: &str, spots: &[Spot]) {
     for ring in spots.chunks(SPOTS_PER_RING) {
         if canvas.label_on(plate, look, text, ring) {

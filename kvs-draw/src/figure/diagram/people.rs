@@ -54,7 +54,8 @@ impl Diagram<'_> {
         };
         let label = OutcomeLabel::new(bar.operation, outcome);
 
-        // Some stores allow stale reads, so a diagram of moves shows a reply as wrong only if it circles a failure.
+        // Some stores allow stale reads. So a diagram of a puzzle's moves only colors a reply as wrong if some step is
+        // circled as the cause of a failure.
         let options = self.run.options;
         let may_be_wrong =
             options.moves.is_none() || options.circle.is_some_and(|circle| circle.tone == CircleTone::Bad);
@@ -88,7 +89,8 @@ impl Diagram<'_> {
     fn draw_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>) {
         let Some(area) = self.bar_area(bar) else { return };
         let is_future = bar.called > self.now;
-        // After a rewind, a diagram in real time shows future requests faded. A diagram of moves shows no future.
+        // After a rewind, some requests lie in the future. A real-time diagram shows them faded, but a diagram of a
+        // puzzle's moves leaves them out.
         if is_future && self.run.options.moves.is_some() {
             return;
         }
@@ -165,7 +167,7 @@ impl Diagram<'_> {
             }
         }
 
-        // If not even the outcome fits, keep the two together outside the bar.
+        // If the bar is too short even for the outcome alone, write the request and the outcome together outside it.
         if !canvas.is_narrow() && !fits(tone, &outcome) && canvas.label(tone, &both, &[outside]) {
             return;
         }
@@ -194,7 +196,8 @@ impl Diagram<'_> {
         let y = area.middle().y;
         let outward_by = |offset: f64| spot(area.right - MARGIN, y + self.outward(y) * offset, END);
 
-        // Try the side away from the servers, then the line before the bar, and then the side with the arrows.
+        // Look for a spot in this order: on the side of the bar that faces away from the servers, to the left of the
+        // bar, and on the side that faces the servers.
         let mut spots = vec![outward_by(LABEL_OFFSET), outward_by(LABEL_OFFSET + LINE)];
         let left = area.left - 4.0 * LABEL_GAP - text_width("strong", &verdict);
         let before_bar = Area {

@@ -20,12 +20,12 @@ use crate::geometry::{Area, Point, point};
 use crate::markup::number;
 use crate::player::{RecordedState, Stamp};
 
-/// The radius of an icon, and half the height of a token.
+/// The radius of a round icon on a server's line, and half the height of a pill-shaped label there.
 pub(super) const SIGN_RADIUS: f64 = 10.0;
 const HEARTBEAT_RADIUS: f64 = 3.5;
-/// How much wider a token is than its text.
+/// How much wider a token (a pill-shaped label) is than its text.
 const TOKEN_PADDING: f64 = 10.0;
-/// How far a neighbor may overlap the edge of a sign.
+/// How far a sign or label may overlap the edge of a neighboring sign.
 const OVERLAP_MAX: f64 = 2.0;
 
 const CROWN: IconPath = IconPath {
@@ -58,7 +58,7 @@ pub(super) enum SignKind {
     Committed(String),
     /// The server stores a log entry or a value.
     Stored(TokenLabel),
-    /// The server becomes the leader of the term with this color.
+    /// The server becomes the leader. `hue` is the color of its term.
     Elected { hue: &'static str },
     /// A request arrives from a client that has no line in the diagram.
     Request(TokenLabel),
@@ -71,7 +71,7 @@ pub(super) enum SignKind {
 }
 
 impl SignKind {
-    /// Returns half the width that the sign keeps for itself.
+    /// Returns half the width to reserve for the sign on the server's line.
     pub(super) fn half_width(&self) -> f64 {
         match self {
             Self::Committed(text) => token_width(text) / 2.0,
@@ -94,9 +94,10 @@ pub(super) struct TokenLabel {
 }
 
 impl TokenLabel {
-    /// Summarizes log entries by their last write and the number of other writes, as in `tea +2`.
+    /// Creates a label that summarizes log entries by their last write and the number of other writes, as in `tea +2`.
     ///
-    /// Without a write, the last entry is used. A diagram in real time ignores entries that hold no request.
+    /// If none of the entries is a write, the label shows the last entry. A real-time diagram only considers entries
+    /// that hold a client's request. Returns `None` if there is no entry to show.
     fn from_entries(run: RunView<'_>, entries: &[&LogEntry]) -> Option<Self> {
         let writes: Vec<&LogEntry> = entries
             .iter()
@@ -119,7 +120,8 @@ impl TokenLabel {
     }
 }
 
-/// Returns the signs for a server's elections, and for the changes to its log, or to its values if it has no log.
+/// Returns the signs (icons and labels) to draw on a server's line: one for each election that it wins, and one for
+/// each change to its log. If the server has no log, changes to its values are used instead.
 pub(super) fn state_change_signs(run: RunView<'_>, node: NodeId, states: &[RecordedState]) -> Vec<Sign> {
     let own_states = || states.iter().filter(|state| state.node == node);
     // A server that is down reports no log, so check its earlier states, too.
@@ -153,18 +155,19 @@ pub(super) fn state_change_signs(run: RunView<'_>, node: NodeId, states: &[Recor
 fn log_signs(run: RunView<'_>, before: &StatusSnapshot, after: &StatusSnapshot) -> Vec<SignKind> {
     let changes = after.log_changes(before);
     let mut kinds = Vec::new();
-    // A token for a commit would hide the token for a new entry, so leave it out if the step also adds an entry that
-    // isn't committed yet.
+    // Show newly committed entries, unless this step also adds an uncommitted entry. The sign for the commit would hide
+    // the sign for that new entry.
     if changes.added.iter().all(|entry| changes.committed.contains(entry))
         && let Some(label) = TokenLabel::from_entries(run, &changes.committed)
     {
         kinds.push(SignKind::Committed(format!("{} ✓", label.text)));
     }
 
-    // The no-op that a new leader appends gets no token, because the token would replace the leader's crown.
+    // Don't show the no-op that a new leader appends, because its sign would hide the crown icon for the won election.
     let is_newly_elected = after.leads && !before.leads;
     if !is_newly_elected && let Some(mut label) = TokenLabel::from_entries(run, &changes.added) {
-        // Name the term of an old entry. Otherwise, it would seem to be from the term of the band under the token.
+        // If the entry is from an earlier term, say so in its label. Otherwise, it would seem to be from the server's
+        // current term.
         if let [entry] = changes.added[..]
             && let Some(term) = entry.term
             && Some(term) < after.term
@@ -207,7 +210,8 @@ fn value_signs(run: RunView<'_>, before: &RecordedState, after: &RecordedState) 
 impl Diagram<'_> {
     /// Draws the signs up to the current moment, newest first, and skips any sign that would cover another.
     ///
-    /// If `circle_center` is given, the circle around it may contain signs, but is kept clear of later labels.
+    /// If `circle_center` is given, the area of the circle around that point is reserved once the signs are drawn. So
+    /// signs may lie inside the circle, but later labels may not.
     pub(super) fn draw_signs(&self, canvas: &mut Canvas, signs: &[Sign], circle_center: Option<Point>) {
         let mut shown: Vec<&Sign> = signs.iter().filter(|sign| self.shows(sign.at)).collect();
         shown.sort_by_key(|sign| (Reverse(sign.at.time), &sign.kind));

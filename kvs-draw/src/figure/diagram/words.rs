@@ -14,7 +14,7 @@ use crate::player::StoredValue;
 
 /// The widest text that fits on an arrow, in pixels.
 const ARROW_TEXT_WIDTH_MAX: f64 = 170.0;
-/// The widest text that fits on a token, in pixels.
+/// The widest text that fits on a token (a pill-shaped label on a server's line), in pixels.
 pub(super) const TOKEN_TEXT_WIDTH_MAX: f64 = 100.0;
 /// A value needs at least this many letters to count as a word.
 const WORD_LENGTH_MIN: usize = 3;
@@ -30,7 +30,8 @@ pub(super) fn message_words(message: &Message) -> String {
         .into()
 }
 
-/// Shortens `Handover: shard 1, epoch 2` to `Handover: shard 1`, unless the comma may be inside brackets or quotes.
+/// Cuts a text at its first comma, so `Handover: shard 1, epoch 2` becomes `Handover: shard 1`. Leaves the text
+/// unchanged if that comma may be inside brackets or quotes.
 pub(super) fn up_to_first_detail(text: &str) -> &str {
     match text.split_once(", ") {
         Some((first, _)) if !first.contains(['(', '[', '{', '"']) => first,
@@ -38,7 +39,8 @@ pub(super) fn up_to_first_detail(text: &str) -> &str {
     }
 }
 
-/// Returns the text for a log entry. If the entry puts a word, such as `tea`, the key is left out.
+/// Returns a short text for a log entry. If the entry is a single put whose value is a word, such as `tea`, the text is
+/// just that word.
 pub(super) fn entry_words(run: RunView<'_>, entry: &LogEntry) -> String {
     let operations: Vec<_> = entry_operations(entry).collect();
     match operations[..] {
@@ -60,7 +62,8 @@ pub(super) fn entry_operations(entry: &LogEntry) -> impl Iterator<Item = &KVSOpe
         .map(|request| &request.op)
 }
 
-/// Returns a text such as `x=1`. The key is left out if the value is a node's name, or if both don't fit on a token.
+/// Returns a text such as `x=1` for a stored value. The key is left out if the value is a node's name, or if the text
+/// would be wider than `TOKEN_TEXT_WIDTH_MAX`.
 pub(super) fn value_words(run: RunView<'_>, StoredValue { key, value, .. }: &StoredValue) -> String {
     let with_key = format!("{key}={value}");
     let is_name = run.player.names().node(value).is_some();

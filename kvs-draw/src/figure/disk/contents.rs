@@ -30,7 +30,8 @@ pub(super) struct RecordRow {
     pub(super) remark: Option<Remark>,
 }
 
-/// The note at the end of a row, which usually says what the last read did there.
+/// The note at the end of a table's or file's row. It usually says what the server's last read found in that table or
+/// file.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Remark {
     /// The read found its key in the cell with this index.
@@ -76,12 +77,14 @@ impl RecordRow {
     }
 }
 
-/// Returns what a server says about its memory. None if it is down, or if its store doesn't describe it.
+/// Returns a server's own description of what it holds in memory. Returns `None` if the server is down or provides no
+/// such description.
 pub(super) fn described_memory(world: &World, node: NodeId) -> Option<Memory> {
     world.node(node).status().memory.map(|memory| memory())
 }
 
-/// Returns a row for each table that a server describes. Falls back on the server's log, and then on its values.
+/// Returns a row for each table in a server's memory. If the server doesn't describe its tables, returns one row with
+/// its log or, if the log is empty, with its values.
 pub(super) fn memory_rows(run: RunView<'_>, world: &World, node: NodeId) -> Vec<RecordRow> {
     if !world.is_up(node) {
         return Vec::new();
@@ -129,7 +132,8 @@ fn memory_cells(run: RunView<'_>, world: &World, node: NodeId) -> Vec<RecordCell
         .collect()
 }
 
-/// Returns what a server had in its memory just before a crash, and could not recover from its disk.
+/// Returns a row with the records that a crash has lost: those that the server had in memory and can't recover from
+/// disk. `before` is the world just before the crash. Returns `None` if nothing was lost.
 pub(super) fn lost_row(run: RunView<'_>, before: &World, node: NodeId) -> Option<RecordRow> {
     let recovered = memory_cells(run, &restarted(before, node), node);
     let mut cells = memory_cells(run, before, node);
@@ -231,8 +235,8 @@ fn file_row(run: RunView<'_>, disk: &Disk, name: &str, decode: DecodeFile, memor
     row
 }
 
-/// Returns what a read did with the table or file of this name, or None if it didn't get there. If the read searched
-/// the records without finding its key, the result is `not_found`.
+/// Returns the remark that says how the read `lookup` used the table or file called `name`, or `None` if the read never
+/// reached it. If the read searched `records` without finding its key, the remark is `not_found`.
 fn lookup_remark(lookup: Option<&Lookup>, name: &str, records: &[Record], not_found: Remark) -> Option<Remark> {
     let Lookup {
         key, searched, skipped, ..

@@ -54,7 +54,8 @@ fn draw_buttons(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, controls: &
 
     let mut steps_end = row.left;
     for (index, offer) in offers() {
-        // The plug always stays on the right, so that an extra tap after the last step doesn't pull it by accident.
+        // Keep the "pull the plug" button at the far right. If it took the place of the last step's button, an extra
+        // tap could crash the server by accident.
         let button = if is_plug(offer) {
             Area {
                 left: row.right - PLUG_BUTTON_WIDTH,

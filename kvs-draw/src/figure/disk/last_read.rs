@@ -19,7 +19,7 @@ const BIT_GAP: f64 = 1.0;
 const BIT_CORNER_RADIUS: f64 = 1.0;
 /// How far above the middle of its line a Bloom filter is drawn.
 const FILTER_RISE: f64 = 8.0;
-/// How far a remark moves down to make room for a Bloom filter above it.
+/// How far a row's remark, such as "skipped", moves down to make room for a Bloom filter above it.
 const REMARK_DROP: f64 = 7.0;
 const FILTER_HEADING_WIDTH_MAX: f64 = 68.0;
 /// The height of the highlight behind a row that was searched. It leaves a thin gap to the next row's highlight.
@@ -34,8 +34,8 @@ pub(super) struct LastRead {
 }
 
 impl LastRead {
-    /// Draws the path from just above the memory down to the last row that the read came to. A hollow dot marks a file
-    /// that the read could skip thanks to its Bloom filter.
+    /// Draws a line that traces the read from the top of the memory panel down to the last table or file that it
+    /// reached, with a dot at each. The dot is hollow if a Bloom filter let the read skip that file.
     pub(super) fn draw_path(&self, canvas: &mut Canvas, memory: &Panel<'_>, disk: &Panel<'_>) {
         let visited = memory
             .rows
@@ -73,7 +73,8 @@ impl LastRead {
             canvas.text(&look, point(panel.right - PADDING, y), END, remark.text());
         }
 
-        // A row without a remark is one that the read never came to, so none of its bits were tested.
+        // Find the Bloom filter bits that the read tested. If the row has no remark, the read never reached it and
+        // tested none.
         let tested = match &self.lookup {
             Some(lookup) if remark.is_some() => lookup.bits.as_slice(),
             _ => &[],
@@ -81,7 +82,8 @@ impl LastRead {
         self.draw_bits(canvas, panel, filter, tested, row.y - FILTER_RISE);
     }
 
-    /// Draws the heading above the Bloom filters. After a read, it shows the bits of the key for comparison.
+    /// Draws the heading above the Bloom filters. After a read, the heading shows the bits that the read's key hashes
+    /// to, for comparison with the filters.
     pub(super) fn draw_filter_heading(&self, canvas: &mut Canvas, panel: Area, y: f64) {
         if let Some(Lookup { key, bits, .. }) = &self.lookup {
             let text = fitted("small", &format!("bits of {key}"), FILTER_HEADING_WIDTH_MAX);

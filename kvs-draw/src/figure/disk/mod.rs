@@ -25,12 +25,14 @@ use crate::geometry::{Area, Extent, point};
 
 /// The figure stops showing a crash once this many trace entries have followed it.
 const CRASH_AGE_MAX: usize = 400;
-/// In wider panels, the remark at the end of a row would be too far from the row's records.
+/// The maximum width of the memory and disk panels. If they were wider, the remark at the end of a row would be too far
+/// from the row's records.
 const PANEL_WIDTH_MAX: f64 = 680.0;
 const PANEL_GAP: f64 = 7.0;
 /// The height of the line at the top that shows the last request.
 const REQUEST_HEIGHT: f64 = 22.0;
-/// A puzzle is at least this tall if there is room, so that its buttons stay in place while files come and go.
+/// The minimum height of the figure in a puzzle, if that much is available. It keeps the buttons below the disk in
+/// place while files come and go.
 const PUZZLE_HEIGHT_MIN: f64 = 418.0;
 
 /// Draws the figure. Returns its height and, in a puzzle, the axis of its slider.
@@ -144,8 +146,8 @@ fn draw_last_request(run: RunView<'_>, canvas: &mut Canvas, left: f64) -> &'stat
 
 fn draw_memory(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, panel: &Panel<'_>, read: &LastRead) {
     canvas.rounded("outline muted", panel.area, CORNER_RADIUS);
-    // Conditional puts identify the versioned store, which keeps its values in a storage engine. An engine may have
-    // some of them only on disk, so "memory" would be the wrong title.
+    // For the versioned store, which we recognize by its conditional puts, call the panel "engine". Its storage engine
+    // may keep some values only on disk, so "memory" would be wrong.
     let place = if run.config.supports(OperationKind::ConditionalPut) {
         "engine"
     } else {

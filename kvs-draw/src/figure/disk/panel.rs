@@ -78,7 +78,8 @@ impl<'a> Panel<'a> {
             canvas.describe("Empty");
         }
         for row in &self.rows {
-            // This goes first, because it may highlight the row's background.
+            // Annotate the row before drawing it, because the annotation may include a highlight that belongs behind
+            // the cells.
             read.annotate_row(canvas, self.area, row);
             row.draw_name(canvas);
             row.draw_cells(canvas, read.hue);
@@ -108,7 +109,7 @@ pub(super) struct PlacedRow<'a> {
     line_width: f64,
     /// How many of the row's first cells are left out for lack of room.
     omitted: usize,
-    /// The remaining cells, broken into lines.
+    /// The cells that are shown, broken into lines.
     lines: Vec<&'a [RecordCell]>,
 }
 

@@ -12,7 +12,7 @@ use crate::figure::canvas::{Canvas, LINE, MARGIN, text_width};
 use crate::geometry::{Extent, Point, point};
 
 const STEPS_MAX: usize = 60;
-/// With more lanes than this, there is no room for labels on both sides of a lane.
+/// The maximum number of lanes (one per client) that leaves room for labels on both sides of each lane.
 pub(super) const TWO_SIDED_LANES_MAX: usize = 2;
 /// The room that stays free after the last label.
 const END_MARGIN: f64 = 8.0;
@@ -25,7 +25,7 @@ const STRETCH_MAX: f64 = 2.5;
 
 /// Where a vertical axis starts, below the clients' names.
 const VERTICAL_START: f64 = 38.0;
-/// A vertical axis may always reach down this far, even if less height is available.
+/// The y coordinate down to which a vertical axis may extend, even if the available height is less.
 const VERTICAL_REACH: f64 = 480.0;
 const VERTICAL_LENGTH_MIN: f64 = 60.0;
 /// How far vertical lanes extend past the last label.
@@ -33,7 +33,8 @@ const VERTICAL_TAIL: f64 = 24.0;
 
 pub(super) const DOT_RADIUS: f64 = 5.0;
 const STEP_GAP: f64 = 7.0;
-/// The gap after the end of a transaction is larger, so that the next step doesn't seem to overlap the transaction.
+/// The gap after the last step of a transaction. It is larger than `STEP_GAP`, so that the next step doesn't seem to
+/// overlap the transaction.
 const TRANSACTION_GAP: f64 = 14.0;
 const LABEL_PADDING: f64 = 3.0;
 /// The least distance between two steps whose labels are on opposite sides of a lane.
@@ -52,7 +53,8 @@ pub(super) struct StepAxis {
 }
 
 impl StepAxis {
-    /// Places as many of the latest steps as fit, but never the first `skip` steps. Leaves `start_padding` free before them.
+    /// Places as many of the latest steps as fit, but never the first `skip` steps. Leaves `start_padding` free before
+    /// them.
     pub(super) fn new(
         run: RunView<'_>,
         canvas: &Canvas,
@@ -85,8 +87,10 @@ impl StepAxis {
         axis.finish(length)
     }
 
-    /// Packs the steps again and again, until they fit. Each further attempt lets the labels alternate if that is
-    /// possible, and otherwise leaves out the oldest step. Returns the length used.
+    /// Positions the steps so that they fit on the axis, and returns the length used.
+    ///
+    /// If they don't fit at first, the labels alternate between the two sides of each lane, if possible. If that isn't
+    /// enough, the oldest steps are left out one by one.
     fn pack_to_fit(&mut self, run: RunView<'_>, steps: &[LaneStep<'_>], start_padding: f64) -> f64 {
         let mut length = self.pack(steps, start_padding);
         while length > self.room() && self.positions.len() > 1 {
@@ -100,7 +104,8 @@ impl StepAxis {
         length
     }
 
-    /// Turns the packed positions, which take up `length`, into coordinates of the figure.
+    /// Converts the steps' positions from offsets along the axis to coordinates in the figure. `length` is the total
+    /// length that the steps take up before this.
     ///
     /// A horizontal axis stretches its steps to fill the width. A vertical axis shrinks to the length that it needs.
     fn finish(mut self, length: f64) -> Self {

@@ -18,11 +18,12 @@ pub(super) struct StepDependency {
 
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum StepRelation {
-    /// From a read to the write that replaces the version that was read.
+    /// The arrow goes from a read to a write that it didn't see: the one that replaced the version that was read.
     Misses,
-    /// From a write to a read that returns its value.
+    /// The arrow goes from a write to a read that returned the written value.
     Sees,
-    /// From a write that a transaction has missed to that transaction's own write of the same key.
+    /// A transaction read a key without seeing another transaction's write, and also wrote that key itself. The arrow
+    /// goes from the missed write to the transaction's own write.
     OverwrittenBy,
 }
 
@@ -36,7 +37,8 @@ impl StepRelation {
     }
 }
 
-/// Returns the dependencies that arise from the reads of the anomaly's transactions. Empty if there is no anomaly.
+/// Returns the dependencies between the transactions involved in the anomaly, based on which writes each of their reads
+/// saw or missed. Empty if there is no anomaly.
 pub(super) fn find_dependencies(steps: &[LaneStep<'_>]) -> Vec<StepDependency> {
     let mut dependencies = Vec::new();
     for (read, step) in steps.iter().enumerate() {
@@ -49,9 +51,9 @@ pub(super) fn find_dependencies(steps: &[LaneStep<'_>]) -> Vec<StepDependency> {
         let is_by_other = |write: &usize| steps[*write].transaction != step.transaction;
         let is_relevant = |write: &usize| is_by_other(write) && is_involved(steps, steps[*write].transaction);
 
-        // A read misses the write that comes after the version that it returned. If the store doesn't report that
-        // version, use the commit timestamp of the write that the read saw. If that write is uncommitted or the
-        // transaction's own, the version stays unknown, and the read isn't said to miss anything.
+        // Find the write that this read missed, which is the next write after the version that it returned. If the
+        // store doesn't report that version, use the commit timestamp of the write that the read saw. If the read saw
+        // an uncommitted write, or one from its own transaction, the version stays unknown and no miss is reported.
         let seen = seen_write(steps, read, key, version);
         let version = version.or_else(|| {
             let write = seen.filter(is_by_other)?;
@@ -91,8 +93,8 @@ pub(super) fn find_dependencies(steps: &[LaneStep<'_>]) -> Vec<StepDependency> {
     dependencies
 }
 
-/// Returns the index of the write whose value a read returns. Without a version, this is the latest earlier write of
-/// an equal value.
+/// Returns the index of the write whose value the step `read` returned. If `version` is `None`, assumes the latest
+/// earlier write of the same key and value.
 fn seen_write(steps: &[LaneStep<'_>], read: usize, key: &Key, version: Option<Timestamp>) -> Option<usize> {
     if let Some(version) = version {
         committed_writes(steps, key)

@@ -16,7 +16,7 @@ use crate::geometry::{Extent, point};
 pub(super) const STRIP_GAP: f64 = 4.0;
 /// Half the gap between consecutive periods.
 const PERIOD_INSET: f64 = 1.0;
-/// How far above horizontal strips their heading is.
+/// The distance from the first key's strip up to the heading "What the store holds".
 const HEADING_OFFSET: f64 = 10.0;
 const LABEL_PADDING: f64 = 2.0;
 
@@ -61,7 +61,7 @@ impl LanesFigure<'_> {
         }
     }
 
-    /// Replays the locks and unlocks of a key, and returns its periods, oldest first.
+    /// Splits a key's history into periods in which its value and its lock don't change, oldest first.
     fn key_periods(&self, key: &Key) -> Vec<KeyPeriod> {
         let axis = &self.layout.axis;
         // The key is only known to start out empty if the steps go back to the beginning of the run.

@@ -42,7 +42,7 @@ mod vertical {
     pub(super) const KEY_PITCH: f64 = 52.0;
 }
 
-/// The y coordinate of the names above vertical lanes and strips.
+/// The y coordinate of the clients' and keys' names when time runs down.
 pub(super) const NAMES_Y: f64 = 10.0;
 
 pub(super) struct LaneLayout<'a> {
@@ -53,11 +53,11 @@ pub(super) struct LaneLayout<'a> {
     first_lane: f64,
     /// The distance between neighboring lanes.
     lane_pitch: f64,
-    /// The keys that have a strip, in order.
+    /// The keys whose values and locks are shown next to the clients' lanes, in order.
     pub(super) keys: Vec<&'a Key>,
     /// The position across the axis at which the keys' strips begin.
     pub(super) keys_start: f64,
-    /// The distance between neighboring strips.
+    /// The distance between the strips of neighboring keys.
     pub(super) key_pitch: f64,
     /// Whether any step that is shown is part of the proof of an anomaly.
     pub(super) shows_anomaly: bool,
@@ -140,7 +140,7 @@ impl<'a> LaneLayout<'a> {
         self.keys_start + self.key_pitch * index as f64
     }
 
-    /// Returns the height of the figure, without the verdict below it.
+    /// Returns the height of the figure, not counting the sentence below it that names an anomaly.
     pub(super) fn height(&self) -> f64 {
         let keys_end = self.key_start(self.keys.len());
         let bottom = if self.axis.runs_down {
@@ -152,7 +152,8 @@ impl<'a> LaneLayout<'a> {
     }
 }
 
-/// Returns the client and the operation of each call among the run's first inputs, even if it is still in the future.
+/// Returns the client and the operation of each call in the recording, including calls that haven't been played yet.
+/// Only the first `SEARCH_LIMIT` inputs are searched.
 pub(super) fn recorded_calls(run: RunView<'_>) -> impl Iterator<Item = (NodeId, &KVSOperation)> {
     run.player
         .recording()
@@ -165,8 +166,11 @@ pub(super) fn recorded_calls(run: RunView<'_>) -> impl Iterator<Item = (NodeId, 
         })
 }
 
-/// Returns how many of the first steps only store the initial values, and so aren't worth showing. That is the case if
-/// the first transaction has ended without reading anything, and another transaction follows.
+/// Returns the number of steps in the first transaction if it only stores initial values, and so isn't worth showing.
+/// Otherwise, returns 0.
+///
+/// The first transaction counts as such a setup if it has ended without reading anything, and another transaction
+/// follows.
 fn count_setup_steps(run: RunView<'_>, steps: &[LaneStep<'_>]) -> usize {
     let count = steps
         .iter()

@@ -48,12 +48,13 @@ const ARROW_LABEL_OFFSET: f64 = 12.0;
 /// The places to try for an arrow's label, as fractions of the arrow's length.
 const ARROW_LABEL_FRACTIONS: [f64; 3] = [0.3, 0.5, 0.7];
 
-/// The room before the first step if a client's clock is behind. Such a client reads a snapshot from the past, which
-/// is drawn as a dot on its lane, and may lie before all steps.
+/// The space left free before the first step if a client's clock is behind. Such a client reads as of a moment in the
+/// past, and the dot for that moment may lie before all steps.
 const OLD_SNAPSHOT_ROOM: f64 = 70.0;
-/// How far such a snapshot is drawn before the write that it misses.
+/// When a client with a slow clock misses a write, the dot for the snapshot that it read is drawn this far before that
+/// write.
 const SNAPSHOT_TO_WRITE_GAP: f64 = OLD_SNAPSHOT_ROOM * 0.45;
-/// The least distance between the start of a lane and a snapshot.
+/// The minimum distance from the start of a client's lane to the dot that shows a snapshot in the past.
 const SNAPSHOT_MARGIN: f64 = 6.0;
 const SNAPSHOT_ARROW_GAP: f64 = 7.0;
 const SNAPSHOT_LABEL_OFFSET: f64 = 16.0;
@@ -173,7 +174,8 @@ impl LanesFigure<'_> {
         }
     }
 
-    /// Returns where the band that starts at the step `first` ends. An open transaction reaches the end of its lane.
+    /// Returns the position at which a transaction's colored band ends, given the index of its first visible step. If
+    /// the transaction is still open, that is the end of the axis.
     fn band_end(&self, first: usize) -> f64 {
         let axis = &self.layout.axis;
         let transaction = self.steps[first].transaction;
@@ -319,8 +321,9 @@ impl LanesFigure<'_> {
         Some(self.layout.axis.point_at(along, lane))
     }
 
-    /// Shows why a client whose clock is behind misses a write. One arrow leads from the read back along the lane to a
-    /// moment before the write, and another from there to the key's strip.
+    /// Shows why a client whose clock is behind misses a write. One arrow leads from the read back in time to the
+    /// moment of its snapshot, which is before the write. A second arrow leads from there to the value that the key had
+    /// then.
     fn draw_past_snapshot(&self, canvas: &mut Canvas, client: NodeId, read: Point, missed_write: usize) {
         let axis = &self.layout.axis;
         let Some(write_along) = axis.position(missed_write) else {
@@ -361,8 +364,8 @@ fn is_clock_behind(faults: &[FaultSpan<'_>], client: NodeId) -> bool {
     latest_fault(faults, client).is_some_and(FaultSpan::is_clock_behind)
 }
 
-/// Returns the sentence below the figure. It names the anomaly rather than the isolation level that forbids it, because
-/// the store may never have claimed that level.
+/// Returns the sentence below the figure, which says that the transactions aren't isolated. It names the kind of
+/// anomaly rather than the isolation level that was violated, because the store may never have claimed that level.
 fn verdict(run: RunView<'_>, anomaly: &Anomaly) -> String {
     let contradiction = run
         .player

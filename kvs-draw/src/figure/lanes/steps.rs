@@ -74,7 +74,7 @@ pub(super) enum LaneStepKind<'a> {
         key: &'a Key,
         change: &'a Mutation,
     },
-    /// A shard unlocks a key, and applies the prepared change if it is committed.
+    /// A shard unlocks a key. If `is_committed`, the shard also applies the change for which the key was locked.
     Unlock {
         key: &'a Key,
         is_committed: bool,
@@ -154,7 +154,8 @@ impl<'a> StepCollector<'a> {
                 node,
                 message: Message::Called(request),
             } => {
-                // An operation normally becomes a step when it returns. Its call is only shown while it is pending.
+                // An operation normally gets its step in the figure when it returns. If it hasn't returned yet, show a
+                // "waits…" step instead.
                 let last = run.player.last_operation_of(*node);
                 if last.is_some_and(|last| last.id == request.id && run.outcome(last).is_none()) {
                     self.add_wait(*node, request.op.to_string(), "waits…");
@@ -196,8 +197,9 @@ impl<'a> StepCollector<'a> {
             step.is_evidence = culprit::is_evidence(run, number);
         }
 
-        // A write outside of a transaction only returns after its key was locked and unlocked, so its step was added
-        // after those two. Move it before them, where a write inside a transaction would be.
+        // A write outside of a transaction returns only after its key has been locked and unlocked, so its `Write` step
+        // was added after the `Lock` and `Unlock` steps. Move it in front of them, to match the order within a
+        // transaction.
         if is_standalone
             && let Some(write) = self.steps.get(first_new)
             && matches!(write.kind, LaneStepKind::Write(_))
@@ -270,7 +272,8 @@ impl<'a> StepCollector<'a> {
     fn commit_timestamp(&self, op: &KVSOperation, response: &KVSResponse) -> Option<Timestamp> {
         match response {
             KVSResponse::PutAt(version) => Some(version.number),
-            // The store reports no timestamp. Only the order of commits matters, so count the steps so far instead.
+            // The store reports no commit timestamp. Only the order of commits matters, so use the number of steps so
+            // far as a substitute.
             KVSResponse::PutOk if op.is_write() => Some(self.steps.len() as Timestamp + 1),
             _ => None,
         }

@@ -17,12 +17,13 @@ const ROW_GAP_MAX: f64 = 64.0;
 const COLUMN_GAP_MAX: f64 = 110.0;
 
 const ZOOM_MAX: f64 = 1.35;
-/// A small diagram is enlarged to fill its area. To find the factor, each row is assumed to need this much height.
+/// The height that each row is assumed to need when computing how much a small diagram can be enlarged.
 const ZOOMED_ROW_HEIGHT: f64 = 70.0;
-/// To find the zoom factor, the widest row is assumed to need this much width in addition to that of its states.
+/// The extra width that the widest row is assumed to need, beyond its states' boxes, when computing how much a small
+/// diagram can be enlarged.
 const ZOOMED_SIDE_ROOM: f64 = 60.0;
 
-/// How far the middle of a line may bend to either side, in order of preference.
+/// The sideways offsets to try for the middle of a line that must curve around other states, in order of preference.
 const BENDS: [f64; 13] = [
     0.0, 14.0, -14.0, 32.0, -32.0, 60.0, -60.0, 85.0, -85.0, 115.0, -115.0, 150.0, -150.0,
 ];
@@ -113,7 +114,8 @@ fn arrange_in_rows(figure: &LatticeFigure) -> Vec<Vec<usize>> {
     let mut rows: Vec<Vec<usize>> = Vec::new();
     let mut remaining: Vec<usize> = (0..figure.states.len()).collect();
     while !remaining.is_empty() {
-        // To reduce crossings, sort each row by where the states below are (the barycenter heuristic).
+        // To reduce crossings, sort the states of each row by the average column of the smaller states in the row below
+        // (the barycenter heuristic).
         let row_below = rows.last().map(Vec::as_slice).unwrap_or_default();
         let sort_key = |state: usize| barycenter(row_below, &is_above[state]);
 
@@ -131,7 +133,7 @@ fn arrange_in_rows(figure: &LatticeFigure) -> Vec<Vec<usize>> {
     rows
 }
 
-/// Returns the average column of those states in `row` that `is_selected` marks, in hundredths of a column.
+/// Returns the average column of the states in `row` for which `is_selected[state]` is true, in hundredths of a column.
 fn barycenter(row: &[usize], is_selected: &[bool]) -> usize {
     let mut sum = 0;
     let mut count = 0;
@@ -146,10 +148,12 @@ fn barycenter(row: &[usize], is_selected: &[bool]) -> usize {
 
 /// Returns a matrix in which `[high][low]` says whether `high` must be drawn above `low`.
 ///
-/// This is the transitive closure of the figure's order and origins, without the pairs that would close a cycle.
+/// The matrix is the transitive closure of the pairs in `figure.order` and `figure.origins`, skipping any pair that
+/// would create a cycle.
 fn vertical_order(figure: &LatticeFigure) -> Vec<Vec<bool>> {
     let mut is_above = vec![vec![false; figure.states.len()]; figure.states.len()];
-    // If each of two states was made from the other, that doesn't tell which belongs on top.
+    // A state normally goes above the state that it was made from. Ignore pairs in which each state was made from the
+    // other.
     let one_way_origins = figure
         .origins
         .iter()
@@ -160,7 +164,7 @@ fn vertical_order(figure: &LatticeFigure) -> Vec<Vec<bool>> {
             continue;
         }
 
-        // Every state from `high` upward is now above every state from `low` downward.
+        // Keep the relation transitive: `high` and all states above it are now above `low` and all states below it.
         let mut low_and_below = is_above[low].clone();
         low_and_below[low] = true;
         for (state, row) in is_above.iter_mut().enumerate() {
@@ -174,8 +178,9 @@ fn vertical_order(figure: &LatticeFigure) -> Vec<Vec<bool>> {
     is_above
 }
 
-/// Returns the points of a line between two states. If possible, it bends around all other states, and takes a
-/// different route than the `earlier_lines` between the same two states.
+/// Returns the points of a line between two states, which curves around all other states if possible. `earlier_lines`
+/// is the number of lines that already connect these two states. The new line tries to take a different route than they
+/// do.
 pub(super) fn route(areas: &[Area], from: usize, to: usize, earlier_lines: usize) -> Vec<Point> {
     if from == to {
         return Vec::new();
@@ -192,7 +197,8 @@ pub(super) fn route(areas: &[Area], from: usize, to: usize, earlier_lines: usize
 fn bent_line(areas: &[Area], from: usize, to: usize, bend: f64) -> Vec<Point> {
     let start = areas[from].middle();
     let end = areas[to].middle();
-    // The side must not depend on the line's direction, or two opposite lines with different bends could coincide.
+    // A given `bend` must curve to the same side whichever way the line runs. Otherwise, a line from A to B could
+    // coincide with a line from B to A that has the opposite bend.
     let sideways = areas[from.min(to)]
         .middle()
         .direction_to(areas[from.max(to)].middle())

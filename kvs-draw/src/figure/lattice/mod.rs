@@ -1,8 +1,9 @@
-//! The Hasse diagram of a mergeable value's states, with the paths on which replicas have climbed it.
+//! The Hasse diagram of a mergeable value's states, with arrows that show the states that each replica has gone
+//! through.
 //!
-//! The reader may write a merge function that breaks the lattice laws, so the order can have gaps or cycles. Its states
-//! are drawn anyway, each above the states that it was made from, as far as that is possible. States are identified by
-//! their index in [`LatticeFigure::states`]. All lengths are in pixels.
+//! The reader may write a merge function that breaks the lattice laws, so the order of the states can have gaps or
+//! cycles. The states are drawn anyway, each above the states that it was made from, as far as that is possible. States
+//! are identified by their index in [`LatticeFigure::states`]. All lengths are in pixels.
 
 mod layout;
 
@@ -133,7 +134,8 @@ impl LatticeFigure {
 
     /// Draws an arrow for each change of a replica, and a dashed line from each state that was just merged.
     fn draw_paths(&self, canvas: &mut Canvas, areas: &[Area]) {
-        // If several replicas fail a check together, for example by disagreeing, no single step is to blame.
+        // A replica's last step is drawn in red only if no other replica fails a check. If several fail together, for
+        // example by disagreeing, no single step is to blame.
         let has_culprit = self.replicas.iter().filter(|replica| replica.is_wrong).count() == 1;
 
         let mut routed = Vec::new();
@@ -167,7 +169,8 @@ impl LatticeFigure {
         }
     }
 
-    /// Routes a line so that it doesn't cover the lines whose ends are listed in `routed`, and adds it to that list.
+    /// Returns a route from one state to another that avoids the earlier lines between them. `routed` lists the two
+    /// ends of each line so far, and the new line is added to it.
     fn next_route(&self, areas: &[Area], routed: &mut Vec<(usize, usize)>, from: usize, to: usize) -> Vec<Point> {
         let earlier_lines = routed
             .iter()
@@ -175,7 +178,8 @@ impl LatticeFigure {
             .count();
         routed.push((from, to));
 
-        // An arrow from above must end on top of the replicas' tags, which would otherwise hide its head.
+        // Replicas' name tags sit on top of their state, and would hide the head of an arrow from above. So end such an
+        // arrow above the tags.
         let mut areas = areas.to_vec();
         if areas[from].top < areas[to].top && self.is_occupied(to) {
             areas[to].top -= TAG_HEIGHT;
@@ -256,7 +260,8 @@ impl LatticeFigure {
         }
     }
 
-    /// Writes the answers that the replicas give now. For a replica that fails a check, adds its previous answer.
+    /// Writes the answer to the query next to each state that a replica is in. If a replica fails a check, its previous
+    /// state gets its answer too.
     fn draw_answers(&self, canvas: &mut Canvas, areas: &[Area]) {
         for (state, area) in areas.iter().enumerate() {
             let Some(answer) = &self.states[state].answer else {
@@ -278,7 +283,7 @@ impl LatticeFigure {
     }
 }
 
-/// Returns the combined width of the tags of those replicas that are in `state`.
+/// Returns the total width of the name tags of the replicas that are in `state`.
 fn tags_width(replicas: &[ReplicaTrail], state: usize) -> f64 {
     replicas
         .iter()

@@ -18,7 +18,7 @@ const BAR_HEIGHT: f64 = 22.0;
 const LABEL_OFFSET: f64 = BAR_OFFSET + BAR_HEIGHT / 2.0;
 const SEGMENT_GAP: f64 = 2.0;
 
-/// Draws the bar below `top`, with averages over these samples.
+/// Draws a bar below `top` that shows how `leader` divides its time, averaged over `samples`.
 pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, leader: NodeId, samples: &[LoadSample], top: f64) {
     let title = format!("What the leader {} spends its time on", run.name(leader));
     canvas.text("muted", point(MARGIN, top + TITLE_OFFSET), START, &title);

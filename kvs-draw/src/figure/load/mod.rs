@@ -45,7 +45,7 @@ const HEADINGS_HEIGHT: f64 = 58.0;
 const CHART_HEIGHT_MIN: f64 = 76.0;
 /// The room below the chart, for the labels of the time axis.
 const AXIS_HEIGHT: f64 = 22.0;
-/// On a phone, the names of the curves go below the chart too.
+/// The room below the chart on a phone, where it holds the legend as well as the labels of the time axis.
 const NARROW_AXIS_HEIGHT: f64 = 38.0;
 
 const ROWS_MAX: usize = 8;
@@ -60,7 +60,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
         return canvas.placeholder("The chart begins after a second of traffic.");
     };
 
-    // Later phases go first, so that their labels win where there isn't room for all.
+    // Draw the latest phase of the run first, so that newer labels take priority if there isn't room for all.
     for phase in figure.phases.iter().rev() {
         phase.draw(canvas, &figure);
     }
@@ -98,10 +98,10 @@ struct LoadFigure<'a> {
 }
 
 impl<'a> LoadFigure<'a> {
-    /// Returns None if there are too few samples for a chart.
+    /// Lays out the figure. Returns `None` if there are too few samples for a chart.
     fn new(run: RunView<'a>, canvas: &Canvas) -> Option<Self> {
         let samples = visible_samples(run.player.load_samples());
-        // This takes three samples, which is `SAMPLES_SPANNING_SECOND`.
+        // The pattern requires at least three samples, and must be kept in sync with `SAMPLES_SPANNING_SECOND`.
         let [first, _, .., last] = samples else { return None };
         let servers = servers_with_rows(run, last);
         let leader = leader_to_break_down(run, &servers, last);
@@ -158,7 +158,8 @@ impl<'a> LoadFigure<'a> {
         self.rows_top + self.row_height * self.servers.len() as f64
     }
 
-    /// Returns the samples that stand for the current load: the last few of the last phase.
+    /// Returns the samples from which the current load is computed: the latest few, but none from before the last
+    /// change in traffic or faults.
     fn recent_samples(&self) -> &'a [LoadSample] {
         match self.phases.last() {
             Some(phase) => &phase.samples[phase.samples.len().saturating_sub(RECENT_SAMPLES)..],

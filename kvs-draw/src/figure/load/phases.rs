@@ -12,10 +12,10 @@ use crate::figure::{RunView, format_duration};
 use crate::geometry::point;
 use crate::player::{LoadSample, SAMPLE_INTERVAL_US};
 
-/// A phase counts as healthy if this percentage of its requests is answered. It is below 100 because some requests are
-/// still in progress when the phase ends.
+/// The percentage of requests that must be answered for a phase of the run to be shown as healthy. It is below 100
+/// because some requests are still in progress when the phase ends.
 const HEALTHY_PERCENT: u64 = 85;
-/// A phase without open traffic gets a heading only if it has at least this many requests.
+/// The minimum number of requests that a phase needs to get a heading, if clients aren't sending at a fixed rate.
 const BURST_REQUESTS_MIN: u64 = 100;
 /// Stands in for a rate of zero, to avoid dividing by it.
 const RATE_MIN: f64 = 0.001;
@@ -25,13 +25,13 @@ const LATENCY_LINE_Y: f64 = TRAFFIC_LINE_Y + LINE;
 const SUCCESS_LINE_Y: f64 = LATENCY_LINE_Y + LINE;
 /// The distance from the bottom of the chart to the labels of the time axis.
 const TIME_LABEL_OFFSET: f64 = 10.0;
-/// A phase must be wider than this to spell out "requests a second".
+/// The width that a phase must exceed for its heading to say "requests a second" instead of "/s".
 const LONG_RATE_WIDTH: f64 = 150.0;
-/// A phase must be wider than this to show its latency, and to spell out "answered".
+/// The width that a phase must exceed for its heading to show the latency, and to say "answered" instead of "ok".
 const DETAILS_WIDTH: f64 = 100.0;
 
 pub(super) struct LoadPhase<'a> {
-    /// At least two samples. The last one is also the first of the next phase.
+    /// The samples taken during this phase, at least two. The last one is also the first of the next phase.
     pub(super) samples: &'a [LoadSample],
     pub(super) first: &'a LoadSample,
     pub(super) last: &'a LoadSample,
@@ -144,11 +144,13 @@ impl LoadPhase<'_> {
         canvas.label(look, &format!("{percent}% {word}"), &[spot(x, SUCCESS_LINE_Y, MIDDLE)]);
     }
 
-    /// Counts the requests of a phase without open traffic. They may come in a single burst, so a rate would mislead.
+    /// Draws the heading for a phase in which clients don't send at a fixed rate. It shows counts instead of a rate,
+    /// because the requests may all come in a single burst.
     fn draw_burst_heading(&self, canvas: &mut Canvas, x: f64) {
         let called = self.last.requests.called - self.first.requests.called;
         let answered = self.last.requests.answered - self.first.requests.answered;
-        // Late replies to an earlier phase can outnumber this phase's requests.
+        // Skip the heading if there are few requests, or more replies than requests. The latter can happen when replies
+        // to an earlier phase arrive late.
         if called < BURST_REQUESTS_MIN || answered > called {
             return;
         }

@@ -15,14 +15,15 @@ use crate::player::LoadSample;
 
 /// The vertical axis reaches at least this many requests per second.
 const AXIS_RATE_MIN: u64 = 10;
-/// The axis ends at a round rate: a power of ten times an integer of at most this size, as in 24 × 10 or 5 × 100.
+/// Controls how the top of the vertical axis is rounded. The top is a power of ten times an integer no greater than
+/// this, such as 24 × 10 or 5 × 100.
 const AXIS_MULTIPLE_MAX: f64 = 30.0;
 /// The gap between the headings and the top of the chart.
 const TOP_GAP: f64 = 6.0;
 const AXIS_LABEL_GAP: f64 = 5.0;
 /// The distance from the bottom of the chart to the legend below it, on a phone.
 const NARROW_LEGEND_OFFSET: f64 = 26.0;
-/// Where the middle entry of that legend goes, as a fraction of the chart's width.
+/// The position of the legend's middle entry on a phone, as a fraction of the chart's width.
 const NARROW_LEGEND_MIDDLE: f64 = 0.42;
 const CAPACITY_LABEL_RISE: f64 = 8.0;
 
@@ -44,7 +45,7 @@ struct LegendEntry {
     name: &'static str,
     short_name: &'static str,
     rate: f64,
-    /// The height at which the entry should stand next to the chart.
+    /// The y coordinate at which to write the entry beside the chart, unless another entry is in the way.
     preferred_y: f64,
     /// Where the entry goes on a phone, which has no room next to the chart.
     narrow_spot: Spot,
@@ -75,7 +76,8 @@ impl<'a> RateChart<'a> {
         let called = self.curve(&self.called);
         let answered = self.curve(&self.answered);
 
-        // The retries fill the area between two curves, so go along one and back along the other.
+        // The retries are the area between the `sent` and `called` curves. Build its outline by going forward along
+        // `sent` and back along `called`.
         let mut retries = self.curve(&self.sent);
         retries.extend(called.iter().rev());
         canvas.line("area hue1", &retries);
@@ -109,7 +111,7 @@ impl<'a> RateChart<'a> {
                 let Spot { at, anchor } = entry.narrow_spot;
                 canvas.text(entry.look, at, anchor, &format!("{}: {rate}", entry.short_name));
             } else {
-                // An entry stands at the end of its curve, unless the entry below pushes it up.
+                // Write the entry level with the end of its curve, or higher if it would overlap the entry below.
                 let y = entry.preferred_y.min(lowest_free_y);
                 canvas.text(entry.look, point(x, y), START, &format!("{}: {rate}", entry.name));
                 lowest_free_y = y - LINE;
@@ -211,7 +213,8 @@ fn smoothed_rates(samples: &[LoadSample], counter: &dyn Fn(&LoadSample) -> u64) 
         .collect()
 }
 
-/// Returns how many requests per second all servers can handle together, if there is a simple limit.
+/// Returns how many requests per second all servers can handle together, or `None` if that can't be computed from the
+/// time per request alone.
 fn capacity(config: &ClusterConfig) -> Option<u64> {
     // Replicas also spend time on each other's messages, so their limit doesn't follow from the cost of a request.
     let is_replicated = config.shard_size().unwrap_or(config.servers) > 1;

@@ -24,22 +24,22 @@ const SATURATED_PERCENT: usize = 98;
 /// The key that generated traffic favors, if it favors one.
 const POPULAR_KEY: &str = "k1";
 
-/// The distance from the bottom of a row up to its baseline.
+/// The distance from the bottom of a row up to its baseline, which stands for a queue length of zero.
 const BASELINE_RISE: f64 = 2.0;
-// Distances up from the baseline.
+// How far above a row's baseline these labels are drawn.
 const LOW_LABEL_RISE: f64 = 8.0;
 const LEADER_LABEL_RISE: f64 = 9.0;
-// Distances down from the baseline of the row above.
+// How far below the top of a row these items are drawn.
 const FAULT_BAND_DROP: f64 = 3.0;
 const FAULT_LABEL_DROP: f64 = 11.0;
 const HIGH_LABEL_DROP: f64 = 10.0;
-/// How much wider than its phase a label may be.
+/// How much wider a label may be than the stretch of the time axis that it describes.
 const LABEL_OVERHANG: f64 = 60.0;
 
 pub(super) struct QueueRow<'a> {
     figure: &'a LoadFigure<'a>,
     node: NodeId,
-    /// The vertical position of an empty queue.
+    /// The y coordinate that stands for a queue length of zero.
     baseline: f64,
     height: f64,
 }
@@ -140,8 +140,8 @@ impl<'a> QueueRow<'a> {
         };
         canvas.label(&format!("{QUEUE_HUE} strong"), &format!("queue: {waiting}"), &[at_end]);
 
-        // The rows have no vertical axis, so label the highest peak to give a scale. That isn't needed if the current
-        // length is similar, or if the labels of the phases mention the queue.
+        // The rows have no vertical axis, so label the highest peak to give a scale. Skip this if the queue's current
+        // length, which is already labeled, is at least half the peak, or if `label_phase` will describe the queue.
         let has_phase_labels = self.load(last).busy_time.as_us() > 0;
         if peak == longest_queue && peak > 2 * waiting && !has_phase_labels {
             let x = self.figure.x_of(peak_sample.time);

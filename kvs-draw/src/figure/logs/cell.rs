@@ -12,9 +12,9 @@ use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, text_width};
 use crate::figure::{RunView, floor_to_usize};
 use crate::geometry::{Point, point};
 
-/// A cell must be higher than this to have a badge.
+/// A cell must be taller than this to show the red badge that names an overwritten or deleted entry.
 const TWO_LINES_HEIGHT: f64 = 30.0;
-/// A cell must be higher than this to have a command, a term and a badge.
+/// A cell must be taller than this to show three lines: the command, the term, and the badge for a replaced entry.
 const THREE_LINES_HEIGHT: f64 = 46.0;
 const BADGE_HEIGHT: f64 = 16.0;
 /// The distance between a badge and the sides of its cell.
@@ -91,7 +91,8 @@ struct CellLine {
     text: String,
 }
 
-/// Returns the lines for an entry's command and term, or only for the more telling of the two.
+/// Returns the lines of text for a log entry's cell. These are normally its command and its term, but one is left out
+/// if it is missing, hidden or doesn't fit.
 fn entry_lines(run: RunView<'_>, entry: &LogEntry, replaced: Option<&LogEntry>, size: Point) -> Vec<CellLine> {
     let tone = if is_committed(entry) {
         "inverse"
@@ -113,7 +114,8 @@ fn entry_lines(run: RunView<'_>, entry: &LogEntry, replaced: Option<&LogEntry>, 
     if let Some(old) = replaced
         && size.y <= THREE_LINES_HEIGHT
     {
-        // The badge leaves room for only one line, so show what distinguishes this entry from the old one.
+        // The badge for the replaced entry leaves room for only one line. Show the command if it differs from the
+        // replaced entry's, and otherwise the term.
         let text = if old.command == entry.command {
             term.to_string()
         } else {

@@ -14,7 +14,7 @@ use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, LINE, MARGIN, text_width};
 use crate::geometry::point;
 
-/// How many of the latest operations are searched for the write that an entry holds.
+/// How many of the latest operations are searched to find the client's write that a log entry contains.
 const OPERATIONS_MAX: usize = 20;
 /// A column of this width has room for a text like `2 of 3: committed` on one line.
 const ONE_LINE_WIDTH: f64 = 112.0;
@@ -48,7 +48,8 @@ impl<'a> ColumnFooter<'a> {
     /// Draws the footer, and returns its bottom edge.
     pub(super) fn draw(mut self, canvas: &mut Canvas) -> f64 {
         if let Some(entry) = main_entry(self.figure.logs, self.index) {
-            // A snapshot doesn't say which entry it had at this index, so the copies can't be counted then.
+            // The copies can't be counted if any server has compacted this index, because a snapshot doesn't say which
+            // entries it replaced.
             let can_count = !self.figure.logs.iter().any(|log| log.is_compacted(self.index));
             if can_count {
                 self.draw_tally(canvas, entry);
@@ -144,7 +145,7 @@ impl<'a> ColumnFooter<'a> {
     }
 }
 
-/// How many of the voting servers have a copy of a main entry.
+/// How many of the voting servers have a copy of a log entry, and whether the entry is committed.
 struct CopyTally {
     copies: usize,
     voters: usize,
@@ -155,10 +156,11 @@ struct CopyTally {
 enum EntryVerdict {
     /// No server knows the entry to be committed.
     Pending,
-    /// The entry is not committed, and some server has a different one.
+    /// The entry is not committed, and some server has a different entry at the same index.
     Contested,
     Committed,
-    /// The entry is committed, but a different entry is committed too, or competes with it while it has no majority.
+    /// The entry is committed, but some server has a different entry at the same index. In addition, either that other
+    /// entry is committed too, or this one isn't stored on a majority.
     Disputed,
     /// The entry is committed, but some server has replaced it, and it has no majority anymore.
     Overwritten,
@@ -205,8 +207,8 @@ impl CopyTally {
     }
 }
 
-/// Writes a note below `top` for each write that is or was at an index, except for those in the main entry. Returns the
-/// bottom edge of the notes.
+/// Writes a note below `top` for each recent write that some server has or had at `index`. Skips the writes in
+/// `main_entry`, which the column's footer already describes. Returns the bottom edge of the notes.
 pub(super) fn note_competing_writes(figure: &LogsFigure<'_>, canvas: &mut Canvas, index: u64, mut top: f64) -> f64 {
     let run = figure.run;
     let mut mentioned: Vec<_> = main_entry(figure.logs, index)
@@ -230,7 +232,8 @@ pub(super) fn note_competing_writes(figure: &LogsFigure<'_>, canvas: &mut Canvas
     top
 }
 
-/// Returns the current and then the replaced entries at an index, each with a phrase that says what became of it.
+/// Returns the entries that the servers have at `index`, followed by those that they have overwritten or deleted there.
+/// Each comes with a phrase such as "has lost slot 3".
 fn entries_with_fates<'a>(logs: &'a [ServerLog<'_>], index: u64) -> Vec<(&'a LogEntry, String)> {
     let mut entries = Vec::new();
     for entry in logs.iter().filter_map(|log| log.entry(index)) {

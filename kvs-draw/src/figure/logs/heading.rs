@@ -20,7 +20,7 @@ use crate::player::term_or_activity;
 const TWO_LINES_HEIGHT: f64 = 34.0;
 /// A row needs more than this height for three lines.
 const THREE_LINES_HEIGHT: f64 = 46.0;
-/// How much narrower than the heading a role without its term must be.
+/// The part of the heading's width that stays free when the server's role has to be shortened to fit.
 const ROLE_PADDING: f64 = 6.0;
 /// How long a fault is still mentioned after it has ended, in simulated time.
 const FAULT_MEMORY: Span = Span::from_secs(5);
@@ -78,7 +78,8 @@ fn lines_that_fit(row_height: f64) -> usize {
     }
 }
 
-/// Describes a crash or an isolation from which the server has just recovered, as it may explain why its log differs.
+/// Returns "has restarted" or "was cut off" if the server has just recovered from a crash or from being isolated. That
+/// may explain why its log differs from the others.
 fn recently_ended_fault(run: RunView<'_>, node: NodeId) -> Option<&'static str> {
     for fault in recent_faults(run) {
         let has_ended = fault.until != run.now();

@@ -31,7 +31,8 @@ const COLUMN_WIDTH_MIN: f64 = 70.0;
 /// Short logs are padded to this many columns, if they fit.
 const COLUMNS_MIN: u64 = 4;
 const COLUMNS_MAX: usize = 6;
-/// An index at which the logs disagreed stays visible for this many entries after it would have scrolled out.
+/// How long an index at which the logs disagreed stays visible after it would normally have scrolled out of view,
+/// measured in new log entries.
 const CONFLICT_LIFETIME: u64 = 5;
 
 /// The height of the line with the indices.
@@ -65,8 +66,9 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     };
     let mut columns = floor_to_usize((canvas.width - figure.left) / usual_width).min(COLUMNS_MAX) as u64;
 
-    // Try to show the whole logs in an exported file, and in a scene that hides no-ops, because such a scene is about
-    // the entries' terms. First try narrower columns, and then the compact table that shows nothing but terms.
+    // Two kinds of figure try to show the logs in full: exported files, and scenes that hide no-ops, which are about
+    // the entries' terms. If the logs don't fit, first try narrower columns, and then the compact table that shows only
+    // terms.
     let range = figure.index_range();
     let length = range.end() - range.start() + 1;
     if length > columns && (run.options.mode.is_file() || run.hides_no_ops()) {
@@ -172,7 +174,7 @@ impl<'a> LogsFigure<'a> {
                 cell::draw(self.run, canvas, log, index, point(grid.center_x(column), y), cell_size);
             }
 
-            // Without a remark, a log that ends before the first column would look empty.
+            // If a log ends before the first visible index, say so. Otherwise, it would look empty.
             if let Some(last) = log.status.log.last()
                 && last.index < indices[0]
             {
@@ -228,7 +230,8 @@ impl<'a> LogsFigure<'a> {
         let first = (newest + 1).saturating_sub(columns).max(oldest);
         let mut indices: Vec<u64> = (first..first + columns).collect();
 
-        // A conflict is what the reader most needs to see, so a recent one takes the first column.
+        // If the logs disagree at an index that has just scrolled out of view, and at no visible one, show that index
+        // in the first column. A conflict is what the reader most needs to see.
         let mut just_scrolled_out = first.saturating_sub(CONFLICT_LIFETIME)..first;
         if columns > 1
             && !indices.iter().any(|index| self.has_conflict(*index))
@@ -266,8 +269,8 @@ impl<'a> LogsFigure<'a> {
     fn row_height(&self, canvas: &Canvas) -> f64 {
         let height_above = |footer: f64| (self.run.options.height - HEADER_HEIGHT - footer) / self.rows.len() as f64;
 
-        // The footer needs three lines, or four on a phone, where its text wraps. It gets up to five if the rows are
-        // still comfortably high then.
+        // The footer needs three lines of text, or four on a phone, where the text wraps. Give it up to five lines, as
+        // long as the rows stay at least `ROW_HEIGHT_COMFORTABLE` tall.
         let footer_min = if canvas.is_narrow() {
             FOOTER_HEIGHT + LINE
         } else {

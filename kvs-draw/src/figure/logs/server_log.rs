@@ -32,7 +32,7 @@ pub(super) struct ServerLog<'a> {
 }
 
 impl<'a> ServerLog<'a> {
-    /// Returns None if the server doesn't report a status.
+    /// Reads the log of `node`, even if the server is down. Returns `None` if the server doesn't report a status.
     fn new(world: &World, node: NodeId, states: &'a [RecordedState]) -> Option<Self> {
         let past: Vec<&StatusSnapshot> = states
             .iter()
@@ -70,7 +70,8 @@ impl<'a> ServerLog<'a> {
 
     /// Returns the latest entry that the server had accepted at this index, and has since overwritten or deleted.
     pub(super) fn replaced_entry(&self, index: u64) -> Option<&LogEntry> {
-        // Entries also disappear from the beginning of the log, but those weren't replaced.
+        // An entry that was compacted, or that comes before the part of the log that we have read, is missing but
+        // wasn't replaced.
         let is_before_log = self.status.log.first().is_some_and(|first| first.index > index);
         if self.is_compacted(index) || is_before_log {
             return None;

@@ -12,14 +12,14 @@ use crate::geometry::{Point, point};
 use crate::keyspace::{Keyspace, RingArc, spare_servers};
 use crate::markup::number;
 
-/// With more arcs than this, their tokens are not drawn.
+/// The maximum number of arcs for which the ring shows tokens, the circles that mark each shard's positions.
 const TOKENS_MAX: usize = 20;
 /// With more keys than this, their names are not shown.
 const NAMED_KEYS_MAX: usize = 12;
 /// With more keys than this, their dots are small, and spread over several concentric tracks.
 const LARGE_DOTS_MAX: usize = 40;
 
-/// The room around the ring, into which the tokens extend.
+/// The room around the ring, for the circles that mark the shards' positions on it.
 const PADDING: f64 = 16.0;
 const TOKEN_RADIUS: f64 = 14.0;
 const UNLABELED_TOKEN_RADIUS: f64 = 3.0;
@@ -34,14 +34,14 @@ const SMALL_DOT_INSETS: &[f64] = &[19.0, 25.0, 31.0, 37.0];
 const KEY_NAME_INSET: f64 = 42.0;
 
 const SPARE_RADIUS: f64 = 20.0;
-/// Where the spare shard waits, relative to the center of the ring.
+/// The position of the spare shard before the reader drags it onto the ring, relative to the ring's center.
 const SPARE_OFFSET: Point = point(0.0, -8.0);
-/// Where the spare shard waits if the number of moved keys occupies the center.
+/// The position of the spare shard, relative to the ring's center, if the center is taken by the count of moved keys.
 const DISPLACED_SPARE_OFFSET: Point = point(0.0, 30.0);
 /// Where the hint to drag the spare shard goes, relative to that shard.
 const HINT_OFFSET: Point = point(0.0, 32.0);
 
-/// Whether the ring is sparse enough to show the names of its tokens or of its keys.
+/// Whether the ring has few enough arcs to label the shards, or few enough keys to label the keys.
 pub(super) fn has_labels(keyspace: &Keyspace) -> bool {
     keyspace.arcs.len() <= TOKENS_MAX || keyspace.keys.len() <= NAMED_KEYS_MAX
 }
@@ -126,13 +126,14 @@ impl<'a> RingCircle<'a> {
     }
 
     fn draw_tokens(&self, canvas: &mut Canvas) {
-        // An arc that crosses the top of the ring is split in two there, but has no token at the split.
+        // A shard's marker goes at the end of each of its arcs. An arc that crosses the top of the ring is stored as
+        // two arcs, so skip the one that ends at the top.
         let all_arcs = &self.keyspace.arcs;
         let wraps_around = all_arcs.first().map(|arc| arc.shard) == all_arcs.last().map(|arc| arc.shard);
         let mut arcs: Vec<&RingArc> = all_arcs.iter().filter(|arc| !wraps_around || arc.to < 1.0).collect();
 
-        // If two tokens are too close for both to get a label, the longer arc wins. Otherwise its many keys would seem
-        // to belong to the neighboring shard.
+        // Label the longest arcs first, in case two markers are too close for both to get a label. If a long arc had no
+        // label, its many keys would seem to belong to the neighboring shard.
         let length = |arc: &RingArc| arc.to - arc.from;
         arcs.sort_by(|one, other| length(other).total_cmp(&length(one)));
 

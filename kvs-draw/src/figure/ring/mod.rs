@@ -23,14 +23,14 @@ use crate::geometry::{Point, point};
 use crate::keyspace::Keyspace;
 
 const RING_SIZE_MIN: f64 = 200.0;
-/// The largest fraction of the figure's width that the ring takes when the rows are next to it.
+/// The largest fraction of the figure's width that the ring may take if the list of shards is beside it.
 const RING_WIDTH_SHARE: f64 = 0.45;
 const NARROW_RING_SIZE: f64 = 250.0;
 const SQUEEZED_RING_SIZE_MIN: f64 = 180.0;
 /// The gap between the ring and the rows next to it.
 const RING_GAP: f64 = 16.0;
 
-/// The height that is kept free for the title and the two bars.
+/// The height that is kept free for the title, and for the two bars that compare how many keys move.
 const RESERVED_HEIGHT: f64 = 104.0;
 const TITLE_OFFSET: f64 = 10.0;
 const TITLE_HEIGHT: f64 = 24.0;
@@ -59,7 +59,7 @@ struct RingFigure<'a> {
 }
 
 impl<'a> RingFigure<'a> {
-    /// Returns None if the store is not sharded.
+    /// Gathers the data for the figure. Returns `None` if the store is not sharded.
     fn new(run: RunView<'a>) -> Option<Self> {
         let keyspace = Keyspace::new(run.player)?;
         let (view, older_views) = run.player.sim().views().split_last()?;
@@ -138,8 +138,9 @@ impl<'a> RingFigure<'a> {
         }
     }
 
-    /// Shows how many keys the last change moved, and how many it would have moved if the store placed its keys the
-    /// other way. Returns the bottom edge.
+    /// Draws two bars that compare consistent hashing with `hash mod n`. One shows how many keys the last change of
+    /// shards moved, and the other how many it would have moved under the scheme that the store doesn't use. Returns
+    /// the bottom edge.
     fn draw_comparison(&self, canvas: &mut Canvas, previous_view: &Arc<ShardView>, top_left: Point) -> f64 {
         let keys = &self.keyspace.keys;
         let moved = self.keyspace.moved as usize;
@@ -184,7 +185,7 @@ impl<'a> RingFigure<'a> {
         top_left.y + BAR_ROW_HEIGHT
     }
 
-    /// Returns the color of the shard that these servers keep.
+    /// Returns the color of the shard that these servers belong to.
     fn shard_hue(&self, servers: &[NodeId]) -> &'static str {
         let index = servers.first().and_then(|node| self.run.config.shard_index(*node));
         hue(index.unwrap_or(0).into())

@@ -1,4 +1,4 @@
-//! Draws a row for each shard, with its name, a dot for each of its keys, and their number.
+//! Draws a row for each shard, with its name, a dot for each of its keys, and the key count.
 //!
 //! The dots fill a grid column by column, so that the rows work as a bar chart. After the shards have changed, each key
 //! that moved has the color of its previous owner. All lengths are in pixels.
@@ -20,14 +20,15 @@ const ROW_GAP: f64 = 8.0;
 const ROW_RISE: f64 = 3.0;
 /// The room to the left of the dots, for the shard's name and state.
 const NAME_WIDTH: f64 = 88.0;
-/// The room to the right of the dots, for their number.
+/// The room to the right of the dots, for the shard's key count.
 const COUNT_WIDTH: f64 = 84.0;
 /// The gap between the dots and the text on either side.
 const TEXT_GAP: f64 = 8.0;
 
-/// The fraction of its row that the largest shard's grid aims to cover.
+/// The fraction of a row's area that the dots of the largest shard should cover.
 const GRID_COVERAGE: f64 = 0.75;
-/// Dots are stacked only so high that the largest shard still fills this many columns, and so looks like a bar.
+/// The minimum number of columns that the largest shard's dots should fill, so that they look like a bar. This limits
+/// how many dots go in each column.
 const GRID_COLUMNS_MIN: usize = 12;
 const DOT_SPACING_MIN: f64 = 2.0;
 const DOT_SPACING_MAX: f64 = 11.0;
@@ -106,7 +107,7 @@ impl<'a> ShardRows<'a> {
 
         let dots = self.draw_keys(canvas, index, hue, y);
         if is_down {
-            // Only the keys on running servers are known, so a count would be misleading.
+            // Don't show a key count for a shard that is down, because only the keys on running servers are known.
             canvas.describe(&format!("{name} is down"));
             return;
         }
@@ -120,7 +121,8 @@ impl<'a> ShardRows<'a> {
         ));
     }
 
-    /// Draws the keys that stayed with a shard, and then those from each previous owner. Returns the number of dots.
+    /// Draws a dot for each of a shard's keys: first those that it already owned, and then those that moved in, grouped
+    /// by previous owner. Returns the number of dots.
     fn draw_keys(&self, canvas: &mut Canvas, shard: usize, hue: &str, y: f64) -> usize {
         let keys = self.figure.keyspace.keys.iter().filter(|key| key.shard == shard);
         let stayed = keys.clone().filter(|key| !key.has_moved).count();

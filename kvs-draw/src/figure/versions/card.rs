@@ -24,9 +24,9 @@ const TIMESTAMP_INSET: f64 = 3.0;
 
 const CLOCK_INSET: f64 = 2.0;
 const STACK_SPACING: f64 = 14.0;
-/// The room below a stack, for the letter that identifies its replica.
+/// The room below each stack of blocks in a vector clock, for the letter that identifies the replica.
 const STACK_LABEL_HEIGHT: f64 = 16.0;
-/// A stack with more blocks than this shows their number instead.
+/// The largest vector clock entry that is drawn as a stack of blocks. A larger one is written as a number.
 const BLOCKS_MAX: u64 = 3;
 const BLOCK_WIDTH: f64 = 10.0;
 const BLOCK_HEIGHT: f64 = 7.5;
@@ -51,7 +51,7 @@ impl VersionMetadata {
         }
     }
 
-    /// Returns the width of a card's right part.
+    /// Returns the width that the vector clock or timestamp needs on a card.
     pub(super) fn width(self, replicas: usize) -> f64 {
         match self {
             Self::VectorClocks => STACK_SPACING * replicas as f64 + CLOCK_INSET,
@@ -109,8 +109,9 @@ impl VersionsFigure<'_> {
         let is_write_with_value =
             |card: &&VersionCard<'_>| card.writer(self.run).is_some() && card.values().contains(&value);
 
-        // A write that left several values may have contributed only one of them. So prefer the latest write that left
-        // just this value, and otherwise take the write with which the value first appeared.
+        // If the key has several values after a write, that write may have contributed only one of them. So look for
+        // the latest write after which this was the only value. Failing that, take the write after which the value
+        // first appeared.
         let sole = self.cards[..=index]
             .iter()
             .filter(is_write_with_value)
@@ -122,7 +123,8 @@ impl VersionsFigure<'_> {
         }
     }
 
-    /// Says how the replica got a version, or what it did with it.
+    /// Returns a short label that says where a version came from or how the replica handled it, such as "from S1" or
+    /// "merged".
     fn origin_label(&self, card: &VersionCard<'_>) -> OutcomeLabel {
         let plain = |text: &str| OutcomeLabel {
             tone: Tone::Normal,
@@ -178,7 +180,8 @@ impl VersionsFigure<'_> {
         }
     }
 
-    /// Draws the part of a clock that counts the writes at one replica. Each block has the color of its writer.
+    /// Draws one replica's entry of a vector clock as a stack with a block for each write. Each block has the color of
+    /// the client that made the write.
     fn draw_stack(&self, canvas: &mut Canvas, node: NodeId, blocks: u64, base: Point) {
         if let Some(letter) = identifying_letter(self.run.name(node)) {
             canvas.text("muted", base + LOWER_LINE, MIDDLE, &letter.to_string());

@@ -69,7 +69,8 @@ pub(super) fn collect_cards<'a>(run: RunView<'_>, states: &'a [RecordedState], k
         if let Some(previous) = previous
             && cards[previous].stored.is_same_version(stored)
         {
-            // The version is the same, but the replica may have stopped holding it back from clients.
+            // The version hasn't changed, so it needs no new card. Update the existing card anyway, because the replica
+            // may have stopped holding the version back from clients.
             cards[previous].stored = stored;
             continue;
         }
@@ -91,9 +92,10 @@ pub(super) fn collect_cards<'a>(run: RunView<'_>, states: &'a [RecordedState], k
     cards
 }
 
-/// Returns the index of the card that `sender` sent, given the version that the receiver ended up with.
+/// Returns the index of the card for the version that `sender` sent. `stored` is what the receiver stored as a result.
 fn find_source(cards: &[VersionCard<'_>], sender: NodeId, stored: &StoredValue) -> Option<usize> {
-    // The sender may have a newer version by the time its message arrives, so its last card is only the fallback.
+    // Prefer the sender's card with the same version, because the sender may have a newer version by the time its
+    // message arrives. If there is none, use the sender's latest card.
     let same_version = cards
         .iter()
         .rposition(|card| card.node == sender && card.stored.is_same_version(stored));
@@ -103,7 +105,8 @@ fn find_source(cards: &[VersionCard<'_>], sender: NodeId, stored: &StoredValue) 
 /// Returns the index of the latest card, on any replica, that must appear to the left of a newly written version.
 fn find_predecessor(run: RunView<'_>, cards: &[VersionCard<'_>], stored: &StoredValue) -> Option<usize> {
     cards.iter().rposition(|card| {
-        // Writes with timestamps are drawn in their real order, which reveals when the timestamps disagree with it.
+        // If versions have timestamps, every earlier write counts as a predecessor. The writes then appear in the order
+        // in which they really happened, so the reader can see when their timestamps disagree.
         let is_earlier_write = stored.timestamp.is_some() && card.writer(run).is_some();
         card.stored.clock.happened_before(&stored.clock) || is_earlier_write
     })

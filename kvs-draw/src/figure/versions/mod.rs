@@ -30,7 +30,8 @@ const ROW_HEIGHT_MIN: f64 = 54.0;
 const ROW_HEIGHT_MAX: f64 = 80.0;
 const ROW_GAP: f64 = 12.0;
 
-/// If they fit, the width is divided into at least this many columns, even while there are fewer versions.
+/// The minimum number of columns, as long as that many fit. It applies even while there are too few versions to fill
+/// them.
 const COLUMNS_MIN: usize = 3;
 /// The minimum width of a column, not counting a clock or a timestamp.
 const COLUMN_WIDTH_MIN: f64 = 100.0;
@@ -41,7 +42,8 @@ const COLUMN_GAP_MAX: f64 = 40.0;
 
 const CARD_WIDTH_MAX: f64 = 190.0;
 const CARD_HEIGHT_MAX: f64 = 54.0;
-/// How far above or below the middle of a card an arrow arrives, on the side of its sender.
+/// The vertical distance from the middle of a card to the tip of an incoming arrow. The tip is shifted toward the
+/// sender's row.
 const ARROW_OFFSET: f64 = 8.0;
 const ARROW_GAP: f64 = 1.0;
 const EMPTY_ROW_INDENT: f64 = 10.0;
@@ -141,7 +143,8 @@ impl<'a> VersionsFigure<'a> {
     /// Returns the middle of a card's left edge, or None if the card is not shown.
     fn card_position(&self, index: usize) -> Option<Point> {
         let card = &self.cards[index];
-        // A card that would scroll out of view stays in the first column until a newer card takes its place there.
+        // A card that would scroll out of view stays in the first column, until a newer card of the same replica
+        // reaches that column.
         let is_displaced = self.cards[index + 1..]
             .iter()
             .any(|later| later.node == card.node && later.column <= self.first_column);
@@ -205,7 +208,8 @@ impl<'a> VersionsFigure<'a> {
         }
     }
 
-    /// If the fault is a partition, draws a band between the rows that it separated, along the writes made meanwhile.
+    /// If `fault` is a partition, draws a red band between the rows of the replicas that it separated. The band spans
+    /// the writes that were made during the partition.
     fn draw_partition(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>) {
         let FaultTarget::Links(links) = fault.target else {
             return;

@@ -32,7 +32,7 @@ pub(super) struct RoundColumn<'a> {
     round: &'a VoteRound,
     /// The index of the round among all that the figure shows.
     index: usize,
-    /// The index of the table that contains the column.
+    /// The index of the table that contains this column. There are several tables if the rounds don't fit side by side.
     table: usize,
     center_x: f64,
     width: f64,
@@ -71,7 +71,7 @@ impl<'a> RoundColumn<'a> {
         let y = self.figure.table_top(self.table) + HEADER_OFFSET;
         let is_too_wide = |text: &str| text_width("", text) > self.width - BOX_PADDING;
 
-        // If the leader is down, only its last round says so.
+        // If the round's leader is down, say so only in the header of the last round that it led.
         let leader = self.run.name(self.round.leader);
         let is_last_of_leader = self.figure.rounds[self.index + 1..]
             .iter()
@@ -131,7 +131,8 @@ impl<'a> RoundColumn<'a> {
         }
     }
 
-    /// Returns the cell of a voter that agreed. `reported` is the value that it said it has, and may be empty.
+    /// Returns the cell for a voter that agreed. `reported` is the value in the voter's reply, or empty if the reply
+    /// had none.
     fn agreement_cell(&self, voter: NodeId, reported: &str) -> VoteCell {
         let hue = self.hue();
         if self.round.stores_value() {
@@ -194,7 +195,7 @@ impl<'a> RoundColumn<'a> {
         ));
     }
 
-    /// Returns the look and the text of the round's result.
+    /// Returns the CSS classes and the text for the round's result, such as "rejected" or "no majority".
     fn result(&self) -> (&'static str, String) {
         let voters = &self.figure.voters;
         let quorum_name = if self.quorum_size() == majority(voters) {

@@ -18,7 +18,7 @@ use crate::geometry::point;
 
 /// An exported file shows up to this many rounds, even if they don't fit side by side.
 const ROUNDS_IN_FILE: usize = 8;
-/// How many rounds are read for each one that can be shown, because some will be filtered out.
+/// The figure reads this many times as many rounds from the trace as it can show, because some will be filtered out.
 const ROUNDS_READ_PER_SHOWN: usize = 3;
 
 const NAMES_WIDTH_MIN: f64 = 64.0;
@@ -66,7 +66,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     }
 }
 
-/// The voters of one replica group, and those of their rounds that get a column.
+/// The voters of one replica group, and the rounds of voting to show for that group.
 struct GroupVotes {
     voters: Vec<NodeId>,
     rounds: Vec<VoteRound>,
@@ -91,7 +91,8 @@ impl GroupVotes {
         rounds.retain(|round| !round.is_no_op || round.count_yes(&voters) < majority(&voters));
         rounds.drain(..rounds.len().saturating_sub(rounds_max));
         if run.hides_no_ops() {
-            // The usual question names the proposed value, and would reveal that it is a no-op.
+            // Replace the heading of each round that proposes a no-op, because the usual heading names the proposed
+            // value.
             for round in rounds.iter_mut().filter(|round| round.is_no_op) {
                 round.question = "accept?".into();
             }

@@ -25,7 +25,8 @@ pub(super) fn latest_rounds(trace: &[TraceEntry], limit: usize) -> Vec<VoteRound
     }
     let mut rounds = collector.rounds;
 
-    // If a newer round overtakes an older one and makes the voters refuse it, the newer round should appear first.
+    // Sort the rounds by their first reply. If voters refuse a round because a newer one reached them first, the newer
+    // round then appears first.
     rounds.sort_by_key(|round| round.position);
 
     // In a quorum read or write, the leader is a replica too, and votes without sending itself a message.
@@ -37,7 +38,7 @@ pub(super) fn latest_rounds(trace: &[TraceEntry], limit: usize) -> Vec<VoteRound
     rounds
 }
 
-/// A question to all voters, and their replies.
+/// A round of voting: a request that a leader sends to all voters, and their replies.
 pub(super) struct VoteRound {
     pub(super) leader: NodeId,
     pub(super) id: RoundId,
@@ -48,20 +49,23 @@ pub(super) struct VoteRound {
     pub(super) is_no_op: bool,
     /// The voters whose promise fails to report a value that they had accepted earlier.
     pub(super) forgetful_voters: Vec<NodeId>,
-    /// What has become of the question to each voter, oldest first. A voter's last entry overrides its earlier ones.
+    /// Each change in a voter's status, such as pending, lost or agreed, oldest first. A voter's last entry is its
+    /// current status.
     votes: Vec<(NodeId, Vote)>,
-    /// The position in the trace of the first reply or, while there is none, of the first question.
+    /// The index in the trace of the round's first reply or, if there is none yet, of its first request. Rounds are
+    /// sorted by this.
     position: usize,
-    /// The first slot whose accepted value a promise must report.
+    /// The first log slot that the leader asks about. A promise must report the voter's accepted values from this slot
+    /// on.
     first_slot: u64,
 }
 
-/// What has become of the question to one voter.
+/// One voter's reply in a round, or the reason why there is none.
 #[derive(Clone, PartialEq)]
 pub(super) enum Vote {
-    /// The question was sent, but the voter hasn't replied yet.
+    /// The leader's request was sent, but the voter hasn't replied yet.
     Pending,
-    /// The question was lost, for this reason.
+    /// The leader's request was lost, for this reason.
     Lost(&'static str),
     /// The voter refused, because it has promised this higher ballot.
     No(Ballot),
@@ -76,7 +80,7 @@ impl Vote {
 }
 
 impl VoteRound {
-    /// Creates the round that a question opens.
+    /// Creates a round from the leader's first request, which is at `position` in the trace.
     fn new(leader: NodeId, id: RoundId, step: RoundStep, position: usize) -> Self {
         let is_no_op = step == RoundStep::Store(None);
         let first_slot = match step {
@@ -145,7 +149,8 @@ impl VoteRound {
     }
 
     fn record_vote(&mut self, voter: NodeId, vote: Vote, position: usize) {
-        // A resent question doesn't erase a reply, and a later refusal doesn't take back a yes.
+        // A yes is final, and a no can only be replaced by a yes. In particular, resending the request doesn't erase a
+        // reply.
         let keeps_earlier_reply = match self.vote(voter) {
             Some(Vote::Yes(_)) => true,
             Some(Vote::No(_)) => !matches!(vote, Vote::Yes(_)),
@@ -229,7 +234,8 @@ impl RoundCollector {
         self.rounds.len() - 1
     }
 
-    /// Whether the voter has accepted a value for some slot from `first_slot` on that is missing from `reported`.
+    /// Whether `reported`, the slots listed in a voter's promise, lacks a slot in which that voter has accepted a
+    /// value. Slots before `first_slot` don't count.
     fn omits_accepted_slot(&self, voter: NodeId, reported: &[u64], first_slot: u64) -> bool {
         self.rounds
             .iter()

@@ -48,7 +48,7 @@ pub(super) struct StageLayout {
     server_count: usize,
 }
 
-/// A client who needs a seat.
+/// A client that needs a place on the stage, and the number of its request buttons.
 #[derive(Clone, Copy)]
 pub(super) struct SeatRequest {
     pub(super) client: NodeId,

@@ -14,18 +14,20 @@ use crate::geometry::{Area, EPSILON, Point, point};
 pub(super) const ARC_SERVERS_MAX: usize = 6;
 /// A group with more servers than this fills a disc instead of forming a ring.
 const RING_SERVERS_MAX: usize = 24;
-/// The greatest ratio of a ring's width to its height, for rings that are wider than [`SMALL_RING_WIDTH`] pixels.
+/// The maximum ratio of a ring's width to its height. A ring may always be [`SMALL_RING_WIDTH`] pixels wide, even if
+/// that exceeds the ratio.
 const RING_WIDTH_RATIO_MAX: f64 = 1.75;
 const SMALL_RING_WIDTH: f64 = 260.0;
 /// The greatest ratio of a ring's height to its width.
 const RING_HEIGHT_RATIO_MAX: f64 = 1.15;
 /// The greatest distance between a pair of servers that stand side by side, in pixels.
 const PAIR_WIDTH_MAX: f64 = 320.0;
-/// The two servers of a shard stand side by side only if their room is at least this many times as wide as it is high.
+/// The width-to-height ratio that a shard's area needs for its two servers to be placed side by side instead of
+/// stacked.
 const FLAT_BOX_RATIO: f64 = 1.5;
-/// The greatest distance between neighbors in a tier, in pixels.
+/// The maximum distance between neighbors in a row of servers with similar roles, in pixels.
 const TIER_SPACING_MAX: f64 = 240.0;
-/// How far the ends of a curved tier are raised above its middle.
+/// How far the ends of a curved row of servers are raised above its middle, in coordinates from -1 to 1.
 const TIER_CURVATURE: f64 = 0.75;
 
 /// Servers with their centers, in pixels.
@@ -48,8 +50,8 @@ pub(super) fn arrange(config: &ClusterConfig, servers: &[NodeId], room: Area) ->
         return arrange_tiers(&tiers, room);
     }
 
-    // Two servers stand one above the other if their room is higher than it is wide. In a shard, they do so even in a
-    // somewhat wider room: such boxes stand side by side, so a horizontal pair would touch the next box's pair.
+    // Stack two servers vertically if their area is taller than it is wide. In a sharded store, stack them even if it
+    // is somewhat wider, because a horizontal pair would touch the pair in the neighboring shard's box.
     let stacked_width_max = if config.sharding.is_some() {
         FLAT_BOX_RATIO * room.height()
     } else {
@@ -188,7 +190,7 @@ fn split_into_tiers(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeI
     tiers
 }
 
-/// Places each tier in a centered row. All rows use the same spacing.
+/// Places each tier (a group of servers with similar roles) in a centered row. All rows use the same spacing.
 fn arrange_tiers(tiers: &[Vec<NodeId>], room: Area) -> ServerPositions {
     let columns = tiers.iter().map(Vec::len).max().unwrap_or(0);
     let column_gaps = (columns.max(2) - 1) as f64;
@@ -203,8 +205,8 @@ fn arrange_tiers(tiers: &[Vec<NodeId>], room: Area) -> ServerPositions {
     for (row, tier) in tiers.iter().enumerate() {
         let y = 2.0 * row as f64 / row_gaps - 1.0;
         let last_column = tier.len() as f64 - 1.0;
-        // The servers below a view service are linked to each other. In a straight row, the link between the outer
-        // servers would pass behind the inner ones.
+        // Curve the lower of two rows, such as the servers below a view service. They are linked to each other, and in
+        // a straight row, the link between the outer servers would pass behind the inner ones.
         let is_curved = tiers.len() == 2 && row == 1 && tier.len() > 2;
         for (column, &server) in tier.iter().enumerate() {
             let x = (2.0 * column as f64 - last_column) / column_gaps;

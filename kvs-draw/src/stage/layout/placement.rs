@@ -17,16 +17,18 @@ pub(super) const NAMED_RADIUS_MIN: f64 = 19.0;
 const RADII: [f64; 10] = [46.0, 43.0, 40.0, 37.0, 34.0, 31.0, 28.0, 25.0, 22.0, NAMED_RADIUS_MIN];
 /// The radii to try first if there are only one or two servers, so that long values fit inside the circle.
 const LARGE_RADII: [f64; 2] = [62.0, 54.0];
-/// The radii to try in rows of shards if none of [`RADII`] fits.
+/// The smaller radii to try if each shard has a row and none of [`RADII`] fits. Servers this small are drawn as plain
+/// dots.
 const DOT_RADII: [f64; 2] = [DOT_RADIUS_MAX, 7.0];
 const DOT_RADIUS_MIN: f64 = 1.5;
 const DOT_RADIUS_MAX: f64 = 12.0;
-/// The radius of a dot, as a fraction of the distance that evenly spread servers would have from each other.
+/// The radius of a server that is drawn as a plain dot, as a fraction of the distance between servers if they were
+/// spread evenly.
 const DOT_SHARE: f64 = 0.17;
 /// Replaces [`DOT_SHARE`] if the dots are inside the boxes of shards.
 const BOXED_DOT_SHARE: f64 = 0.11;
-/// The servers in a row form an arc. If the row is too low for it, servers up to this radius get a flatter arc, and
-/// larger ones shrink instead.
+/// The largest server radius at which a row of servers may flatten its arc to fit the available height. Larger servers
+/// shrink instead.
 const FLATTENED_RADIUS_MAX: f64 = 22.0;
 
 /// The most servers that a shard's row can hold.
@@ -46,7 +48,8 @@ const UNBOXED_PADDING: f64 = 6.0;
 const PROXY_SHARE: f64 = 0.2;
 /// The fraction of a row's width over which its servers are spread.
 const ROW_FILL: f64 = 0.92;
-/// The fraction of a column's width that a role's box takes. In a narrow column, it takes all but the margin.
+/// The fraction of a column's width that a role's box takes. In a narrow column, the box takes the full width minus a
+/// margin.
 const COLUMN_FILL: f64 = 0.7;
 const NARROW_COLUMN_WIDTH: f64 = 100.0;
 
@@ -132,7 +135,8 @@ impl Placement {
         })
     }
 
-    /// Gives each shard a row. Returns None unless there are several replicated shards, and they fit.
+    /// Gives each shard a row. Returns `None` if there are fewer than two replicated shards, or if the servers don't
+    /// fit.
     pub(super) fn shard_rows(config: &ClusterConfig, servers: &[NodeId], cluster: Area) -> Option<Self> {
         let mut groups = group_by_shard(config, servers);
 
@@ -198,7 +202,8 @@ impl Placement {
             }
         }
 
-        // Fall back to dots. If even those don't fit, place them as if they had no size, and let them stick out.
+        // Fall back to drawing the servers as plain dots. If even those don't fit, place them as if they had no size,
+        // and let them stick out.
         let radius = dot_radius(area, servers.len(), &boxes);
         let size = ServerSize {
             radius,
@@ -236,8 +241,8 @@ fn shard_boxes(groups: &[Vec<NodeId>], areas: impl Iterator<Item = Area>) -> Vec
         .collect()
 }
 
-/// Groups the servers by shard, or returns a single group unless shards have several servers. Servers that belong to
-/// no shard, such as a proxy, form a last group. No group is empty.
+/// Groups the servers by shard. Servers that belong to no shard, such as a proxy, form a last group. If the store has
+/// no shards, or only one server per shard, all servers form a single group. No group is empty.
 fn group_by_shard(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
     let size = config.shard_size().filter(|size| *size > 1).unwrap_or(u32::MAX);
     servers
@@ -255,7 +260,8 @@ fn rows(area: Area, count: usize) -> impl Iterator<Item = Area> {
     })
 }
 
-/// Arranges each group in its own row of `area`. Returns None if the rows are too low for servers of this radius.
+/// Arranges each group of servers in its own row of `area`. Returns `None` if the rows aren't tall enough for servers
+/// of this radius.
 fn arrange_in_rows(config: &ClusterConfig, groups: &[Vec<NodeId>], area: Area, radius: f64) -> Option<ServerPositions> {
     let is_dot = radius < NAMED_RADIUS_MIN;
     let shows_crowns = config.is_ordered() && !is_dot;
@@ -288,7 +294,8 @@ fn row_depth(server_count: usize, radius: f64, spare_height: f64) -> f64 {
         // This many servers form a zigzag, which uses the whole height.
         spare_height.max(0.0)
     } else if radius <= FLATTENED_RADIUS_MAX {
-        // A link that passes behind a server is better than shrinking the servers until they lose their names.
+        // Flatten the arc if there is too little height. A link may then pass behind a server, but that is better than
+        // making the servers too small to show their names.
         spare_height.clamp(0.0, radius + MARGIN)
     } else {
         radius + MARGIN
@@ -355,7 +362,7 @@ fn are_all_apart(positions: &[(NodeId, Point)], radius: f64) -> bool {
 
 /// Whether two servers leave room for a message between them, and for the lower server's crown.
 fn are_apart(one: Point, other: Point, radius: f64) -> bool {
-    // The gap between the circles is 0.9 radii for small servers, and grows to about two radii for the largest.
+    // Require a gap between the two circles of 0.9 radii for small servers, growing to about two radii for the largest.
     let distance_min = (2.9 * radius).max(5.0 * radius - 60.0);
     let is_same_column = (one.x - other.x).abs() < 2.0 * radius + MARGIN / 2.0;
     let covers_crown = is_same_column && (one.y - other.y).abs() < 2.0 * radius + CROWN_ROOM;

@@ -1,4 +1,4 @@
-//! Places the people who stand for the clients. All lengths are in pixels.
+//! Places the clients, who are drawn as people. All lengths are in pixels.
 //!
 //! From top to bottom, a person's seat has room for a speech bubble, an icon with a name, and request buttons. A wide
 //! stage has its seats beside the servers, and a narrow stage has them below.
@@ -14,9 +14,9 @@ const BUTTON_HEIGHT: f64 = 34.0;
 const BUTTON_GAP: f64 = 7.0;
 const BUTTON_ROW_HEIGHT: f64 = BUTTON_HEIGHT + BUTTON_GAP;
 
-/// The dimensions of a seat beside the servers.
+/// The dimensions of a client's icon and buttons when clients are placed beside the servers.
 mod beside {
-    /// On a narrower stage, people sit below the servers instead.
+    /// The narrowest stage on which clients are placed beside the servers. On a narrower one, they go below.
     pub(super) const STAGE_WIDTH_MIN: f64 = 600.0;
     /// The width of a seat, as a fraction of the stage's width.
     pub(super) const WIDTH_SHARE: f64 = 0.19;
@@ -33,7 +33,7 @@ mod beside {
     pub(super) const BUTTON_MARGIN: f64 = 6.0;
 }
 
-/// The dimensions of a seat below the servers.
+/// The dimensions of a client's icon and buttons when clients are placed below the servers.
 mod below {
     pub(super) const PERSON_HEIGHT: f64 = 36.0;
     /// Buttons are stacked if they would be narrower than this side by side.
@@ -45,7 +45,7 @@ mod below {
     pub(super) const BUBBLE_OVERLAP: f64 = 6.0;
 }
 
-/// The place of a person and their buttons.
+/// The position of a client's icon and buttons on the stage.
 pub(crate) struct Seat {
     pub(crate) client: NodeId,
     /// The center of the person.
@@ -178,7 +178,8 @@ fn side_seat_height(people: &[SeatRequest]) -> f64 {
     BUBBLE_HEIGHT + beside::PERSON_HEIGHT + most_buttons as f64 * BUTTON_ROW_HEIGHT
 }
 
-/// Places the buttons of a seat below the servers, centered under `top`.
+/// Returns the areas of the buttons for a client that is placed below the servers. The buttons are centered under
+/// `top`.
 fn button_grid(top: Point, count: usize, seat_width: f64) -> Vec<Area> {
     let columns = button_columns(count, seat_width);
     let column_width = (seat_width / columns as f64).min(below::BUTTON_WIDTH_MAX);

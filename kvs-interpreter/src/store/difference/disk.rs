@@ -63,8 +63,8 @@ impl Differ<'_> {
             });
         }
 
-        // The reader's code omits a write, or makes it at another point. Say what each side does after the last write
-        // that they have in common.
+        // The reader's code omits a write, or makes it in a different order. Describe what the reader's code and the
+        // reference each do after the last write that they have in common.
         Some(Difference::from_fn(&mut |side| {
             let writes = &phrases[side];
             match (writes[..index].last(), writes.get(index)) {

@@ -1,8 +1,8 @@
 //! Describes how the reader's code and the reference code differ in the messages that they send.
 //!
-//! Messages that both sides send are ignored; the others are *unmatched*. Two messages are *similar* if they have the
-//! same receiver and the same variant. If an unmatched message has a similar one on the other side, the description
-//! points out the detail that differs. Otherwise, it says what each side sends or fails to send.
+//! Messages that both versions of the code send are ignored; the others are *unmatched*. Two messages are *similar* if
+//! they have the same receiver and the same variant. If the two versions send similar unmatched messages, the
+//! description points out the detail that differs. Otherwise, it says what each version sends or fails to send.
 //!
 //! These methods of [`Differ`] return a [`Difference`], which has a phrase for each of the two [`Sides`]: `own` is the
 //! reader's code, and `reference` is the correct code that it is compared with.
@@ -53,8 +53,8 @@ impl<'a> Differ<'a> {
             return Some(difference);
         }
 
-        // Equal phrases mean that both sides give the same answer to the same client, but for different requests.
-        // Name the requests instead.
+        // The two descriptions are identical, so both versions of the code give the same answer to the same client, but
+        // for different requests. Name the requests instead.
         Some(Difference::from_fn(&mut |side| {
             let request_id = chosen[side].unwrap_or(example).to;
             format!("answers {}", self.quote(request_id))
@@ -68,7 +68,8 @@ impl<'a> Differ<'a> {
             && one.to.is_like(other.to, &mut self.printer.fuel)
     }
 
-    /// Says how often each side sends a message similar to `example`, provided that both send at least one.
+    /// Describes how many messages with the receiver and variant of `example` the reader's code and the reference each
+    /// send. Returns `None` unless both send at least one.
     fn diff_counts(&mut self, example: SentMessage<'a>) -> Option<Difference> {
         let counts = self.effects.map(|effects| {
             effects
@@ -112,7 +113,8 @@ impl<'a> Differ<'a> {
             }
         }
 
-        // If the bodies are equal, the difference is in the struct around them, for example in its term.
+        // A message may be a struct such as `Message { term, body }`. If the two bodies are equal, compare the whole
+        // structs, because the difference must be in another field.
         let has_same_body = sent.own.body().is_like(sent.reference.body(), &mut self.printer.fuel);
         let values = sent.map(|sent| if has_same_body { sent.content } else { sent.body() });
         let part = self.locate(values, View::ABSENT, Descent::OnlyDifference);
@@ -166,8 +168,8 @@ impl<'a> Differ<'a> {
         unmatched: &Sides<Vec<SentMessage<'a>>>,
         part: &DifferingPart<'a>,
     ) -> Difference {
-        // The sentence names the receivers once, but makes a claim about both sides. So list only the receivers to
-        // which the reference sends the content that we are about to quote.
+        // The description names the receivers only for the reader's code, and then says that the reference "sends that
+        // message". For that to be true, list only the receivers to which the reference sends the quoted content.
         let mut common = unmatched.own.clone();
         common.retain(|&own| {
             unmatched.reference.iter().any(|&other| {
@@ -195,8 +197,8 @@ impl<'a> Differ<'a> {
         }
     }
 
-    /// Returns a phrase such as "sends `Vote` to Tokyo and Lima". It lists the receivers of all messages in `among`
-    /// that have the same content as `sent`. An empty `content` is left out.
+    /// Returns a phrase such as "sends `Vote` to Tokyo and Lima". The receivers are those of all messages in `among`
+    /// that carry the same data as `sent`. `content` is the text to quote, here `Vote`, and is left out if it is empty.
     fn send_phrase(&mut self, sent: SentMessage<'a>, content: &str, among: &[SentMessage<'a>]) -> String {
         let to = sent.receivers(among, &mut self.printer);
         match (sent.kind, content) {
@@ -208,7 +210,8 @@ impl<'a> Differ<'a> {
         }
     }
 
-    /// Says that `side` doesn't send `missing`, which is one of the other side's `unmatched` messages.
+    /// Returns a phrase such as "doesn't send `Vote` to Tokyo" for the code on `side`. `unmatched` are the messages
+    /// that only the other side sends, and `missing` is the one to describe.
     fn omission_phrase(&mut self, side: CodeSide, missing: SentMessage<'a>, unmatched: &[SentMessage<'a>]) -> String {
         let sent = &self.effects[side].sent;
         if missing.is_to_server() {

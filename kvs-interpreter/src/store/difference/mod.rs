@@ -27,7 +27,8 @@ use crate::view::{Printer, View, format_duration};
 /// The preferred width of a value within a sentence, in characters.
 const WIDTH: usize = 44;
 
-/// Two phrases that complete "With your code, Lima {own}. With the book's, it {reference}."
+/// How a step of the reader's code differs from the reference, as two phrases that complete "With your code, Lima
+/// {own}. With the book's, it {reference}."
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Difference {
     /// What the reader's code does. Code within the phrase is in backticks.
@@ -56,7 +57,7 @@ pub(super) fn describe(own: &Execution, reference: &Execution, mut printer: Prin
         .first_difference(state_before),
         _ => describe_trap(own, reference),
     };
-    // The phrases abbreviate values, which can hide the part that differs.
+    // The two phrases can come out identical, because they abbreviate values and may cut off the part that differs.
     if difference.own == difference.reference {
         difference.reference = "does the same with different data".into();
     }
@@ -143,7 +144,8 @@ impl CodeSide {
         }
     }
 
-    /// The reference's phrase comes second, so it says "it" instead of repeating a name.
+    /// Returns `name` for the reader's side and "it" for the reference, whose phrase comes second and needn't repeat
+    /// the name.
     fn name_or_pronoun(self, name: &str) -> &str {
         match self {
             Self::Own => name,
@@ -152,7 +154,7 @@ impl CodeSide {
     }
 }
 
-/// A value for each side of the comparison.
+/// A pair of values: one for the reader's code, and one for the reference code that it is compared with.
 #[derive(Clone, Copy)]
 struct Sides<T> {
     own: T,

@@ -1,7 +1,7 @@
 //! Describes how the reader's code and the reference code differ in the state that they leave behind.
 //!
-//! Each side is described as a change from the state before the step: "sets `term` to 3", or "leaves it at 2". For a
-//! collection, the description names the items that only one side removes or adds.
+//! The result of each version is described as a change from the state before the step: "sets `term` to 3", or "leaves
+//! it at 2". For a collection, the description names the items that only one version removes or adds.
 //!
 //! These methods of [`Differ`] return a [`Difference`], which has a phrase for each of the two [`Sides`]: `own` is the
 //! reader's code, and `reference` is the correct code that it is compared with.
@@ -46,7 +46,8 @@ impl<'a> Differ<'a> {
         }))
     }
 
-    /// If `part` is a collection, describes the items that only one side removes or adds.
+    /// If `part` is a collection, describes the items that the reader's code removes or adds and the reference doesn't,
+    /// or vice versa.
     fn diff_items(&mut self, part: &DifferingPart<'a>, name: &str) -> Option<Difference> {
         let (kind, before) = part.before.collection()?;
         let (_, own) = part.values.own.collection()?;
@@ -91,8 +92,8 @@ impl<'a> Differ<'a> {
             reference: self.subtract(&added.reference, &added.own),
         };
 
-        // A side that adds only some of the other side's items has no item of its own to name, and yet "adds nothing"
-        // would be false. Leave that case to the caller's more general wording.
+        // If one side adds `a` and the other adds `a` and `b`, the first has no item of its own to name, but "adds
+        // nothing" would be false. Return `None` then, so that the caller uses more general wording.
         let mut describe = |side| {
             if added[side].is_empty() {
                 Some("nothing".into())

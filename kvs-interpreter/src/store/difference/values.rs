@@ -12,11 +12,11 @@ use crate::error::counted;
 use crate::layout::Layout;
 use crate::view::{Collection, View};
 
-/// A part in which two values differ.
+/// A nested field or item in which the reader's value differs from the reference's.
 #[derive(Clone)]
 pub(super) struct DifferingPart<'a> {
-    /// The name of the part, such as `term` or `followers[Lima].stored`. Outer structs are left out. The path is empty
-    /// if the part isn't inside any named field.
+    /// The name of the differing field or item, such as `term` or `followers[Lima].stored`. The names of the structs
+    /// around it are left out. Empty if the difference isn't inside any named field.
     pub(super) path: String,
     pub(super) values: Sides<View<'a>>,
     /// The part's value before the step, or [`View::ABSENT`] if it had none.
@@ -24,7 +24,8 @@ pub(super) struct DifferingPart<'a> {
 }
 
 impl DifferingPart<'_> {
-    /// Returns the words by which a sentence refers to this part.
+    /// Returns how to refer to this field or item in a sentence: its path in backticks, or "its state" if the path is
+    /// empty.
     pub(super) fn name(&self) -> String {
         if self.path.is_empty() {
             "its state".into()
@@ -41,14 +42,15 @@ impl DifferingPart<'_> {
 /// What [`Differ::locate`] does at a struct in which several fields differ.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Descent {
-    /// Stop there: only descend into a field that is the only difference.
+    /// Stop, and report the whole struct. A field is only entered if no other field differs.
     OnlyDifference,
-    /// Pick one of the fields, unless the struct is inside a collection.
+    /// Descend into one of the differing fields, unless the struct is inside a collection.
     AnyField,
 }
 
 impl<'a> Differ<'a> {
-    /// Returns the innermost named part in which two values differ. `before` is the value before the step.
+    /// Returns the innermost named field or item in which the two `values` differ. `before` is the corresponding value
+    /// from before the server's step.
     pub(super) fn locate(&mut self, values: Sides<View<'a>>, before: View<'a>, descent: Descent) -> DifferingPart<'a> {
         let mut current = DifferingPart {
             path: String::new(),
@@ -57,8 +59,8 @@ impl<'a> Differ<'a> {
         };
         let mut innermost_named = current.clone();
         while let Some(inner) = self.descend(&current, descent) {
-            // Stepping into a `Some` or a tuple leaves the path unchanged. The path still names the whole wrapper, so
-            // keep that as the result, unless a named field turns up further down.
+            // Update the result only if the path has changed. Stepping into a `Some` or a tuple doesn't change it, so
+            // the path still refers to the whole `Option` or tuple.
             if inner.path != current.path {
                 innermost_named = inner.clone();
             }
@@ -91,7 +93,8 @@ impl<'a> Differ<'a> {
         Some(DifferingPart { path, values, before })
     }
 
-    /// Returns the index of the field or item to step into, within the reference's value.
+    /// Chooses a field or item of `part` in which the two values differ, and returns its index in the reference's
+    /// value. Returns `None` if `part` should be described as a whole.
     fn choose_child(&mut self, part: &DifferingPart<'a>, descent: Descent) -> Option<usize> {
         let Sides { own, reference } = part.values.map(|value| value.items_or_self());
         let is_collection = part.values.reference.collection().is_some();
@@ -110,7 +113,8 @@ impl<'a> Differ<'a> {
             return None;
         }
         if part.before.items_or_self().is_opaque() {
-            // In a newly created value, prefer a collection, because the other fields are often computed from it.
+            // The value didn't exist before the step. Among its differing fields, prefer a collection, because the
+            // other fields are often computed from it.
             return differing
                 .into_iter()
                 .find(|&index| reference.part(index).collection().is_some())
@@ -139,8 +143,8 @@ impl<'a> Differ<'a> {
         })
     }
 
-    /// Formats each side of a field as "`term: 3`". If the value is too complex, falls back to "2 items in `log`" for
-    /// collections of different lengths, and otherwise to `None`.
+    /// Formats the reader's and the reference's value of a field, as in "`term: 3`". A value that is too complex gives
+    /// `None`, unless the two are collections of different lengths, which are described as in "2 items in `log`".
     pub(super) fn format_field(&mut self, part: &DifferingPart<'_>) -> Sides<Option<String>> {
         let DifferingPart { path, values, .. } = part;
         let colon = if path.is_empty() { "" } else { ": " };

@@ -21,7 +21,8 @@ use crate::store::code::StoreCode;
 use crate::value::Value;
 use crate::view::{Printer, View, shortened};
 
-/// The width in characters of a derived label, and the maximum width of a custom label's kind.
+/// The width in characters of an automatically generated label. The `kind` of a label that the file provides is also
+/// shortened to this width.
 const WIDTH: usize = 40;
 
 #[derive(Clone, Copy)]
@@ -30,7 +31,7 @@ pub(in crate::store) enum PayloadKind {
     Timer,
 }
 
-/// A message or a timer of a standalone file.
+/// A message or a timer of a store that exists only as an interpreted file, with the data needed to label it.
 #[derive(Clone)]
 pub(in crate::store) struct FilePayload {
     code: Arc<StoreCode>,
@@ -76,8 +77,8 @@ impl FilePayload {
             return custom.label();
         }
 
-        // Schedules refer to a message or a timer by the kind of its label. Take the kind from the `Debug` output, as
-        // compiled code does, so that the same schedule works whether the file is interpreted or compiled.
+        // Schedules identify a message or a timer by its label's `kind`, such as `Vote`. Take the kind from the `Debug`
+        // output, as compiled code does, so that the same schedule works whether the file is interpreted or compiled.
         let fallback = match self.kind {
             PayloadKind::Message => "Message",
             PayloadKind::Timer => "Timer",
@@ -147,7 +148,8 @@ fn find_strings<'a>(view: View<'a>, type_name: &str) -> Vec<&'a str> {
 /// The result of the file's `describe` or `describe_timer`.
 struct CustomLabel {
     fields: LibraryLabel,
-    /// The color and meaning of the label's kind, as a list for [`Label::among`]. Empty if the file gives none.
+    /// The color and meaning that the file declares for this kind of message, or empty if it declares none. This is a
+    /// slice because [`Label::among`] takes one.
     kinds: &'static [MessageKind],
 }
 

@@ -1,11 +1,12 @@
 //! Standalone stores: a single source file without a compiled version.
 //!
-//! Besides its event handlers, such a file has functions that compose and describe the store, which have to be
-//! interpreted, too. [`FileHooks`] holds an [`EntryPoint`] for each of them.
+//! Besides its event handlers, such a file has a `server` function that configures the store, and methods such as
+//! `status` that describe it. These have to be interpreted, too. [`FileHooks`] holds an [`EntryPoint`] for each of
+//! them.
 //!
 //! - `protocol` builds the store from the result of the file's `server` function.
-//! - `settings` handles its `rules!` and `options!`.
-//! - `status` describes its servers, and `label` describes its messages and timers.
+//! - `settings` handles the file's `rules!` and `options!`.
+//! - `status` describes the store's servers, and `label` describes their messages and timers.
 //! - `reported` has the types into which `status` decodes the results of the file's methods.
 
 mod label;
@@ -34,15 +35,17 @@ use crate::view::shortened;
 
 /// The maximum number of characters in a label, a field, or the message of a failed check.
 const TEXT_MAX: usize = 400;
-/// The maximum size of a table of interned values, which are never freed. The interpreter doesn't check lifetimes, so
-/// a file can pass off any number of computed strings as `&'static str` names.
+/// The maximum number of entries in a table of interned values, which are never freed. A limit is needed because the
+/// interpreter doesn't check lifetimes, so a file can use any number of computed strings as `&'static str` names.
 const INTERNED_MAX: usize = 5_000;
 
-/// The settings of a standalone file, and the functions that compose and describe its store.
+/// What a store without a compiled version defines besides its event handlers: its rules and options, and entry points
+/// for functions such as `server` and `status`.
 pub(super) struct FileHooks {
     settings: Vec<SettingDecl>,
 
-    // These call the file's `server` function, and evaluate parts of its result.
+    // Each of these entry points calls the file's `server` function, and evaluates one part of the `Servers` builder
+    // that it returns.
     composition: EntryPoint,
     survives: EntryPoint,
     invariant: EntryPoint,
@@ -58,7 +61,8 @@ pub(super) struct FileHooks {
 }
 
 impl FileHooks {
-    /// Checks that a file has what a store needs, and nothing that the interpreter would skip.
+    /// Checks that `file` defines a complete store, with an `impl Process` and a `server` function, and has no items
+    /// that the interpreter would have to ignore.
     pub(super) fn expect_store(file: &File, text: &str) -> Result<()> {
         if !file.implements("Process") {
             return Err(SourcePosition::START.error("a store needs an `impl Process` for the state of its servers"));
@@ -71,7 +75,8 @@ impl FileHooks {
 
     pub(super) fn new(file: &File, checker: &mut TypeChecker<'_>) -> Result<Self> {
         let server = find_server_function(file)?;
-        // This function is never called. Type-checking it verifies that the file's types have the required derives.
+        // `entry_derives` is never called. It is added only because type-checking it verifies that the file's types
+        // have the required derives.
         checker.add_entry_point("entry_derives")?;
 
         let mut optional = |name, method: &str| {
@@ -84,7 +89,8 @@ impl FileHooks {
         Ok(Self {
             settings: file.settings.clone(),
             status: optional("status", "status")?,
-            // A status computes its fields on demand, so they have an entry point of their own.
+            // The fields of a `ServerStatus` are computed only on demand, so the `status` method gets a second entry
+            // point for them.
             fields: optional("fields", "status")?,
             values: optional("values", "values")?,
             actions: optional("actions", "actions")?,

@@ -1,8 +1,9 @@
 //! Builds a store from the `server` function of a standalone file.
 //!
-//! That function returns a `Servers` builder with the store's replica count, routing, guarantees and invariants.
-//! [`compose`] interprets it, and [`FileProtocol`] then behaves like the protocol of a compiled `Servers`. The
-//! builder's closures can't outlive a run of the interpreter, so each check calls `server` again to get them.
+//! The `server` function returns a `Servers` builder with the store's replica count, routing, guarantees and
+//! invariants. [`compose`] runs that function, and [`FileProtocol`] then behaves like the protocol of a compiled
+//! `Servers`. The builder's closures can't outlive a run of the interpreter, so each check calls `server` again to get
+//! them.
 
 use alloc::boxed::Box;
 use alloc::string::{String, ToString};
@@ -34,7 +35,8 @@ use crate::store::process::InterpretedServer;
 use crate::store::program::Program;
 use crate::view::shortened;
 
-/// The plain data of a `Servers` builder. The fields must be in the same order as in `library/file.rs`.
+/// The contents of an interpreted `Servers` builder, without its closures. The fields must be in the same order as in
+/// `library/file.rs`.
 #[derive(Deserialize)]
 struct ServersSummary {
     /// Each guarantee, with the faults under which it no longer holds.
@@ -282,7 +284,8 @@ fn run_check<T: DeserializeOwned>(
         .collect::<Vec<_>>()
         .into();
 
-    // Use the servers' own code: if an edited program is installed, its state type may differ from the original's.
+    // Take the check from the code that the servers are running, and not from the original file. An edited program may
+    // have changed the state type.
     entry(&first.hooks)
         .call_as(&first.code.program, vec![states], &mut Fuel::full())
         .map_err(|trap| FileCheckError(trap.error))

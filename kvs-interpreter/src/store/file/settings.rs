@@ -46,14 +46,15 @@ impl FileHooks {
         for field in &options.fields {
             match self.option_for_field(&field.name) {
                 Some(option) => settings.push(option),
-                // Any other field is a `RuleSet` or a nested struct of options.
+                // A field that isn't an option itself must be a `RuleSet` or a nested struct of options.
                 None => settings.extend(self.settings_of(&field.layout)?),
             }
         }
         Ok(settings)
     }
 
-    /// Returns the option that switches each rule. A rule that isn't part of the `Options` type has none.
+    /// For each of the file's rules, returns the option that turns it on or off, or `None` if the rule isn't part of
+    /// the file's `Options` type.
     pub(in crate::store) fn rule_specs(&self, protocol: &dyn Options) -> Vec<Option<&'static OptionSpec>> {
         let specs = protocol.specs();
         self.rule_settings()
@@ -97,7 +98,8 @@ impl FileHooks {
 }
 
 impl SettingDecl {
-    /// Builds the specification of this setting, which is never freed. `text` is the source of its file.
+    /// Builds the `OptionSpec` for this rule or option, and leaks it to get a `'static` reference. `text` is the file's
+    /// source, whose doc comment for the setting becomes the help text.
     pub(super) fn leak_spec(&self, text: &str) -> &'static OptionSpec {
         let name = leak(&self.name);
         let label = leak(&self.label);
@@ -106,7 +108,8 @@ impl SettingDecl {
         let (min, max) = self.range.unwrap_or((0, u32::MAX));
         let plain = option(name, label).between(min, max);
         let mut spec = match (&self.mark, self.default) {
-            // Only a rule has a mark: the note that says what a server did because the rule was off.
+            // A setting with a `mark` is a rule. The mark is the note that says what a server did because the rule was
+            // off.
             (Some(mark), _) => switch(name, label, leak(mark), help),
             (None, OptionValue::Switch(_)) => plain.of_field::<bool>(help),
             (None, OptionValue::Span(_)) => plain.of_field::<Span>(help),

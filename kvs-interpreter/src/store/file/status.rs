@@ -24,7 +24,7 @@ use crate::store::payload::InterpretedPayload;
 use crate::value::Value;
 use crate::view::{Collection, Printer, View};
 
-/// The maximum number of fields to show if the file doesn't choose them.
+/// The maximum number of state fields to show if the file's `status` method doesn't list any fields.
 const FIELDS_MAX: usize = 6;
 /// The preferred width of a field, a key or a value, in characters.
 const FIELD_WIDTH: usize = 24;
@@ -33,8 +33,8 @@ const LINES_MAX: usize = 20;
 /// The maximum number of timers that the file's `actions` method may return.
 const ACTIONS_MAX: usize = 50;
 
-/// A server's state, and the results of the methods that describe it. These methods are called as part of the step, so
-/// that a panic in one of them fails the run.
+/// A server's state, together with the results of calling the file's `status`, `values` and `actions` methods on it.
+/// These methods are called during the server's step, so that a panic in one of them fails the run.
 pub(in crate::store) struct FileState {
     pub(super) code: Arc<StoreCode>,
     pub(super) hooks: Arc<FileHooks>,
@@ -49,7 +49,8 @@ pub(in crate::store) struct FileState {
 }
 
 impl FileState {
-    /// Calls the file's methods on `state`. Log entries that are unchanged since the `previous` state are reused.
+    /// Calls the file's `status`, `values` and `actions` methods on `state`. Log entries that are unchanged since the
+    /// `previous` state aren't converted again.
     pub(in crate::store) fn new(
         code: &Arc<StoreCode>,
         hooks: &Arc<FileHooks>,
@@ -112,8 +113,8 @@ impl FileState {
 
     /// Returns the name and the value of the state's first few fields, except those that the status already shows.
     ///
-    /// Every value is reported as plain text, even a server or a term. The search for bugs is guided by fields of the
-    /// other kinds, so adding any here would make it take a different path than it does for the compiled file.
+    /// Every value is reported as plain text, even a server ID or a term. Fields that aren't text guide the search for
+    /// bugs, so adding one here would make the search behave differently than it does when the same file is compiled.
     fn default_fields(&self) -> Vec<(String, Option<ReportedFieldValue>)> {
         let is_in_status = |name: &str, part: View<'_>| match name {
             "role" => self.head.role.is_some(),
@@ -207,7 +208,8 @@ impl fmt::Debug for FileState {
     }
 }
 
-/// Calls the file's `status` method. The log, if the status has one, is converted separately with the help of `cache`.
+/// Calls the file's `status` method, and returns the status and its log, if it has one. Log entries that are already in
+/// `cache` aren't converted again.
 fn call_status(
     entry: &EntryPoint,
     code: &StoreCode,
@@ -271,7 +273,8 @@ struct CachedLogEntry {
     converted: LogEntry,
 }
 
-/// Converts a log. Most entries are unchanged since the previous state, and are copied from that state's `cache`.
+/// Converts interpreted log entries to the simulator's `LogEntry`. `cache` is the converted log of the previous state,
+/// from which unchanged entries are copied.
 fn convert_log(entries: View<'_>, cache: &[CachedLogEntry], fuel: &mut Fuel) -> TrapResult<Vec<CachedLogEntry>> {
     let mut log = Vec::with_capacity(entries.len());
     for (index, entry) in entries.parts().enumerate() {

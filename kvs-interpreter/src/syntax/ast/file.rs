@@ -44,9 +44,10 @@ pub(crate) struct File {
     /// The items that the reader may not change when editing an existing store, such as `fn status`.
     pub(crate) fixed_items: Vec<FixedItem>,
     /// The error for the first item that the parser skipped because the interpreter can't run it, such as an
-    /// `impl Router`. It matters only for a new store: an edit of a built-in store can use that store's compiled item.
+    /// `impl Router`. It is reported only if the store has no compiled version. Otherwise, the compiled version of the
+    /// item is used.
     pub(crate) skipped_item_error: Option<Error>,
-    /// Empty unless the file is [parsed with its tests](Self::parse_with_tests).
+    /// The file's `#[test]` functions. Empty unless the file is [parsed with its tests](Self::parse_with_tests).
     pub(crate) tests: Vec<TestFn>,
 }
 
@@ -98,7 +99,8 @@ impl File {
 
     /// Returns the index of the innermost function whose body contains `at`.
     pub(crate) fn function_at(&self, at: SourcePosition) -> Option<usize> {
-        // The parser adds a function when it reaches its end, so nested functions come first.
+        // The first match is the innermost one, because the parser lists a nested function before the function around
+        // it.
         self.functions
             .iter()
             .position(|function| function.body.as_ref().is_some_and(|body| body.span.contains(at)))

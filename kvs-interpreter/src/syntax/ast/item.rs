@@ -19,7 +19,8 @@ pub(crate) const ROOT: ModuleId = SourcePosition { line: 0, column: 1 };
 
 /// A `mod`, or a block that contains items, which acts as an anonymous module.
 pub(crate) struct Module {
-    /// For `mod name;`, this is [`ROOT`], because the items of other files are all at the top level.
+    /// Identifies the module. For `mod name;`, this is [`ROOT`], because the items of other files are all treated as
+    /// top-level items.
     pub(crate) id: ModuleId,
     pub(crate) name: Option<String>,
     pub(crate) parent: ModuleId,
@@ -130,13 +131,14 @@ pub(crate) struct Field {
 #[derive(Clone, Default)]
 pub(crate) struct Generics {
     pub(crate) names: Vec<String>,
-    /// The default types of the last parameters.
+    /// The default types, such as the `u8` in `<A, B = u8>`. They belong to the last entries of `names`.
     pub(crate) defaults: Vec<Type>,
     pub(crate) bounds: Vec<Bound>,
 }
 
 impl Generics {
-    /// Starts the name of each anonymous type parameter. The space keeps it from clashing with a name in the source.
+    /// The prefix of the generated name for the type parameter behind an `impl Trait` argument. The space keeps it from
+    /// clashing with a name in the source.
     pub(crate) const ANONYMOUS_PREFIX: &str = "impl ";
 
     /// Requires `subject` to implement each of `traits`.
@@ -203,7 +205,8 @@ pub(crate) struct Function {
     pub(crate) kind: FunctionKind,
     /// The enclosing `impl` or trait.
     pub(crate) owner: Option<Arc<Impl>>,
-    /// The parameters of the enclosing `impl`, then the function's own, then one for each `impl Trait` argument.
+    /// The generic parameters: first those of the enclosing `impl`, then the function's own, then one for each
+    /// `impl Trait` argument.
     pub(crate) generics: Generics,
     pub(crate) parameters: Vec<(Pattern, Type)>,
     pub(crate) result: Type,

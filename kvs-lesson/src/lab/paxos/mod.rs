@@ -156,8 +156,9 @@ fn put_and_get(setup: &TestSetup) -> ScriptResult {
     run.finish()
 }
 
-/// In each phase, S1 first hears from only two servers. Four servers catch a proposer that settles for exactly half,
-/// and a duplicated reply catches one that counts replies instead of servers.
+/// Checks that a proposer waits for a majority in each phase, by letting only two servers reply at first. The run with
+/// four servers catches a proposer that settles for exactly half. A duplicated reply catches one that counts replies
+/// instead of servers.
 fn majorities(setup: &TestSetup) -> ScriptResult {
     for count in [4, 5] {
         let mut run = TestRun::manual(&setup.with_servers(count))?;
@@ -187,7 +188,8 @@ fn ask_with_duplicate(run: &mut TestRun, kind: &'static str) -> ScriptResult {
     run.ask(S1, &[S1, S2], kind)
 }
 
-/// S3 proposes its own value after S1's has been chosen, and can only find out about that from S2's promise.
+/// Checks that a chosen value stays chosen. S3 starts proposing after S1's value has been chosen, and must adopt that
+/// value, which it only learns from S2's promise.
 fn chosen_stays(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::manual(setup)?;
     run.decide(S1, "1", &[S1, S2])?;
@@ -205,7 +207,8 @@ fn overtake(setup: &TestSetup, rebooted: &[TestServer]) -> ScriptResult {
     let mut run = TestRun::manual(setup)?;
     run.propose(S1, "1", &[S1, S2])?;
     run.request(S3, put("x", "2"))?;
-    // In a faulty solution, S3's first ballot could equal S1's. Skip that ballot, and leave the bug to `same_ballot`.
+    // In a faulty solution, S3's first ballot could equal S1's. The test `same_ballot` looks for that bug, so avoid it
+    // here by moving S3 to its next ballot.
     run.retry(S3)?;
     run.prepare(S3, &[S3, S2])?;
 
@@ -231,7 +234,8 @@ fn highest_report(setup: &TestSetup) -> ScriptResult {
     run.choose(S1, &[S1, S3, S2])
 }
 
-/// S1 and S3 both start with their first ballot. If these are equal, S2 may accept both values.
+/// Checks that two proposers never use the same ballot. If the first ballots of S1 and S3 are equal, S2 may accept both
+/// of their values.
 fn same_ballot(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::manual(setup)?;
     run.propose(S1, "1", &[S1, S2])?;
@@ -251,7 +255,8 @@ fn late_accept(setup: &TestSetup) -> ScriptResult {
     run.decide(S2, "3", &[S2, S1])
 }
 
-/// In each phase, the reply from S2 arrives only after S1 has moved on to a new ballot.
+/// Checks that a proposer ignores replies to its earlier ballots. In each phase, S2's reply arrives only after S1 has
+/// moved on to a new ballot.
 fn old_replies(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::manual(setup)?;
     run.request(S1, put("x", "1"))?;
@@ -277,7 +282,7 @@ fn old_replies(setup: &TestSetup) -> ScriptResult {
     )
 }
 
-/// S3 has missed a write, so answering from its own data would violate linearizability.
+/// Sends a read to S3, which has missed a write. If S3 answers from its own data, it violates linearizability.
 fn stale_read(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::manual(setup)?;
     run.decide(S1, "1", &[S1, S2])?;
@@ -313,7 +318,8 @@ fn promise_survives(setup: &TestSetup) -> ScriptResult {
     overtake(setup, &[S2])
 }
 
-/// Promises from before S1's crash arrive after it. If S1 reuses its ballot, it mistakes them for new promises.
+/// Checks that a proposer doesn't reuse a ballot after a crash. S1 asks for promises, reboots, and only then receives
+/// them. If it has reused its ballot, it mistakes them for new promises.
 fn ballot_survives(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::manual(setup)?;
     run.request(S1, put("x", "1"))?;

@@ -8,7 +8,8 @@ use crate::lab::filter::{link, replies, sent_by};
 use crate::lab::run::{TestRun, put};
 use crate::lab::server::TestServer;
 
-/// How many ballots a proposer may try in phase 1. No script leaves a proposer this many ballots behind.
+/// How many ballots a proposer may try in phase 1 before the test fails. In every script, fewer attempts are enough to
+/// overtake the other proposers.
 const ATTEMPTS_MAX: u32 = 8;
 
 impl TestRun {

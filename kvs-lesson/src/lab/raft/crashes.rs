@@ -51,7 +51,8 @@ pub(super) const TESTS: &[Test] = &[
     },
 ];
 
-/// S1 and S3 campaign in the same term. A server that forgets its vote for S1 would elect S3 as a second leader.
+/// Checks that a vote survives a reboot. S1 and S3 campaign in the same term, so a server that forgets its vote for S1
+/// would elect S3 as a second leader.
 fn vote_survives(setup: &TestSetup) -> ScriptResult {
     // A candidate votes for itself, so S1 has a vote to remember, too.
     for voter in [S2, S1] {
@@ -85,7 +86,7 @@ fn term_survives(setup: &TestSetup) -> ScriptResult {
     )
 }
 
-/// Only S1 and S2 have a committed entry, so neither of them may lose it.
+/// Commits an entry that only S1 and S2 store, and checks that each of them still has it after a reboot.
 fn entries_survive(setup: &TestSetup) -> ScriptResult {
     for server in [S2, S1] {
         let mut run = TestRun::with_leader(setup, &[S2, S3])?;

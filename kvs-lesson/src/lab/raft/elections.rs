@@ -74,8 +74,8 @@ fn first_leader(setup: &TestSetup) -> ScriptResult {
     )
 }
 
-/// S1 gets two votes, and then a third. Four servers catch a candidate that settles for exactly half, and S2's
-/// duplicated vote catches one that counts replies instead of servers.
+/// Checks that S1 doesn't win with two votes, but does with three. The run with four servers catches a candidate that
+/// settles for exactly half. S2's duplicated vote catches one that counts replies instead of servers.
 fn majority_elects(setup: &TestSetup) -> ScriptResult {
     for count in [4, 5] {
         let mut run = TestRun::manual(&setup.with_servers(count))?;
@@ -113,7 +113,8 @@ fn old_vote(setup: &TestSetup) -> ScriptResult {
     run.time_out(S1)?;
     run.deliver(link(S1, S2))?;
 
-    // S2's vote arrives now, and again in S1's next term. Neither copy may count in that term.
+    // S2's vote arrives now, and a duplicate arrives after S1 has started another election. S1 must not count either
+    // copy in the new election.
     run.deliver_and_keep(link(S2, S1))?;
     run.campaign(S1, &[S3])?;
     run.deliver(link(S2, S1))?;

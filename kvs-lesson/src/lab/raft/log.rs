@@ -49,8 +49,8 @@ fn put_and_get(setup: &TestSetup) -> ScriptResult {
     run.finish()
 }
 
-/// Only S1 and S2 have an entry. Four servers catch a leader that settles for exactly half, and S2's duplicated reply
-/// catches one that counts replies instead of servers.
+/// Checks that the leader doesn't commit an entry that only two servers have. The run with four servers catches a
+/// leader that settles for exactly half. S2's duplicated reply catches one that counts replies instead of servers.
 fn majority_commits(setup: &TestSetup) -> ScriptResult {
     for count in [4, 5] {
         let mut run = TestRun::with_leader(&setup.with_servers(count), &[S2, S3, S4])?;

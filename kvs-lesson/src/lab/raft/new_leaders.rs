@@ -131,7 +131,7 @@ fn old_leader(setup: &TestSetup) -> ScriptResult {
     run.ensure(run.log(S2)? == before, "S2 changes its log for S1, whose term is over")
 }
 
-/// S3 has missed a committed entry, so it would violate an invariant by winning.
+/// S3 campaigns although it has missed a committed entry. S2 must refuse to vote for it.
 fn log_behind(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S2, S3], put("x", "1"))?;
@@ -146,12 +146,14 @@ fn long_old_log(setup: &TestSetup) -> ScriptResult {
     run.campaign(S1, &[S2])
 }
 
-/// S1 must vote for S2, although its own log is longer. See <https://github.com/hashicorp/raft/issues/94>.
+/// S1 must vote for S2, whose log is shorter but ends in a later term. See
+/// <https://github.com/hashicorp/raft/issues/94>.
 fn short_new_log(setup: &TestSetup) -> ScriptResult {
     TestRun::with_diverged_logs(setup)?.elect(S2, &[S1])
 }
 
-/// If a refused vote request restarted the timer, a candidate that can't win could hold back the servers that can.
+/// Checks that a server doesn't restart its election timer when it refuses a vote. Otherwise, a candidate that can't
+/// win could keep the other servers from starting an election.
 fn refused_candidate(setup: &TestSetup) -> ScriptResult {
     expect_no_timer_restart("a candidate whose log is behind", || {
         let mut run = TestRun::with_leader(setup, &[S2, S3])?;
@@ -163,8 +165,9 @@ fn refused_candidate(setup: &TestSetup) -> ScriptResult {
 
 /// S2 votes for S1, receives its heartbeat, and must then refuse S3 in the same term.
 ///
-/// Part 1 tests this in `one_vote`, but a leader's no-op can hide the bug there: it puts S2's log ahead of S3's, so S2
-/// refuses anyway. Here, S2 lacks an earlier entry, and can't append the no-op.
+/// `one_vote` tests the same rule, but can miss the bug if a new leader appends a no-op entry. That entry puts S2's log
+/// ahead of S3's, so S2 refuses S3 even if it has forgotten its vote. In this test, S2 can't append the no-op, because
+/// it lacks an earlier entry.
 fn vote_stays(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S3], put("x", "1"))?;
@@ -199,8 +202,10 @@ fn wrong_beginning(setup: &TestSetup) -> ScriptResult {
     run.finish()
 }
 
-/// A leader that backs up further than necessary may send a batch that ends before the follower's conflicting entries,
-/// together with a commit index that covers them. The follower, S1, must not commit those entries.
+/// Checks that a follower only commits entries that it has compared with the leader's log.
+///
+/// While repairing S1's log, the leader may go back further than necessary. A batch can then end before S1's
+/// conflicting entries, but carry a commit index that covers them. S1 must not commit those entries.
 fn unchecked_commit(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     for value in 1..=LONG_BACKLOG {
@@ -214,8 +219,8 @@ fn unchecked_commit(setup: &TestSetup) -> ScriptResult {
     run.replicate(S2, &[S1])
 }
 
-/// S2 receives all of the leader's messages a second time. The older ones lack the latest entries, but must not
-/// truncate its log.
+/// S2 receives all of the leader's messages a second time. The older messages lack the latest entries, but S2 must not
+/// remove those entries from its log.
 fn late_append(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.heartbeat(S1)?;
@@ -236,7 +241,8 @@ fn late_append(setup: &TestSetup) -> ScriptResult {
     run.finish()
 }
 
-/// S1 leads twice. S2's acknowledgment from the first term must not count for different entries in the second.
+/// S1 leads in two terms, and writes different entries at the same indexes in each. In the second term, it must not
+/// count an acknowledgment that S2 sent in the first.
 fn old_copies(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::with_leader(&setup.with_servers(5), &[S2, S3, S4, S5])?;
     for value in ["1", "2", "3", "4"] {
@@ -309,7 +315,8 @@ fn figure_8_in_batches(setup: &TestSetup) -> ScriptResult {
     Ok(())
 }
 
-/// S1 doesn't know that S3 has taken over and changed `x`, so answering from its own data would be a stale read.
+/// Sends a read to the old leader S1, which doesn't know that S3 has taken over and changed `x`. If S1 answers from its
+/// own data, the read is stale.
 fn old_leader_reads(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S2, S3], put("x", "1"))?;
@@ -323,7 +330,7 @@ fn old_leader_reads(setup: &TestSetup) -> ScriptResult {
 fn leads_again(setup: &TestSetup) -> ScriptResult {
     let mut run = TestRun::with_leader(setup, &[S2, S3])?;
     run.commit(S1, &[S3], put("x", "1"))?;
-    // S2 lacks the write, so only S1 can win without S3.
+    // Once S3 is cut off, only S1 can win an election, because S2 lacks the write.
     run.cut_off(S3)?;
     run.depose(S1, S2)?;
     run.finish()

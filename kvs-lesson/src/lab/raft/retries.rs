@@ -93,12 +93,13 @@ pub(super) fn late_retry(setup: &TestSetup) -> ScriptResult {
     run.reboot(&[S1, S2, S3])?;
     run.elect(S1, &[S2, S3])?;
 
-    // The copy in flight was lost in the crash, but the first client is still waiting, and will retry at S1.
+    // The duplicate of `put x=1` that was in flight was lost in the reboot. But its client is still waiting for a
+    // reply, and will send it to S1 again.
     expect_second_write(&mut run)
 }
 
-/// The retry reaches S1 after it has stepped down. A refusal would tell the client that the write will never take
-/// effect, although it is already committed.
+/// A retry of a committed write reaches S1 after S1 has stepped down. S1 must not refuse it, because a refusal tells
+/// the client that the write will never take effect.
 fn no_false_refusal(setup: &TestSetup) -> ScriptResult {
     let mut run = with_lost_reply(setup)?;
     run.depose(S1, S2)?;

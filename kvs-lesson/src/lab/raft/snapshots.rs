@@ -74,7 +74,8 @@ const FEW_ENTRIES: usize = 3;
 
 /// Starts a run in which S1 and S2 have `x=1` only in their snapshots, and S3 has missed all writes.
 ///
-/// Every test calls this first, even if it discards the run, so that a solution without snapshots passes none of them.
+/// This fails if the servers take no snapshots. Every test in this module calls it first, even if it doesn't need the
+/// run, so that a solution without snapshots passes no test.
 fn with_snapshots(setup: &TestSetup, snapshot_after: usize) -> Result<TestRun, LabFailure> {
     let mut run = TestRun::with_leader(&setup.with_snapshot_after(snapshot_after), &[S2, S3])?;
     run.commit(S1, &[S2], put("x", "1"))?;

@@ -14,7 +14,8 @@ use crate::lab::run::{PROGRESS_TIMEOUT, TestRun, put};
 use crate::lab::server::{S1, S2, S3, TestServer, join_names};
 use crate::lab::setup::TestSetup;
 
-/// How many timeouts a candidate gets to overtake its voters' terms. No script leaves a server this many terms behind.
+/// How many elections a candidate may start to reach a term higher than those of its voters. No script leaves a server
+/// this many terms behind.
 const ELECTIONS_MAX: u32 = 8;
 /// How many heartbeats a leader gets to repair a follower's log. This is more than twice the length of any script's
 /// log, so a leader may go back and then forward one entry at a time.
@@ -25,7 +26,8 @@ const POLL_INTERVAL: Span = Span::from_ms(100);
 const TICK: Span = Span::from_ms(10);
 
 impl TestRun {
-    /// Starts a manual run in which S1 is the leader, and `followers` have caught up with its log.
+    /// Starts a run in which the script delivers the messages. S1 is already the leader, and `followers` have caught up
+    /// with its log.
     pub(super) fn with_leader(setup: &TestSetup, followers: &[TestServer]) -> Result<Self, LabFailure> {
         let mut run = Self::manual(setup)?;
         run.elect(S1, followers)?;
@@ -33,7 +35,7 @@ impl TestRun {
         Ok(run)
     }
 
-    /// Starts a manual run in the state that [`Self::diverge`] describes.
+    /// Starts a run in which the old leader S1 and the new leader S3 have conflicting logs. See [`Self::diverge`].
     pub(super) fn with_diverged_logs(setup: &TestSetup) -> Result<Self, LabFailure> {
         let mut run = Self::with_leader(setup, &[S2, S3])?;
         run.diverge()?;
@@ -197,7 +199,8 @@ impl TestRun {
         self.ensure(has_replied, reason)
     }
 
-    /// Runs in automatic mode until a connected server leads. If several do, returns the one with the latest term.
+    /// Lets the cluster run by itself until a connected server is the leader, and returns that server. If several claim
+    /// to lead, returns the one with the latest term.
     pub(super) fn await_leader(&mut self) -> Result<TestServer, LabFailure> {
         let deadline = self.now() + PROGRESS_TIMEOUT;
         while self.now() < deadline {

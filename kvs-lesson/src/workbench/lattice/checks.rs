@@ -27,7 +27,7 @@ pub(super) enum LatticeViolation {
     Law(BrokenLaw<StateId>),
     /// Two replicas differ, although the same updates have reached them.
     Divergence(usize, usize),
-    /// A replica has taken back the answer of an earlier state.
+    /// The lattice's `answer` method gave a result at a replica, and now gives a different one or none.
     Retraction(Retraction),
     /// One of the lattice's own check methods rejects a replica's state.
     CheckMethod { replica: usize, message: String },
@@ -68,8 +68,8 @@ impl LatticeModel {
         Ok(None)
     }
 
-    /// Applies a check to an ordered pair of replicas. Checks of a single state only run when both are the same
-    /// replica.
+    /// Applies `check` to the replicas `one` and `other`, in that order. A check that needs only one state, such as
+    /// idempotence, runs only if `one == other`.
     fn check_pair(
         &mut self,
         check: &LatticeCheck,
@@ -103,7 +103,8 @@ impl LatticeModel {
         })
     }
 
-    /// Tests a law on some states. For a law with fewer than three operands, repeat the last one.
+    /// Tests `law` on the given states. If the law has fewer than three operands, the caller pads the array by
+    /// repeating the last one.
     fn check_law(&mut self, law: Law, operands: [StateId; 3]) -> Result<Option<LatticeViolation>, Error> {
         let broken = law.check(operands.each_ref(), &mut |a, b| {
             self.table.apply(LatticeOp::Merge(*a, *b))

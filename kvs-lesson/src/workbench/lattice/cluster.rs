@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use super::table::StateId;
 use crate::lattice_history::{UpdateEvent, VersionVector};
 
-/// A move of a run. Replicas are numbered from 0.
+/// One step in a run of a lattice: an update or a merge. Replicas are numbered from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LatticeMove {
     /// A replica applies an update from its client.
@@ -58,7 +58,7 @@ pub(super) struct LatticeCluster {
     pub(super) states: [StateId; LatticeScene::REPLICAS_MAX],
     /// Each replica's version vector, which says what updates have reached it.
     pub(super) versions: [VersionVector; LatticeScene::REPLICAS_MAX],
-    /// The answer that was taken back in the last move, if any.
+    /// Set if the last move made a replica change or withdraw the result of its `answer` method, which should be final.
     pub(super) retraction: Option<Retraction>,
     /// All updates, each with its replica's version vector just after it. The list is sorted, so that runs which differ
     /// only in the order of concurrent updates lead to equal clusters.

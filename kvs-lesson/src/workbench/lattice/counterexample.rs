@@ -16,8 +16,8 @@ use super::model::LatticeModel;
 pub struct LatticeFailure {
     /// The violation, in a sentence or two.
     pub headline: String,
-    /// The moves of the run. If they break an algebraic law, they are followed by merges that make two replicas
-    /// diverge, where that is possible, so that the reader sees the consequence.
+    /// The moves of the run. If they break an algebraic law, merges that make two replicas diverge are appended where
+    /// possible, so that the reader sees why the law matters.
     pub moves: Vec<LatticeMove>,
     /// The line at which the code panics, if it does.
     pub panic: Option<Error>,
@@ -101,7 +101,8 @@ fn simpler_runs(moves: &[LatticeMove], preferred: &[LatticeMove]) -> Vec<Vec<Lat
         if let LatticeMove::Update { replica, update } = *current
             && !preferred.contains(current)
         {
-            // Avoid updates that the run already has, because the reader couldn't tell the two apart.
+            // Don't substitute an update that already occurs in the run, because the reader couldn't tell the two
+            // occurrences apart.
             for simpler in (0..update).filter(|&simpler| !contains_update(moves, simpler)) {
                 let mut replaced = moves.to_vec();
                 replaced[index] = LatticeMove::Update {

@@ -19,9 +19,10 @@ use super::counterexample::LatticeFailure;
 use super::model::LatticeModel;
 use super::search::{RunVisitor, Traversal};
 
-/// The maximum number of updates in a run of the second pass.
+/// The maximum number of updates per run when all of a lattice's updates are tried on two replicas.
 const TWO_REPLICA_UPDATES_MAX: usize = 2;
-/// How many of the lattice's updates the third pass combines. The number of its runs grows with the cube of this.
+/// The most updates that the test of associativity uses. It tries all triples of them, so the number of runs grows
+/// cubically.
 const COMBINED_UPDATES_MAX: usize = 20;
 
 /// The result of testing a lattice against the checks of its scene.
@@ -29,8 +30,8 @@ const COMBINED_UPDATES_MAX: usize = 20;
 pub struct LatticeVerdict {
     /// How many checks have passed, counting from the start of the scene's list up to the first failure.
     pub passed: usize,
-    /// A short run that fails the next check, or in which the code panics. A failure in the simulated gossip store is
-    /// reported as a [`TracedRun`](crate::workbench::TracedRun) instead.
+    /// A short run in which the code panics, or which fails the check at index `passed`. A failure in the simulated
+    /// gossip store is reported as a [`TracedRun`](crate::workbench::TracedRun) instead.
     pub counterexample: Option<LatticeFailure>,
     /// Whether all short runs with the scene's updates were tried.
     pub is_exhaustive: bool,
@@ -41,7 +42,7 @@ pub struct LatticeVerdict {
 }
 
 impl LatticeModel {
-    /// Makes the three passes, and shrinks the failing run if there is one.
+    /// Tests the lattice exhaustively on short runs of updates and merges, and shrinks the failing run if there is one.
     pub(super) fn judge_short_runs(&mut self) -> LatticeVerdict {
         let checks = self.scene.checks.clone();
         let mut findings = ShortRunFindings::default();
@@ -104,7 +105,7 @@ impl LatticeModel {
     }
 }
 
-/// The failures that the passes have found so far.
+/// The failures that `judge_short_runs` has found so far.
 #[derive(Default)]
 struct ShortRunFindings {
     /// The earliest of the scene's checks that any run has failed.
@@ -142,7 +143,8 @@ impl ShortRunFindings {
             return Traversal::Prune;
         };
 
-        // Once a check has failed, only the checks before it can still change the verdict.
+        // The verdict names the first failing check in the scene's list. So once a check has failed, only those listed
+        // before it still need to run.
         let relevant_checks = match &self.failure {
             Some(failure) => &checks[..failure.index],
             None => checks,

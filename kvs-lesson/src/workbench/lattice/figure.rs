@@ -12,7 +12,7 @@ use super::cluster::{LatticeCluster, LatticeMove, update_at};
 use super::model::LatticeModel;
 use super::table::StateId;
 
-/// The maximum number of background states.
+/// The maximum number of states that the figure draws for context, whether or not the run reaches them.
 const BACKGROUND_MAX: usize = 20;
 
 impl LatticeModel {
@@ -42,7 +42,8 @@ impl LatticeModel {
                 let to = find_or_add(&mut states, after.states[replica]);
                 figure.origins.push((from, to));
 
-                // The trail covers only the shown moves, and `merged` and `has_moved` describe the last of them.
+                // Moves that the reader hasn't stepped to yet are left out of the replica's trail. So after the loop,
+                // `merged` and `has_moved` describe the last move that is shown.
                 let Some(next) = shown.get(index) else { continue };
                 let sender = next.sender(replica);
                 trail.merged = sender.map(|sender| find_or_add(&mut states, before.states[sender]));
@@ -79,8 +80,8 @@ impl LatticeModel {
 
     /// Adds the edges from `states[low]` to the states above it.
     ///
-    /// If merging it with another state gives that other state, the pair is part of the order. If the merge gives a
-    /// third state, the edge to that result goes into [`LatticeFigure::origins`], which only guides the layout.
+    /// If `merge(a, b) == b`, then `a` is below `b` in the lattice's order. If the result is a third state `c`, the
+    /// edge from `a` to `c` goes into [`LatticeFigure::origins`] instead, which only guides the layout.
     fn add_edges(&mut self, figure: &mut LatticeFigure, states: &[StateId], low: usize) {
         let state = states[low];
         for (high, &other) in states.iter().enumerate() {
@@ -104,9 +105,11 @@ impl LatticeModel {
         }
     }
 
-    /// Returns the bottom, the states that each replica reaches by itself with a few updates, and their merges.
+    /// Returns the states that the figure draws for context: the bottom state, the states that each replica reaches by
+    /// itself with a few updates, and their merges.
     ///
-    /// If the code panics, the state is left out. Reporting the panic is up to the test.
+    /// A state is left out if the reader's code panics while computing it. The panic isn't reported here, but when the
+    /// code is tested.
     fn background(&mut self) -> Vec<StateId> {
         let mut states = vec![StateId::BOTTOM];
         for replica in self.replicas() {

@@ -17,7 +17,8 @@ use crate::workbench::{TaskReply, TestVerdict, Tester};
 /// The budget for the random runs, in [operations of the interpreter](kvs_interpreter::Lattice::work). It lasts about a
 /// second.
 const RANDOM_WORK: usize = 3_000_000;
-/// The maximum number of ordinary random runs. Simulating them takes about a second, even if the code is fast.
+/// The maximum number of random runs, not counting the long run at the end. Simulating them takes about a second, even
+/// if the reader's code is fast.
 const RANDOM_RUNS_MAX: u64 = 40;
 
 /// The result of a search through random runs, which ends at the first failure.
@@ -39,10 +40,12 @@ impl LatticeModel {
         Ok(config)
     }
 
-    /// Tests the lattice. If a random run fails, that run is returned, and `reply` is told which checks have passed.
+    /// Tests the lattice, first on all short runs and then on random ones. If a random run fails, the verdict only
+    /// holds that run, so `reply` is called to say which checks have passed.
     pub(crate) fn judge(&mut self, library: &Library, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
         let mut verdict = self.judge_short_runs();
-        // Skip the random runs if any law is broken, because the replicas might then gossip forever.
+        // Skip the random runs if a short run has failed. Also skip them if `merge` breaks a law that the scene doesn't
+        // require, because the replicas might then gossip forever.
         if verdict.counterexample.is_some() || verdict.breaks_other_law {
             return TestVerdict::Judged(verdict);
         }
@@ -116,8 +119,9 @@ impl LatticeModel {
         })
     }
 
-    /// Applies the scene's [`Nontrivial`](LatticeCheck::Nontrivial) check, if it has one: some states must give an
-    /// answer, and some must not. Otherwise, a reader could avoid retractions by never answering.
+    /// Applies the scene's [`Nontrivial`](LatticeCheck::Nontrivial) check, if it has one: the lattice's `answer` method
+    /// must give an answer in some states, but not in all. Without this check, code that never answers would pass,
+    /// since it never takes an answer back.
     fn check_nontrivial(&self, verdict: LatticeVerdict, config: &ClusterConfig) -> LatticeVerdict {
         let Some(passed) = self
             .scene

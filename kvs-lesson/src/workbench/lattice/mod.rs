@@ -35,13 +35,14 @@ const MOVES_MAX: usize = 40;
 /// How much of a puzzle the search solves for the reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Help {
-    /// One more move.
+    /// Makes only the next move toward a solution.
     Hint,
     /// A shortest solution, from the start.
     Solution,
 }
 
-/// The run in the figure. Its moves are kept when the reader edits the code, and are replayed with the new code.
+/// The moves that have been made in the lattice figure. When the reader edits the code, they are replayed with the new
+/// code.
 #[derive(Default)]
 pub struct LatticeSession {
     moves: Vec<LatticeMove>,
@@ -99,7 +100,7 @@ impl LatticeSession {
         self.reader_moved_last = false;
     }
 
-    /// Goes to the moment after this many moves, or to the end of a shorter run.
+    /// Shows the state after this many moves, or the end of the run if it has fewer.
     pub(super) fn show(&mut self, moves: usize) {
         self.shown = moves.min(self.moves.len());
     }

@@ -207,7 +207,7 @@ fn update_moves(scene: &LatticeScene, lattice: &Lattice) -> Result<Vec<LatticeMo
     Ok(moves)
 }
 
-/// Returns gossip in both directions, and one exchange, for each pair of replicas.
+/// Returns all moves that merge states: for each pair of replicas, a `Gossip` in each direction and one `Exchange`.
 fn merge_moves(replica_count: usize) -> Vec<LatticeMove> {
     let mut moves = Vec::new();
     for from in 0..replica_count {

@@ -11,7 +11,7 @@ use super::cluster::{LatticeCluster, LatticeMove};
 use super::model::LatticeModel;
 use super::{Help, MOVES_MAX};
 
-/// The search gives up after this many distinct clusters.
+/// The search gives up after it has seen this many distinct states of the cluster.
 const CLUSTERS_MAX: usize = 40_000;
 
 /// A callback that gets each run that the search reaches, and the cluster at its end. The cluster is `None` if the last
@@ -24,20 +24,20 @@ pub(super) type RunVisitor<'a> =
 pub(super) enum Traversal {
     /// Also visit the continuations of this run.
     Expand,
-    /// Go on with other runs only.
+    /// Skip the continuations of this run, but keep searching.
     Prune,
     /// End the search.
     Stop,
 }
 
 impl LatticeModel {
-    /// Returns the reader's `moves` plus a hint, or a complete solution. Returns `None` if no short run wins the
-    /// puzzle.
+    /// Helps the reader with the puzzle. For a hint, returns `moves` plus one move toward a win, and otherwise a
+    /// complete solution. Returns `None` if no short run wins.
     pub(crate) fn solve(&mut self, moves: &[LatticeMove], help: Help) -> Option<Vec<LatticeMove>> {
         let goal = self.scene.goal.clone()?.check;
         match help {
             Help::Solution => self.shortest_failure(&[], self.scene.search_depth.into(), &goal),
-            // If the reader's moves lead to a dead end, the hint starts over.
+            // If no win can be reached from the reader's moves, discard them and suggest a first move instead.
             Help::Hint => self.add_hint(moves, &goal).or_else(|| self.add_hint(&[], &goal)),
         }
     }

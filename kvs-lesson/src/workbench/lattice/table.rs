@@ -63,13 +63,13 @@ impl StateTable {
         self.within_limits()?.label(self.value(state))
     }
 
-    /// Returns the final answer that a replica in this state gives to the scene's question, if it has one.
+    /// Calls the lattice's `answer` method on `state`. `None` means that a replica in this state can't answer yet.
     pub(super) fn answer(&self, state: StateId) -> Result<Option<String>, Error> {
         self.within_limits()?.answer(self.value(state))
     }
 
-    /// Calls one of the lattice's check methods, and returns its message if the check fails. `all` has the indexes of
-    /// the updates that led to the state, and `latest` only those that didn't happen before another of them.
+    /// Calls the lattice's `method` to check `state`, and returns its message if the check fails. `all` has the indexes
+    /// of the updates that led to the state. `latest` has only those that no other update in `all` causally follows.
     pub(super) fn run_check(
         &self,
         method: &str,
@@ -85,7 +85,8 @@ impl StateTable {
         self.code.contents(self.value(state), names)
     }
 
-    /// Returns the values to show beside the code while it runs `operation` and then reads the state `read`.
+    /// Runs `operation`, reads the state `read`, and returns the values that the reader's code has computed along the
+    /// way, for display beside its lines.
     pub(super) fn line_values(
         &self,
         operation: Option<LatticeOp<StateId>>,

@@ -11,7 +11,7 @@ use super::checks::LatticeViolation;
 use super::cluster::{LatticeCluster, LatticeMove};
 use super::model::LatticeModel;
 
-/// A moment of a run, as plain data.
+/// Everything that the playground shows for one moment of a lattice's run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LatticeView {
     /// The figure, as SVG markup.
@@ -53,7 +53,8 @@ pub struct ReplicaButton {
 }
 
 impl LatticeModel {
-    /// Returns the view after the first `shown` moves, or at an earlier move that panics. The size is in pixels.
+    /// Returns the view after the first `shown` moves. If one of them panics, the view stops at that move. `width` and
+    /// `height` are in pixels.
     pub(crate) fn view(
         &mut self,
         moves: &[LatticeMove],
@@ -127,7 +128,8 @@ impl LatticeModel {
         self.violation(&goal.check, cluster)
     }
 
-    /// Returns a violation that the reader can see by looking at the replicas, which excludes the algebraic laws.
+    /// Returns a violation that the reader can see by looking at the replicas, such as divergence. Broken algebraic
+    /// laws aren't visible in that way, so they are ignored.
     fn visible_violation(&mut self, cluster: &LatticeCluster) -> Result<Option<LatticeViolation>, Error> {
         let mut checks = self.scene.checks.clone();
         checks.retain(|check| matches!(check, LatticeCheck::Monotonic | LatticeCheck::Method { .. }));

@@ -64,17 +64,17 @@ pub enum LiveAction {
     Undo,
     /// Steps forward by this many moves, or backward if the number is negative.
     Step(isize),
-    /// Shows the moment at a point of the diagram, in pixels.
+    /// Goes to the moment of the run that is drawn at these pixel coordinates of the diagram.
     Point(i32, i32),
 }
 
-/// The request for the next picture.
+/// Asks a worker to advance the interactive cluster and draw its next frame.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FrameRequest {
     /// The code to run, which must have no errors. When it changes, the stage starts over, and the reader's moves in
     /// the puzzle are replayed.
     pub code: Submission,
-    /// Which of the two runs to advance.
+    /// Whether to advance the run on the stage or the run in the puzzle.
     pub mode: LiveMode,
     /// The actions since the last picture.
     pub actions: Vec<LiveAction>,
@@ -85,7 +85,7 @@ pub struct FrameRequest {
     pub size: (u32, u32),
 }
 
-/// A moment of the cluster.
+/// One frame of the interactive cluster, which a worker sends in reply to a `FrameRequest`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveFrame {
     /// The stage or the diagram.
@@ -99,7 +99,7 @@ pub struct LiveFrame {
 /// The part of a [`LiveFrame`] that seldom changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LiveStatus {
-    /// Whether time passes.
+    /// Whether the run is playing rather than paused.
     pub is_playing: bool,
     /// Whether the picture can change without the reader's input.
     pub is_moving: bool,
@@ -107,7 +107,7 @@ pub struct LiveStatus {
     pub failure: Option<String>,
     /// The last move, or the reason why an action was refused.
     pub caption: String,
-    /// The clients and their buttons. Empty on the stage, where they are part of the picture.
+    /// The clients and their buttons. Empty in `LiveMode::Stage`, where the buttons are part of the picture.
     pub clients: Vec<ClientControls>,
     /// The name of the server that has taken the last step, and the values to show beside the code for that step.
     pub values: Option<(String, Vec<LineValues>)>,
@@ -156,7 +156,7 @@ impl FrameRequest {
     }
 }
 
-/// The runs of both modes, for one version of the code.
+/// The run on the stage and the run in the puzzle, for one version of the reader's code.
 struct LiveRuns {
     code: Submission,
     stage: LiveStage,

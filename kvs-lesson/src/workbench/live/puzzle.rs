@@ -87,8 +87,10 @@ impl LivePuzzle {
         }
     }
 
-    /// Translates an action on a diagram of this size. Returns `None` if it doesn't affect the run. If it only pages
-    /// through a node's inbox, it is applied to the board right away.
+    /// Converts the reader's action into a turn in the puzzle. `width` and `height` are the size of the diagram.
+    ///
+    /// Returns `None` if the action doesn't affect the run. Paging through a node's inbox is such an action, and is
+    /// applied directly to the board.
     fn turn_for(&mut self, action: &LiveAction, width: f64, height: f64) -> Option<Turn> {
         match action {
             LiveAction::Restart => Some(Turn::Reset),
@@ -152,13 +154,15 @@ impl LivePuzzle {
     }
 }
 
-/// Returns the name of the last server that has run the reader's lines, and the values of those lines.
+/// Finds the last step that ran the reader's code. Returns the name of its server, and the values to show beside the
+/// code.
 fn last_values(play: &Play, names: &Names, tester: &Tester) -> Option<(String, Vec<LineValues>)> {
     let step = record_steps(play.runner().recording(), play.runner().now(), tester).pop()?;
     Some((names.name(step.server).into(), step.record.line_values(names)))
 }
 
-/// Returns a goal that the run has reached if and only if it has a counterexample.
+/// Returns the goal for the puzzle: the violation in `counterexample`, so that the puzzle counts as won. Without a
+/// counterexample, returns a goal that can't be reached.
 fn goal_for(counterexample: Option<&Counterexample>) -> Statement {
     let Some(Counterexample { violation, .. }) = counterexample else {
         // No invariant has an empty name, so the puzzle stays unsolved.

@@ -25,7 +25,7 @@ const FADE_TIME: Span = Span::from_secs(3);
 /// How many clients get buttons for the updates of a lattice.
 const UPDATING_CLIENTS: usize = 2;
 
-/// A run in which time passes.
+/// An interactive run on the stage, in which time passes and messages arrive by themselves.
 pub(super) struct LiveStage {
     player: Player,
     monitor: InvariantMonitor,
@@ -44,7 +44,8 @@ impl LiveStage {
         let mut player = Player::new(recording.clone());
         player.set_criterion(Criterion::OwnGuarantees);
         player.set_pauses_at_violations(true);
-        // Follow each request step by step, except in a scene, where the author decides what the reader looks at.
+        // Show the path of each request step by step, except in a scene, where the author decides what the reader looks
+        // at.
         player.set_follows_requests(tester.scene.is_none());
 
         let monitor = InvariantMonitor::new(recording, &tester.config);
@@ -56,7 +57,8 @@ impl LiveStage {
             failure: None,
         };
 
-        // A store without timers would show nothing, so send it a first request. A scene leaves that to the reader.
+        // A store without timers would sit idle, so press the first request button to get it going. In a scene, leave
+        // that to the reader.
         let needs_request = stage.player.next_instant().is_none() && tester.scene.is_none();
         let first_action = if needs_request {
             LiveAction::Stage(StagePart::Button(0))
@@ -144,7 +146,7 @@ impl LiveStage {
             // Every frame is drawn from scratch, so it doesn't matter what has changed.
             let _changes = self.player.advance_by(span, || true);
         } else if self.player.is_playing() {
-            // Take one step first, so that a run that is already quiet still reaches its next timer.
+            // Take one step first. If the run is already quiet, `Skip` alone would not advance it to its next timer.
             self.apply(Command::StepForward);
             if self.player.violation_stop().is_none() {
                 self.apply(Command::Skip);

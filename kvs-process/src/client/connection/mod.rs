@@ -31,8 +31,9 @@ use crate::model::{
 use crate::process::{Context, NodeId};
 use crate::routing::ClientRouter;
 
-/// A generated operation is numbered `count * CLIENTS_MAX + node % CLIENTS_MAX`. Clients have consecutive node IDs, so
-/// up to this many clients never generate the same number. [`Workload::request`] relies on this being 10.
+/// The most clients for which generated operations get unique numbers. A client numbers them
+/// `count * CLIENTS_MAX + node % CLIENTS_MAX`, and clients have consecutive node IDs. [`Workload::request`] relies on
+/// this being 10.
 const CLIENTS_MAX: u32 = 10;
 
 /// A client's connection to a store: its session, its router, and at most one pending request.
@@ -48,15 +49,15 @@ pub struct Connection {
     pub(super) pending: Option<PendingOperation>,
     /// The user's calls that have not begun, oldest first.
     pub(super) waiting_calls: VecDeque<Arc<Call>>,
-    /// For each key, the writes that the client has read. Its next write of the key carries this clock, so that the
-    /// server knows which values the write replaces.
+    /// For each key, a vector clock that covers the writes which the client has read. The client sends it with its next
+    /// write of that key, so that the server knows which values the write replaces.
     contexts: SortedMap<Key, VectorClock>,
     /// The versions and updates, of all keys, that the session has seen.
     seen: Seen,
     /// The kind of data that random requests read and write.
     #[serde(skip)]
     pub(super) workload: Workload,
-    /// A counter that makes the values of random traffic unique.
+    /// A counter that gives each randomly generated write a unique value.
     generated_count: u32,
 }
 
@@ -98,8 +99,8 @@ impl Connection {
 
     /// Returns the user's call that caused the pending request.
     ///
-    /// If the router's choice of server doesn't depend on responses or timeouts, the returned call names that server.
-    /// An edited run that replays the call then contacts the same server as the original run.
+    /// The returned call names the server that the router has chosen, unless that choice depends on responses or
+    /// timeouts. Replaying the call in an edited run then reaches the same server as in the original run.
     pub fn call(&self) -> Option<Call> {
         let pending = self.pending.as_ref()?;
         let fixed_server = match &*pending.in_flight {
@@ -196,7 +197,8 @@ impl Connection {
         cx.set_timer(ClientTimer::Retry, self.options.retry_after);
     }
 
-    /// Chooses the servers for a request: the proxy, or one for each shard that owns some of its keys.
+    /// Chooses where to send a request. If there is a proxy, it gets the whole request. Otherwise, the request is split
+    /// by key, and each part goes to a server of the shard that owns it.
     fn route(&self, request: &Arc<Request>) -> Vec<SentRequest> {
         if let Some(proxy) = self.router.proxy() {
             return vec![SentRequest::new(proxy, request.clone())];

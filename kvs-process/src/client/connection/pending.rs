@@ -47,7 +47,8 @@ impl PendingOperation {
     }
 }
 
-/// Serializes only whether the call names a server: its operation is already in the request.
+/// Serializes a call as a `bool` that says whether it names a server. The call's operation is left out, because
+/// `PendingOperation::request` already has it.
 fn serialize_has_server<S: Serializer>(call: &Arc<Call>, serializer: S) -> Result<S::Ok, S::Error> {
     serializer.serialize_bool(call.to.is_some())
 }
@@ -57,8 +58,9 @@ fn serialize_has_server<S: Serializer>(call: &Arc<Call>, serializer: S) -> Resul
 pub(super) struct SentRequest {
     /// The server to which the request was last sent.
     pub(super) server: NodeId,
-    /// The server with which the last attempt began, before any redirects. The next attempt begins with the server
-    /// after this one. Otherwise, servers that all redirect to a dead leader could trap the client.
+    /// The server to which the latest attempt was first sent, before any redirects. A retry picks its target based on
+    /// this server rather than on `server`. Otherwise, redirects to a dead leader could keep the client from trying the
+    /// other servers.
     pub(super) initial_server: NodeId,
     pub(super) request: Arc<Request>,
 }

@@ -58,7 +58,8 @@ impl Connection {
             .in_flight
             .retain(|sent| sent.server != from || !covers_all_keys(items, &sent.request.op));
         if pending.has_results_for(keys) {
-            // This discards stale results, so the read may become incomplete again.
+            // `read_dependencies` discards stale results and requests them again, so the read may no longer be complete
+            // afterward.
             self.read_dependencies(&mut pending, cx);
         }
 
@@ -72,7 +73,8 @@ impl Connection {
     /// Reads a key again if its value is older than a version that another value in the result depends on. The second
     /// read waits for that version. This is the second round of `get_trans` in Lloyd et al. 2011, section 5.
     fn read_dependencies(&self, pending: &mut PendingOperation, cx: &mut Context<'_, ClientNode>) {
-        // With `ReadContext::Nearest`, `seen` has only the versions from the latest response, not from all shards.
+        // Finding stale values needs the dependencies from all shards' responses. With `ReadContext::Nearest`, `seen`
+        // only has those from the latest response, so skip the second round.
         if self.options.read_context != ReadContext::Carried {
             return;
         }

@@ -137,8 +137,8 @@ impl Connection {
             return;
         }
 
-        // Ignore the refusal if the request is newer than the server's shard map: the server may still become the owner
-        // and execute a late copy.
+        // Ignore the refusal if the request was routed with a newer shard map than the server has. Once that server
+        // catches up, it may become the owner, and execute a delayed copy of the request.
         let is_refused = |sent: &SentRequest| sent.server == from && sent.request.epoch <= epoch;
         let Some(index) = pending.in_flight.iter().position(is_refused) else {
             return;
@@ -155,7 +155,8 @@ impl Connection {
             .iter()
             .any(|sent| sent.server == from && sent.request == refused.request)
         {
-            // This server already has exactly this request. The retry timer will send it again.
+            // Rerouting would send the same request to the server that has just refused it. Wait for the retry timer
+            // instead.
             return;
         }
 

@@ -179,7 +179,7 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
         }
     }
 
-    /// Removes the entries from this key on, and returns them.
+    /// Removes the entries whose keys are greater than or equal to `key`, and returns them.
     pub fn split_off<Q: Ord + ?Sized>(&mut self, key: &Q) -> Self
     where
         K: Borrow<Q>,
@@ -189,7 +189,7 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
     }
 }
 
-/// Sets the value of a key in sorted entries and returns the old one, if any.
+/// Inserts a key and its value into `entries`, which must be sorted by key. Returns the key's old value, if any.
 fn insert<K: Ord, V>(entries: &mut Vec<(K, V)>, key: K, value: V) -> Option<V> {
     match entries.binary_search_by(|(probe, _)| probe.cmp(&key)) {
         Ok(index) => Some(core::mem::replace(&mut entries[index].1, value)),

@@ -28,7 +28,8 @@ const SMALL_SNAPSHOT_BYTES: usize = 64 * 1024;
 /// A journal with snapshots of type `S` and records of type `R`. The data is on the disk; this struct only tracks where
 /// to write next.
 ///
-/// `WORDS` is the number of `u64`s in a [promise](Self::promise).
+/// `WORDS` is the number of `u64`s in the server's [promise](Self::promise): state such as its term and vote, which is
+/// repeated with every record.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Journal<S, R, const WORDS: usize = 0> {
     /// The number of the file that records are appended to.
@@ -73,7 +74,8 @@ pub struct DamagedJournal<S, R, const WORDS: usize = 0> {
     pub fault: StorageFault,
     /// The snapshot and the intact records before the damage.
     pub before: Recovered<S, R>,
-    /// The newest promise. None if it is damaged, too.
+    /// The latest value that was set with `Journal::promise` and written to the disk, such as the server's vote. None
+    /// if it is damaged, too.
     pub promise: Option<[u64; WORDS]>,
 }
 
@@ -92,7 +94,7 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
             ..Self::with_prefix(self.prefix)
         };
 
-        // If a crash has torn the snapshot of a generation, fall back to the generation before it.
+        // Try the newest file first. If a crash has torn the snapshot at its start, fall back to the file before it.
         for generation in generations.into_iter().rev() {
             let recovered = read_generation(file_name(self.prefix, generation), disk)?;
             if recovered.is_some() {
@@ -107,8 +109,8 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
         Self::default().recover(disk).ok().flatten()
     }
 
-    /// Sets what the server has promised to others, such as its vote. Each later record and snapshot repeats it, so
-    /// that the server still knows it if one of them is damaged.
+    /// Sets what the server has promised to others, such as its vote. The promise is written with every later record
+    /// and snapshot, so that it can be recovered even if one of them is damaged.
     pub fn promise(&mut self, promise: [u64; WORDS]) {
         self.promise = promise;
     }
@@ -133,7 +135,7 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
         snapshot_bytes < SMALL_SNAPSHOT_BYTES || self.bytes(disk) / 2 >= snapshot_bytes
     }
 
-    /// Returns the size of the current generation: a snapshot and the records after it.
+    /// Returns the size of the current journal file, which holds a snapshot and the records after it.
     fn bytes(&self, disk: &Disk) -> usize {
         disk.read(&file_name(self.prefix, self.generation))
             .map_or(0, <[u8]>::len)
@@ -147,7 +149,8 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
         file_length - rest.len()
     }
 
-    /// Begins a new generation with a snapshot of the current state.
+    /// Starts a new journal file with a snapshot of the current state. Keeps the previous file, and removes any older
+    /// ones.
     pub fn checkpoint(&mut self, disk: &mut Disk, snapshot: &S) {
         self.generation += 1;
         self.records = 0;
@@ -170,7 +173,7 @@ fn file_name(prefix: &str, generation: u64) -> String {
     format!("{prefix}{generation}")
 }
 
-/// Returns the numbers of all generations, oldest first, including those whose files the disk has lost.
+/// Returns the numbers of all journal files, oldest first, including files that the disk has lost.
 fn generations(prefix: &str, disk: &Disk) -> Vec<u64> {
     let files = disk.files().chain(disk.losses().map(|(file, _)| file));
     let mut generations: Vec<u64> = files
@@ -207,10 +210,12 @@ fn read_generation<S: DeserializeOwned, R: DeserializeOwned, const WORDS: usize>
             && let LogEnd::Damaged { position, promise } = log.end
             && promise.is_some()
         {
-            // The file still ends with a readable promise, which is at least as new as the synced one.
+            // The file's last trailer is still readable, so take the server's promise (such as its vote) from there. It
+            // is at least as new as the copy in `synced`.
             (unreadable_record(file, position), promise)
         } else {
-            // The end of the file is gone, so take the promise from the separate copy of its last bytes.
+            // The end of the file is lost, so read the server's promise from `synced.tail`, a separate copy of the
+            // file's last bytes.
             (synced.fault(&file, found_length), last_promise(&synced.tail))
         }
     } else if let LogEnd::Damaged { position, promise } = log.end

@@ -15,9 +15,9 @@ use crate::time::{Span, Time};
 /// case it increments `count` and leaves `time` unchanged, so timestamps never run ahead of the fastest clock.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct HybridTimestamp {
-    /// The clock reading: `l` in the paper.
+    /// The latest wall-clock reading that the writer had seen. Kulkarni et al. call it `l`.
     pub time: Time,
-    /// The number of earlier writes with the same reading: `c` in the paper.
+    /// The number of earlier writes with the same `time`. Kulkarni et al. call it `c`.
     pub count: u32,
 }
 

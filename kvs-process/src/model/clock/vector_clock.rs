@@ -22,8 +22,8 @@ pub struct ReplicaId {
     pub node: NodeId,
     /// The incarnation: how many times the node had crashed before.
     pub incarnation: u32,
-    /// The epoch of the replica's shard map; 0 without sharding. If a key is handed over and comes back, its writes get
-    /// new IDs.
+    /// The epoch of the replica's shard map, or 0 without sharding. It ensures that write IDs aren't reused if a key
+    /// moves to another shard and later comes back.
     pub epoch: u32,
 }
 

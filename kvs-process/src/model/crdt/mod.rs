@@ -27,7 +27,7 @@ pub trait Crdt: Merge + Data + Default {
     /// A change that a client can ask for, such as "add this item". Use `Self` if clients send values to be merged.
     type Update: Data;
 
-    /// Applies an update at the replica that the client has asked.
+    /// Applies a client's update. This runs only at the replica that received the request.
     fn update(&mut self, update: &Self::Update, replica: Replica<'_>);
 
     /// Generates a random update for a `hunt`.
@@ -35,9 +35,9 @@ pub trait Crdt: Merge + Data + Default {
 
     /// Returns the value as an application sees it, such as the text of a document.
     ///
-    /// If this returns `Some`, the checks of the merge laws and of convergence compare readings instead of internal
-    /// states. Use it to wrap a library in which `==` doesn't tell whether two values read the same, for example
-    /// because the library reorders or compacts its state.
+    /// If this returns `Some`, the checks of convergence and of the merge laws compare these strings instead of using
+    /// `==`. That is useful for wrapping a library whose values can look the same to an application without being
+    /// equal, for example because it reorders or compacts its state.
     fn reading(&self) -> Option<String> {
         None
     }
@@ -54,9 +54,11 @@ pub trait Crdt: Merge + Data + Default {
     /// Checks the converged value against all updates of its key. This can catch a merge that obeys the merge laws, but
     /// loses updates.
     ///
-    /// The check runs only if every update is known to have taken effect exactly once. It is skipped after a timeout, a
-    /// crash without a journal, or a move of keys. `updates` is in the order in which clients sent them, but a replica
-    /// may have applied an update without having seen the earlier ones.
+    /// The check runs only if every update is known to have taken effect exactly once. So it is skipped if a request
+    /// has timed out, a server without a journal has crashed, or keys have moved between shards.
+    ///
+    /// `updates` is in the order in which clients sent them, but a replica may have applied an update without having
+    /// seen the earlier ones.
     ///
     /// # Errors
     ///
@@ -88,8 +90,8 @@ pub trait Crdt: Merge + Data + Default {
         VectorClock::default()
     }
 
-    /// Returns the value's [`Replica::timestamp`], if it keeps one. A replica that merges the value advances its hybrid
-    /// logical clock to it.
+    /// Returns the [`Replica::timestamp`] that is stored in the value, if any. When a replica merges the value, it
+    /// advances its hybrid logical clock to that timestamp.
     fn timestamp(&self) -> Option<HybridTimestamp> {
         None
     }
@@ -112,8 +114,8 @@ pub struct Replica<'a> {
     pub wall_clock: Duration,
     /// The [`Crdt::context`] of the versions of this key that the client has read.
     pub context: &'a VectorClock,
-    /// The ID of the client's request, with which an update can supersede the same client's earlier updates. `None` if
-    /// the store has that rule switched off.
+    /// The ID of the client's request, which lets an update supersede the same client's earlier updates. `None` if the
+    /// store's options turn this behavior off.
     pub request: Option<RequestId>,
     /// The versions and timestamps that the client's session has seen, over all keys.
     pub seen: &'a Seen,
@@ -156,6 +158,6 @@ pub struct Clocks {
     /// The latest timestamp that this replica has assigned. With hybrid logical clocks, the timestamps that it has
     /// received count as well.
     pub latest: HybridTimestamp,
-    /// The greatest Lamport timestamp of a version that is stored here.
+    /// The greatest Lamport timestamp of any version that this replica stores.
     pub lamport: u64,
 }

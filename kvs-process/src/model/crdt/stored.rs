@@ -48,8 +48,8 @@ impl StoredCrdt {
         })
     }
 
-    /// Returns the [`Crdt::strings`]. If the type has none, returns its reading or `Debug` text, truncated to fit a
-    /// [`Value`].
+    /// Returns the [`Crdt::strings`]. If the type has none, returns its `Crdt::reading` or else its `Debug` text,
+    /// truncated to fit a [`Value`].
     pub fn values(&self) -> Vec<Value> {
         match self.typed().and_then(AnyCrdt::strings) {
             Some(values) => values,
@@ -83,13 +83,13 @@ impl StoredCrdt {
         self.typed()?.timestamp()
     }
 
-    /// Returns the version of [`Crdt::version`].
+    /// Returns the value's causal version, if it has one. See [`Crdt::version`].
     pub fn version(&self) -> Option<CausalVersion> {
         let (version, _) = self.typed()?.version()?;
         Some(version)
     }
 
-    /// Returns the dependencies of [`Crdt::version`].
+    /// Returns the versions that the value depends on, if it tracks them. See [`Crdt::version`].
     pub fn dependencies(&self) -> Option<&Dependencies> {
         let (_, dependencies) = self.typed()?.version()?;
         Some(dependencies)
@@ -131,7 +131,8 @@ impl StoredCrdt {
         self.typed()?.panic()
     }
 
-    /// Returns the [flaw](AnyCrdt::flaw) of the value, if it has one.
+    /// Returns a [flaw](AnyCrdt::flaw) if the value breaks the contract of `Crdt`, for example by violating its
+    /// invariant.
     pub fn flaw(&self) -> Option<Flaw> {
         self.typed()?.flaw()
     }
@@ -158,7 +159,7 @@ impl StoredCrdt {
         })
     }
 
-    /// Checks that a new value survives its encoding.
+    /// Checks that `new` is unchanged after it is encoded and decoded again.
     fn check_encoding(&self, new: &Self) -> Result<(), Flaw> {
         let bytes = new.to_bytes();
         let description = match self.decoded(&Self::Encoded(bytes.clone().into())) {
@@ -166,8 +167,8 @@ impl StoredCrdt {
             Some(restored) if !restored.is_equivalent(new) => {
                 format!("the state doesn't survive serialization:\n  before: {new:?}\n  after:  {restored:?}")
             }
-            // Replicas detect differences by hashing the encoding, so it must be deterministic. Types with a reading
-            // are exempt: for them, a different encoding only causes extra messages.
+            // Replicas detect differences by hashing the encoding, so the encoding must be deterministic. Types that
+            // implement `Crdt::reading` are exempt: for them, a different encoding only causes extra messages.
             Some(restored) if new.reading().is_none() && restored.to_bytes() != bytes => {
                 "equal values have different encodings: use `BTreeMap` and `BTreeSet`, not their hashed forms".into()
             }
@@ -198,8 +199,8 @@ pub trait AnyCrdt: AnyData {
     fn updated(&self, op: &KVSOperation, replica: Replica<'_>) -> Result<StoredCrdt, KVStoreError>;
     /// Returns the merged value, and whether [`Merge::merge`] reported a change. `other` must have the same type.
     fn merged(&self, other: &StoredCrdt) -> Option<(StoredCrdt, bool)>;
-    /// Returns the error message if interpreted code failed while computing this value. Compiled code really panics, so
-    /// it always returns `None`.
+    /// Returns the error message if interpreted code failed while computing this value. For a compiled type, this is
+    /// always `None`, because its failures are real panics.
     fn panic(&self) -> Option<String> {
         None
     }
@@ -305,11 +306,11 @@ pub struct Flaw {
 }
 
 impl Flaw {
-    /// The name of a broken [`Crdt::invariant`].
+    /// The `name` of the flaw that is reported when [`Crdt::invariant`] fails.
     pub const INVARIANT: &str = "Invariant";
 }
 
-/// A client's write of a value `V` with updates `U`.
+/// A client's write to a CRDT of type `V`, whose updates have the type `U`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum CrdtWrite<V, U> {
     /// Apply an update.
@@ -355,7 +356,8 @@ impl fmt::Debug for ByReading {
 }
 
 impl Merge for ByReading {
-    /// If the type has a reading, reports a change only if the reading changed.
+    /// Merges the values. If the type implements `Crdt::reading`, reports a change only if the result of that method
+    /// has changed.
     fn merge(&mut self, other: &Self) -> bool {
         let before = self.0.reading();
         let has_changed = self.0.merge(&other.0);

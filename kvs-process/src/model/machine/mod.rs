@@ -36,8 +36,9 @@ pub trait StateMachine: Data + Default {
     /// The reply to a command.
     type Response: Data;
 
-    /// Executes a command. The result must depend only on the state and the command: if you need the time, make it
-    /// part of the command. All replicas then trust the clock that it came from, so prefer a server's to a client's.
+    /// Executes a command. The result must depend only on the state and the command. If you need the current time, put
+    /// it in the command. All replicas then rely on the clock that supplied that time, so prefer a server's clock to a
+    /// client's.
     ///
     /// This method must have no side effects, because the checkers also call it, on copies of the state.
     fn apply_command(&mut self, command: &Self::Command) -> Self::Response;
@@ -81,13 +82,15 @@ pub trait StateMachine: Data + Default {
         let _ = (logged, local);
     }
 
-    /// Answers a read that is not in the log. Other replicas don't see it, so it must not change the replicated state.
+    /// Answers a read without going through the replicated log. Other replicas never see this read, so it must not
+    /// change the replicated state.
     fn read_locally(&mut self, command: &Self::Command) -> Self::Response {
         self.clone().apply_command(command)
     }
 
-    /// Whether a read must go through the log in any read mode, because its response depends on time that has passed
-    /// since the last slot. `called` is the client's wall clock.
+    /// Whether `read` must go through the log even if the store normally answers reads locally. That is the case if the
+    /// response depends on the time that has passed since the last log slot. `called` is when the client started the
+    /// read, by its own wall clock.
     fn needs_slot(&self, read: &Self::Command, called: Time) -> bool {
         let _ = (read, called);
         false

@@ -149,8 +149,8 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         disk
     }
 
-    /// Stores one value of any type on the disk, atomically replacing the previous value. This uses the files of the
-    /// default journal, so the server can't also use that journal directly.
+    /// Stores one value of any type on the disk, atomically replacing the previous value. The value is kept in the
+    /// files of `Journal::default()`, so a server that calls this must not use that journal itself.
     ///
     /// With the default disk options, the write becomes durable after about 2 s, or after 8 ms if a message waits for
     /// it. Until then, a crash undoes it, so send messages that rely on the write [`durably`](Self::durably).
@@ -219,8 +219,8 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     /// Checks a safety rule declared with [`rules!`](crate::rules!). Returns true if the rule `applies` to the
     /// current situation and is switched on. Pass `true` for a rule that always applies.
     ///
-    /// If the rule applies but is switched off, its mark is added to the event log, once per step, so that explanations
-    /// can show where the rule was missing.
+    /// If the rule applies but is switched off, a note is added to the event log, at most once per step. Explanations
+    /// use it to show where the rule would have made a difference.
     #[must_use]
     #[track_caller]
     pub fn rule<R: SafetyRule>(&mut self, rule: R, applies: bool) -> bool {
@@ -330,8 +330,8 @@ impl<'a, P: Process<M>, M: StateMachine> Context<'a, P, M> {
         )
     }
 
-    /// Ends the step by writing saved data to the disk. Fails the run if the step, whose effects begin at index
-    /// `first_effect`, has sent a peer message to a node that is not a server.
+    /// Ends the step by writing saved data to the disk. Fails the run if the step has sent a server-to-server message
+    /// to a node that is not a server. `first_effect` is the index of the step's first effect.
     pub(super) fn finish(self, first_effect: usize) {
         self.saved.write_shared(self.host.disk);
         if self.saved.has_changed {

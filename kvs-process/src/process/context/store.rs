@@ -10,7 +10,8 @@ use crate::message::Message;
 use crate::options::OptionSpec;
 use crate::process::{Effect, Mark, NodeId, Protocol, SendWhen, SourceLine};
 
-/// A node refuses to start: its disk is damaged, and without the lost part it could break its promises.
+/// The mark of a node that refuses to start because its disk is damaged. Having lost data, it could otherwise break
+/// promises that it has made.
 pub const DAMAGED: Mark = Mark("refuses to start: its disk is damaged");
 
 /// The methods of a [`Context`] that only the built-in stores and the interpreter need.
@@ -134,8 +135,8 @@ impl<P: Protocol<M>, M> StoreContext<P, M> for Context<'_, P, M> {
     }
 }
 
-/// Returns whether a rule is on, and adds its mark to the step's effects unless they already contain it. A rule has
-/// one mark for when it is off, and may have another that gives the node's reason when it is on.
+/// Returns whether `rule` is on, and notes its use in the event log. If the rule is off, this logs `rule.mark`. If it
+/// is on, this logs `rule.reason`, if any. Nothing is logged if `effects` already has the same entry.
 #[track_caller]
 fn check_and_mark_rule(rule: &OptionSpec, rules_off: &[&OptionSpec], effects: &mut Vec<Effect>) -> bool {
     // Compare the marks too, because two components of a store can have rules with the same name.

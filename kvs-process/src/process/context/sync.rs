@@ -5,7 +5,7 @@ use crate::process::{Effect, Protocol, SendWhen};
 
 /// Alternatives to [`Context::durably`], for code that syncs its own files or must know when they are durable.
 pub trait SyncContext<P: Protocol<M>, M> {
-    /// Like [`durably`](Context::durably) if `waits`; otherwise the context is unchanged.
+    /// Like [`durably`](Context::durably) if `waits` is true. Otherwise, returns a context that behaves like this one.
     fn durably_if(&mut self, waits: bool) -> Context<'_, P, M>;
 
     /// Returns a context whose messages wait only for writes that have been [synced](crate::disk::Disk::sync) so far.
@@ -13,8 +13,9 @@ pub trait SyncContext<P: Protocol<M>, M> {
     /// sent.
     fn when_synced(&mut self) -> Context<'_, P, M>;
 
-    /// Syncs the disk, and fires a timer when everything written by the end of this step is durable. It is for code
-    /// that must know that moment; to delay a message, use [`durably`](Context::durably). The sync can't be canceled.
+    /// Syncs the disk, and fires `timer` once everything written by the end of this step is durable. Use this to run
+    /// code at that moment. If you only need to delay a message, use [`durably`](Context::durably) instead. The sync
+    /// can't be canceled.
     fn sync_then(&mut self, timer: P::Timer);
 }
 

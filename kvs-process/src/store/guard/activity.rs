@@ -16,7 +16,8 @@ use strum::FromRepr;
 use crate::process::{Event, NodeId};
 use crate::store::Names;
 
-/// The kind of the innermost call that a thread is in.
+/// The kind of code that a thread is running, as reported to the watchdog. If calls are nested, the innermost one
+/// counts.
 #[derive(Clone, Copy, PartialEq, Eq, FromRepr)]
 #[repr(u8)]
 pub(super) enum CallKind {
@@ -24,9 +25,9 @@ pub(super) enum CallKind {
     Step = 1,
     /// A check of the invariants.
     Check,
-    /// Other code in [`catch`](super::catch).
+    /// Code that was passed to [`catch`](super::catch), outside of any step or invariant check.
     Caught,
-    /// Other code in [`watch`](super::watch), which may be waiting for other threads.
+    /// Code that was passed to [`watch`](super::watch). Such code is allowed to wait for other threads.
     Watched,
 }
 
@@ -36,15 +37,15 @@ pub(super) enum CallKind {
 #[derive(Default)]
 #[repr(align(128))]
 pub(super) struct ThreadActivity {
-    /// A [`CallKind`], or 0 outside of all calls.
+    /// The [`CallKind`] of the thread's current call, or 0 if it isn't in a monitored call.
     call: AtomicU8,
     progress: AtomicUsize,
     location: Mutex<ThreadLocation>,
 }
 
 impl ThreadActivity {
-    /// Runs `code`, and records meanwhile that the thread is in this kind of call. `code` must not unwind, or the outer
-    /// call would not be restored.
+    /// Sets the thread's current kind of call to `call`, runs `code`, and then restores the previous kind. `code` must
+    /// not unwind, or the previous kind won't be restored.
     pub(super) fn during<T>(&self, call: CallKind, code: impl FnOnce() -> T) -> T {
         let outer = self.call.load(Relaxed);
         self.switch_to(call as u8);
@@ -95,7 +96,8 @@ impl ThreadActivity {
 
     /// Forgets the latest step, so that the report of a later hang doesn't mention it.
     pub(super) fn forget_step(&self) {
-        // Release the lock before dropping the step, because its message can run a user's `Drop`, which may hang.
+        // Release the lock before dropping the step. Dropping the step's message can run a user's `Drop`
+        // implementation, which may hang.
         let step = self.location().step.take();
         drop(step);
     }
@@ -114,7 +116,7 @@ pub(super) struct ThreadLocation {
     pub(super) seed: Option<u64>,
     /// The node and the event of the most recent step, which may already have ended.
     pub(super) step: Option<(NodeId, Event)>,
-    /// The node names of the cluster in which that step ran.
+    /// The node names of the cluster in which `step` ran.
     pub(super) names: Option<Arc<Names>>,
 }
 

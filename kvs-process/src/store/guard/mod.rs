@@ -63,7 +63,8 @@ pub fn watch<T>(task: impl Into<String>, code: impl FnOnce() -> T) -> T {
     ACTIVITY.with(|activity| {
         activity.set_seed(SEED.get());
         activity.location().tasks.push(task);
-        // Hold back a panic until the watchdog knows that the task has ended.
+        // If `code` panics, catch the panic so that we can first tell the watchdog that the task has ended. The panic
+        // is resumed below.
         let result = activity.during(CallKind::Watched, || panic::catch_unwind(AssertUnwindSafe(code)));
         activity.location().tasks.pop();
         activity.forget_step();
@@ -74,7 +75,8 @@ pub fn watch<T>(task: impl Into<String>, code: impl FnOnce() -> T) -> T {
 /// Prints a line directly to standard error. The test harness captures the output of `eprintln!`, which would be lost
 /// if the test never finishes.
 pub fn warn(line: &str) {
-    // A thread that hangs in `eprintln!` holds the lock of standard error. A second handle needs no lock.
+    // Write through a duplicate file descriptor, which bypasses the lock on standard error. A thread that hangs inside
+    // `eprintln!` would never release that lock.
     #[cfg(unix)]
     let stderr = std::os::fd::AsFd::as_fd(&io::stderr())
         .try_clone_to_owned()
@@ -85,7 +87,7 @@ pub fn warn(line: &str) {
     let _unreported = stderr.and_then(|mut stderr| stderr.write_all(format!("{line}\n").as_bytes()));
 }
 
-/// Gives a store a guard, so that a panic in a step fails the run.
+/// Installs a panic guard in `config`, so that a panic in a node's step is caught and reported as a failed run.
 pub fn protect(config: &mut ClusterConfig) {
     let guard = CatchUnwind {
         names: Arc::new(Names::new(config)),

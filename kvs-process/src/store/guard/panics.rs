@@ -32,8 +32,8 @@ pub(super) fn catch_last<T>(code: impl FnOnce() -> T) -> Result<T, CaughtPanic> 
     result.ok_or_else(|| panics.pop().unwrap_or(CaughtPanic::Unknown))
 }
 
-/// Calls `code` from within a step, and returns its first panic. This includes panics that `code` catches itself, as an
-/// async runtime does for its tasks.
+/// Calls `code`, and returns the first panic in it as an error. This includes panics that `code` catches itself, as an
+/// async runtime does for its tasks. Meant to be used inside a node's step.
 pub fn catch_first<T>(code: impl FnOnce() -> T) -> Result<T, CaughtPanic> {
     let (result, panics) = record_panics(code);
     match panics.into_iter().next() {
@@ -48,7 +48,8 @@ fn record_panics<T>(code: impl FnOnce() -> T) -> (Option<T>, Vec<CaughtPanic>) {
     HOOK.call_once(install_panic_hook);
 
     let was_recording = IS_RECORDING.replace(true);
-    // Asserting unwind safety is fine, because half-updated state is never used: its node crashes, or the run ends.
+    // `AssertUnwindSafe` is fine here, because half-updated state is never used again: after a panic, either the node
+    // crashes or the run ends.
     let result = panic::catch_unwind(AssertUnwindSafe(code));
     IS_RECORDING.set(was_recording);
     (result.ok(), PANICS.take())

@@ -15,24 +15,26 @@ use std::{env, fs, process, thread};
 use super::activity::{CallKind, ThreadActivity};
 use super::warn;
 
-/// The environment variable with the number of seconds that a call may take. 0 lifts all limits.
+/// The environment variable that sets how many seconds a call into a user's code may take. A value of 0 turns the
+/// watchdog off.
 const LIMIT_VARIABLE: &str = "KVS_HANG_SECONDS";
-/// Most calls take microseconds, so this is enough even on a very busy machine.
+/// The default time limit for one call into a user's code. Most calls take microseconds, so this is enough even on a
+/// very busy machine.
 const DEFAULT_LIMIT: Duration = Duration::from_secs(10);
 
 const KIB: u64 = 1 << 10;
 const GIB: u64 = 1 << 30;
 
-/// A slow call counts as hanging once the process has grown by this many bytes. Otherwise, a loop that allocates could
-/// exhaust the memory before it reaches the time limit.
+/// How many bytes the process's memory may grow by during a slow call before that call counts as hanging. Without this
+/// limit, an endless loop that allocates could run out of memory before it reaches the time limit.
 const GROWTH_MAX: u64 = 2 * GIB;
 /// How long a call must have run before [`GROWTH_MAX`] applies.
 const SLOW_CALL: Duration = Duration::from_secs(1);
 
-/// How long the watchdog sleeps between two rounds.
+/// How long the watchdog sleeps between checks of the threads.
 const INTERVAL: Duration = Duration::from_millis(100);
-/// A sleep that takes this long doesn't count toward the time limit, because the whole process must have been
-/// suspended, by a debugger or an overloaded machine.
+/// If the watchdog's own sleep takes this long, we assume that a debugger or an overloaded machine suspended the whole
+/// process. That time doesn't count toward any thread's time limit.
 const OVERSLEPT: Duration = Duration::from_millis(500);
 /// How long the watchdog waits for a report to be printed.
 const REPORT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -52,10 +54,11 @@ pub(super) fn register() -> Arc<ThreadActivity> {
     if let Some(name) = thread::current().name().filter(|name| *name != "main") {
         activity.location().tasks.push(format!("the thread `{name}`"));
     }
-    // WebAssembly has no threads, and this keeps the watchdog's code out of the playground.
+    // Don't start the watchdog on WebAssembly, which has no threads. This also keeps the watchdog's code out of the
+    // playground's binary.
     if cfg!(not(target_family = "wasm")) {
-        // Sending fails if no watchdog is running, because the user disabled the limit or the thread couldn't be
-        // spawned.
+        // Ignore a failed send. It means that no watchdog is running, because the user disabled the time limit or the
+        // watchdog thread couldn't be spawned.
         let _unwatched = WATCHDOG.send(activity.clone());
     }
     activity
@@ -111,7 +114,7 @@ struct WatchedThread {
     activity: Arc<ThreadActivity>,
     progress: usize,
     stuck_for: Duration,
-    /// The size of the process when the thread got stuck.
+    /// The resident memory of the process, in bytes, when the thread was first seen to be stuck.
     bytes_before: Option<u64>,
 }
 
@@ -134,8 +137,8 @@ impl WatchedThread {
         self.has_progressed() || self.activity.call().is_some_and(|call| call != CallKind::Watched)
     }
 
-    /// Updates the time that the thread has been stuck for. If it now counts as hanging, returns a phrase that says
-    /// why.
+    /// Updates how long the thread has been stuck. If the thread now counts as hanging, returns the reason, such as
+    /// "has not returned for 10s".
     fn inspect(&mut self, elapsed: Duration, limit: Duration, is_any_working: bool) -> Option<String> {
         if self.has_progressed() || self.may_be_waiting(is_any_working) {
             *self = Self::new(self.activity.clone());

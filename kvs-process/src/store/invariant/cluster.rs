@@ -25,7 +25,7 @@ pub trait ClusterView: 'static {
     /// Whether the node is running. A paused node is still up.
     fn is_up(&self, node: NodeId) -> bool;
 
-    /// Returns how often the node has crashed.
+    /// Returns how many times the node has crashed.
     fn incarnation(&self, node: NodeId) -> u32;
 
     /// Returns how far the node's wall clock is ahead of true time, in microseconds.

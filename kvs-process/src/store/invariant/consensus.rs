@@ -19,10 +19,10 @@ use crate::status::{EntryState, LogEntry, ServerStatus, Term};
 ///
 /// - **election safety**: a term has at most one leader. A protocol that allows several must use [`Term::Ranked`].
 /// - **state machine safety**: no two servers commit different entries at one index.
-/// - **commits stay**: until it crashes, a server neither takes a commit back nor drops a committed entry from the end
-///   of its log.
-/// - **leader completeness**: a leader has all entries that were committed in earlier terms. The leader of a
-///   [ballot](Term::Ballot) need not: it may learn them later.
+/// - **commits stay**: unless it crashes, a server never marks a committed entry as uncommitted again, and never drops
+///   a committed entry from the end of its log.
+/// - **leader completeness**: a leader has all entries that were committed in earlier terms. The leader of a Paxos
+///   [ballot](Term::Ballot) is exempt, because it may learn those entries after its election.
 #[derive(Clone, Default)]
 pub struct ConsensusInvariants {
     progress: PreviousStates<ServerProgress>,
@@ -79,10 +79,11 @@ struct CommittedEntry {
     earliest_term: Option<Term>,
 }
 
-/// A decision that only one server knows about, and that is not on its disk yet.
+/// An election win or a commit that only one server knows about, and that is not on that server's disk yet.
 ///
-/// A crash may legitimately undo such a decision. For example, the only member of a cluster becomes leader and commits
-/// immediately, and only its replies wait for the disk.
+/// A crash may undo such a decision without violating any invariant. For example, the only server of a cluster elects
+/// itself and commits entries right away. Only its replies wait for the disk, so no client has seen what the crash
+/// undoes.
 #[derive(Clone)]
 struct UnsyncedDecision {
     node: NodeId,
@@ -148,7 +149,8 @@ impl Invariant for ConsensusInvariants {
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
-        // A decision is final once its disk reports it as durable.
+        // Once a server's disk reports a decision as durable, a crash may no longer undo it, so remove it from
+        // `unsynced`.
         self.unsynced
             .retain(|unsynced| !cluster.disk(unsynced.node).reports_durable(unsynced.write));
         Ok(())
@@ -207,7 +209,8 @@ impl ConsensusInvariants {
         result
     }
 
-    /// Counts the uncommitted entries that a server had before this step, and that the end of its log now lacks.
+    /// Adds to `counts.dropped_entries` the uncommitted entries that the server removed or replaced in this step.
+    /// `tail` is the end of its log after the step.
     fn count_dropped(&mut self, step: &ObservedStep<'_>, tail: &[LogEntry], next_to_apply: u64) {
         // Entries that were lost in a crash don't count.
         if step.has_started {
@@ -219,7 +222,8 @@ impl ConsensusInvariants {
                 // A missing entry below `next_to_apply` may just have been compacted into a snapshot.
                 Err(_) => old.index >= next_to_apply,
             };
-            // Even if nothing was dropped, the count changes from `None` to 0, as there was an entry to drop.
+            // Start the count at 0 even if this entry wasn't dropped. `None` is reserved for runs in which no server
+            // had an uncommitted entry.
             let dropped_entries = self.counts.dropped_entries.get_or_insert(0);
             if is_dropped {
                 *dropped_entries += 1;

@@ -89,13 +89,13 @@ pub enum WorldEvent<'a> {
         /// The node.
         node: NodeId,
     },
-    /// A node reports a fact about its protocol.
+    /// A node records a mark: a note about its step, such as "ignored a stale vote".
     Marked {
         /// The node.
         node: NodeId,
-        /// The fact.
+        /// The note that the node recorded.
         mark: Mark,
-        /// The subject of the fact, such as a slot or a term.
+        /// The number of the item that the note is about, such as a slot or a term.
         subject: u64,
     },
 }

@@ -49,7 +49,8 @@ pub trait Invariant: CloneInvariant + Send + Sync {
         Ok(())
     }
 
-    /// Checks the cluster once the run is quiet.
+    /// Checks the cluster once the run is quiet: the faults have ended, all servers are up, and they have had time to
+    /// catch up.
     fn when_quiet(&self, _cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         Ok(())
     }
@@ -89,7 +90,8 @@ pub type InvariantResult = Result<(), InvariantViolation>;
 /// A violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InvariantViolation {
-    /// The invariant's name, such as "election safety". A shrunk run must violate an invariant with the same name.
+    /// The invariant's name, such as "election safety". When a failing run is shrunk, a smaller run only counts as the
+    /// same failure if this name matches.
     pub name: &'static str,
     /// The node at fault. If `None`, the simulator blames the node whose event, reply or step was being checked.
     pub node: Option<NodeId>,

@@ -59,7 +59,7 @@ pub enum Contradiction {
         /// The operations that missed or overwrote another transaction's write.
         conflicts: Vec<usize>,
     },
-    /// Nothing more specific than the checker's proof was found.
+    /// None of the more specific kinds applies. All we have is the list of operations that the checker reported.
     Unspecified,
 }
 
@@ -89,7 +89,8 @@ impl Contradiction {
         match anomaly.kind {
             AnomalyKind::LostWrite => Self::Lost,
             AnomalyKind::Divergence => find_in_replicas(run, subject).unwrap_or_else(|| {
-                // The check of convergence also fails if the replicas agree, but have lost a write.
+                // No two replicas differ. But the convergence check also fails if all of them have lost the same write,
+                // so test for that.
                 if replicas::is_write_lost(run, subject) {
                     Self::Lost
                 } else {
@@ -118,7 +119,8 @@ impl Contradiction {
         }
     }
 
-    /// Returns the [write](Self::write), and the operations which show that it had taken effect.
+    /// Returns the index of the [missed or refused write](Self::write), followed by any other operations which show
+    /// that this write had taken effect.
     pub(super) fn operations(&self) -> Vec<usize> {
         match *self {
             Self::Missed {
@@ -195,7 +197,7 @@ fn find_in_read(operations: &[Operation], anomaly: &Anomaly) -> Option<Contradic
     let read = &operations[anomaly.subject];
     let mut keys: Vec<&Key> = read.op().keys().iter().collect();
     if keys.is_empty() {
-        // A read of all keys names none, so examine the keys that are written in the proof.
+        // A read of all keys doesn't list any keys, so examine those that the anomaly's operations write.
         keys.extend(
             anomaly
                 .operations

@@ -1,9 +1,11 @@
 //! Replays a run on a changed store, and finds out whether its anomaly happens again.
 //!
 //! A changed store can be faster or slower, so a replay can't simply repeat each input at its original time. For
-//! example, a read that followed a write could now overlap it, and would then be allowed to miss it. So each input
-//! waits for the *witnesses* that had ended before it. These are the operations that prove the anomaly, including its
-//! [subject](Anomaly::subject). Afterward, the witnesses' replies are compared with those in the original run.
+//! example, a read that followed a write could now overlap that write, and would then be allowed to miss it.
+//!
+//! We call the operations that prove the anomaly its *witnesses*. They include its [subject](Anomaly::subject). If a
+//! witness ended before an input in the original run, the replay holds that input back until the witness has ended.
+//! Afterward, the witnesses' replies are compared with those in the original run.
 //!
 //! Operations are identified by their indices in the history of the original run, unless a name says `in_replay`.
 
@@ -31,7 +33,7 @@ pub(super) const SEEDS: u64 = 9;
 const REPLY_TIMEOUT: Span = Span::from_secs(10);
 /// How long a replay continues after the time of a lost write, in case the change has only delayed the loss.
 const DELAYED_LOSS_TIMEOUT: Span = Span::from_secs(2);
-/// The number of events that all replays together may take. A browser needs a few seconds for them.
+/// The maximum number of events to simulate in all replays together. This many take a few seconds in a browser.
 const EVENTS_MAX: u64 = 2_000_000;
 /// Converts the cost of judging a replay into events: comparing this many pairs of operations takes about as long as
 /// simulating one event.
@@ -56,9 +58,9 @@ impl<'a> RunVariant<'a> {
 /// Where a replay gets its random choices, such as the delays of messages.
 #[derive(Clone, Copy)]
 pub(super) enum Randomness {
-    /// Repeat the draws that the original run has recorded.
+    /// Reuse the random numbers that were recorded in the original run.
     OriginalTiming,
-    /// Draw anew, after adding this offset to the seed of the original run.
+    /// Draw fresh random numbers, seeded with the original run's seed plus this offset.
     SeedOffset(u64),
 }
 
@@ -71,7 +73,8 @@ pub(super) struct Experimenter<'a> {
     pub(super) is_small: bool,
     /// The indices of the finished operations that prove the anomaly, in ascending order. Empty for a long run.
     witnesses: Vec<usize>,
-    /// The inputs to replay. They wait only for witnesses, so that other slow operations don't delay them.
+    /// The inputs to replay. An input can wait for earlier operations to end, but only for those in `witnesses`, so
+    /// that unrelated slow operations don't delay it.
     pub(super) steps: Vec<ScriptStep>,
     /// The number of events that further replays may take.
     events_left: u64,
@@ -206,7 +209,8 @@ impl<'a> Experimenter<'a> {
         };
 
         if *self.contradiction == Contradiction::Lost {
-            // A write that the changed store doesn't confirm can't be lost.
+            // If the changed store never confirms the write, the write doesn't count as lost. Report the changed reply
+            // instead.
             if self.differs(replay, subject) && !outcome.is_success() {
                 return self.replies(replay, &[subject]);
             }
@@ -217,7 +221,7 @@ impl<'a> Experimenter<'a> {
             };
         }
         if self.anomaly.kind == AnomalyKind::Divergence {
-            // Only the equality of the replicas matters here, so `Time::MAX` excuses all lost writes.
+            // We only care whether the replicas are equal, so pass `Time::MAX` to make the check ignore lost writes.
             let is_equal = replicas::convergence(&replay.checked_run(), Time::MAX) == Verdict::Holds;
             return if is_equal {
                 ExperimentResult::Converged
@@ -263,8 +267,9 @@ impl<'a> Experimenter<'a> {
         }
     }
 
-    /// Picks a single reply to show, because many replies can change in a run with transactions. That is the refusal of
-    /// the subject if there is one, or else the first changed reply to a read or a write of a key.
+    /// Picks one changed reply to show, because many replies can change in a run with transactions. If the operation
+    /// that got the wrong answer is now refused, picks that refusal. Otherwise, picks the first changed reply to a read
+    /// or a write of a key.
     fn compare_transactions(&self, replay: &Rerun, changed: &[usize]) -> ExperimentResult {
         let subject = self.anomaly.subject;
         if changed.contains(&subject) && self.outcome_in(replay, subject).is_some_and(Outcome::is_refused) {
@@ -309,13 +314,14 @@ impl<'a> Experimenter<'a> {
         failure.phenomenon == phenomenon && !conflicts.iter().any(|index| self.differs(replay, *index))
     }
 
-    /// Whether a replay has lost the write, too.
+    /// Whether the write that was lost in the original run is also lost in `replay`.
     fn is_lost(&self, replay: &Rerun, subject_in_replay: usize) -> bool {
         if replicas::is_write_lost(&self.original.run.checked_run(), self.anomaly.subject) {
             return replicas::is_write_lost(&replay.checked_run(), subject_in_replay);
         }
-        // The test above doesn't even find the loss in the original run. That happens if the anomaly comes from
-        // `LiveCheck`, which also reports some writes that another may have replaced. So just look for the value.
+        // `is_write_lost` doesn't see the loss even in the original run, so it can't judge the replay. This happens if
+        // the anomaly was found by `LiveCheck`, which also reports some writes that may have been overwritten. Instead,
+        // check whether any copy of the written value is left.
         replay.operations()[subject_in_replay]
             .op()
             .puts()
@@ -332,7 +338,7 @@ impl<'a> Experimenter<'a> {
         replay.outcome(self.original.run.operation_refs[index])
     }
 
-    /// Whether an operation has another outcome in a replay.
+    /// Whether the operation at `index` has a different outcome in `replay` than in the original run.
     fn differs(&self, replay: &Rerun, index: usize) -> bool {
         let has_timestamps = self.config().clients_run_transactions();
         !is_same_outcome(

@@ -3,8 +3,9 @@
 //! A change must pass two tests. The anomaly must not recur in replays with several seeds, and the changed store must
 //! claim the broken guarantee under the faults of the run.
 //!
-//! A *correction* is a new value for an option that the run has moved away from its default, such as a safety rule that
-//! was switched off. For a correction, the replays can be enough, but changes that gain a guarantee are tried first.
+//! The exception is a *correction*: a new value for an option that the run had changed from its default, such as
+//! switching a safety rule back on. A correction may be accepted on the replays alone, but changes that also gain a
+//! guarantee are tried first.
 
 use alloc::string::ToString;
 use alloc::vec::Vec;
@@ -23,9 +24,11 @@ use crate::{Input, Pattern, Sim};
 struct Diagnosis {
     /// The options that the run has moved away from their defaults in a way that may weaken the store.
     suspects: Vec<SuspectOption>,
-    /// The suspects that the anomaly depends on.
+    /// The options in `suspects` that are blamed for the anomaly. In a small run, these are the ones whose reset makes
+    /// the anomaly disappear.
     faulty: Vec<&'static OptionSpec>,
-    /// Whether the store lacks the guarantee, and no option was shown to be at fault.
+    /// Whether a store with stronger guarantees is needed: this store doesn't promise the broken guarantee under the
+    /// run's faults, and no option was shown to be at fault.
     needs_stronger_store: bool,
 }
 
@@ -42,7 +45,8 @@ pub(super) fn find(experimenter: &mut Experimenter<'_>) -> Option<Fix> {
     if !is_built_in(config) {
         return None;
     }
-    // If even an unchanged replay lacks the anomaly, its absence from a changed replay proves nothing.
+    // Give up if the anomaly doesn't recur even on the unchanged store, because then every change would look like a
+    // fix.
     if experimenter.is_small && !experimenter.recurs(config) {
         return None;
     }
@@ -64,8 +68,9 @@ impl Diagnosis {
         let guarantee = experimenter.anomaly.guarantee;
         let suspects = suspect_options(run.config, guarantee);
 
-        // Reset one suspect after the other, and keep each reset with which the anomaly still recurs. A long run can't
-        // be replayed that often, so all its suspects count as faulty.
+        // Reset the suspect options to their defaults, one at a time. If the anomaly still recurs, the option isn't to
+        // blame and stays reset. Otherwise, it is faulty. A long run is too expensive to replay that often, so all its
+        // suspects count as faulty.
         let mut config = run.config.clone();
         let mut faulty = Vec::new();
         for &SuspectOption { option, default } in suspects.iter().rev() {
@@ -80,7 +85,8 @@ impl Diagnosis {
             }
         }
 
-        // If an option is known to be at fault, any other advice would distract from it.
+        // If an option is known to be at fault, don't suggest a stronger store, because that would distract from the
+        // real cause.
         let is_cause_known = experimenter.is_small && !faulty.is_empty();
         let needs_stronger_store = !guarantees(run, run.config, guarantee) && !is_cause_known;
         Self {
@@ -90,7 +96,7 @@ impl Diagnosis {
         }
     }
 
-    /// Returns the changes to try, beginning with the corrections of faulty options.
+    /// Returns the option changes to try. Changes to the options that are blamed for the anomaly come first.
     fn proposals(&self, config: &ClusterConfig) -> Vec<ProposedChange> {
         let should_vary_counts = self.needs_stronger_store || self.faulty.iter().any(|option| is_count(option));
         let mut proposals = Vec::new();
@@ -101,8 +107,9 @@ impl Diagnosis {
                 is_correction: true,
             };
             if is_count(option) && should_vary_counts {
-                // Counts act together. For example, the default read quorum may be too small for the chosen write
-                // quorum, and raising either of them can help.
+                // Try larger values as well as the default, because numeric options depend on each other. For example,
+                // the default read quorum may be too small for the chosen write quorum, and raising either of them can
+                // help.
                 let current = config.option(option.name);
                 let larger = alternatives(option)
                     .into_iter()
@@ -138,8 +145,9 @@ impl Diagnosis {
 fn find_option(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>, diagnosis: &Diagnosis) -> Option<Fix> {
     let config = run.config;
     let guarantee = experimenter.anomaly.guarantee;
-    // A store makes the same claims even if safety rules are off, so correcting one suspect may leave the real cause in
-    // place. The many replays of a small run would reveal that, but a long run is replayed only once.
+    // A store makes the same claims even if safety rules are off. So if several options are suspect, the claims can't
+    // tell us whether we corrected the right one. A small run is replayed often enough to catch a wrong choice, but a
+    // long run is replayed only once.
     let can_trust_claims = experimenter.is_small || diagnosis.faulty.len() < 2;
 
     let mut preferred = Vec::new();
@@ -217,7 +225,7 @@ fn find_other_store(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -
 /// original seed, to be shown to the user.
 fn test_change(experimenter: &mut Experimenter<'_>, variant: &RunVariant<'_>) -> Option<Experiment> {
     let anomaly = experimenter.anomaly;
-    // The budget would not be enough to replay a long run often.
+    // Replay a long run with only one seed, because the event budget isn't enough for many replays.
     let seeds = if experimenter.is_small { SEEDS } else { 1 };
 
     let mut shown = None;
@@ -228,8 +236,9 @@ fn test_change(experimenter: &mut Experimenter<'_>, variant: &RunVariant<'_>) ->
             return None;
         }
 
-        // The replay may have a different wrong answer instead. That disqualifies the change if the changed store
-        // claims the guarantee under these faults, or if it happens in the replay that the user will see.
+        // The original anomaly is gone, but the replay may have a different wrong answer. If so, reject the change in
+        // two cases: the changed store claims the guarantee under these faults, or this is the replay that the user
+        // will see.
         let is_shown = seed_offset == 0;
         let must_keep_guarantee = anomaly.kind == AnomalyKind::WrongAnswer
             && (is_shown || guarantees(&replay.checked_run(), variant.config, anomaly.guarantee));
@@ -260,7 +269,8 @@ fn guarantees_more(run: &CheckedRun<'_>, changed: &ClusterConfig) -> bool {
         .any(|claim| guarantees(run, changed, claim.guarantee) && !guarantees(run, run.config, claim.guarantee))
 }
 
-/// Returns a recommended store that has the same nodes, links, disks and load, so that each fault hits the same node.
+/// Picks a recommended store, and gives it the same nodes, links, disks and load as `config`, so that each replayed
+/// fault hits the same node. Returns `None` if no store is suitable.
 fn comparable_store(config: &ClusterConfig) -> Option<ClusterConfig> {
     let mut recommended = config.store.as_ref()?.recommended().iter().map(Store::config);
     let defaults = recommended.find(|other| other.sharding.is_some() == config.sharding.is_some())?;
@@ -293,7 +303,8 @@ fn comparable_store(config: &ClusterConfig) -> Option<ClusterConfig> {
     (is_comparable && !config.acts_as_one_copy() && other.validate().is_ok()).then_some(other)
 }
 
-/// Whether a step means the same in another store.
+/// Whether the input in `step` can be replayed on the store `other` with the same meaning. For example, firing one of
+/// the original protocol's timers can't.
 fn is_portable(step: &ScriptStep, other: &Sim) -> bool {
     let applies_to_any_store =
         |pattern: &Pattern| matches!(pattern.kind.as_deref(), None | Some("Request" | "Response"));

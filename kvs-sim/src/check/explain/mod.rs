@@ -52,7 +52,8 @@ pub struct Explanation {
     pub fix: Option<Fix>,
     /// Whether the run is [small enough](is_small) to be described step by step.
     pub is_small: bool,
-    /// The faults of the run that end the store's claim to the guarantee. `None` if the store makes no such claim.
+    /// The faults in this run that void the store's claim to the broken guarantee. `None` if the store never claims
+    /// that guarantee.
     claim_ended_by: Option<SortedSet<Fault>>,
     /// Whether the anomaly is a lost write that no fault excuses, because the write came after all faults.
     is_after_faults: bool,
@@ -63,14 +64,15 @@ pub struct Explanation {
     routes: RequestRoutes,
 }
 
-/// A change that prevents an anomaly, with the replay that shows it.
+/// A change that prevents an anomaly, along with a replay that shows that the change works.
 #[derive(Clone, Debug)]
 pub struct Fix {
     /// The option or the store to switch to.
     pub change: FixKind,
-    /// The same requests and faults after the change.
+    /// A replay of the same requests and faults with the change applied.
     pub experiment: Experiment,
-    /// The faults of the run that end the changed store's claim to the guarantee. `None` if it makes no such claim.
+    /// The faults in this run that void the changed store's claim to the broken guarantee. `None` if the changed store
+    /// doesn't claim that guarantee.
     claim_ended_by: Option<SortedSet<Fault>>,
 }
 
@@ -89,12 +91,12 @@ pub enum FixKind {
     },
 }
 
-/// A replay of the same requests with a change.
+/// A replay of a run's requests and faults with a different option or store.
 #[derive(Clone, Debug)]
 pub struct Experiment {
     /// The recording of the replay, with the changed store.
     pub recording: Recording,
-    /// The instant that corresponds to the anomaly.
+    /// The time in the replay that corresponds to the anomaly in the original run.
     pub at: Time,
     /// How the replay compares with the original run.
     pub result: ExperimentResult,
@@ -147,7 +149,7 @@ const SMALL_INPUTS_MAX: usize = 40;
 /// Whether a run is small enough to be described step by step: up to `until`, it has few inputs and no random traffic.
 pub fn is_small(recording: &Recording, until: Time) -> bool {
     let inputs = recording.inputs().iter().take_while(|(at, _)| at.time <= until);
-    // Deliveries don't count, because a run whose messages are delivered by hand has an input for each of them.
+    // Don't count inputs that merely deliver a message, because a run that is driven by hand has one for every message.
     let counted = inputs.filter(|(_, input)| {
         !matches!(
             input,
@@ -183,8 +185,8 @@ impl Explanation {
         })
     }
 
-    /// Builds an explanation whose `fix` and `routes` are still empty. The caller moves the routes over from `original`
-    /// once it no longer needs that.
+    /// Builds an explanation whose `fix` and `routes` are still empty. The caller fills in `routes` by moving them out
+    /// of `original` when it is done with `original`.
     fn without_fix(recording: &Recording, original: &OriginalRun, anomaly: &Anomaly) -> Option<Self> {
         let config = &recording.config;
         let run = original.run.checked_run();
@@ -192,8 +194,8 @@ impl Explanation {
             return None;
         }
 
-        // The check that found the anomaly may have looked at only one key. Prefer the proof of a judge that sees the
-        // whole history, if it finds the same anomaly.
+        // The check that found the anomaly may have looked at only one key. Check again with the whole history, and if
+        // that finds the same anomaly, use its evidence instead.
         let anomaly = match Judge::new(config).anomaly(&run, Budget::LIVE) {
             Some(judged) if judged.subject == anomaly.subject && judged.kind == anomaly.kind => Anomaly {
                 at: anomaly.at,
@@ -229,10 +231,11 @@ impl Explanation {
     }
 }
 
-/// Returns the faults of a run that end a store's claim about a guarantee. None if the store doesn't claim it.
+/// Returns the faults in `run` that void the claim that `config` makes to `guarantee`. Returns `None` if `config`
+/// doesn't claim that guarantee.
 fn faults_ending_claim(run: &CheckedRun<'_>, config: &ClusterConfig, guarantee: Guarantee) -> Option<SortedSet<Fault>> {
     let (claim, mut ended_by) = Judge::new(config).claim(run, guarantee)?;
-    // A server that loses its disk also crashes, which by itself can end the claim.
+    // A server that loses its disk also crashes. So if a crash alone voids the claim, list the crash, too.
     if ended_by.contains(&Fault::Wipe) && claim.ended_by.contains(&Fault::Crash) {
         ended_by.insert(Fault::Crash);
     }

@@ -28,7 +28,7 @@ pub(super) fn values_read<'a>(operation: &'a Operation, key: &Key) -> Option<&'a
     match operation.op() {
         KVSOperation::Get(asked) if asked == key => response.values(),
         KVSOperation::MGet(_) => item(),
-        // A key that is missing from a complete listing has no value.
+        // `GetAll` lists every key, so if this key is missing from the reply, the read found no value for it.
         KVSOperation::GetAll => item().or(Some(&[])),
         _ => None,
     }

@@ -38,7 +38,8 @@ pub(super) fn suspect_options(config: &ClusterConfig, guarantee: Guarantee) -> V
 fn may_affect_safety(config: &ClusterConfig, option: &OptionSpec, default: OptionValue) -> bool {
     match option.kind {
         OptionKind::Switch | OptionKind::Choice(_) => true,
-        // Most sizes and times merely describe the cluster. A quorum that is too small is an exception.
+        // Most counts and durations don't affect safety. Suspect one only if it is a safety option, or if its value
+        // costs the store a guarantee, as an undersized quorum does.
         OptionKind::Count { .. } | OptionKind::Span { .. } => {
             option.group == "Safety" || costs_a_claim(config, option, default)
         }
@@ -47,7 +48,8 @@ fn may_affect_safety(config: &ClusterConfig, option: &OptionSpec, default: Optio
     }
 }
 
-/// Whether a store would guarantee more with the default of an option, or with another value.
+/// Whether the current value of `option` costs the store a guarantee: the store would claim more with the `default`, or
+/// with some other value.
 fn costs_a_claim(config: &ClusterConfig, option: &OptionSpec, default: OptionValue) -> bool {
     alternatives(option)
         .into_iter()
@@ -56,8 +58,8 @@ fn costs_a_claim(config: &ClusterConfig, option: &OptionSpec, default: OptionVal
         .any(|other| config.claim_changes(&other).iter().any(ClaimChange::is_gain))
 }
 
-/// Whether `reset`, which is `config` with one option back at its default, could be a fix. It must keep each key on the
-/// same servers, and must not just be a store with fewer guarantees.
+/// Whether `reset`, which is `config` with one option back at its default, could be a fix. It can't if it puts keys on
+/// different servers, or if it only gives up claims and one of the two configurations lacks `guarantee`.
 fn is_no_weaker(config: &ClusterConfig, reset: &ClusterConfig, guarantee: Guarantee) -> bool {
     if reset.initial_shard_map() != config.initial_shard_map() {
         return false;

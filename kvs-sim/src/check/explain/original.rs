@@ -23,9 +23,9 @@ use crate::{Operation, Recording};
 pub(super) struct OriginalRun {
     /// The inputs, in a form that can be applied to a changed run.
     pub(super) steps: Vec<ScriptStep>,
-    /// The run at the anomaly.
+    /// The replayed run, stopped at the moment of the anomaly.
     pub(super) run: Rerun,
-    /// The random streams of the run, with which a changed run can get the same message delays.
+    /// The random numbers that the run drew. A replay on a changed store can reuse them to get the same message delays.
     pub(super) timing: Arc<Timing>,
     pub(super) routes: RequestRoutes,
 }
@@ -33,7 +33,8 @@ pub(super) struct OriginalRun {
 impl OriginalRun {
     pub(super) fn new(recording: &Recording, anomaly: &Anomaly) -> Self {
         let mut run = Rerun::new(recording.clone(), Span::ZERO, u64::MAX);
-        // Make the world record its random draws. The timing to follow is empty, so the run itself is unaffected.
+        // `follow_timing` also makes the world record its random draws, which is all we want here. Passing an empty
+        // timing leaves the run itself unchanged.
         run.runner.world_mut().follow_timing(Arc::default());
 
         let mut routes = RequestRoutes {
@@ -191,7 +192,7 @@ impl Observer for RequestRoutes {
             WorldEvent::Sent {
                 id, from, to, message, ..
             } => self.on_sent(now, Transit { id, from, to }, message),
-            // A message that is lost at once has no `Sent` event.
+            // A message that is lost as soon as it is sent has no `Sent` event, so record the send here.
             WorldEvent::Lost {
                 id, from, to, message, ..
             } if !self.in_flight.contains_key(&id) => {

@@ -43,7 +43,9 @@ pub enum HopRole {
     Wrong,
 }
 
-/// Returns the messages in order. Looks for a missing message only in a small run, because that takes another replay.
+/// Returns the messages that show the anomaly, in order: the write's request, a message that should have passed the
+/// write on, and the wrong answer. The second is only looked for in a small run, because finding it takes another
+/// replay.
 pub(super) fn find(
     original: &OriginalRun,
     anomaly: &Anomaly,
@@ -109,7 +111,8 @@ fn find_missing_hop(
 
 /// How far a write has spread through the cluster.
 ///
-/// Another write of the same value counts as this write, so when in doubt, no message is reported as missing.
+/// Two writes of the same value to the same key can't be told apart, so a server that has either one counts as reached.
+/// This errs on the side of not reporting a missing message.
 struct WriteSpread {
     request: RequestId,
     write: Write,
@@ -122,7 +125,8 @@ struct WriteSpread {
 }
 
 impl WriteSpread {
-    /// Replays the run, and follows the write of `key` by `operation`. Returns `None` if no server has it by `until`.
+    /// Replays the run, and tracks which servers get the value that `operation` writes to `key`. Returns `None` if no
+    /// server has that value by `until`.
     fn trace(original: &OriginalRun, operation: &Operation, key: &Key, until: Time) -> Option<Self> {
         let request = operation.id;
         let write = write_of(operation, key)?;
@@ -154,8 +158,9 @@ impl WriteSpread {
         spread.origin.is_some().then_some(spread)
     }
 
-    /// If the write has not reached `server`, returns a message to that server that was lost, or else a message that
-    /// the write's origin could have sent.
+    /// Returns the message that should have brought the write to `server`, or `None` if the write did get there. This
+    /// is a lost message if there is one, and otherwise a hypothetical message from the first server that had the
+    /// write.
     fn missing_hop_to(&self, server: NodeId) -> Option<Hop> {
         if self.reached.contains(&server) {
             return None;

@@ -1,7 +1,8 @@
 //! Finds the write that a stale read should have returned.
 //!
-//! It is not enough that the read lacks some write, because that write may not have taken effect yet. There must be
-//! evidence that it had, which is a [`WriteEvidence`], and the value that was read must be provably older.
+//! A read that lacks a write isn't necessarily stale, because the write may not have taken effect yet. So we need two
+//! things: a [`WriteEvidence`] which shows that the write had taken effect, and proof that the value that was read is
+//! older.
 
 use alloc::vec::Vec;
 
@@ -14,8 +15,8 @@ use crate::Operation;
 use crate::check::Anomaly;
 use crate::check::run::{is_refused, successful_reply};
 
-/// How many of the most recent writes of a key, and reads of each write, are examined. Each takes a pass over the
-/// history. The writes in the anomaly's proof are always examined.
+/// Limits the search to this many of a key's most recent writes, and to this many reads of each write, because
+/// examining one takes a pass over the history. Writes that are part of the anomaly's proof are always examined.
 const RECENT_OPERATIONS: usize = 32;
 
 /// The evidence that a write had taken effect before a stale read. Operations are indices into the history.
@@ -23,9 +24,10 @@ const RECENT_OPERATIONS: usize = 32;
 pub enum WriteEvidence {
     /// The write was acknowledged before the stale read began.
     Acknowledgment,
-    /// This earlier read had already returned the written value.
+    /// The earlier read with this index had already returned the written value.
     Read(usize),
-    /// The reading client has seen a later write, either in the stale read itself or in an earlier read.
+    /// The reading client has seen another write that came after the missed one. It saw that write either in the stale
+    /// read itself or in an earlier read.
     Effect {
         /// The read that found the later write.
         read: usize,
@@ -41,7 +43,8 @@ pub(super) struct MissedWrite<'a> {
     pub(super) known: WriteEvidence,
 }
 
-/// Finds the most convincing write of one of the `keys` that the subject of the anomaly has missed.
+/// Finds a write to one of the `keys` that the anomaly's read should have seen, but didn't. If there are several, picks
+/// the one with the most convincing evidence.
 pub(super) fn find_missed_write<'a>(
     operations: &[Operation],
     anomaly: &Anomaly,
@@ -91,7 +94,8 @@ fn fits_guarantee(operations: &[Operation], anomaly: &Anomaly, write: usize, kno
     is_same_client(&operations[witness], &operations[anomaly.subject])
 }
 
-/// Returns the replies which showed, before `read` began, that `write` had replaced the value that `read` found.
+/// Collects evidence that, before `read` began, `write` had already replaced the value that `read` returned. The
+/// evidence can be the write's acknowledgment, or an earlier read that saw the write.
 pub(super) fn real_time_evidence(operations: &[Operation], read: usize, key: &Key, write: usize) -> Vec<WriteEvidence> {
     let stale_read = &operations[read];
     let write = &operations[write];
@@ -119,7 +123,8 @@ pub(super) fn real_time_evidence(operations: &[Operation], read: usize, key: &Ke
     evidence
 }
 
-/// Searches the anomaly's proof for a write that follows `write`, and that the client of the stale read has seen.
+/// Looks for causal evidence that the stale read should have seen `write`: a later write, among the anomaly's
+/// operations, that the reading client has already seen.
 fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write: usize) -> Option<WriteEvidence> {
     let stale_read = &operations[anomaly.subject];
     let missed = &operations[write];
@@ -132,7 +137,8 @@ fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write
             if !is_same_client(&operations[read], stale_read) || !has_seen(&operations[read], &operations[effect]) {
                 continue;
             }
-            // A snapshot must respect the order of writes in real time. Otherwise, only causality counts.
+            // For snapshot reads, `effect` follows the missed write if it began after that write was confirmed. For all
+            // other guarantees, it only follows if its client knew about the missed write.
             let follows_missed_write = if anomaly.guarantee == Guarantee::SnapshotReads {
                 read == anomaly.subject && is_answered_by(missed, operations[effect].called)
             } else {
@@ -146,7 +152,7 @@ fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write
     None
 }
 
-/// Whether `read` lacks `write`, and found only what had already been written by the `cutoff`.
+/// Whether `read` missed `write`, and instead returned only values that had already been written by the time `cutoff`.
 ///
 /// The cutoff is the start of an operation that made or saw `write`. Anything that was written before then has been
 /// replaced by `write`, whereas a value that was written later could legitimately be the newer one.
@@ -183,7 +189,8 @@ fn was_written_by(operations: &[Operation], key: &Key, value: &Value, cutoff: Ti
         .filter(|write| write.called < read_ended)
         .collect();
 
-    // If only one write has this value, a read of the value is as good as an acknowledgment.
+    // If only one write can have stored this value, then any read that returned the value by the `cutoff` proves that
+    // the write had taken effect, even without an acknowledgment.
     if let [writer] = *possible_writers
         && operations
             .iter()
@@ -194,8 +201,8 @@ fn was_written_by(operations: &[Operation], key: &Key, value: &Value, cutoff: Ti
     possible_writers.iter().all(|writer| is_answered_by(writer, cutoff))
 }
 
-/// Finds another read which proves that the value of `read` existed by the `cutoff`. Returns `None` if no such proof
-/// is needed, because the write of that value was already acknowledged.
+/// Finds another read which proves that the value returned by `read` already existed at the time `cutoff`. Returns
+/// `None` if there is no such read, or if none is needed because the value's write had been acknowledged by then.
 pub(super) fn earlier_read(operations: &[Operation], read: usize, key: &Key, cutoff: Time) -> Option<usize> {
     let [value] = values_read(&operations[read], key)? else {
         return None;

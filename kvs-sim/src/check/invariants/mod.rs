@@ -116,7 +116,8 @@ impl Invariants {
         self.all.iter().all(|invariant| invariant.is_quiet(world, &self.facts))
     }
 
-    /// Keeps the first violation until the end of the step.
+    /// Stores the violation in `checked`, if any, for `after_step` to report. Only the first violation of a step is
+    /// kept.
     fn record_result(&mut self, checked: InvariantResult, node: NodeId) {
         if let Err(violated) = checked {
             self.violation.get_or_insert(to_violation(violated, Some(node)));
@@ -145,7 +146,8 @@ impl Invariants {
                 message: Message::Called(request),
                 ..
             } => request,
-            // A client that coordinates a transaction sends requests of its own, which are not announced as calls.
+            // A client that coordinates a transaction sends internal requests, for which there is no `Message::Called`.
+            // Record those when they are sent.
             WorldEvent::Sent {
                 message: Message::Request(request),
                 ..

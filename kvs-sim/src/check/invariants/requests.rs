@@ -83,7 +83,8 @@ impl RequestInvariants {
                 .claims()
                 .iter()
                 .all(|claim| claim.guarantee == Guarantee::Convergence);
-        // A user's CRDT decides for itself what a put means and what a read returns.
+        // A user-defined CRDT doesn't count as a register, because it decides for itself what a put means and what a
+        // read returns.
         let has_registers = !only_converges && !config.has_custom_crdt();
         Self {
             has_transactions: config.has_transactions(),

@@ -1,4 +1,4 @@
-//! Relates an anomaly of the isolation checker to the transactions of a run, and simplifies it.
+//! Maps an anomaly that the isolation checker has found back to the transactions of the run, and simplifies it.
 //!
 //! Most anomalies are cycles: each step says why one transaction must come before the next, so no serial order exists.
 //! A long cycle is hard to follow. If one of its steps is an anomaly by itself, such as a stale read, the cycle is
@@ -13,7 +13,8 @@ use kvs_process::store::Names;
 
 use crate::check::observed::{ObservedAccess, ObservedTransaction};
 
-/// An anomaly, together with the transactions and keys that its numbers refer to.
+/// An anomaly found by the isolation checker. The checker identifies transactions and keys by number, so this also
+/// holds the tables for looking them up.
 pub(super) struct DependencyCycle<'a> {
     pub(super) anomaly: IsolationAnomaly,
     /// The numbers of the transactions in the anomaly, before it was simplified.
@@ -59,7 +60,7 @@ impl<'a> DependencyCycle<'a> {
 
     /// Looks for a read that missed a write which was committed before the reading transaction began.
     fn reduce_to_stale_read(&mut self) {
-        // These anomalies have well-known names, which say more than "stale read".
+        // Leave lost updates and write skew as they are. Those names are well known, and say more than "stale read".
         if matches!(self.anomaly.kind, Phenomenon::LostUpdate | Phenomenon::WriteSkew) {
             return;
         }
@@ -109,7 +110,8 @@ impl<'a> DependencyCycle<'a> {
         ];
     }
 
-    /// Whether the transaction that must come second had already committed when the first one began.
+    /// Whether the dependency `step` goes against real time: it orders `from` before `to`, but `to` had already
+    /// committed when `from` began.
     fn contradicts_real_time(&self, step: &Dependency) -> bool {
         let first_began = self.transaction(step.from).first_event;
         let second = self.transaction(step.to);
@@ -167,7 +169,8 @@ impl<'a> DependencyCycle<'a> {
         let writer = self.transaction(step.to);
         let write = writer.last_write(key)?;
 
-        // A transaction can read a key twice. The clearest evidence is a read that returned an older version.
+        // The transaction may have read the key more than once. Prefer a read that returned a version older than the
+        // write, because that is the clearest evidence.
         let read = reader
             .external_reads(key)
             .find(|read| read.timestamp.is_some() && read.timestamp < writer.timestamp)

@@ -40,7 +40,8 @@ pub(super) struct IsolationFailure {
 
 /// Judges the strongest isolation level that a store claims. Returns `None` if it claims no isolation.
 ///
-/// `history` must begin with an empty store. Nothing else of the run is needed, so this also works for real processes.
+/// `history` must start from an empty store. The check doesn't look at the servers' state, so it also works on a
+/// history recorded from real processes.
 pub fn judge_isolation(config: &ClusterConfig, history: &History) -> Option<Verdict<Proof>> {
     let claims = config.claims();
     let (_, level) = LEVELS

@@ -81,7 +81,8 @@ impl DependencyCycle<'_> {
             steps.reverse();
         }
         if self.is_simple_stale_read() {
-            // The clause about the read already says that the write came earlier.
+            // Drop the real-time dependency, because the description of the stale read already says that the write came
+            // earlier.
             steps.retain(|step| step.why != DependencyKind::Time);
         }
 
@@ -135,8 +136,8 @@ impl DependencyCycle<'_> {
         let writer = self.name(step.from);
         let reader = self.name(step.to);
         if step.from == step.to {
-            // A step from a transaction to itself means that it read a value which no other transaction explains. If it
-            // read the key several times, pick a read of an uncommitted value (`false` sorts first).
+            // A dependency of a transaction on itself means that it read a value that no other transaction explains. If
+            // it read the key several times, pick a read of an uncommitted value (`min_by_key` prefers `false`).
             let read = self
                 .transaction(step.to)
                 .external_reads(key)
@@ -203,7 +204,8 @@ impl DependencyCycle<'_> {
         }
     }
 
-    /// Names a transaction after its client. Adds a detail if the anomaly involves several transactions of that client.
+    /// Returns a name for a transaction, which is normally just its client's name. If the anomaly involves several
+    /// transactions of that client, adds a start time or a number to tell them apart.
     fn name(&self, number: u32) -> String {
         let ObservedTransaction { client, began_at, .. } = self.transaction(number);
         let name = self.names.name(*client);
@@ -221,7 +223,8 @@ impl DependencyCycle<'_> {
             .iter()
             .any(|other| time(other.began_at) == time(*began_at))
         {
-            // Start times can be equal, for example if messages are delivered by hand, so count transactions instead.
+            // Another transaction of this client has the same start time, as can happen if messages are delivered by
+            // hand. So number the client's transactions instead.
             let nth = self.transactions[..=number as usize]
                 .iter()
                 .filter(|other| other.client == *client)
@@ -237,7 +240,8 @@ impl DependencyCycle<'_> {
         self.anomaly.kind == Phenomenon::StaleRead && self.anomaly.steps.len() == 2
     }
 
-    /// Whether a read found nothing, or a value that some transaction wrote with the timestamp that the read returned.
+    /// Whether `read` returned committed data: either no value, or a value that was written by a transaction whose
+    /// commit timestamp matches the version that was read.
     fn is_committed(&self, read: &ObservedAccess<'_>) -> bool {
         if read.value.is_none() {
             return true;

@@ -7,7 +7,8 @@
 //! For example, after `put 1`, `get`, a `put 2` that timed out, and `put 3`, only the last two are kept. A read may now
 //! return 3, or 2 if that request arrives late.
 //!
-//! In this file, an `index` counts all operations of the run, and a `position` only those that are still kept.
+//! In this file, an `index` is an operation's number among all operations of the run. A `position` is its place in
+//! `KeyHistory::operations`, which only has the operations that haven't been forgotten.
 
 use alloc::vec::Vec;
 use core::cmp::Reverse;
@@ -24,7 +25,8 @@ const SEARCH_BUDGET: Budget = Budget {
 };
 /// If more operations than this have to be kept, the key is no longer checked.
 const OPERATIONS_MAX: usize = 200;
-/// The checker can divide a history into independent parts. A single key needs just one.
+/// The part number that we give the linearizability checker for every operation. The checker can split a history into
+/// independent parts, but a single key needs just one.
 const ONLY_PART: u32 = 0;
 
 /// What a client knows about the effect of its operation.
@@ -54,7 +56,7 @@ impl KeyOperation {
     }
 }
 
-/// The call or the return of the operation at a position.
+/// The call or the return of an operation. The field is the operation's position in `KeyHistory::operations`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum KeyEvent {
     Call(usize),
@@ -66,13 +68,14 @@ enum KeyEvent {
 pub(super) struct KeyContradiction {
     /// Indices among all operations of the run, in order of the calls.
     pub(super) operations: Vec<usize>,
-    /// Whether they include an earlier write by the client of the wrong read.
+    /// Whether `operations` includes an earlier write by the client that made the wrong read.
     pub(super) has_own_write: bool,
-    /// Whether they include an earlier read by the client of the wrong read.
+    /// Whether `operations` includes an earlier read by the client that made the wrong read.
     pub(super) has_own_read: bool,
 }
 
-/// The operations on one key that can still decide whether an answer is right.
+/// The recent operations on one key. An operation is only kept while it can still affect whether a future read is
+/// correct.
 #[derive(Clone, Default)]
 pub(super) struct KeyHistory {
     operations: Vec<KeyOperation>,
@@ -131,7 +134,8 @@ impl KeyHistory {
         self.compact();
     }
 
-    /// Ends a read. If no order of all operations explains the result, returns the operations that prove it.
+    /// Records that a read has returned `found`. If no order of the operations explains that result, returns the
+    /// operations that prove the read wrong.
     pub(super) fn end_read(&mut self, index: usize, found: Observed) -> Option<KeyContradiction> {
         let position = self.find_in_progress(index)?;
         self.operations[position].access.found = found;
@@ -140,7 +144,8 @@ impl KeyHistory {
         let mut contradiction = None;
         if let Verdict::Broken(failure) = self.search().judge(SEARCH_BUDGET) {
             contradiction = Some(self.contradiction(position, &failure.operations));
-            // Without this read, the history is linearizable again, so the next wrong answer can be found, too.
+            // Remove the wrong read. That makes the history linearizable again, so that the next wrong answer can be
+            // found, too.
             self.remove(position);
         }
         self.compact();
@@ -156,8 +161,9 @@ impl KeyHistory {
     /// Converts the checker's proof that the read at `read_position` is wrong.
     fn contradiction(&self, read_position: usize, proof_positions: &[u32]) -> KeyContradiction {
         let mut proof: Vec<&KeyOperation> = Vec::new();
-        // If the proof consists of the read alone, it returned a value that no remaining write has. Compaction may have
-        // forgotten that value's put because the key was deleted. So add the deletes, which show why the read is wrong.
+        // A proof that consists of the read alone means that none of the writes we still keep has the value that was
+        // read. Compaction may have dropped that value's put because the key was deleted afterward. So add the deletes,
+        // which show why the read is wrong.
         if proof_positions.len() == 1 {
             proof.extend(self.operations[..read_position].iter().filter(|operation| {
                 operation.access.change == Modification::Delete && operation.outcome == ClientOutcome::Done
@@ -219,7 +225,8 @@ impl KeyHistory {
     }
 
     fn end(&mut self, position: usize, outcome: ClientOutcome) {
-        // Update the search first. If it were rebuilt after the event is added, it would get the return twice.
+        // Update the search before pushing the event. `self.search()` may rebuild the search from `events`, in which
+        // case the return would otherwise be added twice.
         let access = self.operations[position].access;
         add_return(self.search(), position, access, outcome);
 
@@ -251,14 +258,15 @@ impl KeyHistory {
             return;
         }
         let is_done = self.done_operations();
-        // If we can't tell which writes may be the last, it is not safe to forget any.
+        // If we can't tell which writes may have produced the current value, it isn't safe to forget any of them.
         let Some(last_writes) = self.last_writes(&is_done) else {
             return;
         };
         let pending_writes = (0..self.operations.len())
             .filter(|position| self.operations[*position].outcome == ClientOutcome::Unknown && !is_done[*position]);
 
-        // In the new history, all writes overlap, so any of them can be the last. The pending writes never return.
+        // Build a new history in which all remaining writes are called before any of them returns, so that any one can
+        // have taken effect last. The pending writes get no return at all.
         let mut compacted = Self::default();
         for position in last_writes.iter().copied().chain(pending_writes) {
             let mut operation = self.operations[position].clone();
@@ -278,9 +286,10 @@ impl KeyHistory {
             .map(|position| self.has_taken_effect(position))
             .collect();
 
-        // If a read saw a value that several unanswered writes have, none of them is needed by itself, although one of
-        // them must have taken effect. So omit one after the other, newest first. If the reads can no longer be
-        // explained, put that write back and treat it as done.
+        // Suppose that several unanswered writes have the same value, and a read saw it. One of them must have taken
+        // effect, but `has_taken_effect` is false for each, because the others could explain the read. So leave them
+        // out one after another, newest first. When the reads can no longer be explained, put that write back and treat
+        // it as done.
         let mut omitted = Vec::new();
         for (position, operation) in self.operations.iter().enumerate().rev() {
             if operation.outcome == ClientOutcome::Unknown && !is_done[position] && self.last_seen(position).is_some() {
@@ -338,8 +347,8 @@ impl KeyHistory {
         Some(readable)
     }
 
-    /// Keeps one of several writes of the same value, preferably one that is done, and then the newest. Returns the
-    /// positions in ascending order.
+    /// Removes duplicates from `writes`, keeping one write per value. Prefers a write that has taken effect, and then
+    /// the newest. Returns the positions in ascending order.
     fn without_duplicates(&self, mut writes: Vec<usize>, is_done: &[bool]) -> Vec<usize> {
         writes.sort_by_key(|position| (!is_done[*position], Reverse(*position)));
         let mut distinct: Vec<usize> = Vec::new();
@@ -355,8 +364,8 @@ impl KeyHistory {
         distinct
     }
 
-    /// Returns the positions of the writes that have ended and may not have been overwritten. A write is certainly
-    /// overwritten if another write began after it had ended, and is done.
+    /// Returns the positions of the writes that have ended and whose value may still be the current one. A write is
+    /// ruled out if it ended before the start of another write that is known to have taken effect.
     fn unreplaced_writes(&self, is_done: &[bool]) -> Vec<usize> {
         let count = self.operations.len();
         let mut called_at = vec![0; count];
@@ -373,7 +382,8 @@ impl KeyHistory {
             .collect();
         let mut last_done_call = None;
         for &write in writes.iter().filter(|write| is_done[**write]) {
-            // A write without a reply had taken effect by the time that a read returned its value.
+            // If the write got no reply, treat it as ending when a read last returned its value, because it must have
+            // taken effect by then.
             ended_at[write] = ended_at[write].or_else(|| self.last_seen(write));
             last_done_call = last_done_call.max(Some(called_at[write]));
         }

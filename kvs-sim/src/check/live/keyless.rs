@@ -8,12 +8,13 @@ use crate::check::{Anomaly, AnomalyKind, WrongRead};
 use crate::world::{Moment, World};
 use crate::{History, HistoryEvent, Input};
 
-/// Compares each read with all updates so far.
+/// Checks each read of a set or a counter against all updates so far.
 #[derive(Clone)]
 pub(super) struct KeylessCheck {
     workload: Workload,
     pub(super) history: History,
-    /// A read that lacks an old update, and is waiting for [`Self::settle_outdated_read`].
+    /// A read that is missing an update confirmed long before. It is kept here until [`Self::settle_outdated_read`]
+    /// decides whether a fault excuses it.
     outdated_read: Option<WrongRead>,
 }
 
@@ -28,8 +29,8 @@ impl KeylessCheck {
 
     /// Returns an anomaly if the reply that was just added to the history is wrong regardless of faults.
     ///
-    /// A reply that is merely out of date is set aside instead. A partition or a crash would excuse it, and the history
-    /// doesn't show those.
+    /// A reply that is merely out of date is stored in `outdated_read`, to be judged later. A partition or a crash
+    /// would excuse it, and we can't see those in the history.
     pub(super) fn check_last_reply(&mut self, now: Time) -> Option<Anomaly> {
         let HistoryEvent::Returned(index) = *self.history.events().last()? else {
             return None;

@@ -155,7 +155,8 @@ impl KeyCheck {
     /// Returns the state of a key, and starts watching the key if it is new.
     fn watch(&mut self, key: &Key) -> &mut WatchedKey {
         let watched = self.keys.entry(key.clone()).or_insert_with(|| {
-            // A pending clear can delete this key, too, although it was called before the key was first used.
+            // A `Clear` that is still pending can also delete this new key, so add each one to the key's history as a
+            // delete.
             let mut watched = WatchedKey::default();
             let delete = Access {
                 key: id(key.as_str()),
@@ -243,8 +244,8 @@ fn clears_all(op: &KVSOperation) -> bool {
     }
 }
 
-/// Removes versions and the conditions of writes from an access. This check can't judge them, because they may depend
-/// on operations that it has forgotten.
+/// Strips version numbers from an access, and makes a conditional write unconditional. The live check can't judge
+/// versions or conditions, because they may depend on operations that it has already forgotten.
 fn simplified(mut access: Access) -> Access {
     if access.change != Modification::None {
         access.found = Observed::Anything;

@@ -64,7 +64,7 @@ impl LiveCheck {
     /// Each call continues with the keys after those of the previous call, so its time doesn't depend on the number of
     /// keys in the store. `last_input` is when the user last changed the world.
     pub fn look_for_lost_writes(&mut self, key_count: usize, config: &ClusterConfig, world: &World, last_input: Time) {
-        // The search for a value looks only at the world, so it needs no history.
+        // Looking for copies of a value only needs the current state of the world, so an empty history will do.
         let run = CheckedRun {
             config,
             world,
@@ -77,7 +77,8 @@ impl LiveCheck {
         self.report(lost_write);
     }
 
-    /// Reports the last read of a set or a counter if it lacks an old update, and no fault has delayed that update.
+    /// Checks whether the latest read of a set or a counter is missing an update that was confirmed long before.
+    /// Reports that as an anomaly, unless a fault may have delayed the update.
     ///
     /// Must be called after each step, with all inputs so far.
     pub fn look_for_missing_values(&mut self, world: &World, inputs: &[(Moment, Input)]) {

@@ -41,7 +41,8 @@ impl TransactionCheck {
         };
         self.has_reported = true;
 
-        // Add the last reply to the proof, because it can be the only sign that an unanswered commit has succeeded.
+        // Add the operation that just returned to the proof. If a commit got no reply, this operation's result can be
+        // the only evidence that the commit succeeded.
         let mut operations = failure.proof.operations;
         operations.push(subject);
         operations.sort_unstable();

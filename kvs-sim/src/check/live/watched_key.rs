@@ -9,9 +9,9 @@ use super::key_history::{ClientOutcome, KeyHistory};
 /// What it takes for a write to replace an earlier write of its key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum WriteOrder {
-    /// It is enough that the earlier write has ended.
+    /// A write replaces every write that ended before it began.
     RealTime,
-    /// The client of the later write must also have made or read the earlier one. Otherwise, either write can win.
+    /// A write only replaces an earlier write that its client has made or read. Otherwise, either of the two can win.
     Causal,
 }
 

@@ -122,7 +122,8 @@ fn differing_merged_key(one: &dyn MergedValues, other: &dyn MergedValues) -> Opt
     unmatched_key(one, other).or_else(|| unmatched_key(other, one))
 }
 
-/// Returns a visible key of `values` for which `other` has no equivalent value.
+/// Returns a key of `values` that is missing from `other`, or has a different value there. Ignores tombstones that
+/// expire.
 fn unmatched_key(values: &dyn MergedValues, other: &dyn MergedValues) -> Option<Key> {
     values
         .visible()

@@ -42,8 +42,9 @@ pub(super) fn may_be_served(run: &CheckedRun<'_>, key: &Key, value: &Value) -> b
         return has_copy(run, key, value);
     }
 
-    // A former owner of the key can still have an old value, if it is handing the key over or has not reached the
-    // newest view. That copy doesn't count, because the new owner may have moved on without it.
+    // Only look at the main storage of servers that have the newest shard map. A former owner can still have an old
+    // value, because it is handing the key over or has an outdated map. That copy doesn't count, because the new owner
+    // may have changed the key since.
     let servers = || config.server_ids().filter_map(|node| world.node(node).as_server());
     let epoch = |server: &Server| server.status().shards.map(|shards| shards.map.view().epoch);
     let newest_epoch = servers().filter_map(epoch).max();
@@ -70,7 +71,7 @@ pub(super) fn is_known_as_replaced(run: &CheckedRun<'_>, key: &Key, value: &Valu
 }
 
 /// Whether a server has this value in its storage, among the keys that it is handing over, or in a log entry that it
-/// has yet to execute. A server that hides its values gets the benefit of the doubt.
+/// has yet to execute. A server that doesn't expose its values is assumed to have it.
 fn server_has(server: &Server, key: &Key, value: &Value) -> bool {
     if storage_has(server.storage(), key, value) || server.hides_values() {
         return true;
@@ -104,7 +105,7 @@ fn server_has_replaced(node: NodeId, server: &Server, key: &Key, value: &Value) 
     let is_replaced_in_storage = match server.storage() {
         StorageRef::Lattice(store) => is_replaced_in(store),
         storage => {
-            // The absence of a value means something only on a server that is responsible for the key.
+            // A missing value only counts as deleted or replaced if this server is responsible for the key.
             let is_owner = shards.is_none_or(|shards| shards.group.is_some() || shards.map.owns(node, key));
             is_owner && !storage_has(storage, key, value)
         }

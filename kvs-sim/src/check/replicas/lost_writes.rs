@@ -27,7 +27,8 @@ struct WriteOperation<'a> {
     key: &'a Key,
 }
 
-/// Finds a lost write among those that were called at or after `excused_until`. It is the last operation of the proof.
+/// Finds a lost write among those that were called at or after `excused_until`. The returned proof lists the lost write
+/// last.
 pub(super) fn find_lost_write(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> {
     find_lost_put(run, excused_until).or_else(|| find_lost_delete(run, excused_until))
 }
@@ -69,7 +70,8 @@ fn find_lost_put(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> {
     None
 }
 
-/// Finds a delete whose value has survived. Only values that the deleting client had read or written count.
+/// Finds an acknowledged delete that was lost, so that the deleted value can still be read. Only considers values that
+/// the deleting client had read or written.
 fn find_lost_delete(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> {
     let tombstone_lifetime = run.config.replication().tombstone_lifetime();
     if tombstone_lifetime.is_some() && may_have_erased_tombstones(run) {
@@ -89,7 +91,8 @@ fn find_lost_delete(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> 
         }
 
         for value in values_known_before(run, write) {
-            // If several puts wrote this value, the copy may come from a put that the client didn't know about.
+            // Skip a value that several puts wrote, because the surviving copy may come from a put that the deleting
+            // client didn't know about.
             let Some(put) = only_put_of(&operations[..index], key, value) else {
                 continue;
             };
@@ -121,7 +124,7 @@ fn only_put_of(operations: &[Operation], key: &Key, value: &Value) -> Option<usi
     puts.next().is_none().then_some(first)
 }
 
-/// Returns the newest write of each key that was not refused, in the order of their calls.
+/// Returns the newest write of each key, ignoring refused writes. The result is in the order in which they were called.
 fn newest_writes<'a>(run: &CheckedRun<'a>) -> Vec<WriteOperation<'a>> {
     let mut newest: Vec<WriteOperation<'a>> = Vec::new();
     for (index, operation) in run.operations().iter().enumerate().rev() {
@@ -138,12 +141,13 @@ fn newest_writes<'a>(run: &CheckedRun<'a>) -> Vec<WriteOperation<'a>> {
 
 /// Whether another write of the same key may have replaced `write`.
 ///
-/// That is true of every write that was not refused and had not ended when `write` began. A write from before
-/// `excused_until` counts even if it had ended, because a duplicate of its request may still reach a server that has
-/// forgotten it.
+/// Any write that wasn't refused, and hadn't ended when `write` began, may have replaced it. So may a write from before
+/// `excused_until`, even if it had ended: a duplicate of its request can still reach a server that has forgotten
+/// executing it.
 fn may_be_overwritten(run: &CheckedRun<'_>, write: WriteOperation<'_>, excused_until: Time) -> bool {
     let WriteOperation { index, operation, key } = write;
-    // If only causality orders writes, an earlier write can still win, unless this write's client knew about it.
+    // In some stores, an earlier write can win a conflict against `write`, unless the client of `write` knew about it.
+    // For those stores, collect the values that the client knew.
     let known_values = can_earlier_write_win(run).then(|| values_known_before(run, write));
 
     // Start with the newest write, which is the most likely match.

@@ -80,7 +80,8 @@ pub(super) fn durability(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<P
     if hides_values(run.world) {
         return Verdict::Undecided(HIDDEN_VALUES);
     }
-    // An acknowledged write is in the logs of a majority, but the servers may not have executed it yet.
+    // Don't judge while servers may be lagging. An acknowledged write can be safe in the logs of a majority, although
+    // the servers haven't executed it yet.
     if run.config.acts_as_one_copy() && may_lag(run) {
         return Verdict::Undecided(Undecided::NotYet("some servers may have to catch up"));
     }

@@ -24,8 +24,9 @@ pub(crate) use self::transcribe::transcribe_paced_steps;
 use super::step::ScriptStep;
 use crate::{Fate, Input, Pattern, Recording};
 
-/// The requests and faults of a run, in a form that can be replayed after the store's code has changed. It identifies
-/// messages by their link and content, and applies the leader's faults to whichever server is elected.
+/// The requests and faults of a run, in a form that can be replayed after the store's code has changed. Messages are
+/// identified by their link and content. A fault that hit the leader is applied to whichever server leads in the new
+/// run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct PacedScript(Vec<PacedStep>);
@@ -43,10 +44,11 @@ impl PacedScript {
     }
 }
 
-/// One entry of a paced script: an input to apply, or something to wait for.
+/// One entry of a `PacedScript`: either an input to apply, or an election or a message to wait for.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct PacedStep {
-    /// The time since the previous step. Playback only uses it to delay inputs: a wait takes as long as it needs.
+    /// The time between the previous step and this one. On playback, an input is delayed by this much. Steps that wait
+    /// for an election or a message ignore it.
     pub(crate) gap: Span,
     pub(crate) cue: PacedCue,
 }
@@ -54,7 +56,7 @@ pub(crate) struct PacedStep {
 /// What a step of a paced script does.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum PacedCue {
-    /// Applies an input once the gap has passed.
+    /// Applies an input, after waiting for the step's `gap`.
     Input {
         /// The input, with the node IDs and the moment that it had in the original run.
         #[serde(rename = "step")]
@@ -73,7 +75,8 @@ pub(crate) enum PacedCue {
 }
 
 impl PacedCue {
-    /// Whether this cue duplicates or releases a message, which the simulator reports as a send.
+    /// Whether this step duplicates a message, or releases one that was on hold. The simulator reports both as a newly
+    /// sent message.
     fn resends_message(&self) -> bool {
         let Self::Input { original, .. } = self else {
             return false;
@@ -85,10 +88,11 @@ impl PacedCue {
     }
 }
 
-/// Keeps inputs that duplicate or release a message from waiting for their own effect.
+/// Adjusts the steps so that an input that duplicates or releases a message doesn't wait for the message that it sends
+/// itself.
 ///
-/// Such an input sends a message at the very moment at which it is applied, so the wait before the input has counted
-/// that message, too. This function lowers the count by one, and removes the wait if nothing is left to wait for.
+/// In the original run, such an input sent a message at the moment it was applied, so the `Sent` step before it counts
+/// one message too many. This function lowers that count by one, and removes the step if the count reaches zero.
 fn without_waits_for_own_sends(transcribed: Vec<PacedStep>) -> Vec<PacedStep> {
     let mut steps: Vec<PacedStep> = Vec::new();
     for mut step in transcribed {

@@ -1,7 +1,8 @@
 //! Plays the steps of a [paced script](super) in a new run, in which other servers may win the elections.
 //!
-//! Each server of the original run has a *substitute* in the new run, at first itself. If R1 won an election in the
-//! original run and R2 wins it now, the two trade places, so that a later crash of R1 is applied to R2.
+//! Each server of the original run has a *substitute* that takes its place in the new run. At first, every server is
+//! its own substitute. If R1 won an election in the original run and R2 wins it now, the two trade places, so that a
+//! later crash of R1 is applied to R2.
 
 use alloc::vec::Vec;
 use core::ops::ControlFlow;
@@ -40,7 +41,8 @@ pub(crate) fn play_paced_steps(steps: &[PacedStep], config: &ClusterConfig, seed
     playback.run.into_recording()
 }
 
-/// The new run. Its methods return `Break` if the run has ended, so that the remaining steps must be skipped.
+/// The state of a `PacedScript` that is being played in a new run. Its methods return `Break` if the run has ended, in
+/// which case the remaining steps must be skipped.
 struct PacedPlayback<'a> {
     run: Rerun,
     config: &'a ClusterConfig,
@@ -52,7 +54,8 @@ struct PacedPlayback<'a> {
 }
 
 impl PacedPlayback<'_> {
-    /// Runs until a leader is elected for a new term, and makes it the substitute of `original_winner`.
+    /// Runs until a leader is elected for a new term. That leader then takes the place of `original_winner` in all
+    /// later steps.
     fn wait_for_election(&mut self, original_winner: NodeId) -> ControlFlow<()> {
         loop {
             if let Some((term, winner)) = newer_leader(self.run.world(), self.config, self.term) {
@@ -67,8 +70,8 @@ impl PacedPlayback<'_> {
         }
     }
 
-    /// Runs until `count` messages that correspond to `original` have been sent. The sender and the receiver of the
-    /// last one then take the places of the original sender and receiver.
+    /// Runs until `count` messages have been sent that match `original`, a pattern from the original run. In all later
+    /// steps, the sender and the receiver of the last such message take the places of the original sender and receiver.
     ///
     /// If the run ends after only some of the messages, the wait still succeeds, and uses the last one that was sent.
     /// It returns `Break` only if there was none.
@@ -106,7 +109,8 @@ impl PacedPlayback<'_> {
         ControlFlow::Continue(())
     }
 
-    /// Lets `gap` pass, and then applies an input of the original run to the substitutes of its servers.
+    /// Waits for `gap`, and then applies an input from the original run. Each server that the input names is replaced
+    /// by the server that has taken its place in this run.
     fn apply_after(&mut self, gap: Span, original: &ScriptStep) -> ControlFlow<()> {
         let due = self.run.world().now() + gap;
         if due > self.until || self.run.is_cut_short() {
@@ -120,7 +124,7 @@ impl PacedPlayback<'_> {
             });
         }
 
-        // Clients have no substitutes, and keep their IDs.
+        // `substitutes` only covers servers. Clients keep their IDs.
         let new_id = |node: NodeId| Some(self.substitutes.get(node.index()).copied().unwrap_or(node));
         if let Some(input) = renumber_step(original.clone(), &new_id) {
             self.run.apply_when_ready(&input);

@@ -33,8 +33,8 @@ pub(crate) fn transcribe_paced_steps(recording: &Recording, until: Time) -> Vec<
     to_relative_steps(timeline, &sent)
 }
 
-/// Returns a cue for each input, with its moment. To find out whether a call was answered, pairs it with the earliest
-/// matching operation that no other call has taken.
+/// Wraps each input in a `PacedCue`, and returns it with its moment. To find out whether a call was answered, looks up
+/// the earliest matching operation that hasn't already been paired with another call.
 fn input_cues(inputs: Vec<ScriptStep>, operations: &[Operation]) -> impl Iterator<Item = (Moment, PacedCue)> {
     let mut unpaired: Vec<&Operation> = operations.iter().collect();
     inputs.into_iter().map(move |original| {
@@ -60,8 +60,8 @@ struct OriginalMessage {
     pattern: Pattern,
 }
 
-/// Times each cue relative to the previous one. An input that came right after a message was sent becomes two steps: a
-/// wait for that message, and then the input without any gap.
+/// Converts a timeline with absolute moments into steps that are each timed relative to the previous one. An input that
+/// came right after a message was sent becomes two steps: a wait for that message, and then the input with no delay.
 fn to_relative_steps(timeline: Vec<(Moment, PacedCue)>, sent: &[OriginalMessage]) -> Vec<PacedStep> {
     let mut steps = Vec::new();
     let mut previous = Moment::default();
@@ -79,14 +79,15 @@ fn to_relative_steps(timeline: Vec<(Moment, PacedCue)>, sent: &[OriginalMessage]
     steps
 }
 
-/// Returns a cue that waits for the message that was sent at the very moment of `input`, if there is such a message.
-/// Only messages after `previous`, the moment of the previous step, are considered.
+/// If a message was sent at the very moment of `input`, returns a `PacedCue::Sent` that waits for that message. Only
+/// messages after `previous`, the moment of the previous step, are considered.
 fn message_trigger(input: &ScriptStep, previous: Moment, sent: &[OriginalMessage]) -> Option<PacedCue> {
     let start = sent.partition_point(|message| message.at <= previous);
     let end = sent.partition_point(|message| message.at <= input.at);
     let recent = &sent[start..end];
 
-    // An input that acts on a message can only be triggered by a message of the same kind on the same link.
+    // If the input acts on a message, for example by dropping it, only wait for a message of the same kind on the same
+    // link.
     let can_trigger = |pattern: &Pattern| input.message.as_ref().is_none_or(|target| target.pattern == *pattern);
     let trigger = recent
         .iter()

@@ -87,7 +87,7 @@ struct InputChain {
     previous: Option<Arc<InputChain>>,
 }
 
-/// Something that can happen next.
+/// A possible next step from a `ClusterState`, such as delivering a message or crashing a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transition {
     input: Input,
@@ -205,8 +205,8 @@ impl ClusterState {
         let mut add = |node, input| choices.push(Transition::new(node, input, world));
         let mut seen = Vec::new();
         for ((id, status, envelope), message) in world.in_flight().into_iter().zip(&self.messages) {
-            // A parked message hasn't left yet, because it waits for a disk sync. A copy of an earlier message would
-            // only lead to the same states again.
+            // Skip parked messages, which are still waiting for a disk sync before they leave. Also skip duplicates of
+            // an earlier message, because they would only lead to the same states again.
             if status == MessageStatus::Parked || seen.contains(&message.fingerprint) {
                 continue;
             }
@@ -245,8 +245,8 @@ impl ClusterState {
         }
     }
 
-    /// Returns the violation in this state, if any. `bounds` are those of the first state, and `checked_histories`
-    /// holds the fingerprints of the histories that need no second check.
+    /// Returns the violation in this state, if any. `bounds` are the limits that the search started with.
+    /// `checked_histories` holds the fingerprints of the client histories that have already been checked.
     pub(super) fn violation(
         &self,
         config: &ClusterConfig,
@@ -256,7 +256,8 @@ impl ClusterState {
         if self.violated_invariant.is_some() {
             return self.violated_invariant.clone();
         }
-        // Until an operation ends, only the passing of time could break a guarantee, and time stands still here.
+        // If no operation has ended yet, there is nothing to check. Only the passing of time could break a guarantee,
+        // and time doesn't advance in this search.
         let operations = self.history.operations();
         if operations.iter().all(|operation| operation.ended.is_none()) {
             return None;
@@ -337,8 +338,10 @@ impl StateSpace for ClusterState {
         self
     }
 
-    /// Steps at different nodes commute, so they are only tried in the order of node IDs. There are two exceptions: the
-    /// history records the order of steps at clients, and one bounded step may use up the bound of another.
+    /// Steps at different nodes give the same result in either order, so they are only tried in the order of node IDs.
+    ///
+    /// Both orders are still tried in two cases. If both steps are at clients, the history records which came first. If
+    /// both count toward the `Bounds`, the first may use up the allowance that the second needs.
     fn is_redundant(last: &Transition, step: &Transition) -> bool {
         let are_both_at_clients = step.is_client && last.is_client;
         let are_both_bounded = step.is_bounded && last.is_bounded;

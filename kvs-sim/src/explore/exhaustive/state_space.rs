@@ -33,8 +33,8 @@ pub trait StateSpace: Clone {
     /// Whether `choice` can be skipped right after `last`, because the opposite order leads to the same state. The
     /// answer is only used if both steps were possible in the previous state.
     ///
-    /// There must be a total order of steps in which `choice` precedes `last` whenever this returns true. Otherwise,
-    /// the search could skip both orders and miss states.
+    /// The answers must be consistent: there must be one total order of all steps, such that this only returns true if
+    /// `choice` comes before `last` in it. Otherwise, the search could skip both orders and miss states.
     fn is_redundant(_last: &Self::Choice, _choice: &Self::Choice) -> bool {
         false
     }
@@ -51,10 +51,10 @@ pub struct Exploration<Found> {
     pub max_depth: u32,
     /// Whether all reachable states were explored.
     pub is_complete: bool,
-    /// The first match.
+    /// The first thing that the search found, such as a counterexample, or `None` if it found nothing.
     pub found: Option<Found>,
-    /// Whether the search has stayed breadth-first, so that no match is closer to the first state. False if the queue
-    /// has outgrown [`SearchLimits::breadth`].
+    /// Whether the search stayed breadth-first, which means that `found` was reached by a shortest path. False if the
+    /// queue outgrew [`SearchLimits::breadth`].
     pub is_breadth_first: bool,
     /// Whether there was nothing to check, because no request was answered in any state. Only
     /// [`explore`](super::explore) sets this.
@@ -90,18 +90,19 @@ pub struct SearchLimits {
 struct QueuedState<S: StateSpace> {
     state: S,
     depth: u32,
-    /// `None` for the first state.
+    /// The choice that led to this state, or `None` for the initial state.
     reached_by: Option<TakenChoice<S::Choice>>,
 }
 
-/// The choice that has led to a state, among all choices of the previous state.
+/// All choices that were possible in the previous state, and the index of the one that was taken.
 struct TakenChoice<C> {
     choices: Rc<[C]>,
     index: usize,
 }
 
 impl<S: StateSpace> QueuedState<S> {
-    /// Whether a choice leads to a state that is also reached in another order.
+    /// Whether `choice` can be skipped in this state, because taking it before the previous step leads to the same
+    /// result.
     fn is_redundant(&self, choice: &S::Choice) -> bool {
         let Some(TakenChoice { choices, index }) = &self.reached_by else {
             return false;

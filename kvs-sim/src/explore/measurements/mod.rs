@@ -37,7 +37,7 @@ pub struct Measurements {
     pub answered: u64,
     /// The number of operations that had no effect: refused, or timed out before they could take effect.
     pub failed: u64,
-    /// The number of operations that may have taken effect, as far as the client knows.
+    /// The number of operations whose client doesn't know whether they took effect.
     pub unknown: u64,
     /// The latency of answered operations, counted from when they were requested. `None` if no operation was answered.
     pub latency: Option<Percentiles>,
@@ -227,8 +227,9 @@ fn is_unknown(outcome: &Outcome) -> bool {
 
 /// Returns all requested operations, including those that their clients haven't started yet.
 ///
-/// The history only says when an operation has started, so the time of the request is taken from the matching input.
-/// Operations of random traffic have no such input, but they start at once.
+/// The history only says when a client started an operation, so the time at which it was requested comes from the
+/// matching `Input::Call`. Operations of random traffic have no such input, but they never wait, so their start time is
+/// used.
 fn requested_operations<'a>(inputs: &[(Moment, Input)], history: &'a History) -> Vec<RequestedOperation<'a>> {
     let mut queues: SortedMap<NodeId, VecDeque<(Time, &KVSOperation)>> = SortedMap::new();
     for (at, input) in inputs {

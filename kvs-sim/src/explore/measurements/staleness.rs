@@ -15,7 +15,7 @@ use crate::History;
 pub(super) struct MeasuredRead {
     pub(super) called: Time,
     pub(super) ended: Time,
-    /// Zero if the read has returned a current value.
+    /// How long the returned value had already been replaced when the read began. Zero if the value was current.
     pub(super) staleness: Span,
 }
 
@@ -101,7 +101,8 @@ fn staleness(values: &[Value], writes: &[TimedWrite<'_>], called: Time) -> Span 
         .unwrap_or(Span::ZERO)
 }
 
-/// Returns when a value was first replaced, given that its own write ended at `written`.
+/// Returns when a value was replaced, given that its write ended at `written`. That is the earliest acknowledgment of
+/// any write that began from then on.
 fn replaced_at(written: Time, writes: &[TimedWrite<'_>]) -> Option<Time> {
     writes
         .iter()

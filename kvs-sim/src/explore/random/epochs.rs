@@ -21,9 +21,11 @@ use super::message_picker::{MessagePicker, PickedMessage};
 use crate::check::Violation;
 use crate::{Fate, Input, Links, Operation, Pattern, Runner};
 
-/// Converts the workload's length from [moves](super::RequestMix::moves) to epochs with about as many requests.
+/// How many [moves](super::RequestMix::moves) (single requests or faults) of the workload one epoch stands for. An
+/// epoch is one attempt to replace the leader, and sends about as many requests as this many moves.
 const MOVES_PER_EPOCH: u32 = 6;
-/// The kinds of fault that epochs aim at chosen servers, and therefore don't also inject at random.
+/// The kinds of fault that this style of run aims at specific servers, such as the leader. They are left out when it
+/// draws additional random faults.
 const TARGETED_FAULTS: Faults = Faults::new(&[
     Fault::Partition,
     Fault::CutLink,
@@ -34,7 +36,8 @@ const TARGETED_FAULTS: Faults = Faults::new(&[
 /// The message loss on a very bad network.
 const HEAVY_LOSS: Probability = Probability::from_percent(40);
 
-/// Runs the fault phase.
+/// Runs the fault phase as a series of *epochs*. A typical epoch hits the leader with a fault, and waits for its
+/// successor.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let count_min = run.workload.moves.div_ceil(MOVES_PER_EPOCH);
     let mut epochs = Epochs::new(run);
@@ -54,7 +57,8 @@ pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     Ok(())
 }
 
-/// The state that carries over from one epoch of a run to the next.
+/// The state of a run that disrupts one leader after another. Each such disruption, with the requests around it, is an
+/// *epoch*.
 struct Epochs<'r, 'a> {
     run: &'r mut RandomRun<'a>,
     /// The servers that elect a leader together: the whole cluster, or one of its shards.
@@ -95,7 +99,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
         };
         self.replace_faults(target)?;
 
-        // Give the target some work that it probably can't finish.
+        // Send requests to the server that was just disrupted, which it probably can't finish.
         self.send_requests(Some(target))?;
         if self.run.swarm.injected.contains(Fault::Pause) && self.run.random.one_in(3) {
             self.run.act(Input::Pause(target))?;
@@ -117,7 +121,8 @@ impl<'r, 'a> Epochs<'r, 'a> {
             self.add_other_fault()?;
         }
 
-        // Go back to the target, which may still believe that it leads, unaware of what its successor has done.
+        // Send more requests to the disrupted server. It may still believe that it is the leader, unaware of what its
+        // successor has done.
         if self.run.runner.world().is_paused(target) || self.run.random.one_in(4) {
             self.send_requests(Some(target))?;
             self.run.act(Input::Resume(target))?;
@@ -130,9 +135,9 @@ impl<'r, 'a> Epochs<'r, 'a> {
     fn has_enough_requests(&self) -> bool {
         const UNANSWERED_COMMANDS_MAX: usize = 3;
 
-        // A user-defined command without a reply may or may not have taken effect. The consistency checker has to try
-        // both, so it gives up if there are many. Stores with terms are exempt from the limit, because their invariants
-        // find bugs even then.
+        // Limit the number of user-defined commands without a reply. Each may or may not have taken effect, and the
+        // consistency checker has to try both, so it gives up if there are many. Stores that report terms have no
+        // limit, because their invariants can still find bugs if the checker gives up.
         let operations = self.run.runner.history().operations();
         let unanswered = operations.iter().filter(|operation| is_unanswered_command(operation));
         let is_limited = !self.has_terms && !self.run.config.has_custom_crdt();
@@ -159,7 +164,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
         self.run.random.pick(&self.servers, NodeId(0))
     }
 
-    /// Usually ends the faults of earlier epochs. Then disrupts `target`, and sometimes a second server.
+    /// Hits `target` with a new fault, and sometimes a second server as well. Usually repairs the earlier faults first.
     fn replace_faults(&mut self, target: NodeId) -> Result<(), Violation> {
         if !self.run.random.one_in(6) {
             self.run.repair()?;
@@ -176,7 +181,8 @@ impl<'r, 'a> Epochs<'r, 'a> {
         Ok(())
     }
 
-    /// Hits a server with a fault. Gives up after a few attempts, because the run may have no suitable kind of fault.
+    /// Hits a server with a random fault. If the drawn kind of fault isn't possible in this run, draws again, and gives
+    /// up after a few attempts.
     fn disrupt_server(&mut self, target: NodeId) -> Result<(), Violation> {
         const ATTEMPTS: u32 = 8;
 
@@ -254,7 +260,8 @@ impl<'r, 'a> Epochs<'r, 'a> {
         let PickedMessage { id, from, to } = message;
         let faults = self.run.swarm.injected;
 
-        // The ranges overlap on purpose: if this run doesn't have a fault, the next arm takes over its range.
+        // The ranges overlap on purpose: if an arm's fault is disabled in this run, its numbers fall through to the
+        // next arm.
         match self.run.random.below(10) {
             0..=3 if faults.contains(Fault::Crash) => self.run.reboot(from),
             0..=5 if faults.contains(Fault::Delay) => self.hold(message),
@@ -263,7 +270,8 @@ impl<'r, 'a> Epochs<'r, 'a> {
                 self.hold(message)
             }
             8 if faults.contains(Fault::Loss) => self.run.act(Input::message(id, Fate::Drop)),
-            // Release the held messages that go the opposite way, which the sender may mistake for replies.
+            // Release the held messages from this message's receiver to its sender. The sender may mistake them for
+            // replies to what it has just sent.
             9 => self.release(|held| held.from == to && held.to == from),
             _ => Ok(()),
         }
@@ -280,7 +288,7 @@ impl<'r, 'a> Epochs<'r, 'a> {
         self.release(|held| held.to == server)
     }
 
-    /// Releases the held messages that `is_due` selects, unless their receiver is down or their link is cut.
+    /// Releases the held messages for which `is_due` returns true, unless their receiver is down or their link is cut.
     fn release(&mut self, is_due: impl Fn(&PickedMessage) -> bool) -> Result<(), Violation> {
         let world = self.run.runner.world();
         let can_arrive = |held: &PickedMessage| world.is_up(held.to) && !world.is_cut(held.from, held.to);
@@ -292,9 +300,11 @@ impl<'r, 'a> Epochs<'r, 'a> {
             .try_for_each(|held| self.run.act(Input::message(held.id, Fate::Release)))
     }
 
-    /// Applies random inputs as other styles do, such as a wrong clock, a membership change or a custom action.
+    /// Applies a few random inputs that aren't aimed at the leader, such as a wrong clock, a membership change or a
+    /// custom action.
     fn add_other_fault(&mut self) -> Result<(), Violation> {
-        // The run draws from `swarm.injected`, so hide the targeted faults there for the length of this draw.
+        // The calls below draw their faults from `swarm.injected`, so temporarily remove `TARGETED_FAULTS` from that
+        // set.
         let all_faults = self.run.swarm.injected;
         self.run.swarm.injected = all_faults.difference(TARGETED_FAULTS);
         let inputs = match self.run.draw_sequence() {
@@ -323,8 +333,8 @@ impl<'r, 'a> Epochs<'r, 'a> {
         self.run.act(Input::LinksEverywhere(links))
     }
 
-    /// Lets up to three idle clients send a request, directly to `server` if they may bypass their routers. Usually
-    /// sends nothing if that server is known not to lead.
+    /// Makes up to three idle clients send one request each. The requests go directly to `server` if clients may bypass
+    /// their routers. If `server` is known not to be the leader, usually sends nothing.
     fn send_requests(&mut self, server: Option<NodeId>) -> Result<(), Violation> {
         let leads = server.is_some_and(|server| LeaderClaim::from_status(server, &self.run.runner).is_some());
         if self.has_terms && !leads && !self.run.random.one_in(3) {
@@ -344,7 +354,8 @@ impl<'r, 'a> Epochs<'r, 'a> {
     fn await_successor(&mut self, leader: Option<LeaderClaim>) -> Result<(), Violation> {
         let limit = self.run.election_time();
         if !self.has_terms {
-            // An election can't be observed, so wait for a random time while clients look for a server that answers.
+            // These servers report no terms, so we can't see when an election ends. Instead, wait for a random time
+            // while clients look for a server that answers.
             for _ in 0..=self.run.random.below(6) {
                 self.wait(Span::from_us(limit.as_us() / 10))?;
                 self.send_requests(None)?;
@@ -359,8 +370,8 @@ impl<'r, 'a> Epochs<'r, 'a> {
         })
     }
 
-    /// Waits for one to thirty message delays. After that, a request may still be in flight, may have reached a
-    /// majority, or may be long done.
+    /// Waits for a random time between one and thirty times the maximum link latency. The range is wide, so that a
+    /// recent request may then be at any stage: still in flight, stored on a majority, or long done.
     fn wait_a_while(&mut self) -> Result<(), Violation> {
         let delay = self.run.config.links.latency_max.max(Span::from_ms(1));
         let tenths_min = self.run.random.one_of([10, 20, 40, 40, 80, 150]);
@@ -372,8 +383,8 @@ impl<'r, 'a> Epochs<'r, 'a> {
         self.wait_until(span, |_, _| false)
     }
 
-    /// Runs until `is_done` holds for a node that has just taken a step, but no longer than `limit`. Disrupts each
-    /// message that the picker selects on the way.
+    /// Runs until `is_done` returns true for a node that has just taken a step, but no longer than `limit`. Meanwhile,
+    /// calls `disrupt_message` for each message that `self.picker` selects.
     fn wait_until(&mut self, limit: Span, is_done: impl Fn(&Runner, NodeId) -> bool) -> Result<(), Violation> {
         let deadline = self.run.now() + limit;
         let is_over =

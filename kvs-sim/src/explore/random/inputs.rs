@@ -27,8 +27,8 @@ const DRIFT_PERCENT_MAX: u32 = 5;
 impl RandomRun<'_> {
     /// Draws a request or a fault. Returns `None` if the draw lands on something that this run can't do.
     ///
-    /// The caller must apply the input, because the run already takes note of the holds and partly announced views that
-    /// it will have to repair.
+    /// The caller must apply the returned input. If it holds messages back, or announces a view to only some servers,
+    /// this method has already recorded it as a fault to repair later.
     pub(super) fn draw_input(&mut self) -> Option<Input> {
         let server = self.any_server();
         let peer = self.any_server();
@@ -103,8 +103,8 @@ impl RandomRun<'_> {
         }
     }
 
-    /// Draws a request. If clients may switch servers ([`Fault::Roaming`]), it often goes straight to a leader or to
-    /// `server`, bypassing the client's router.
+    /// Draws a request. If clients may switch servers ([`Fault::Roaming`]), the request often bypasses the client's
+    /// router, and goes straight to a leader or to `server`.
     fn draw_call(&mut self, client: NodeId, server: NodeId) -> Option<Input> {
         if self.queued_operations(client) >= QUEUED_MAX {
             return None;
@@ -166,10 +166,11 @@ impl RandomRun<'_> {
         let needs_no_clock =
             |claim: &Claim| claim.guarantee == Guarantee::Linearizability && !claim.ended_by.contains(&Fault::Skew);
         if config.acts_as_one_copy() {
-            // Quorums and logs don't rely on wall clocks, so their clocks may be hours off.
+            // Protocols with quorums or a log don't rely on wall clocks, so let the clocks be hours off.
             50_000
         } else if config.claims().iter().any(needs_no_clock) {
-            // To reorder two writes, a clock must be off by more than the time that a write takes.
+            // The store claims to be linearizable despite clock skew. To test that, the skew must be able to reorder
+            // two writes, so it must be longer than a write takes.
             25
         } else {
             1
@@ -269,8 +270,8 @@ impl RandomRun<'_> {
         }
 
         let rate = self.random.one_of([0, 20, 100]);
-        // With many keys, few requests for the same key overlap. Otherwise, the checker could take too long to find a
-        // valid order for them.
+        // Use many keys, so that few requests for the same key overlap. Otherwise, the checker could take too long to
+        // find a valid order for them.
         let traffic = OpenTraffic {
             rate,
             keys: 100,

@@ -48,7 +48,7 @@ impl LeaderClaim {
 impl RandomRun<'_> {
     /// Returns how long an election may take on a good network.
     pub(super) fn election_time(&self) -> Span {
-        /// For stores that don't declare how quickly they react to a failure.
+        /// The election time to assume for stores that don't declare how quickly they react to a failure.
         const DEFAULT: Span = Span::from_secs(3);
 
         self.config
@@ -71,7 +71,8 @@ impl RandomRun<'_> {
         })
     }
 
-    /// Returns `server` if a client may send requests directly to it. `None` leaves the choice to the client's router.
+    /// Returns `Some(server)` if clients may send requests directly to that server in this run. Otherwise returns
+    /// `None`, which as a request's destination means that the client's router chooses.
     pub(super) fn addressable(&self, server: NodeId) -> Option<NodeId> {
         (self.swarm.allowed.contains(Fault::Roaming) && self.config.takes_requests(server)).then_some(server)
     }

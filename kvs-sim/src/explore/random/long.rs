@@ -1,6 +1,7 @@
 //! Long runs, with hundreds of requests and almost no faults.
 //!
-//! Faults make requests time out, so runs of other styles end before a log is compacted or a table is full.
+//! Runs of other styles never get far enough to compact a log or fill a table, because their faults make many requests
+//! time out.
 
 use kvs_process::store::Fault;
 use kvs_process::time::Span;
@@ -10,7 +11,7 @@ use super::operations::ReadOrWrite::{Read, Write};
 use crate::Input;
 use crate::check::Violation;
 
-/// How many requests a long run sends for each [move](super::RequestMix::moves) of the workload.
+/// How many requests a long run sends per unit of the workload's length, [`moves`](super::RequestMix::moves).
 const REQUESTS_PER_MOVE: u32 = 12;
 const REQUESTS_MAX: u32 = 500;
 /// The number of keys. Half of them are written only at the start, so that no later write hides their loss.

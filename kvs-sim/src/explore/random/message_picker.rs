@@ -22,21 +22,22 @@ pub(super) struct PickedMessage {
     pub(super) to: NodeId,
 }
 
-/// Counts down to the message of one kind that will be picked.
+/// Counts down the messages of one kind, until it reaches the one to pick for a fault.
 struct Countdown {
     kind: Cow<'static, str>,
     /// How many messages to skip before picking one. `None` if no further message of this kind will be picked.
     to_skip: Option<u32>,
 }
 
-/// An observer that picks at most one message of each kind, until it is [reset](Self::reset).
+/// Watches the messages between servers, and picks some of them as targets for faults. It picks at most one message of
+/// each kind until it is [reset](Self::reset).
 pub(super) struct MessagePicker {
     random: RunRng,
     /// The chance, for each kind of message, that one of its messages is picked.
     percent: u32,
     /// A countdown for each kind that has been sent since the last reset.
     countdowns: Vec<Countdown>,
-    /// The picked messages that the owner hasn't handled yet.
+    /// The messages that have been picked, and are waiting for the run to apply a fault to them.
     pub(super) picked: Vec<PickedMessage>,
     /// The node that most recently handled a message or a timer.
     pub(super) last_stepped: Option<NodeId>,

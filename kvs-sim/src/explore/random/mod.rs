@@ -67,7 +67,7 @@ pub struct RandomRun<'a> {
     style: Style,
     /// The kinds of faults and requests that this run uses.
     swarm: Swarm,
-    /// The workload of `settings`, adapted to the style.
+    /// The mix of requests from `settings`, adapted to this run's `style`.
     workload: RequestMix,
     runner: Runner,
     checks: RunCheck,
@@ -119,7 +119,8 @@ impl<'a> RandomRun<'a> {
 
     /// Runs the fault phase.
     pub fn play_fault_phase(&mut self) -> Result<(), Violation> {
-        // Requests are refused until there is a leader, so most runs wait for one. Epochs do their own waiting.
+        // Requests are refused until there is a leader, so most runs wait for one. `Style::Epochs` is left out here,
+        // because `epochs::play` waits by itself.
         let may_await_leader = !matches!(self.style, Style::Steady | Style::Epochs) && self.has_terms();
         if may_await_leader && !self.random.one_in(4) {
             self.await_leader()?;
@@ -181,7 +182,8 @@ impl<'a> RandomRun<'a> {
 
     fn act_seen_by(&mut self, input: Input, observer: &mut dyn Observer) -> Result<(), Violation> {
         let mut own_observers = (&mut self.checks, &mut *self.observer);
-        // An input that does not apply now, such as a crash of a server that is down, is refused.
+        // The simulator refuses an input that is impossible right now, such as crashing a server that is already down.
+        // That is fine, so ignore it.
         let _refused = self.runner.act(input, &mut (&mut own_observers, observer));
         self.checks.after_step(&self.runner)
     }
@@ -190,7 +192,8 @@ impl<'a> RandomRun<'a> {
         inputs.into_iter().try_for_each(|input| self.act(input))
     }
 
-    /// Adds `pattern` to those that the next repair releases, and returns the input that holds its messages back.
+    /// Returns an input that holds back all messages that match `pattern`. Also remembers the pattern, so that the
+    /// messages are released when the faults are repaired.
     fn register_hold(&mut self, pattern: Pattern) -> Input {
         self.held_patterns.push(pattern.clone());
         Input::Hold(pattern)

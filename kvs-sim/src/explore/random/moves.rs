@@ -11,10 +11,12 @@ use super::{RandomRun, Style, timed_restarts};
 use crate::check::Violation;
 use crate::{Fate, Input};
 
-/// The *pace* of a steady run: the exclusive upper bound on the number of events between two moves.
+/// The *pace* of a `Style::Steady` run: between two random requests or faults, fewer than this many events are
+/// simulated.
 const STEADY_PACE: u32 = 12;
-/// The paces from which all other runs draw. No single pace fits all protocols: if a protocol sends few messages, too
-/// many events between moves keep its requests and faults from overlapping.
+/// The possible paces of runs that aren't `Style::Steady`. A pace limits the number of events between two random
+/// requests or faults. No single value fits all protocols: if a protocol sends few messages, a high limit keeps its
+/// requests and faults from overlapping.
 const PACES: [u32; 5] = [3, 3, 6, 12, 24];
 
 /// Runs the fault phase.
@@ -58,7 +60,8 @@ fn start_background_traffic(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     run.act(Input::Traffic(Some(traffic)))
 }
 
-/// Draws and applies one move. Except in steady runs, some faults get a follow-up that makes them more dangerous.
+/// Draws and applies a random request or fault, or a short sequence of them. Except in `Style::Steady`, some faults get
+/// a follow-up that makes them more dangerous, such as an immediate restart after a crash.
 fn make_move(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     if let Some(inputs) = run.draw_sequence() {
         return run.act_all(inputs);

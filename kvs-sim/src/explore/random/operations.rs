@@ -14,7 +14,7 @@ use crate::explore::custom;
 
 /// The maximum number of keys in an `mget`.
 const MGET_KEYS_MAX: u32 = 8;
-/// Conditional puts guess a version below this bound, instead of reading the key first.
+/// A conditional put doesn't read its key first, but expects a random version number below this bound.
 const GUESSED_VERSIONS: u32 = 4;
 
 /// The kind of operation that a caller wants to draw.
@@ -72,12 +72,13 @@ impl RandomRun<'_> {
         Some(request)
     }
 
-    /// Returns a read or an update of a keyless store's object.
+    /// Returns a read or an update for a store that holds a single object, such as a set or a counter, instead of keys.
     pub(super) fn keyless_request(&mut self, kind: ReadOrWrite) -> Option<KVSOperation> {
         const CLIENTS_MAX: u32 = 8;
 
-        // The update needs a number that no other update has. In background traffic, each client uses numbers that end
-        // in the last digit of its node ID. So take the last digit of the first ID that no client can have.
+        // The update needs a number that no other update has. In background traffic, each client's numbers end in the
+        // last digit of its node ID. So make our numbers end in a digit that no client uses: the last digit of the ID
+        // just past the highest possible client.
         let unused_digit = (self.config.servers + CLIENTS_MAX) % 10;
         let unique_number = (self.values_drawn + 1) * 10 + unused_digit;
 

@@ -14,15 +14,16 @@ use super::RandomRun;
 use crate::check::Violation;
 use crate::{Input, Links, Pattern};
 
-/// An outage lasts one of these multiples of the longest timer. The large multiples are for servers that measure a
-/// long timeout by counting the ticks of a short timer.
+/// The possible lengths of an outage, as multiples of the store's longest timer. The large multiples are for servers
+/// that measure a long timeout by counting the ticks of a short timer.
 const TIMER_MULTIPLES: [u64; 3] = [2, 32, 256];
 /// An outage is cut short after this many events, provided that the longest timer has had time to fire.
 const EVENTS_SOFT_LIMIT: u64 = 1_000;
-/// An outage is cut short after this many events in any case.
+/// An outage is cut short after this many events, even if the store's longest timer hasn't fired yet.
 const EVENTS_HARD_LIMIT: u64 = 10_000;
 
-/// Runs the fault phase: one or two outages, each followed by reads that reveal what it has lost.
+/// Runs the fault phase: one or two long outages of a server. After each, clients read the keys to reveal any lost
+/// data.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     for _ in 0..=run.random.below(2) {
         // Write some data first. Deletes are skipped, because they would leave the outage nothing to lose.
@@ -79,7 +80,7 @@ fn isolate_server(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     }
 }
 
-/// Waits for a random multiple of the longest timer, or until the outage has used up its events.
+/// Waits for a random multiple of the store's longest timer. Stops early if that takes too many events.
 fn outlast_timers(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let multiple = run.random.one_of(TIMER_MULTIPLES);
     let longest = longest_timer(run);
@@ -104,7 +105,8 @@ fn replication_time(run: &RandomRun<'_>) -> Span {
 
 /// Estimates the longest timeout of any server, from the pending timers and from what the store declares.
 fn longest_timer(run: &RandomRun<'_>) -> Span {
-    /// The lowest estimate. Only the remaining time of a pending timer is known, and that may be close to zero.
+    /// A lower bound on the estimate. We only know how much time a pending timer has left, and that may be close to
+    /// zero even for a long timer.
     const MINIMUM: Span = Span::from_ms(500);
 
     run.servers

@@ -18,7 +18,7 @@ use crate::explore::CheckTarget;
 use crate::world::{MessageStatus, World};
 use crate::{Fate, Input, Runner};
 
-/// The sender and the destination of some of the final requests.
+/// A client, and the server to which it sends its requests at the end of a run, after all faults have ended.
 #[derive(Clone, Copy)]
 struct RequestRoute {
     client: NodeId,
@@ -111,18 +111,19 @@ impl RandomRun<'_> {
         self.judge()
     }
 
-    /// Reads two keys on each of the [final routes](Self::final_routes) to reveal lost writes, and then writes on each.
+    /// Sends the last requests of a run. Each [pair of a client and a server](Self::final_routes) first reads two keys,
+    /// to reveal lost writes. After all those reads, each pair also makes one write.
     fn send_final_requests(&mut self) -> Result<(), Violation> {
         let config = self.config;
-        // If the checks have inspected the replicas' states, reads can't reveal anything new, and further writes would
-        // only leave the verdict undecided.
+        // Skip the final requests if the checks have already inspected the replicas' data directly. Reads wouldn't
+        // reveal anything new, and further writes would only leave the verdict undecided.
         let has_compared_states = (self.must_converge() && config.has_comparable_replicas())
             || self.settings.target == CheckTarget::Goal(Guarantee::Durability);
         if has_compared_states || !config.workload().has_keys() {
             return Ok(());
         }
 
-        // Give the store whatever is left of the time that it may take to recover.
+        // Wait until `RECOVERY_TIME` has passed since the last input or client event.
         let quiet_for = self.now().since(CheckedRun::so_far(&self.runner).quiet_since);
         self.wait(RECOVERY_TIME - quiet_for.min(RECOVERY_TIME))?;
 
@@ -144,15 +145,15 @@ impl RandomRun<'_> {
         Ok(())
     }
 
-    /// Returns a route from one client to each server if clients may switch servers. Otherwise, returns each client's
-    /// usual route.
+    /// Returns which clients send the last requests of the run, and to which servers. If clients may switch servers,
+    /// one client contacts each server in turn. Otherwise, every client uses its usual server.
     fn final_routes(&self) -> Vec<RequestRoute> {
         if !self.config.has_clients() {
             return Vec::new();
         }
 
-        // Testing convergence takes reads at each server, so a client has to *roam*, which means to switch servers. But
-        // if this run has ruled out roaming because it would void the claim under test, clients must stay put.
+        // Testing convergence requires a read at each server, so a client has to switch servers (*roam*). But don't do
+        // that if this run has disabled roaming, which it does when roaming would void the claim under test.
         let allows_roaming = self.swarm.allowed.contains(Fault::Roaming);
         let has_excluded_roaming = self.settings.faults.contains(Fault::Roaming) && !allows_roaming;
         let tests_convergence = self.must_converge() && !has_excluded_roaming;
@@ -178,8 +179,8 @@ impl RandomRun<'_> {
         self.settings.guarantees().contains(&Guarantee::Convergence)
     }
 
-    /// Waits until all replicas have the same data, but no longer than the store is allowed to take. Tells the checks
-    /// if the replicas have caught up.
+    /// Waits until all replicas have the same data, for at most `catching_up_time`. If they do catch up, sets
+    /// `converged_after_faults` in the checks.
     fn catch_up(&mut self) -> Result<(), Violation> {
         let until = self.now() + catching_up_time(self.config) + Span::from_ms(1);
         let round_trip = self.config.links.latency_max.saturating_mul(2) + Span::from_ms(1);
@@ -221,10 +222,12 @@ impl RandomRun<'_> {
         self.await_idle_clients()
     }
 
-    /// Makes all servers members, in stores whose membership an administrator announces.
+    /// Announces a view in which every server is a member. Does nothing unless the store's membership is set by an
+    /// administrator.
     fn announce_all_servers(&mut self) -> Result<(), Violation> {
         let config = self.config;
-        // Half of the runs keep the current members instead, to test that removed servers don't disrupt them.
+        // If the store's membership can change, half of the runs skip the announcement. That tests that removed servers
+        // don't disrupt the remaining members.
         let can_change_members = config.membership().spares.is_some() && !config.has_groups();
         if !config.has_views() || (can_change_members && self.random.one_in(2)) {
             return Ok(());
@@ -269,7 +272,7 @@ pub(crate) fn repairs_of(server: NodeId, world: &World) -> Vec<Input> {
 
 /// Returns the input that announces a new view with unchanged members to all servers.
 pub(crate) fn view_of_current_members(runner: &Runner) -> Option<Input> {
-    // This is a change in which an empty list of servers joins.
+    // Letting no servers join gives a new view with the same members.
     runner.sim().membership_change(&[], true).ok()
 }
 

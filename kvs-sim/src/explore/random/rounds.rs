@@ -22,13 +22,16 @@ use super::{RandomRun, RunRng};
 use crate::check::Violation;
 use crate::{Fate, Input};
 
-/// The maximum number of events after a request or a late message, in case servers keep each other busy forever.
+/// The maximum number of events to simulate after sending a request or delivering a late message. Without a limit,
+/// servers could keep each other busy forever.
 const SETTLE_EVENTS_MAX: u32 = 60;
 /// The maximum number of events to wait for a client to become idle.
 const CLIENT_WAIT_EVENTS_MAX: u32 = 300;
-/// Converts the workload's length from [moves](super::RequestMix::moves) to episodes with about as many requests.
+/// How many [moves](super::RequestMix::moves) (single requests or faults) of the workload one episode stands for. An
+/// episode is a few writes followed by reads, and sends about as many requests as this many moves.
 const MOVES_PER_EPISODE: u32 = 8;
-/// The maximum number of rounds that wait at once. Each of them can begin further rounds when it continues.
+/// The maximum number of rounds (broadcasts) that are held back at the same time. Once released, each of them can
+/// trigger further rounds.
 const WAITING_ROUNDS_MAX: usize = 3;
 
 /// Runs the fault phase.
@@ -38,14 +41,15 @@ pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     (0..episodes).try_for_each(|_| rounds.play_episode())
 }
 
-/// What the network does to a round.
+/// What the network does to a *round*, in which one server sends the same kind of message to several servers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum RoundPlan {
     /// The round reaches a bare majority, which need not include the sender.
     Majority,
     /// The round reaches only one server.
     BreakOff,
-    /// The round is held back until the end of the episode's writes, so that other rounds overtake it.
+    /// All messages of the round are held back until the current series of writes ends, so that other rounds overtake
+    /// it.
     Wait,
     /// The round reaches only one server, and its sender receives replies to earlier rounds.
     StaleReplies,
@@ -53,9 +57,10 @@ enum RoundPlan {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum EpisodePhase {
-    /// Most requests are writes, and their rounds can get any plan.
+    /// Clients send mostly writes, and any `RoundPlan` can be applied to the resulting broadcasts.
     Writing,
-    /// Reads reveal the result of the writes. They should succeed, so no round breaks off or waits.
+    /// Clients read, to reveal the result of the writes. The reads should succeed, so `RoundPlan::BreakOff` and
+    /// `RoundPlan::Wait` aren't used.
     Reading,
 }
 
@@ -73,7 +78,7 @@ struct HeldRound {
     messages: Vec<MessageHeader>,
 }
 
-/// A round whose plan has been carried out.
+/// A round (a broadcast) whose messages have been released according to its `RoundPlan`.
 struct PastRound {
     sender: NodeId,
     plan: RoundPlan,
@@ -81,10 +86,12 @@ struct PastRound {
     receivers: Vec<NodeId>,
 }
 
-/// Plays the episodes of a run, and keeps track of the messages that it has held back.
+/// Drives a run in `Style::Rounds`: sends requests, decides which servers each broadcast reaches, and keeps track of
+/// the messages that it has held back.
 struct Rounds<'r, 'a> {
     run: &'r mut RandomRun<'a>,
-    /// For each kind of message, the plans from which its rounds draw. A plan that is repeated is more likely.
+    /// For each kind of message, the list from which a plan is picked at random whenever that kind is broadcast. A plan
+    /// that is listed several times is more likely.
     plans: BTreeMap<Cow<'static, str>, Vec<RoundPlan>>,
     last_round: Option<PastRound>,
     /// The chance that servers restart after a request.
@@ -95,7 +102,7 @@ struct Rounds<'r, 'a> {
     last_step: StepObserver,
     /// The rounds that are held back by [`RoundPlan::Wait`].
     waiting: Vec<HeldRound>,
-    /// The messages that were left out when their round was released, oldest first.
+    /// The messages that are still held back although the rest of their broadcast was released, oldest first.
     late: Vec<MessageHeader>,
     held_replies: Vec<HeldReply>,
     /// The released messages whose receivers haven't replied yet.
@@ -127,8 +134,8 @@ impl<'r, 'a> Rounds<'r, 'a> {
         }
     }
 
-    /// Sends a few requests, mostly writes, and disturbs their rounds. Then reads the result before another write can
-    /// cover it up.
+    /// Sends a few requests, mostly writes, and interferes with the broadcasts that they cause. Then reads the result,
+    /// before another write can cover it up.
     fn play_episode(&mut self) -> Result<(), Violation> {
         self.phase = EpisodePhase::Writing;
         for _ in 0..self.run.random.one_of([2, 3]) {
@@ -171,8 +178,8 @@ impl<'r, 'a> Rounds<'r, 'a> {
         self.settle()
     }
 
-    /// Draws the server for the next request. If rounds are waiting, it differs from their senders, so that the rounds
-    /// compete. Otherwise, consecutive writes often go to the same server.
+    /// Draws the server for the next request. Servers with a held-back round are avoided, so that the new request
+    /// competes with their rounds. If no round is held back, consecutive writes often go to the same server.
     fn draw_coordinator(&mut self) -> NodeId {
         let may_stay = self.waiting.is_empty() && self.phase == EpisodePhase::Writing;
         let has_broken_off = self
@@ -186,7 +193,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
         self.run.random.pick(&free, self.coordinator)
     }
 
-    /// Delivers about half of the most recent late messages.
+    /// Delivers about half of the newest messages that are still held back from earlier broadcasts.
     fn deliver_late_messages(&mut self) -> Result<(), Violation> {
         const LATEST: usize = 8;
 
@@ -200,7 +207,8 @@ impl<'r, 'a> Rounds<'r, 'a> {
         self.settle()
     }
 
-    /// Restarts either the last coordinator, or all servers that have no waiting round.
+    /// Restarts either the server that got the last request, or all servers except those with a round in
+    /// `self.waiting`.
     fn restart(&mut self) -> Result<(), Violation> {
         let targets = if self.waiting.is_empty() && self.run.random.one_in(2) {
             vec![self.coordinator]
@@ -253,8 +261,8 @@ impl<'r, 'a> Rounds<'r, 'a> {
         self.intercept()
     }
 
-    /// Decides the fate of the messages that servers have just sent to each other. Messages of one kind to several
-    /// receivers begin a round. Any other message may be a reply.
+    /// Decides what happens to the messages that servers have just sent to each other. Messages of the same kind to
+    /// several receivers are treated as a new round. Any other message is treated as a possible reply to a round.
     fn intercept(&mut self) -> Result<(), Violation> {
         let config = self.run.config;
         let mut sent = core::mem::take(&mut self.last_step).sent;
@@ -277,7 +285,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
         Ok(())
     }
 
-    /// Holds all messages of a new round, draws its plan, and carries it out.
+    /// Holds back all messages of a new round, picks a random `RoundPlan` for the round, and carries out that plan.
     fn begin_round(&mut self, round: HeldRound) -> Result<(), Violation> {
         for message in &round.messages {
             self.run.act(Input::message(message.id, Fate::Hold))?;
@@ -289,7 +297,8 @@ impl<'r, 'a> Rounds<'r, 'a> {
             .entry(round.kind.clone())
             .or_insert_with(|| draw_plans(random));
         let plan = match &self.waiting[..] {
-            // Prefer a second waiting round of the same kind, because the two can then continue in either order.
+            // If the only waiting round has the same kind as this one, usually make this one wait, too. The two can
+            // then be released in either order.
             [other] if other.kind == round.kind && !random.one_in(4) => RoundPlan::Wait,
             _ => random.pick(plans, RoundPlan::Majority),
         };
@@ -318,7 +327,8 @@ impl<'r, 'a> Rounds<'r, 'a> {
             RoundPlan::BreakOff | RoundPlan::Wait | RoundPlan::StaleReplies => 1,
         };
 
-        // Only the first messages in this list arrive in time. Usually, put the receivers to avoid at its end.
+        // Only the first `arriving_count` messages are released now. Usually, move the messages for
+        // `receivers_to_avoid` to the end of the list, so that they are the ones that stay held.
         let mut arriving = shuffled(messages, &mut self.run.random);
         if !self.run.random.one_in(4) {
             let avoided = self.receivers_to_avoid(sender);
@@ -344,8 +354,9 @@ impl<'r, 'a> Rounds<'r, 'a> {
         Ok(())
     }
 
-    /// Returns the servers that a new round of `sender` should miss, to minimize its overlap with the previous round.
-    /// The overlap only matters if that round came from another server or broke off.
+    /// Returns the servers that a new round from `sender` should avoid, so that it overlaps the previous round as
+    /// little as possible. The list is empty unless the previous round came from another server, or had the plan
+    /// `BreakOff`.
     fn receivers_to_avoid(&self, sender: NodeId) -> &[NodeId] {
         match &self.last_round {
             Some(last) if last.sender != sender || last.plan == RoundPlan::BreakOff => &last.receivers,
@@ -353,7 +364,7 @@ impl<'r, 'a> Rounds<'r, 'a> {
         }
     }
 
-    /// Delivers some of the held replies to a server's earlier rounds of this kind.
+    /// Delivers some of the held-back replies to messages of this `kind` that `server` sent in earlier rounds.
     fn deliver_stale_replies(&mut self, server: NodeId, kind: &str) -> Result<(), Violation> {
         let mut stale: Vec<HeldReply> = self
             .held_replies
@@ -401,7 +412,8 @@ impl<'r, 'a> Rounds<'r, 'a> {
     }
 }
 
-/// Draws the plans for one kind of message. The weights are uneven, because a bug may need the same plan several times.
+/// Draws the list from which the rounds of one message kind pick their plans. Some plans are left out and others are
+/// repeated, because triggering a bug may take the same plan several times.
 fn draw_plans(random: &mut RunRng) -> Vec<RoundPlan> {
     let mut plans = vec![RoundPlan::Majority; 4];
     for plan in [

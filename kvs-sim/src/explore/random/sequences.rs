@@ -13,7 +13,7 @@ use super::RandomRun;
 use super::operations::ReadOrWrite::{self, Read, Write};
 use crate::Input;
 
-/// The bound for the random byte number that decides where a file is damaged.
+/// The exclusive upper bound for the random `byte` of an `Input::DamageFile`, which decides where the damage is.
 const DAMAGED_BYTE_BOUND: u32 = 1 << 20;
 /// A bit flip within this many bytes of the end of a log probably hits its last record.
 const LAST_RECORD_BYTES: u32 = 128;
@@ -62,8 +62,9 @@ impl RandomRun<'_> {
         let file = self.draw_file()?;
         let length = file.end - file.start;
 
-        // Each flip has a maximum distance from the end of the file. Flips in both the last record and its seal are a
-        // hard case, because they look like a write that a crash has torn.
+        // Each choice is a list of flips, given as their maximum distances from the end of the file. Hitting both the
+        // last record and the seal that marks it as complete is a hard case for recovery, because it looks like a write
+        // that was torn by a crash.
         let choices: [&[u32]; 4] = [
             &[length],
             &[length, length],
@@ -102,7 +103,8 @@ impl RandomRun<'_> {
         self.random.choose(&files).cloned()
     }
 
-    /// Draws a transaction that accesses two different keys. Returns `None` if the drawn client has queued operations.
+    /// Draws a random client, and a transaction for it that accesses two different keys. Returns `None` if that client
+    /// already has queued operations.
     ///
     /// Two `[Read, Write]` transactions can show write skew. `[Read, Read]` and `[Write, Write]` can show read skew.
     pub(super) fn draw_transaction(&mut self, accesses: [ReadOrWrite; 2]) -> Option<Vec<Input>> {

@@ -44,7 +44,7 @@ impl Default for RequestMix {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum CheckScope {
     SafetyOnly,
-    /// Also checks progress, if the settings demand it.
+    /// Checks safety, and also checks that the store makes progress after the faults, if the settings ask for that.
     SafetyAndProgress,
 }
 
@@ -98,7 +98,8 @@ pub struct RandomRuns {
     pub checks_progress: bool,
     /// The store options that some runs change: see [`Self::varying_all_but`].
     pub varied_options: Vec<&'static OptionSpec>,
-    /// Numbers of servers to try besides the one in `config`. Together, they get half of the runs.
+    /// Other numbers of servers to try, besides the number in `config`. Half of the runs use a random size from this
+    /// list.
     pub cluster_sizes: Vec<u32>,
 }
 
@@ -127,8 +128,9 @@ impl RandomRuns {
 
     /// Sets the guarantees to check.
     ///
-    /// Unlike a store's own claim, a [goal](CheckTarget::Goal) doesn't list the faults that excuse a violation. So with
-    /// a goal, no disk is wiped, and clients don't switch servers if the goal is about their sessions.
+    /// A store's own claim lists the faults that excuse a violation, but a [goal](CheckTarget::Goal) has no such list.
+    /// So setting a goal disables disk wipes. If the goal is a weaker guarantee that linearizability implies, such as
+    /// read-your-writes, it also keeps clients from switching servers.
     #[must_use]
     pub fn with_target(mut self, target: CheckTarget) -> Self {
         if let CheckTarget::Goal(goal) = target {
@@ -206,7 +208,8 @@ impl RandomRuns {
         self.config.custom.specification.is_none() && self.config.has_clients()
     }
 
-    /// Plays the run of a seed. If it has no safety violation, goes on to look for a stall.
+    /// Simulates the run for `seed`. If the run has no safety violation, and `scope` asks for it, also checks that the
+    /// store still makes progress.
     fn simulate(
         &self,
         seed: u64,
@@ -221,7 +224,8 @@ impl RandomRuns {
         }
     }
 
-    /// Plays both phases of a run, and returns its stall, if any. A safety violation ends the run with an error.
+    /// Runs the fault phase and the recovery phase. Returns `Err` for a safety violation, `Ok(Some(_))` if the store
+    /// stops making progress, and `Ok(None)` if the run passes.
     fn play(
         &self,
         run: &mut RandomRun<'_>,
@@ -230,7 +234,8 @@ impl RandomRuns {
     ) -> Result<Option<Counterexample>, Violation> {
         let checks_progress = scope == CheckScope::SafetyAndProgress && self.demanded_progress().is_ok();
         run.play_fault_phase()?;
-        // The progress check keeps some servers down, so it needs a copy from before the recovery repairs them all.
+        // Copy the run for the progress check now. That check leaves some servers down, but `recover` is about to
+        // restart them all.
         let after_faults = checks_progress.then(|| run.runner.clone());
         run.recover()?;
 
@@ -242,15 +247,15 @@ impl RandomRuns {
 /// Returns the kinds of fault that a search injects into this store by default.
 fn default_faults(config: &ClusterConfig) -> Faults {
     let mut faults = Faults::INJECTABLE;
-    // Without gossip, no guarantee survives a lost disk.
+    // Only wipe disks in stores that gossip. In other stores, no guarantee survives a lost disk.
     if !config.replication().gossips() {
         faults = faults.without(&[Fault::Wipe]);
     }
     if !config.has_views() {
         faults = faults.without(&[Fault::Resharding, Fault::PartialView]);
     }
-    // Runs with a damaged disk shrink poorly, because removing an input moves the damage to other records. So disks are
-    // only damaged when the safety rule `find-damage` is off, since no other fault shows why that rule is needed.
+    // Only damage disks if the safety rule `find-damage` is off, since no other fault shows why that rule is needed.
+    // Otherwise we avoid it, because such runs shrink poorly: removing an input moves the damage to other records.
     if config.disks.finds_damage {
         faults = faults.without(&[Fault::FlippedBit, Fault::DamagedFile]);
     }
@@ -265,7 +270,8 @@ fn default_faults(config: &ClusterConfig) -> Faults {
     faults
 }
 
-/// Returns the default number of keys, or a few more if that makes requests reach a second shard.
+/// Returns how many keys the requests use. This is the default number, unless all those keys are in one shard and a few
+/// more keys would reach a second shard.
 fn key_count(config: &ClusterConfig) -> u32 {
     const KEYS_MAX: u32 = 8;
 

@@ -1,4 +1,5 @@
-//! Records what happens in a simulation step, so that a run can then hold back or duplicate the messages it has sent.
+//! Records what happens in a simulation step, so that a random run can then hold back or duplicate the messages that
+//! were sent in that step.
 
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
@@ -35,8 +36,8 @@ pub(super) struct StepObserver {
 }
 
 impl StepObserver {
-    /// Returns the sender of the last message. There can be a sender even if `node` is `None`, because a message that
-    /// has waited for a disk write leaves without a step of its node.
+    /// Returns the sender of the last message. There can be a sender even if no node took a step: a message that was
+    /// waiting for a disk write is sent when that write completes.
     pub(super) fn sender(&self) -> Option<NodeId> {
         self.sent.last().map(|message| message.from)
     }

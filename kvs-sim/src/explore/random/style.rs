@@ -55,7 +55,8 @@ impl Style {
             return Self::Steady;
         }
 
-        // Don't count the seeds that have a steady run, or the rotation would skip a style at each of them.
+        // Leave the seeds of steady runs out of the count. Otherwise, each of them would skip one style in the
+        // rotation.
         let position = seed - seed / SEEDS_PER_STEADY_RUN;
         let styles = Self::rotation(settings, runner);
         styles[usize::try_from(position % styles.len() as u64).unwrap_or_default()]
@@ -80,8 +81,8 @@ impl Style {
         } else if config.replication().gossips() {
             vec![Calm, Mixed, Outage, Network, Crashes, OneKey, Outage, Epochs]
         } else if !settings.guarantees().contains(&Guarantee::Linearizability) && config.has_clients() {
-            // Weakly consistent stores may forget data over time, which outages test. They also have fewer rounds of
-            // messages to get wrong.
+            // Give weakly consistent stores more `Outage` runs, because they may forget data over time. They get fewer
+            // `Rounds` runs, because they have fewer rounds of messages to get wrong.
             vec![
                 Calm, Mixed, Outage, Network, Rounds, Outage, Crashes, OneKey, Outage, Rounds, Epochs,
             ]
@@ -91,7 +92,8 @@ impl Style {
             ]
         };
 
-        // `Rounds` works by delaying the messages that single requests cause.
+        // Drop the `Rounds` style where it can't work: it has to delay messages, and needs clients that send single
+        // requests, not transactions.
         if !settings.faults.contains(Fault::Delay) || !config.has_clients() || config.has_transactions() {
             styles.retain(|style| *style != Rounds);
         }
@@ -139,7 +141,8 @@ impl Style {
                 ..base
             },
             Self::Outage => {
-                // An outage needs writes and deletes that it can lose. But a read-only workload stays read-only.
+                // Use fewer reads and more deletes, so that there are changes for the outage to lose. A read-only
+                // workload stays read-only.
                 let reads_percent = if base.reads_percent == 100 {
                     100
                 } else {

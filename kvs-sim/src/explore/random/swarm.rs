@@ -9,22 +9,23 @@ use kvs_process::store::{Claim, Fault, Faults};
 use super::{RandomRuns, RunRng, Style};
 use crate::explore::CheckTarget;
 
-/// One in this many runs may have even the faults that void the store's claims. Such a run still tests invariants and
-/// progress.
+/// One in this many runs doesn't exclude the faults that void the store's claims. Even if its claims are void, such a
+/// run still tests invariants and progress.
 const RUNS_PER_UNRESTRICTED_RUN: u32 = 5;
 
-/// The features of one run.
+/// The kinds of faults and requests that one run uses. Each run draws its own subset.
 #[derive(Clone, Copy)]
 pub(super) struct Swarm {
-    /// The kinds of fault that the run may have at all: those that fit its [`Style`], and under which the store still
-    /// claims the guarantee that the run is meant to test.
+    /// The kinds of fault that this run may have. They fit its [`Style`], and don't void the claim that the run is
+    /// meant to test.
     pub(super) allowed: Faults,
     /// The subset of `allowed` that this run injects at random moments.
     pub(super) injected: Faults,
     pub(super) has_deletes: bool,
     /// Whether there are compare-and-sets and puts with a version.
     pub(super) has_conditional_writes: bool,
-    /// Whether there are reads of several keys, and the commands of a state machine.
+    /// Whether the run's requests include reads of several keys, and state machine commands such as `Exists` or
+    /// `Batch`.
     pub(super) has_commands: bool,
     /// Restricts the requests that a custom specification generates.
     pub(super) choices: ChoiceFilter,
@@ -105,17 +106,19 @@ fn draw_faults(settings: &RandomRuns, style: Style, allowed: Faults, random: &mu
     faults
 }
 
-/// Applies swarm testing to a user's request generator, without knowing its kinds of request.
+/// Makes a user's request generator leave out some kinds of request in each run (swarm testing), without knowing what
+/// those kinds are.
 ///
 /// Whenever the generator chooses among a few alternatives, the filter lets it reach only a fixed subset of them.
 #[derive(Clone, Copy)]
 pub(super) struct ChoiceFilter {
     /// Determines which alternatives are kept.
     seed: u32,
-    /// The chance of each alternative to be kept. Two alternatives are kept in any case.
+    /// The chance that each of the generator's alternatives is kept, in percent. At least two alternatives are always
+    /// kept.
     kept_percent: u32,
-    /// The number of requests after which the filter first switches to another subset, or `None` if it never does.
-    /// After a switch, some data is no longer touched by requests, and grows old.
+    /// The number of requests after which the filter first switches to a different subset of alternatives, or `None` if
+    /// it never switches. After a switch, requests no longer touch some of the data, so that data gets a chance to age.
     first_switch: Option<u32>,
 }
 
@@ -132,7 +135,8 @@ impl ChoiceFilter {
         }
     }
 
-    /// Wraps `source` so that it draws only the alternatives that are kept for the request with this index.
+    /// Wraps `source` so that a choice among a few alternatives only returns those that the filter keeps. The kept
+    /// subset can change during a run, so it depends on `request_index`.
     pub(super) fn apply(self, request_index: u32, source: &mut RunRng) -> impl Choose {
         // Switches get rarer over time: they come after 8, 32, 128, … requests.
         let switches = self
@@ -140,7 +144,8 @@ impl ChoiceFilter {
             .and_then(|first| (request_index / first).checked_ilog(4))
             .map_or(0, |log| log + 1);
         FilteredRng {
-            // `FilteredRng` adds small numbers to this seed, so each switch changes the higher bits.
+            // Each switch needs a new seed. Change the high bits, because `FilteredRng` derives further seeds by adding
+            // small numbers to this one.
             seed: self.seed.wrapping_add(switches << 16),
             kept_percent: self.kept_percent,
             source,
@@ -157,7 +162,8 @@ struct FilteredRng<'a> {
 
 impl Choose for FilteredRng<'_> {
     fn choose(&mut self, bound: u32) -> u32 {
-        /// With a larger bound, the generator probably wants a number rather than a kind of request.
+        /// Choices with more alternatives than this aren't filtered, because the generator is then probably picking a
+        /// number, not a kind of request.
         const ALTERNATIVES_MAX: u32 = 32;
 
         if !(3..=ALTERNATIVES_MAX).contains(&bound) {

@@ -19,12 +19,13 @@ use crate::world::MessageStatus;
 use crate::{Fate, Input, Links};
 
 const SCENARIOS: u32 = 3;
-/// The maximum number of events in one wait. A wait ends earlier if all requests have ended.
+/// The maximum number of events to simulate while waiting for a server's messages, or for requests to end.
 const EVENTS_MAX: u32 = 200;
-/// How many requests other clients send when they interfere with a retry.
+/// How many requests other clients send in an attempt to get between an interrupted request and its retry.
 const INTERFERING_REQUESTS: u32 = 6;
 
-/// Plays a few scenarios. The run must not have sent any requests yet.
+/// Plays a few short scenarios in which a server restarts in the middle of a request. The run must not have sent any
+/// requests yet.
 pub(super) fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     // The seed is rotated so that this generator doesn't repeat the numbers of the run's own generator.
     let random = RunRng::new(run.runner.world().seed().rotate_left(32));
@@ -73,8 +74,8 @@ impl TimedRestarts<'_, '_> {
         let target = self.remove_any(&mut idle).or_else(|| self.remove_any(&mut servers));
         let Some(target) = target else { return Ok(()) };
 
-        // Usually, split the other servers into two halves that only the target connects. Then every majority
-        // depends on what the target remembers.
+        // Usually, cut the other servers into two halves that can both still reach the target. Every majority then
+        // includes the target, and depends on what it remembers after its restart.
         servers.retain(|server| *server != target);
         let (left, right) = servers.split_at(servers.len() / 2);
         let may_partition = self.run.swarm.allowed.contains(Fault::Partition) && !left.is_empty();
@@ -98,8 +99,8 @@ impl TimedRestarts<'_, '_> {
         Ok(())
     }
 
-    /// Restarts the server that handles a client's request, and lets the client send another request. The messages
-    /// that the server sent before its restart arrive last.
+    /// Restarts a server while it handles a client's request, and has that client send a second request. The messages
+    /// that the server sent before its restart are held back until the end of the scenario.
     fn restart_between_requests(&mut self) -> Result<(), Violation> {
         let mut clients = self.run.clients.clone();
         let Some(client) = self.remove_any(&mut clients) else {
@@ -114,7 +115,7 @@ impl TimedRestarts<'_, '_> {
         self.run.reboot(target)?;
         self.send_request(client)?;
 
-        // Requests of other clients may come between the interrupted request and its retry.
+        // Sometimes, have other clients send requests, which can land between the interrupted request and its retry.
         for _ in 0..self.random.one_of([0, INTERFERING_REQUESTS]) {
             let Some(&other) = clients.get(self.random.below_len(clients.len())) else {
                 break;
@@ -169,7 +170,8 @@ impl TimedRestarts<'_, '_> {
         self.run.draw_operation()
     }
 
-    /// Runs until `server` has sent messages in one to three more steps. Returns its messages that are then in transit.
+    /// Runs until `server` has sent messages one to three more times, chosen at random. Returns the IDs of its messages
+    /// that are in transit at that point.
     fn await_messages_from(&mut self, server: NodeId) -> Result<SortedSet<Sequence>, Violation> {
         let mut in_transit = self.in_transit_from(server);
         let mut sends_left = 1 + self.random.below(3);
@@ -195,7 +197,7 @@ impl TimedRestarts<'_, '_> {
             .collect()
     }
 
-    /// Holds messages back until the end of the scenario. Does nothing in a run that may not lose messages.
+    /// Holds `messages` back until `finish_scenario` releases them. Does nothing unless this run allows `Fault::Loss`.
     fn hold(&mut self, messages: SortedSet<Sequence>) -> Result<(), Violation> {
         if !self.run.swarm.allowed.contains(Fault::Loss) {
             return Ok(());

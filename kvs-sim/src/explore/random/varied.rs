@@ -71,7 +71,8 @@ impl RandomRuns {
         }
     }
 
-    /// Resets each varied option of a counterexample to its original value, if the safety violation stays the same.
+    /// Undoes the option changes that a counterexample doesn't need. Each option that the search has varied is reset to
+    /// its original value, provided that the run then still has the same safety violation.
     pub(crate) fn restore_original_options(&self, mut found: Counterexample) -> Counterexample {
         let varied_config = found.recording.config.clone();
         for option in &self.varied_options {

@@ -10,20 +10,22 @@ use kvs_process::time::{Span, Time};
 use super::trial::{Stall, Trial, TrialError};
 use crate::explore::run_check::guarded;
 
-/// How long the protocol's own conditions must stay true. At the start of a trial, they can be true by accident.
+/// How long a protocol's liveness conditions must stay true to count as met. One moment is not enough, because they can
+/// be true by accident when the check starts.
 pub(super) const STABLE_TIME: Span = Span::from_secs(5);
-/// If a condition never becomes true, the counterexample includes this much of the wait.
+/// If a liveness condition never becomes true, the counterexample ends this long after the wait for the condition
+/// began.
 const REPORTED_WAIT: Span = Span::from_secs(1);
 
-/// The evidence that a condition never becomes true, or doesn't stay true.
+/// The evidence that a protocol's liveness condition never becomes true, or doesn't stay true.
 pub(super) struct ConditionStall {
-    /// When the wait began.
+    /// When the progress check began to wait for the condition.
     pub(super) started_at: Time,
     /// An early moment at which the condition was false.
     pub(super) at: Time,
-    /// The condition's error message at that moment.
+    /// The error message that the condition returned at the time `at`.
     pub(super) why: String,
-    /// Whether the condition had become true before that moment.
+    /// Whether the condition became true during the wait, and then turned false again.
     pub(super) is_relapse: bool,
 }
 
@@ -37,7 +39,8 @@ enum ConditionState {
 }
 
 impl Trial {
-    /// Waits until the protocol's own conditions have been true for [`STABLE_TIME`]. Returns false if it has none.
+    /// Waits until the protocol's liveness conditions have been true for [`STABLE_TIME`]. Returns `Ok(false)` if the
+    /// protocol defines no such conditions.
     pub(super) fn await_conditions(&mut self) -> Result<bool, TrialError> {
         let started_at = self.runner.now();
         let deadline = started_at + self.patience;

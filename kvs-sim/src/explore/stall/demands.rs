@@ -46,7 +46,7 @@ pub(super) enum FirstReply {
     IsLost,
 }
 
-/// The operation of a [`Demand`].
+/// The kind of request that the client of a [`Demand`] keeps sending until it succeeds.
 #[derive(Clone)]
 pub(super) enum DemandedRequest {
     /// A get. In a store without keys, a read of its single object.
@@ -70,7 +70,8 @@ impl DemandedRequest {
         }
     }
 
-    /// Returns the operation of an attempt. `number` is unique in the run.
+    /// Returns the operation to send in one attempt at this request. The caller must pass a different `number` for each
+    /// attempt in the run.
     pub(super) fn operation(&self, number: u32, runner: &Runner) -> Option<KVSOperation> {
         let config = runner.config();
         let keyless_request = || {
@@ -89,7 +90,8 @@ impl DemandedRequest {
     }
 }
 
-/// Returns the demands on a cluster in which `servers` remain. If there is a leader, it should be listed first.
+/// Returns the requests that the cluster must serve while only `servers` are up and reachable. Clients try `servers` in
+/// order, so the caller should put the leader first, if there is one.
 pub(super) fn for_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
     let config = runner.config();
     let Some(client) = config.client_ids().next() else {
@@ -99,7 +101,7 @@ pub(super) fn for_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
     let key = recent_keys(runner).remove(0);
 
     // If clients can find the right server, it is enough that one server answers. Otherwise, a client may be tied to
-    // any of the servers, so each server gets demands of its own.
+    // any of the servers, so each server is tested separately.
     let one_is_enough =
         config.routing == RoutingOptions::Leader || config.custom.router.is_some() || config.has_views();
     let group_size = if one_is_enough { usize::MAX } else { 1 };
@@ -113,7 +115,8 @@ pub(super) fn for_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
         }
     }
 
-    // The less common operations go to only one group. Runs with other seeds cover the other groups.
+    // Operations other than reads and writes go to just one random group of servers. Runs with other seeds cover the
+    // other groups.
     for op in other_operations(config, &key) {
         let request = DemandedRequest::Other(op);
         demands.push(Demand::new(client, request, sampled_group.to_vec()));
@@ -139,8 +142,8 @@ fn read_and_write(key: &Key, config: &ClusterConfig, random: &mut RunRng) -> [De
     [read, write]
 }
 
-/// Returns the demands on a site that is cut off: each of its clients reads and writes the recently used keys there.
-/// Returns `None` if no server of the site owns one of these keys.
+/// Returns the requests that `site` must serve while it is cut off: each of its clients reads and writes the recently
+/// used keys. Returns `None` if any of these keys has no owner among the site's servers.
 pub(super) fn for_site(site: &HealthySite, runner: &Runner) -> Option<Vec<Demand>> {
     let map = runner.config().initial_shard_map();
     let mut random = RunRng::new(runner.recording().seed);

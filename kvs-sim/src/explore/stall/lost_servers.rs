@@ -13,7 +13,7 @@ use super::site::HealthySite;
 use crate::explore::random::{LeaderClaim, RunRng, releases, reliable_links, repairs_of, view_of_current_members};
 use crate::{Input, Links, Runner};
 
-/// The servers that a store must do without.
+/// The servers that stay down or cut off during a progress check. The store must serve requests without them.
 #[derive(Default)]
 pub(super) struct LostServers {
     pub(super) down: Vec<NodeId>,
@@ -24,14 +24,16 @@ pub(super) struct LostServers {
 }
 
 impl LostServers {
-    /// Draws the servers to lose: usually as many as the store survives, and preferably the leader.
+    /// Randomly chooses the servers that stay down or cut off: usually as many as the store promises to tolerate,
+    /// preferably including the leader.
     pub(super) fn draw(runner: &Runner, survives: Survives, faults: Faults) -> Self {
         // A separate generator keeps these draws from affecting the rest of the run.
         let mut random = RunRng::new(runner.recording().seed.reverse_bits());
         let may_crash = faults.contains(Fault::Crash);
         let may_cut = faults.contains(Fault::Partition);
 
-        // Sometimes keep all servers. Some stalls need them all, as when a lagging server disrupts the others.
+        // Sometimes lose no server at all. Some stalls only occur with every server present, as when a lagging server
+        // disrupts the others.
         if !(may_crash || may_cut) || random.one_in(8) {
             return Self::default();
         }
@@ -58,7 +60,7 @@ impl LostServers {
         lost
     }
 
-    /// Returns the servers that are down or cut off now, but no more than the store survives.
+    /// Returns the servers that are down or cut off now, up to the number that the store promises to tolerate.
     pub(super) fn current(runner: &Runner, survives: Survives) -> Self {
         if survives == Survives::AllButOwnSite {
             let sites = HealthySite::all(runner);
@@ -86,7 +88,7 @@ impl LostServers {
         lost
     }
 
-    /// Returns all servers outside of `site`, as cut off.
+    /// Treats every server outside of `site` as cut off, so that only `site` remains.
     fn outside(site: &HealthySite) -> Self {
         Self {
             down: Vec::new(),
@@ -103,7 +105,7 @@ impl LostServers {
         self.down.contains(&server) || self.cut_off.contains(&server)
     }
 
-    /// Returns the inputs after which the loss of these servers is the only fault.
+    /// Returns the inputs that crash or cut off the lost servers, and that end every other fault.
     pub(super) fn inputs(&self, runner: &Runner) -> Vec<Input> {
         let mut inputs = self.server_inputs(runner);
         inputs.extend(link_repair(runner));
@@ -152,8 +154,8 @@ impl LostServers {
 
 /// Returns how many of these peers the store must survive losing.
 ///
-/// After a membership change, servers may still follow any of the views. So only the peers that are members in all
-/// views count toward the size of the group.
+/// After a membership change, some servers may still use an old member list (view). So a peer only counts toward the
+/// size of the group if it is a member in every view.
 fn tolerated_losses(survives: Survives, peers: &[NodeId], runner: &Runner) -> usize {
     let views = if runner.config().sharding.is_some() {
         &[]
@@ -184,7 +186,7 @@ fn missing_view(runner: &Runner) -> Option<Input> {
     let config = runner.config();
     let membership = config.membership();
     if membership.takes_views && membership.spares.is_none() {
-        // In such a store, a server that has crashed can only rejoin through a new view.
+        // This store has membership views but no spare servers, so a crashed server can only rejoin through a new view.
         let all_servers: Vec<NodeId> = config.server_ids().collect();
         return runner.sim().membership_change(&all_servers, true).ok();
     }
@@ -225,7 +227,8 @@ fn is_cut_off(server: NodeId, runner: &Runner) -> bool {
     servers.all(|other| other == server || (world.is_cut(server, other) && world.is_cut(other, server)))
 }
 
-/// Returns the inputs that end the holds, the packet loss and the random traffic that are still on.
+/// Returns the inputs that turn off whichever of these are still active: rules that hold messages back, packet loss,
+/// and random traffic.
 fn ends_of_ongoing_faults(runner: &Runner) -> Vec<Input> {
     let mut ends = Vec::new();
     for (_, input) in runner.inputs() {

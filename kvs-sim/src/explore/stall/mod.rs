@@ -23,7 +23,8 @@ use super::{Counterexample, RandomRuns, ShrinkProgress, Tally};
 use crate::shrink::Shrinker;
 use crate::{Recording, Runner};
 
-/// The maximum number of events in a replay or a trial. Servers that send ever more messages must not hang the search.
+/// The maximum number of events in a progress check, or in the replay that leads up to it. Without a limit, servers
+/// that send ever more messages would hang the search.
 const EVENTS_MAX: u64 = 300_000;
 
 /// The reason why a search doesn't check progress.
@@ -70,9 +71,10 @@ impl RandomRuns {
 /// Whether clients wait long enough for a reply to arrive. If they don't, an unanswered request is not the store's
 /// fault.
 pub fn has_long_timeouts(config: &ClusterConfig) -> bool {
-    /// The message delays before servers can begin to agree on a request: a redirect, and the election of a leader.
+    /// How many one-way message delays to allow for a redirect and a leader election, before the servers can start to
+    /// agree on a request.
     const ELECTION_DELAYS: u64 = 8;
-    /// The message delays that servers need to agree on one request.
+    /// How many one-way message delays to allow for the servers to agree on one request.
     const AGREEMENT_DELAYS: u64 = 4;
 
     // In a replicated state machine, a request may have to wait for those of all other clients, because a protocol like
@@ -94,14 +96,14 @@ pub fn stall_after(recording: &Recording, tally: &mut Tally) -> Option<Counterex
     judge(trial_after(recording)?, tally)
 }
 
-/// Shrinks the inputs that lead to a stall. Each attempt ends with a whole trial, so that shrinking can't turn a stall
-/// into a request that merely had bad luck.
+/// Shrinks the inputs that lead to a stall. Every candidate run gets a full progress check, so that a request that
+/// merely had bad luck is not mistaken for a stall.
 pub(super) fn shrink(
     counterexample: &Counterexample,
     may_go_on: &mut dyn FnMut(&ShrinkProgress) -> bool,
 ) -> Counterexample {
-    /// The number of steps for all attempts together, which amounts to a few seconds. Once it is used up, a final pass
-    /// that only removes inputs gets the same budget again.
+    /// The number of simulation steps that all shrinking attempts may take together, which is a few seconds of work.
+    /// After that, a final pass that only removes inputs gets the same budget again.
     const BUDGET: u64 = 1_000_000;
 
     let mut shrinker = Shrinker::new(counterexample.recording.clone(), counterexample.at);
@@ -116,7 +118,7 @@ pub(super) fn shrink(
 
         shrinker.attempt(&mut |recording, _| {
             let Some(mut trial) = trial_after(recording) else {
-                // Assume the worst: that the replay has run into its limit of events.
+                // The length of the failed replay is unknown, so charge it the maximum number of events.
                 steps += EVENTS_MAX * step_cost;
                 return None;
             };
@@ -138,7 +140,8 @@ pub(super) fn shrink(
     shortest_stall(&shrinker.best).unwrap_or_else(|| counterexample.clone())
 }
 
-/// Like [`stall_after`], but skips the trial's successful requests if the store also stalls without them.
+/// Like [`stall_after`], but tries to shorten the counterexample by repeating the progress check with only the request
+/// that stalled.
 fn shortest_stall(recording: &Recording) -> Option<Counterexample> {
     let trial_with = |filter| {
         let mut trial = trial_after(recording)?;
@@ -153,7 +156,8 @@ fn shortest_stall(recording: &Recording) -> Option<Counterexample> {
     Some(report::counterexample(&trial, &stall))
 }
 
-/// Returns the losses that a store promises to survive, provided that a trial can test the promise fairly.
+/// Returns which losses of servers the store promises to survive. Fails if it promises nothing, or if its clients time
+/// out too soon for a fair test.
 fn testable_promise(config: &ClusterConfig) -> Result<Survives, NoProgressCheck> {
     let survives = config.protocol.survives(config).ok_or(NoProgressCheck::NoPromise)?;
     if !config.has_clients() || has_long_timeouts(config) {
@@ -177,7 +181,7 @@ fn trial_after(recording: &Recording) -> Option<Trial> {
     Some(Trial::new(runner, lost))
 }
 
-/// Runs a trial. Counts a success in `tally`, and turns a failure into a counterexample.
+/// Runs a progress check. If it passes, counts it in `tally`. If it fails, returns a counterexample.
 fn judge(mut trial: Trial, tally: &mut Tally) -> Option<Counterexample> {
     match trial.run(DemandFilter::All) {
         Ok(()) => {

@@ -22,10 +22,10 @@ use crate::words::list;
 use crate::world::{Observer, World};
 use crate::{Operation, Runner};
 
-/// The length of the final part of a stall, for which the report lists the servers' messages. By then, their one-time
+/// The report lists the messages that servers sent during this much time at the end of a stall. By then, their one-time
 /// reactions to the faults are over.
 const WINDOW: Span = Span::from_secs(30);
-/// How long a counterexample continues after the reply to a request whose messages never end.
+/// If a request sets off an endless chain of messages, the counterexample ends this long after the request's reply.
 const ENDLESS_MESSAGES_SHOWN: Span = Span::from_ms(200);
 
 /// Builds the counterexample for a trial that has ended in `stall`.
@@ -64,7 +64,7 @@ struct StallSummary {
     headline: String,
     /// How long the trial has waited, and what it has seen meanwhile.
     details: String,
-    /// When the counterexample ends. The rest of the trial would only repeat what it shows.
+    /// The time at which the counterexample's recording is cut off. After that, the stalled run only repeats itself.
     ends_at: Time,
 }
 
@@ -163,7 +163,8 @@ fn describe_faults(trial: &Trial, stall: &Stall, names: &Names) -> String {
     }
 }
 
-/// Describes the final [`WINDOW`]: a line for each healthy server, and one for the kinds of message that have stopped.
+/// Describes what the servers did during the last [`WINDOW`] of the stall. There is one line for each healthy server,
+/// and one for the kinds of message that are no longer sent.
 fn describe_activity(trial: &Trial, stall: &Stall, names: &Names) -> Vec<String> {
     let runner = &trial.runner;
     // This is `now - WINDOW`, or the start of the run if that is later.

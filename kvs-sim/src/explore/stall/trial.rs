@@ -3,9 +3,9 @@
 //! A [`Trial`] first waits for the protocol's own [liveness conditions](super::conditions). Then it works through a
 //! list of [`Demand`]s: requests that must eventually succeed, and after each of which the network must go quiet.
 //!
-//! A trial asks only for what every correct protocol can deliver. There is one request at a time, so proposers need not
-//! duel. After a refusal or a timeout, the client retries with growing pauses, so servers have time to elect a leader
-//! and to work off old requests.
+//! A trial asks only for what every correct protocol can deliver. It sends one request at a time, so proposers need not
+//! compete. After a refusal or a timeout, the client retries with growing pauses, so servers have time to elect a
+//! leader and to clear their backlog.
 
 use alloc::vec::Vec;
 
@@ -26,25 +26,29 @@ use crate::explore::random::LeaderClaim;
 use crate::explore::run_check::check_for_panic;
 use crate::{Input, Pattern, Runner};
 
-/// The minimum time before a trial reports a stall. Stores with long timeouts and runs with many requests get more.
+/// The minimum time that a progress check waits before it reports a stall. It waits longer if the store has long
+/// timeouts, or if the run has had many requests.
 const PATIENCE_MIN: Span = Span::from_secs(60);
 /// The pause before the first retry. It doubles each time, up to [`LONGEST_PAUSE`].
 const FIRST_PAUSE: Span = Span::from_ms(250);
 const LONGEST_PAUSE: Span = Span::from_secs(4);
 /// How long the client waits for a leader before its first request.
 const ELECTION_TIME: Span = Span::from_secs(3);
-/// How often the trial looks for a leader during that time.
+/// How often to check whether a leader has been elected, while waiting for one.
 const LEADER_POLL_INTERVAL: Span = Span::from_ms(250);
-/// How long a message may wait for a write to the disk, after the step that has sent it.
+/// How long an outgoing message may be delayed while its sender waits for a disk write. The network only counts as
+/// quiet once this much time has passed.
 const SYNC_TIME: Span = Span::from_ms(20);
-/// A trial numbers its requests from here on, far above the numbers that the run itself has used.
+/// The requests of a progress check are numbered upward from this value, which is far above the numbers that the
+/// original run has used.
 const REQUEST_NUMBER_BASE: u32 = 2_000_000;
 
-/// The continuation of a run in which the store must make progress without the `lost` servers.
+/// A progress check: it continues a run, and tests whether the store can serve requests while the `lost` servers stay
+/// down or cut off.
 pub(super) struct Trial {
     pub(super) runner: Runner,
     pub(super) lost: LostServers,
-    /// The servers that are not lost.
+    /// The servers that are up and reachable, that is, all that are not in `lost`.
     pub(super) healthy: Vec<NodeId>,
     /// The event count at which the trial gives up without a verdict.
     events_max: u64,
@@ -55,11 +59,12 @@ pub(super) struct Trial {
     /// How long the trial waits for a request, a condition or a quiet network before it reports a stall.
     pub(super) patience: Span,
     caused_messages: CausedMessages,
-    /// The index of the current demand. After a stall, this is the demand that has failed.
+    /// The index of the request being tested, in the list of `Demand`s. After a stall, it identifies the request that
+    /// failed.
     pub(super) current_demand: usize,
 }
 
-/// Which of its [`Demand`]s a trial makes.
+/// Selects which of the required requests ([`Demand`]s) a progress check sends.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum DemandFilter {
     All,
@@ -72,13 +77,14 @@ pub(super) enum TrialError {
     Stall(Stall),
     /// The store's code panics, or the run would never end.
     Violation(Violation),
-    /// The run has faults that the store need not survive, or too many events.
+    /// There is no verdict, for example because the run has faults that the store doesn't promise to survive, or
+    /// because it has too many events.
     Undecided,
 }
 
 /// What a trial was waiting for when it timed out.
 pub(super) enum Stall {
-    /// Requests of one kind have all failed.
+    /// Every attempt at one kind of request has failed.
     Requests {
         /// The servers that were asked in turn.
         servers: Vec<NodeId>,
@@ -88,13 +94,14 @@ pub(super) enum Stall {
     },
     /// The request with this index in the history was served, but the messages that it has caused never end.
     EndlessMessages(usize),
-    /// A condition of the protocol never becomes true, or doesn't stay true.
+    /// One of the protocol's own liveness conditions never becomes true, or doesn't stay true.
     Condition(ConditionStall),
 }
 
 impl Trial {
     pub(super) fn new(runner: Runner, lost: LostServers) -> Self {
-        // A server whose memory a crash has erased may need the lost servers to recover. If so, keep all servers.
+        // A server that lost its state in a crash may be unable to recover without the servers in `lost`. In that case,
+        // run the check with all servers available.
         let lost = if lost.count() > 0 && is_stuck_without(&lost, &runner) {
             LostServers::default()
         } else {
@@ -106,7 +113,8 @@ impl Trial {
             .filter(|server| !lost.contains(*server))
             .collect();
         let events_max = runner.world().events() + EVENTS_MAX;
-        // A server that lags may have to agree on each earlier request again, one after the other.
+        // Allow one second per earlier request, because a lagging server may have to catch up by repeating the
+        // agreement on each of them in turn.
         let catching_up = Span::from_secs(runner.history().operations().len() as u64);
         let patience = PATIENCE_MIN.max(settling_time(runner.config())).max(catching_up);
         Self {
@@ -140,12 +148,14 @@ impl Trial {
         if has_conditions {
             Ok(())
         } else {
-            // With neither clients nor conditions, nothing could have shown progress.
+            // The store has neither clients nor liveness conditions, so there is no way to tell whether it makes
+            // progress.
             Err(TrialError::Undecided)
         }
     }
 
-    /// Checks that each demand is served, and that the network goes quiet after it.
+    /// Sends each required request that `filter` selects, and checks that it succeeds and that the network then goes
+    /// quiet.
     fn make_demands(&mut self, filter: DemandFilter) -> Result<(), TrialError> {
         self.await_idle_clients()?;
         let demands = match &self.lost.site {
@@ -163,7 +173,8 @@ impl Trial {
         Ok(())
     }
 
-    /// Aborts open transactions, waits for a leader, and returns demands that try the leader first.
+    /// Aborts open transactions, waits for a leader, and returns the requests that the store must serve. The leader
+    /// comes first among the servers to try.
     fn prepare_demands(&mut self) -> Result<Vec<Demand>, TrialError> {
         let config = self.runner.config();
         let mut servers: Vec<NodeId> = config
@@ -198,7 +209,7 @@ impl Trial {
         Ok(())
     }
 
-    /// Whether the store has suffered more than it promises to survive, so that a stall would not be a bug.
+    /// Whether the run has had worse faults than the store promises to survive, so that a stall would not be a bug.
     fn is_excused(&self) -> bool {
         let mut faults = self.runner.inputs().iter().filter_map(|(_, input)| input.fault());
         let has_disk_fault = faults.any(|fault| matches!(fault, Fault::Wipe | Fault::FlippedBit | Fault::DamagedFile));
@@ -221,11 +232,13 @@ impl Trial {
         let waits_for_dependencies = replication.delivers_causally() || (replication.gossips() && is_causal);
         let may_have_lost_writes = !config.server.journal && self.runner.world().crashes() > 0;
 
-        // This doesn't apply if the trial tests a single site, because it only picks a site without any crash.
+        // Lost writes are no excuse when a single site is tested, because a site is only chosen if none of its servers
+        // has crashed.
         waits_for_dependencies && may_have_lost_writes && self.lost.site.is_none()
     }
 
-    /// Sends the request of a demand to each of its servers in turn, until it succeeds or the trial's patience ends.
+    /// Sends `demand.request` to each of `demand.servers` in turn, over and over, until it succeeds or `self.patience`
+    /// has elapsed.
     fn retry_until_served(&mut self, demand: &Demand) -> Result<(), TrialError> {
         let deadline = self.runner.now() + self.patience;
         let mut failed = Vec::new();
@@ -292,7 +305,7 @@ impl Trial {
         self.call(client, KVSOperation::Transaction(TransactionOp::Commit), to)
     }
 
-    /// Lets a client call one operation, and waits for its end. Returns whether it was served.
+    /// Has `client` call `op`, and waits for the operation to end. Returns whether the store served it.
     fn call(&mut self, client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Result<bool, TrialError> {
         // Any reply to a conditional write counts, because a server may decline such a write without saying why.
         let is_conditional = matches!(op, KVSOperation::Cas(..) | KVSOperation::PutIf(..));
@@ -309,13 +322,15 @@ impl Trial {
             .and_then(|last| last.ended.as_ref());
         Ok(match &ended.ok_or(TrialError::Undecided)?.outcome {
             Outcome::Ok(response) => is_conditional || response.refusal().is_none_or(depends_on_data),
-            // The retry of a conditional put was answered, even though the client can't tell what the first copy did.
+            // This counts as served: the retry of a conditional put got a reply, even though the client can't tell
+            // whether its first attempt took effect.
             Outcome::MaybeClosed => true,
             Outcome::Maybe | Outcome::Unavailable => false,
         })
     }
 
-    /// Waits a while for a leader, if servers have terms. A request before that would only clutter the report.
+    /// Waits up to `ELECTION_TIME` for a leader, and returns it. Requests sent before the election would only clutter
+    /// the report. Returns `None` at once if no server reports a term.
     fn await_leader(&mut self) -> Result<Option<NodeId>, TrialError> {
         let has_terms = self
             .healthy

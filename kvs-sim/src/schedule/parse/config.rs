@@ -55,7 +55,7 @@ impl Cursor<'_> {
         let mut config = self.config().clone();
         self.apply_options(&mut config)?;
 
-        // A `fix` line that changes no option would only start the same store again.
+        // Reject a `fix` line that changes no option, because it would only run the same store again.
         if config == *self.config() {
             return self.expected("an option, such as replicas=5");
         }

@@ -44,7 +44,8 @@ pub(super) struct Cursor<'a> {
     /// The index of the next token.
     position: usize,
     pub(super) names: &'a Names,
-    /// The current part of the schedule, up to the previous line.
+    /// The schedule as parsed up to the previous line. After a `fix` or `instead` line, this is only the second part,
+    /// which that line starts.
     pub(super) schedule: &'a Schedule,
 }
 

@@ -53,7 +53,8 @@ impl Cursor<'_> {
 
     /// Parses the rest of a line that sets a clock's offset (`clock R1 -500ms`) or its speed (`clock R1 110%`).
     pub(super) fn clock(&mut self) -> Parsed<Statement> {
-        // A client's clock can be set only in a store with transactions, which may take their timestamps from it.
+        // A client's clock can only be set if clients run transactions, because they may then use their clocks for
+        // timestamps.
         let node = if self.config().clients_run_transactions() {
             self.node()?
         } else {

@@ -145,7 +145,8 @@ impl Cursor<'_> {
         self.one_or_more(|cursor| cursor.parse_word(&expected, |word| known.iter().find(|name| *name == word).cloned()))
     }
 
-    /// Returns the names of all fields that a server's card can show in this store.
+    /// Returns the field names that a `card` line accepts for this store. That line chooses which parts of a server's
+    /// state are shown.
     fn known_card_fields(&self) -> Vec<String> {
         let mut known: Vec<String> = SceneHeader::COMMON_CARD_FIELDS.map(String::from).into();
 

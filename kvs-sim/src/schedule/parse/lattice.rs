@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use super::cursor::{Cursor, Parsed};
 use crate::schedule::{LatticeCheck, LatticeGoal, LatticeScene, SceneHeader};
 
-/// The largest number of updates that may follow `search` or `draw`.
+/// The largest number of updates that a `lattice` line accepts after `search` or `draw`.
 const UPDATES_MAX: u8 = 9;
 
 impl Cursor<'_> {

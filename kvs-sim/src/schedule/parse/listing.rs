@@ -58,8 +58,8 @@ impl Cursor<'_> {
         Ok(())
     }
 
-    /// Parses a range of lines, such as `on_vote from "let votes" until "self.role":`. The function must be in
-    /// `listed`.
+    /// Parses a range of lines in a function, such as `on_vote from "let votes" until "self.role":`. Fails unless the
+    /// function's name is in `listed`.
     fn excerpt(&mut self, listed: &[String]) -> Parsed<Excerpt> {
         let function = self.parse_word("a function of the listing", |word| {
             listed.iter().find(|name| *name == word)
@@ -143,7 +143,7 @@ impl Cursor<'_> {
         Ok(())
     }
 
-    /// Returns the scene's hole, or fails if no earlier line has declared a hole.
+    /// Returns the scene's hole (the code that the reader must write). Fails if there has been no `hole` line yet.
     pub(super) fn require_hole<'h>(&self, header: &'h mut SceneHeader) -> Parsed<&'h mut Hole> {
         match header.hole_mut() {
             Some(hole) => Ok(hole),
@@ -152,8 +152,8 @@ impl Cursor<'_> {
     }
 }
 
-/// Adds a line of Rust to the last suggestion, or to the hole's starting code if there is no suggestion yet. `code` is
-/// the text after the `|` that marks such a line.
+/// Adds a line of Rust to the last suggested solution of `hole` or, if there is none yet, to the code that the reader
+/// starts with. In a schedule, such a line begins with `|`, and `code` is the text after it.
 pub(super) fn add_code(hole: &mut Hole, code: &str) {
     // The first space only separates the code from the `|`. Any further spaces are indentation.
     let line = code.strip_prefix(' ').unwrap_or(code).trim_end().to_string();

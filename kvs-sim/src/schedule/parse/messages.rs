@@ -30,8 +30,8 @@ impl Cursor<'_> {
         };
         self.advance();
 
-        // Leave two cases to other rules: `drop next`, which is a statement of its own, and a word before a colon,
-        // which is the name of a client and not a keyword.
+        // Two kinds of line only look like message statements, and are parsed elsewhere: `drop next ...`, and a line
+        // whose first word is followed by a colon, which makes it a client's name.
         if self.peek_word() == Some("next") || self.peek() == Some(&Token::Sign(":")) {
             self.step_back();
             return Ok(None);
@@ -213,7 +213,8 @@ impl Cursor<'_> {
         })
     }
 
-    /// Whether the protocol doesn't list its messages and timers, in which case the parser can't check their names.
+    /// Whether the protocol declares no list of its messages and timers. The parser then can't check their names, and
+    /// accepts unknown ones.
     fn has_unlisted_kinds(&self) -> bool {
         let config = self.config();
         config.replication() == Replication::Unknown && config.protocol.vocabulary().messages.is_empty()

@@ -59,7 +59,8 @@ pub(super) fn parse(text: &str, source: StoreSource<'_>) -> Result<Schedule, Par
 struct ScheduleParser<'a> {
     source: StoreSource<'a>,
     header: SceneHeader,
-    /// The part of the schedule to which new statements are added.
+    /// The schedule to which new statements are added. A `fix` or `instead` line moves it to `first_part`, and starts a
+    /// new one.
     part: Schedule,
     /// The finished first part, once `fix` or `instead` has started a second part.
     first_part: Option<Schedule>,
@@ -174,7 +175,8 @@ impl<'a> ScheduleParser<'a> {
         Ok(())
     }
 
-    /// Parses a `fix` or `instead` line, which ends the first part.
+    /// Parses a `fix` or `instead` line, and starts the schedule's second part: a new run with changed options after
+    /// `fix`, or an alternative ending after `instead`.
     fn start_second_part(&mut self, line: &TokenizedLine<'_>) -> Parsed<()> {
         let mut cursor = Cursor::new(line, &self.names, &self.part);
         if self.first_part.is_some() {

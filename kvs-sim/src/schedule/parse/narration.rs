@@ -14,7 +14,7 @@ use crate::schedule::{ParseProblem, QuizAnswer, Statement};
 /// The maximum length of a caption, label or other text for the reader, in characters.
 const PROSE_CHARS_MAX: usize = 300;
 
-/// A line that belongs to the statement above it.
+/// A line that adds to the `ask` or `task` statement above it: an answer, a goal or a success message.
 pub(super) enum ContinuationLine {
     Answer(QuizAnswer),
     Goal(Statement),
@@ -84,7 +84,7 @@ impl Cursor<'_> {
             return self.expected("a node, a link such as R1-R2, or messages such as `Rumor R1->R2`");
         }
 
-        // The target was parsed only to validate it. The statement stores it as text.
+        // The node, link or pattern was only parsed to validate it. `Statement::Highlight` stores it as text.
         let consumed = &tokens[..self.position() - start];
         let words: Vec<&str> = consumed
             .iter()

@@ -122,7 +122,8 @@ impl Cursor<'_> {
             }
         }
 
-        // A write inside a transaction always succeeds, so an `expect` after a final write applies to the commit.
+        // A write inside a transaction always succeeds. So if the last operation is a write with an `expect`, move that
+        // expectation to the commit.
         let mut commit = self.call(client, "commit")?;
         if let Some(Statement::Call {
             call: last_call,

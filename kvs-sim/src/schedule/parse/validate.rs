@@ -22,8 +22,8 @@ pub(super) fn check_schedule(schedule: &Schedule) -> Result<(), ParseError> {
     Ok(())
 }
 
-/// Checks that the questions and the task of a part are complete, and that the task is followed only by its solution
-/// and at most one question.
+/// Checks that every question in `lines` has valid answers, and that a task has a goal. A task may only be followed by
+/// its solution and at most one question.
 fn check_questions_and_tasks(lines: &[Line], header: &SceneHeader) -> Result<(), ParseError> {
     let mut is_after_task = false;
     let mut has_question_after_task = false;
@@ -92,7 +92,7 @@ fn is_allowed_in_puzzle(statement: &Statement) -> bool {
             Input::Fire { .. } | Input::Crash(_) | Input::Restart(_) | Input::Wipe(_) | Input::Clock { .. }
         ),
         Statement::Message { fate, .. } => !matches!(fate, Fate::Hold | Fate::Release),
-        // A request with `expect` would let time pass until the reply arrives.
+        // Time stands still in a puzzle, so a request can't have an `expect`, which would wait for the reply.
         Statement::Call { expect, .. } => expect.is_none(),
         Statement::Say(_) | Statement::Task(_) | Statement::View { .. } | Statement::Join(_) | Statement::Leave(_) => {
             true

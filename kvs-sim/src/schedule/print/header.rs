@@ -92,7 +92,7 @@ fn write_show_lines(f: &mut fmt::Formatter<'_>, header: &SceneHeader) -> fmt::Re
     Ok(())
 }
 
-/// Writes the `listing` line and the lines that build on it.
+/// Writes the `listing` line and the related lines that follow it, such as `hole`, `carry` and `lattice`.
 fn write_listing_lines(f: &mut fmt::Formatter<'_>, header: &SceneHeader) -> fmt::Result {
     if let Some(ShownCode { file, functions, hole }) = &header.listing {
         writeln!(f, "listing {} {}", in_quotes(file), functions.join(" "))?;
@@ -177,7 +177,8 @@ impl fmt::Display for Hole {
             writeln!(f)?;
         }
 
-        // The starting code must come first, because the parser adds code below a suggestion to that suggestion.
+        // Write the reader's starting code before any `suggestion` line. Otherwise, the parser would treat it as that
+        // suggestion's code.
         for line in &self.code {
             writeln!(f, "| {line}")?;
         }

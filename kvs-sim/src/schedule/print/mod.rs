@@ -50,7 +50,8 @@ fn write_zoo_line(f: &mut fmt::Formatter<'_>, config: &ClusterConfig) -> fmt::Re
 }
 
 fn write_names_line(f: &mut fmt::Formatter<'_>, config: &ClusterConfig, names: &Names) -> fmt::Result {
-    // A change of options may have removed a node that was given a name. Skip it, because the parser would reject it.
+    // A change of options may have removed a node that was given a name. Skip such names, because the parser rejects
+    // unknown nodes.
     let assignments: Vec<String> = config
         .names
         .iter()
@@ -67,7 +68,8 @@ fn write_names_line(f: &mut fmt::Formatter<'_>, config: &ClusterConfig, names: &
 fn write_second_part(f: &mut fmt::Formatter<'_>, first: &Schedule, second: &Schedule) -> fmt::Result {
     if second.config == first.config {
         writeln!(f, "instead")?;
-        // Skip the lines that the parser has copied from the first part, since it will copy them again.
+        // `second.lines` begins with lines that the parser copied from `first`. Don't print them, because parsing
+        // `instead` copies them again.
         let copied_count = first.setup_for_alternative_ending().len();
         let own_lines = second.lines.get(copied_count..).unwrap_or_default();
         return write_statements(f, own_lines, &first.names());

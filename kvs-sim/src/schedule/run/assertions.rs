@@ -23,7 +23,7 @@ use crate::schedule::{ExpectedOutcome, Statement};
 use crate::world::{Observer, World};
 use crate::{Operation, TraceEntry, TraceEvent};
 
-/// The past events that expectations refer to.
+/// The past events of a run that `expect mark` and `expect heard` lines are checked against.
 #[derive(Clone, Default)]
 pub struct Observations {
     /// The notable events, such as "elected leader", that each node has reported.
@@ -66,15 +66,15 @@ impl Observer for Observations {
     }
 }
 
-/// The parts of a run, at one moment, that expectations can refer to.
+/// The state of a run at one moment, against which `expect` lines are checked.
 pub struct RunState<'a> {
     /// The store and its options.
     pub config: &'a ClusterConfig,
     /// The names of the nodes.
     pub names: &'a Names,
-    /// The world at that moment.
+    /// The nodes, links and disks at the moment that is being checked.
     pub world: &'a World,
-    /// The events up to that moment.
+    /// The marks and notifications that the run has produced so far.
     pub observed: &'a Observations,
     /// Returns the last operation that a client has called.
     pub last_operation: &'a dyn Fn(NodeId) -> Option<&'a Operation>,

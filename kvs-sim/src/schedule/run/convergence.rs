@@ -53,7 +53,7 @@ pub(super) fn has_converged(world: &World, config: &ClusterConfig) -> bool {
 
             shard = sharding.group.or_else(|| view.shard_of(node).map(|shard| &shard.name));
             if shard.is_none() {
-                // The server is not part of the view, so its data doesn't count.
+                // The server belongs to no shard in the current shard map, so its data doesn't count.
                 continue;
             }
         }

@@ -42,8 +42,8 @@ pub struct Interpreter<'a> {
     observations: Observations,
     /// The index of the next line to execute.
     next_index: usize,
-    /// Holds, in `links`, the options that were last set for all links at once. This is a whole configuration so that
-    /// those options can be set by name and validated.
+    /// A copy of the configuration whose `links` field holds the options that were last set for all links at once. It
+    /// is a whole `ClusterConfig` because that type can set options by name and validate them.
     link_defaults: ClusterConfig,
     verdicts: Vec<ExpectedVerdict>,
     narration: Vec<(Time, Narration)>,
@@ -52,7 +52,7 @@ pub struct Interpreter<'a> {
     is_in_solution: bool,
     failure: Option<LineError>,
     limits: RunLimits,
-    /// Decides which messages are delivered automatically. Only a puzzle has such a network.
+    /// In a puzzle, decides which messages are delivered automatically. `None` for all other schedules.
     manual_network: Option<&'a ManualNetwork>,
 }
 
@@ -118,7 +118,8 @@ impl<'a> Interpreter<'a> {
         if line.statement.has_expectation() {
             self.reveal_answer(&line.statement);
         }
-        // Even a line that succeeds can reveal that an earlier question was never answered.
+        // Even a line that succeeds can set `self.failure`, if it finds that an earlier `ask` was never followed by an
+        // `expect`.
         self.failure.is_none()
     }
 
@@ -223,7 +224,7 @@ impl<'a> Interpreter<'a> {
         Ok(())
     }
 
-    /// Fires a timer. If that timer isn't set, the error lists the node's timers that are.
+    /// Fires `timer` at `node`. If that timer isn't set, the error lists the timers that the node does have.
     fn fire(&mut self, node: NodeId, timer: Arc<str>, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         match self.act(Input::Fire { node, timer }, observer) {
             Err(LineProblem::Refused(Refusal::NoSuchTimer)) => {

@@ -12,11 +12,11 @@ use super::{Interpreter, LineError, LineProblem, MetExpectation, Narration};
 use crate::schedule::{QuizAnswer, Statement};
 use crate::world::Observer;
 
-/// The simulated time that passes after a question and after its answer. Without this gap, a picture of that instant
-/// would already show the effects of the following lines.
+/// The simulated time that passes after a question, and again after its answer is revealed. Without this gap, the
+/// picture that the reader sees at that instant would already show the effects of the schedule's next lines.
 pub(crate) const QUESTION_DURATION: Span = Span::from_ms(1);
 
-/// A question whose answer no expectation has revealed yet.
+/// A question for the reader that is still waiting for the next `expect` line, which will reveal its answer.
 pub(super) struct OpenQuestion {
     /// The question's index in the interpreter's `narration`.
     index: usize,
@@ -58,7 +58,8 @@ impl Interpreter<'_> {
         self.run_for(QUESTION_DURATION, observer)
     }
 
-    /// Records an expectation that has just held as the answer to the open question, if there is such a question.
+    /// If a question is waiting for its answer, records `expectation`, which has just been met, as the line that
+    /// reveals it.
     pub(super) fn reveal_answer(&mut self, expectation: &Statement) {
         let Some(question) = self.open_question.take() else {
             return;
@@ -71,7 +72,8 @@ impl Interpreter<'_> {
         }
     }
 
-    /// Fails the run if a question is still open, unless the run has already failed.
+    /// Fails the run if the last question hasn't been followed by an `expect` that reveals its answer. An earlier
+    /// failure takes precedence.
     ///
     /// The error belongs to the question's line and not to the current one, so it is stored instead of returned. The
     /// interpreter stops once the current line is done.

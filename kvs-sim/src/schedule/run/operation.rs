@@ -1,6 +1,6 @@
 //! Compares the outcome of a client's operation with what a schedule expects.
 //!
-//! The schedule language distinguishes fewer outcomes than a server has responses. For example, a successful put and a
+//! A server has more kinds of response than the schedule language has outcomes. For example, a successful put and a
 //! successful delete are both `ok`. So the actual outcome is first converted to an [`ExpectedOutcome`], which also lets
 //! an error message print both sides in the same syntax.
 

@@ -27,7 +27,7 @@ pub struct ScheduleOutcome {
     pub failure: Option<LineError>,
 }
 
-/// A text for readers.
+/// A caption or question that a scene shows to the reader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Narration {
     /// A caption about what happens, or a task.

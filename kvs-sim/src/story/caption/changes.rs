@@ -67,11 +67,12 @@ impl MoveCaption<'_> {
         for field in self.new_fields(server) {
             let phrase = match &field.value {
                 None if is_reboot => format!("{}: none", field.name),
-                // A log entry already appears in the caption, as a change of the log or as part of a message.
+                // Skip a field that is empty or holds a log entry. The caption already mentions the entry, as a change
+                // of the log or as part of a message.
                 None | Some(FieldValue::Entry(_)) => continue,
                 Some(value) => format!("{} {}", field.name, field_words(value, self.names)),
             };
-            // Nested structs are too hard to read in a sentence.
+            // Leave out values with nested structs, which are too hard to read in a sentence.
             if phrase.matches('{').count() <= 1 {
                 phrases.push(phrase);
             }

@@ -36,7 +36,7 @@ pub(super) struct MoveCaption<'a> {
     pub(super) names: &'a Names,
 }
 
-/// The start of a caption.
+/// The event that sets off a move, in the words with which the move's caption begins.
 enum MoveCause {
     /// A node does something. `clause` has no subject, as in "times out".
     Node { node: NodeId, clause: String },
@@ -48,7 +48,7 @@ impl MoveCaption<'_> {
     /// Returns the full caption.
     pub(super) fn text(&self) -> String {
         let actor = self.actor();
-        // The actor is described first, followed by the other servers.
+        // Describe the server that acts in this move first, and then the other servers.
         let others = self.config().server_ids().filter(|server| Some(*server) != actor);
         let mut remaining: Vec<NodeId> = actor.into_iter().chain(others).collect();
         let first_sentence = match self.cause() {
@@ -157,7 +157,8 @@ impl MoveCaption<'_> {
         }
     }
 
-    /// Names a message and its sender. For a stale message, adds the term in which it was sent.
+    /// Returns a phrase that names a message and its sender. If the message is from an earlier term than its
+    /// receiver's, adds the term in which it was sent.
     fn describe_message(&self, name: &MessageName) -> String {
         let found = self.before.find(name).map(|(id, _)| id);
         let Some((_, envelope, _)) = self.before.waiting().find(|(id, ..)| Some(*id) == found) else {
@@ -186,7 +187,7 @@ impl MoveCaption<'_> {
         (term < receiver_term).then_some(term)
     }
 
-    /// Says what a node does when its timer fires, without a subject.
+    /// Returns what `node` does when its timer fires, as a clause without a subject, such as "times out".
     fn describe_timer(&self, node: NodeId) -> String {
         for entry in self.trace {
             match &entry.event {
@@ -208,7 +209,8 @@ impl MoveCaption<'_> {
         "times out".into()
     }
 
-    /// Describes what a server does, starting with the given clauses: how it changes, what it sends, and why.
+    /// Describes what `server` does in this move. The text begins with `clauses`, and goes on to say how the server
+    /// changes, what it sends, and why.
     fn describe_server(&self, server: NodeId, mut clauses: Vec<String>) -> String {
         if self.panics(server) {
             clauses.push("fails".into());
@@ -249,8 +251,8 @@ impl MoveCaption<'_> {
                 .is_some_and(|(failed, _)| *failed == server)
     }
 
-    /// Describes what a server sends to other servers. Includes its messages to clients if the network holds those
-    /// back, too, so that it takes a move to deliver them.
+    /// Returns a clause about the messages that `server` sends to other servers, or `None` if it sends none. Messages
+    /// to clients are included only if this run delivers them by hand, too.
     fn describe_sends(&self, server: NodeId) -> Option<String> {
         // The trace reports a duplicate as sent, although the network has made it and not the server.
         if matches!(self.action, MoveInput::Message(Fate::Duplicate, _)) {

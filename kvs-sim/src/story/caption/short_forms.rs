@@ -16,7 +16,8 @@ use crate::story::lines::{Countable, MoveEffect, ShortForms};
 use crate::{Fate, Input};
 
 impl MoveCaption<'_> {
-    /// Returns the ways to shorten `text`, the full caption. Faults and messages from old terms are never shortened.
+    /// Works out how `text`, the move's full caption, may be shortened in print: by counting repetitions of the move,
+    /// or by summarizing its effects. Faults and messages from old terms are never shortened.
     pub(in crate::story) fn short_forms(&self, text: &str) -> ShortForms {
         let is_ordinary = match self.action {
             MoveInput::Message(Fate::Deliver, name) => self.stale_term(name).is_none(),
@@ -34,8 +35,9 @@ impl MoveCaption<'_> {
         }
     }
 
-    /// Splits the caption after its cause, so that repetitions of the move can be counted. Returns `None` if the move
-    /// is too important for that, because it changes a log, a leader or a value, or completes a request.
+    /// Splits the caption `text` after `cause`, which is where a count such as "3 times" goes if the move repeats.
+    /// Returns `None` if the move is too important to be merged with others, because it changes a log, a leader or a
+    /// value, or completes a request.
     fn countable(&self, cause: &str, text: &str) -> Option<Countable> {
         let generic_cause = match self.action {
             MoveInput::Message(_, MessageName { from, to, kind, .. }) => {
@@ -60,8 +62,8 @@ impl MoveCaption<'_> {
         })
     }
 
-    /// Whether a server at most enters a new term or updates counters. `is_timer` says whether the move fires a
-    /// server's timer.
+    /// Whether this move changes nothing at `server` except for its term and its counters. `is_timer` says whether the
+    /// move fires a server's timer.
     fn has_only_minor_changes(&self, server: NodeId, is_timer: bool) -> bool {
         self.changes(server).iter().all(|change| match change.verb {
             Verb::Enter => true,
@@ -72,10 +74,12 @@ impl MoveCaption<'_> {
         })
     }
 
-    /// Returns the effects by which a summary describes the move, or `None` if the move needs its full caption.
+    /// Returns the effects of the move, such as "S2 enters term 2", for a summary of several moves. Returns `None` if
+    /// the move needs its full caption.
     fn effects(&self, cause: String) -> Option<Vec<MoveEffect>> {
         let actor = self.actor()?;
-        // Summaries leave out the messages. In a store without a log, only the messages show how the protocol works.
+        // Don't summarize the moves of a store without a log. Summaries leave out the messages, and in such a store
+        // only the messages show how the protocol works.
         let has_log = status(self.after, actor).log.is_some();
         if !has_log {
             return None;
@@ -98,8 +102,8 @@ impl MoveCaption<'_> {
         Some(effects)
     }
 
-    /// Returns a server's changes as a summary words them. Returns `None` if the move needs its full caption, for
-    /// example because the server drops log entries.
+    /// Returns how the move changes `server`, worded for a summary of several moves. Returns `None` if the move needs
+    /// its full caption, for example because the server drops log entries.
     fn changes_for_summary(&self, server: NodeId) -> Option<Vec<ServerChange>> {
         let mut changes = self.changes(server);
         for change in &mut changes {
@@ -120,7 +124,8 @@ impl MoveCaption<'_> {
             changes.remove(0);
         }
 
-        // Changed status fields are mentioned after the last change. Without one, a summary has no place for them.
+        // Append the changed status fields to the last change. If there is no change to append them to, the move can't
+        // be summarized.
         let fields = self.describe_new_fields(server);
         if !fields.is_empty() {
             changes.last_mut()?.object += &fields;

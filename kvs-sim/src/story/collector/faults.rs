@@ -14,14 +14,15 @@ use crate::world::World;
 use crate::{Input, Links, describe_input};
 
 impl Collector<'_> {
-    /// Describes an input that is about to be applied to `world`. Returns `None` if its trace events will describe it.
+    /// Describes an input that is about to be applied to `world`. Returns `None` for calls, crashes and restarts, which
+    /// are described later, from the trace events that they cause.
     pub(super) fn describe_fault(&self, input: &Input, world: &World) -> Option<String> {
         let text = match input {
             Input::Call { .. } | Input::Crash(_) | Input::Restart(_) => return None,
             Input::Cut(links) if let Some(server) = self.isolated_by(links) => {
                 format!("{} is cut off", self.names.name(server))
             }
-            // `Fire` also triggers the actions that a node offers to the user. Unlike timers, these are never set.
+            // If no timer of this name is set, `Fire` triggers one of the actions that the node offers to the user.
             Input::Fire { node, timer } if !is_timer_set(world, *node, timer) => {
                 format!("{} takes the action {timer}", self.names.name(*node))
             }
@@ -45,7 +46,8 @@ impl Collector<'_> {
         (cuts_all_peers && self.config.is_server(isolated)).then_some(isolated)
     }
 
-    /// Describes a crash, and mentions the first write after `durable`, the last one that had been synced to the disk.
+    /// Adds a fact about the crash of `server`. `durable` is its last write that was synced to disk. If there are later
+    /// writes, the fact says when the first of them was made.
     pub(super) fn on_crash(&mut self, server: NodeId, durable: WriteNumber) {
         let mut text = format!("{} crashes", self.names.name(server));
         if let Some(first_lost) = self

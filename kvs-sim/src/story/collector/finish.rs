@@ -17,7 +17,8 @@ impl Collector<'_> {
     /// reaches the moment of the violation.
     pub(super) fn finish(mut self, runner: &Runner) -> CollectedFacts {
         let world = runner.world();
-        // The order matters: `count_repeats` compares the finished texts, and must not count across a disabled rule.
+        // `count_repeats` must come after the other three passes. It compares the final texts, and must not merge
+        // repetitions that have a fact about a disabled rule between them.
         self.point_out_lost_replies(runner);
         describe_rare_fields(&mut self.facts, self.names);
         self.missed_rules.insert_facts(&mut self.facts, self.names);
@@ -38,7 +39,8 @@ impl Collector<'_> {
         }
     }
 
-    /// Makes the last fact end where the run ends. Adds a fact if none has happened at the time of the violation.
+    /// Makes sure that the story reaches the violation. If no fact falls at that time, adds a closing one, such as
+    /// "Time passes". Then moves the last fact to the end of the run.
     fn add_ending(&mut self, world: &World) {
         let reaches_violation = self
             .facts

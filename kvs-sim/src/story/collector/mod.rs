@@ -37,7 +37,7 @@ const BURST_MAX: usize = 50_000;
 /// The parts of a [`Story`](super::Story), before its facts are grouped into steps.
 pub(super) struct CollectedFacts {
     pub(super) facts: Vec<StoryFact>,
-    /// The full text of the last few messages that have caused unusual steps.
+    /// The full text of the last few messages that made a server do something unusual, such as dropping log entries.
     pub(super) messages: Vec<String>,
     /// One line for each server at the end of the run.
     pub(super) servers: Vec<String>,
@@ -74,15 +74,18 @@ struct Collector<'a> {
     messages: MessageHistory,
     facts: Vec<StoryFact>,
     missed_rules: MissedRules,
-    /// For each message of an unguarded step that had to wait for the disk, the `progress` of that step.
+    /// Maps a message that had to wait for a disk sync to the position (`progress`) of the step that created it. Only
+    /// covers steps in which a disabled safety rule would have acted.
     parked_by: SortedMap<Sequence, u64>,
     /// The latest reply to each request.
     replies: SortedMap<RequestId, KVSResponse>,
     /// The steps that have written to a disk since their server last crashed. Used to say which write a crash loses.
     writes: Vec<StepWrite>,
-    /// Describes the last server step at the time of the violation, in case the story has no other ending.
+    /// A sentence about the last server step at the time of the violation. It ends the story if no other fact falls at
+    /// that time.
     fallback_ending: Option<String>,
-    /// The full text of the messages that have caused an unusual step, or a step at the time of the violation.
+    /// The full text of each message that made a server do something unusual (such as dropping log entries), or that a
+    /// server handled at the time of the violation.
     unusual_messages: Vec<String>,
     /// The current moment of the replay.
     at: Moment,
@@ -170,8 +173,8 @@ impl<'a> Collector<'a> {
             self.on_entry(entry, &entries[index + 1..], &disks_before, runner);
         }
 
-        // A finished disk sync releases the messages that waited for it, without a step of their sender. If that
-        // happens at the violation, `on_server_step` offers no ending for it, so describe its last effect here.
+        // When a disk sync finishes, the messages that waited for it leave without their sender taking a step, so
+        // `on_server_step` doesn't set `fallback_ending`. If that happens at the time of the violation, set it here.
         if let [first, .., last] = entries
             && matches!(first.event, TraceEvent::Synced { .. })
             && self.is_at_violation()
@@ -266,7 +269,8 @@ impl<'a> Collector<'a> {
             ));
         }
 
-        // If this step shows up in the story, the step that sent its message matters, too.
+        // If this step shows up in the story, record that the step which sent its message has had a visible effect,
+        // too.
         let is_visible = !new_facts.is_empty() || effects.iter().any(sends_reply) || self.is_at_violation();
         if is_visible && let StepCause::Message(received) = cause {
             self.missed_rules.note_visible_effect(received.origin.progress);
@@ -301,7 +305,8 @@ impl<'a> Collector<'a> {
         step.is_unusual
     }
 
-    /// Returns the request that has caused a step, if it has already been answered with anything but a refusal.
+    /// If `cause` is the arrival of a request that has already been answered, returns that request. A refusal doesn't
+    /// count as an answer.
     fn already_answered<'c>(&self, cause: &'c StepCause) -> Option<&'c Request> {
         let StepCause::Message(received) = cause else {
             return None;
@@ -338,8 +343,8 @@ impl<'a> Collector<'a> {
         }
     }
 
-    /// Records when and in which step the messages in `entries` were sent. A duplicate gets the origin of its original,
-    /// whether `input` has made it or an unreliable link.
+    /// Records when and in which step each message in `entries` was sent. A duplicate inherits this from its original,
+    /// whether the copy was made by `input` or by an unreliable link.
     fn note_sent(&mut self, entries: &[TraceEntry], input: Option<&Input>) {
         let mut previous: Option<(&TraceEvent, MessageOrigin)> = None;
         for entry in entries {

@@ -44,7 +44,8 @@ impl Collector<'_> {
             return;
         }
         self.replies.insert(response.id, response.result.clone());
-        // If the reply had to wait for the disk, it is the effect of an earlier step, which now shows in the story.
+        // If the reply had to wait for the disk, an earlier step created it. Record that this earlier step has had an
+        // effect that the story shows.
         if let Some(progress) = self.parked_by.get(&id) {
             self.missed_rules.note_visible_effect(*progress);
         }
@@ -66,7 +67,8 @@ impl Collector<'_> {
         }
     }
 
-    /// Describes how a request ends for its client, if that is evidence of the violation or its timing matters.
+    /// Adds a fact about a client getting its reply or giving up. This is only mentioned if the request is part of the
+    /// evidence for the violation, or if another call began while the reply was in flight.
     pub(super) fn on_return(&mut self, client: NodeId, request: RequestId, outcome: &Outcome, runner: &Runner) {
         let Some((index, operation)) = find_operation(runner, request) else {
             return;
@@ -99,7 +101,8 @@ impl Collector<'_> {
             .any(|fact| matches!(fact.kind, FactKind::Call { .. }))
     }
 
-    /// Appends a remark to each reply whose request has ended without a response for the client.
+    /// Appends a remark such as ", which Alice never gets" to each fact about a reply whose client ended the request
+    /// without a response.
     pub(super) fn point_out_lost_replies(&mut self, runner: &Runner) {
         for fact in &mut self.facts {
             if let FactKind::Reply { request, .. } = fact.kind

@@ -103,7 +103,8 @@ impl ServerTracker<'_> {
         }
         step.add(FactKind::Copy(server), text);
 
-        // If the entries come from the sender's log, the two logs should also agree on all earlier entries.
+        // If the new entries were copied from the sender's log, the two logs should also agree on all earlier entries.
+        // Point out any that differ.
         if let Some((sender, sender_log)) = self.sender_log(step)
             && logs::contains(sender_log, first)
         {
@@ -121,7 +122,7 @@ impl ServerTracker<'_> {
         }
     }
 
-    /// Points out that a server has moved its last executed entry backward, although it hasn't restarted.
+    /// Adds a fact if the index of the server's last executed entry has decreased without a restart.
     pub(super) fn describe_rollback(&self, step: &mut ServerStep<'_>) {
         let ServerStep { name, before, now, .. } = *step;
         if now.has_log() && now.next_to_apply < before.next_to_apply && !step.is_boot() {
@@ -134,7 +135,8 @@ impl ServerTracker<'_> {
         }
     }
 
-    /// Records and describes the entries that a step is the first to commit. Points out if no majority has them.
+    /// Records and describes the entries that this step commits before any other server has. Points it out if fewer
+    /// than a majority of the servers have the last of them.
     pub(super) fn track_commits(&mut self, step: &mut ServerStep<'_>) {
         let ServerStep {
             server,
@@ -181,7 +183,8 @@ impl ServerTracker<'_> {
         let group = self.group(step.server);
         let mut committed = Vec::new();
         for entry in step.now.log() {
-            // An entry that overwrites a committed entry only looks committed, because it is below the commit index.
+            // Skip an index that this server had already committed. Even if the entry there is new, it only looks
+            // committed because it is below the commit index.
             if logs::entry_at(step.before.log(), entry.index).is_some_and(|old| old.state >= EntryState::Chosen) {
                 continue;
             }

@@ -89,7 +89,8 @@ impl<'a> ServerTracker<'a> {
             output: StepFacts::default(),
         };
 
-        // The only server of a shard always leads and commits all that it appends, so neither is worth mentioning.
+        // If a shard has only one server, that server always leads and commits everything that it appends. So only
+        // mention roles and commits if it has peers.
         if self.has_peers() {
             self.describe_role(&mut step);
         }
@@ -175,7 +176,8 @@ impl<'a> ServerTracker<'a> {
         );
     }
 
-    /// Returns the name and the log of the server whose message has caused a step, if the two logs are comparable.
+    /// If a message from another server has caused `step`, returns that server's name and log. Returns `None` if the
+    /// sender is in another replica group, or if the receiver has no log.
     fn sender_log(&self, step: &ServerStep<'_>) -> Option<(&'a str, &[LogEntry])> {
         let sender = step.cause.peer()?;
         if self.group(sender) != self.group(step.server) || !step.now.has_log() {
@@ -202,7 +204,8 @@ impl<'a> ServerTracker<'a> {
             .collect();
         if now.has_debug_fields {
             if !changed.is_empty() {
-                // The text is written at the end of the run, when it is known which fields change all the time.
+                // Leave the fact's text empty for now. It is written at the end of the run, when we know which fields
+                // change too often to be worth mentioning.
                 let cause = cause.describe(self.names, Quoting::Content);
                 step.add(FactKind::Fields { server, changed, cause }, String::new());
             }
@@ -261,7 +264,8 @@ impl ServerStep<'_> {
         self.add(FactKind::Change, text);
     }
 
-    /// Returns a clause about the step's cause on the first call, and an empty string afterward to avoid repetition.
+    /// Returns a clause such as ` after its timer fires` the first time that it is called for this step. Later calls
+    /// return an empty string, so that the cause is only mentioned once.
     fn take_cause_clause(&mut self, names: &Names, quoting: Quoting) -> String {
         if self.is_cause_mentioned {
             return String::new();

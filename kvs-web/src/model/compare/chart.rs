@@ -9,7 +9,7 @@ use kvs_sim::explore::{Measure, Sample};
 use super::lanes::{Comparison, Lane};
 use super::summary::format_span;
 
-/// Height of a strip in SVG units.
+/// The height of one run's row of bars in a chart, in SVG units.
 pub const HEIGHT: f64 = 100.0;
 /// The space above the tallest bar, in SVG units.
 const TOP_MARGIN: f64 = 4.0;
@@ -47,7 +47,8 @@ pub fn format_sample(measure: Measure, sample: Option<Sample>) -> String {
     }
 }
 
-/// Returns the value that fills a strip. It is the same for all runs, so that their strips can be compared.
+/// Returns the value at which a bar has its full height. It is the same for all runs, so that their bars can be
+/// compared.
 pub fn scale(measure: Measure, lanes: &[Lane]) -> u64 {
     let greatest = lanes
         .iter()
@@ -63,10 +64,11 @@ pub fn scale(measure: Measure, lanes: &[Lane]) -> u64 {
     }
 }
 
-/// Returns the fraction of a strip's height that a value fills.
+/// Returns the height of the bar for `value`, as a fraction of the full height.
 fn filled_fraction(measure: Measure, value: u64, scale: u64) -> f64 {
     let baseline = match measure {
-        // Replicas that agree have one state, so only the additional states count.
+        // This measure counts the distinct states among the replicas. It is 1 when they all agree, so bars start from
+        // 1.
         Measure::Convergence => 1,
         Measure::Availability | Measure::Latency | Measure::Staleness => 0,
     };

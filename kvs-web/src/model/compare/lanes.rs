@@ -29,7 +29,8 @@ impl Lane {
         &self.title
     }
 
-    /// The title without the store's name if all lanes have the same store, and otherwise the full title.
+    /// A short title for the run. If all compared runs use the same store, it omits the store's name. Otherwise, it is
+    /// the full title.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -39,13 +40,14 @@ impl Lane {
         &self.player
     }
 
-    /// The measurements of the whole run. `None` until [`Comparison::compute_next`] has reached this lane.
+    /// The measurements of the whole run. `None` until [`Comparison::compute_next`] has simulated this run.
     pub fn measurements(&self) -> Option<&Measurements> {
         self.measurements.as_ref()
     }
 }
 
-/// Returns the store's name, with separator, if all titles begin with it. Otherwise returns an empty string.
+/// If the titles of all runs begin with the same store name, returns that name and the `TITLE_SEPARATOR` after it.
+/// Otherwise, returns an empty string.
 fn common_prefix(runs: &[(String, Recording)]) -> &str {
     let Some(((first_title, _), rest)) = runs.split_first() else {
         return "";
@@ -197,8 +199,8 @@ impl Comparison {
         }
     }
 
-    /// Advances all runs if they play. `elapsed_ms` is the real time since the last call. Returns whether anything has
-    /// changed.
+    /// Advances all runs, unless playback is paused. `elapsed_ms` is the real time since the last call. Returns whether
+    /// anything has changed.
     pub fn advance(&mut self, elapsed_ms: f64) -> bool {
         let elapsed = self.speed.simulated_time(elapsed_ms);
         if !self.is_playing || elapsed == Span::ZERO {

@@ -79,7 +79,8 @@ impl ComparisonLink {
             .filter_map(|name| catalog.find(name))
             .map(|store| store.page_config())
             .collect();
-        // A custom catalog may lack the default stores, or even have just one store.
+        // A custom catalog may lack the default stores. In that case, compare its first two stores, or its only store
+        // with itself.
         if stores.len() < Self::STORES_MIN {
             stores = catalog
                 .stores()
@@ -97,8 +98,8 @@ impl ComparisonLink {
         }
     }
 
-    /// Returns a comparison of a store with two others under the default scenario. If the store has too many servers,
-    /// returns the default comparison without it.
+    /// Returns a comparison of the store in `config` with two default stores, under the default scenario. If `config`
+    /// has too many servers, returns the default comparison instead.
     pub fn with_store(config: &ClusterConfig, catalog: &Catalog) -> Self {
         let mut link = Self::with_defaults(catalog);
         if config.servers <= SERVERS_MAX {

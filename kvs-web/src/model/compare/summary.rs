@@ -84,7 +84,8 @@ fn guarantees_row(judgments: &[Judgment]) -> SummaryRow {
         .filter(|judgment| judgment.is_breach())
         .map(|judgment| judgment.guarantee.title())
         .collect();
-    // A store may claim a guarantee only until a certain fault happens, such as a crash.
+    // Count the claims that no longer apply. A store may claim a guarantee only until a certain fault happens, such as
+    // a crash.
     let ended = claimed().filter(|judgment| !judgment.ended_by.is_empty()).count();
     let all = claimed().count();
 

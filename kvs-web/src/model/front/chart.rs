@@ -2,7 +2,8 @@
 
 use kvs_process::store::{Guarantee, Store};
 
-/// The title and the guarantees of each row. A store goes into the first row with a guarantee that the store claims.
+/// The rows of the chart, each with a title and a list of guarantees. A store goes into the first row that lists one of
+/// the store's guarantees.
 pub const ROWS: [(&str, &[Guarantee]); 4] = [
     ("Transactions", &[Guarantee::SnapshotIsolation]),
     ("Linearizable", &[Guarantee::Linearizability]),

@@ -62,7 +62,7 @@ pub fn has_puzzle(catalog: &Catalog) -> bool {
     catalog.find("replicated").is_some()
 }
 
-/// Returns the start of the front page's puzzle.
+/// Returns the `Start` that opens the front page's puzzle.
 pub fn puzzle(library: &Library) -> Start {
     let start = Start::parse([("schedule", PUZZLE)], library);
     debug_assert!(start.is_ok(), "{start:?}");

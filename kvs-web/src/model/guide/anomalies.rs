@@ -12,7 +12,7 @@ use crate::model::anomaly::AnomalyExplanation;
 use crate::model::work::WorkerReport;
 
 impl GuidedPlayer {
-    /// Updates the explanation after a script has changed the player directly.
+    /// Updates the anomaly explanation after JavaScript on the page has changed the player directly.
     pub fn on_external_change(&mut self, changes: Changes) {
         // If the script has replaced the run, treat it like a newly opened link.
         self.is_seeking_start |= changes.run;

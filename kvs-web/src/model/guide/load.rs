@@ -1,8 +1,8 @@
 //! The methods with which a [`GuidedPlayer`] opens the run that a [`Start`] describes.
 //!
-//! Opening has two phases: [`configure`](GuidedPlayer::configure) adopts the scene and the display settings, and
+//! Opening a run has two phases: [`configure`](GuidedPlayer::configure) adopts the scene and the display settings, and
 //! [`begin`](GuidedPlayer::begin) takes the player to the first moment to show. [`open`](GuidedPlayer::open) does both.
-//! An embedded scene goes through them separately, because it doesn't begin until it is mounted in a page.
+//! For an embedded scene, the two are called separately, because the scene doesn't begin until it is mounted in a page.
 
 use kvs_draw::command::Command;
 use kvs_draw::player::{Changes, CommandError, Criterion, Player};
@@ -20,7 +20,8 @@ use crate::model::zoo::opening::Opening;
 const WARM_UP: Span = Span::from_secs(3);
 
 impl GuidedPlayer {
-    /// Creates a player at the instant of `start`. A scene doesn't begin until [`begin`](Self::begin) is called.
+    /// Creates a player for the run in `start`, positioned at `start.at`. If there is a scene, it doesn't begin until
+    /// [`begin`](Self::begin) is called.
     pub fn from_start(start: &Start, catalog: &Catalog) -> Self {
         let mut run = Self::new(Player::at(start.recording.clone(), start.at), catalog);
         run.configure(start);
@@ -36,8 +37,8 @@ impl GuidedPlayer {
             None
         };
         self.is_zoo = false;
-        // A scene's author decides what the reader looks at, so the user's wish to see each request message by message
-        // only applies outside of scenes.
+        // The setting that shows each request message by message is ignored in a scene, because there the author
+        // decides what the reader looks at.
         self.player
             .set_follows_requests(self.wants_to_follow_requests && self.playthrough.is_none());
         self.hidden.clone_from(&start.hidden);
@@ -120,7 +121,7 @@ impl GuidedPlayer {
         let changes = self.player.apply(Command::Seek(Time::ZERO + WARM_UP))?;
         self.player.finish_seek();
 
-        // The first button makes a write by itself, but a transaction takes all of the first client's buttons.
+        // A plain write needs only the first button. A transaction needs a press on each of the first client's buttons.
         let presses = if self.player.config().servers_run_transactions() {
             buttons.len()
         } else {

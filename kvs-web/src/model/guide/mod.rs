@@ -40,11 +40,11 @@ pub enum GuideEvent {
     Explained(WorkerReport),
     /// Goes back to the latest anomaly, and explains it.
     ReturnToAnomaly,
-    /// Plays a run that breaks a guarantee, in place of the reader's.
+    /// Replaces the reader's run with an example run that breaks a guarantee, and plays the example.
     ShowExample(FoundRun),
     /// Sets whether each new request is shown message by message.
     FollowRequests(bool),
-    /// Plays an experiment of the store's opening.
+    /// Plays an experiment: a few schedule statements that the store's opening offers as a button.
     RunExperiment(ExperimentButton),
     /// Opens the store with this name, and plays its opening.
     OpenStore(&'static str),
@@ -62,10 +62,11 @@ pub struct GuidedPlayer {
     pub is_zoo: bool,
     /// The prepared opening that this run began with, which provides its caption and buttons.
     opening: Option<Opening>,
-    /// The last example of a violation that the "Show me" button played. The reader may have changed or left that run
-    /// since. [`Self::example()`] checks for that.
+    /// The last example of a violation that the "Show me" button played. It stays here even after the reader changes or
+    /// leaves that run, so use [`Self::example()`] to get it only while it is current.
     example: Option<Example>,
-    /// The same requests and faults in the store that the reader has switched away from, for comparison.
+    /// The store that the reader has switched away from. It runs the same requests and faults as the current store, so
+    /// that the two can be compared.
     pub previous_store: Option<PreviousStore>,
     /// Whether the user prefers reduced motion. Then a scene jumps to a moment instead of playing up to it.
     pub reduces_motion: bool,
@@ -75,7 +76,7 @@ pub struct GuidedPlayer {
     pub stops_at_anomalies: bool,
     /// The explanation of the anomaly at which the run has stopped.
     pub explanation: Option<Rc<AnomalyExplanation>>,
-    /// Whether the user got to this anomaly by opening a link, rather than by playing.
+    /// Whether the user got to the current anomaly by opening a link, rather than by playing the run.
     pub opened_at_anomaly: bool,
     /// The figure that the user or the author of a chapter has chosen.
     pub figure: Option<Figure>,
@@ -110,8 +111,8 @@ impl GuidedPlayer {
         }
     }
 
-    /// Returns the real time in milliseconds for which nothing will move while the run plays. `None` if something moves
-    /// now, or if a scene is in the middle of a passage.
+    /// Returns how long the picture will stay still while the run plays, in milliseconds of real time. `None` if
+    /// something is moving now, or if a scene is in the middle of a passage.
     pub fn idle_ms(&mut self) -> Option<f64> {
         if let Some(playthrough) = &self.playthrough
             && !matches!(playthrough.state(), PassageState::ReadersTurn | PassageState::End)
@@ -162,11 +163,11 @@ impl GuidedPlayer {
                 changes = changes.and(self.show_last_path()?);
             }
         }
-        // `ShowStep` starts an animation. With reduced motion, skip it.
+        // `ShowPathStep` starts an animation. Skip it if the user prefers reduced motion.
         if shows_path_step && self.reduces_motion && self.player.is_playing() {
             changes = changes.and(self.player.apply(Command::Skip)?);
         }
-        // Every action of the reader starts the clock, unless it has broken a guarantee by itself.
+        // Resume the run after every action of the reader, unless that action has just broken a guarantee.
         if is_action && !changes.violation {
             changes = changes.and(self.player.apply(self.resume_command())?);
         }
@@ -183,7 +184,8 @@ impl GuidedPlayer {
         }
     }
 
-    /// While a request is followed, makes the step commands move along its path instead of by single events.
+    /// While a request is shown message by message, translates `StepForward` and `StepBack` so that they move through
+    /// that request's messages instead of through single events. Other commands are returned unchanged.
     fn along_path(&self, command: Command) -> Command {
         let Some(followed) = self.player.followed() else {
             return command;
@@ -195,7 +197,7 @@ impl GuidedPlayer {
         }
     }
 
-    /// Shows the whole path of the last request, if it gets a reply.
+    /// Shows all the messages that the last request causes, provided that the request gets a reply.
     fn show_last_path(&mut self) -> Result<Changes, CommandError> {
         self.player.finish_seek();
         let path = self.player.follow_last_call(self.player.now());
@@ -225,7 +227,7 @@ impl GuidedPlayer {
             return playthrough.advance(elapsed_ms, self.reduces_motion, &mut self.player, &mut has_time);
         }
 
-        // An example pauses at the instant at which its guarantee breaks.
+        // If an example of a violation is playing, pause at the instant at which the guarantee breaks.
         let span = self.player.simulated_time(elapsed_ms);
         let now = self.player.now();
         let end = self.example().map(|example| example.end).filter(|end| now < *end);

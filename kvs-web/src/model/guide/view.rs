@@ -13,7 +13,7 @@ use crate::model::zoo::opening::ExperimentButton;
 use crate::model::zoo::{agreement, moved_keys};
 
 impl GuidedPlayer {
-    /// Returns the caption of an example or of a store's opening, until the reader changes the run.
+    /// Returns the caption of the example or opening that is playing. `None` once the reader has changed the run.
     pub fn caption(&self) -> Option<String> {
         match self.example() {
             Some(example) => Some(example.caption(self.player.now())),
@@ -64,7 +64,7 @@ impl GuidedPlayer {
         Some(followed?.caption())
     }
 
-    /// Returns the experiments of the store's opening.
+    /// Returns the buttons for the experiments that the store's opening suggests.
     pub fn experiments(&self) -> Vec<ExperimentButton> {
         match &self.opening {
             Some(opening) => opening.experiments(self.player.recording()),
@@ -72,7 +72,7 @@ impl GuidedPlayer {
         }
     }
 
-    /// Whether the run is the opening of its store, without a change.
+    /// Whether the run is still the store's prepared opening, which the reader hasn't changed.
     pub fn is_opening(&self) -> bool {
         self.opening
             .as_ref()
@@ -149,7 +149,8 @@ impl GuidedPlayer {
         schedule.header.figure = figure;
         schedule.header.hidden.clone_from(&self.hidden);
 
-        // The time identifies the moment, unless the player has stopped between two events of the same instant.
+        // The time alone usually identifies the moment. The event count is only needed if the player has stopped
+        // between two events of the same instant.
         let Moment { time, events } = self.player.world().moment();
         let events = (self.player.steps_to_end_of_instant() > 0).then_some(events);
         let number = schedule.lines.last().map_or(1, |line| line.number + 1);

@@ -55,7 +55,8 @@ impl GuidedPlayer {
             (is_related && old != *new).then(|| PreviousStore::new(self.player.recording(), &old, &self.catalog));
     }
 
-    /// Plays schedule statements from the current moment on. If the last one is a request, follows that request.
+    /// Plays the schedule statements in `text`, starting at the current moment. If the last one is a request, that
+    /// request is shown message by message.
     pub(super) fn run_experiment(&mut self, text: &str) -> Result<Changes, CommandError> {
         let command = statements::parse_command(&self.player, text)
             .map_err(|error| CommandError::Statements(error.to_string()))?;
@@ -82,7 +83,8 @@ impl GuidedPlayer {
             (example.start(), Command::Play)
         };
 
-        // Leave an earlier example first, so that the run to return to is still the reader's own.
+        // If another example is showing, restore the reader's run first. Otherwise, leaving the new example would
+        // return to the old example instead.
         let leave = self.example().is_some().then_some(Command::RestoreReplaced);
         let open = Command::Open(Box::new(example.recording.clone()), at);
         let changes = self.apply_all(leave.into_iter().chain([open, playback]))?;

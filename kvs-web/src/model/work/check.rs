@@ -23,7 +23,7 @@ const OPERATIONS_MAX: usize = 2_000;
 /// Runs with up to this many operations are checked on the main thread, which takes a few milliseconds.
 const MAIN_THREAD_OPERATIONS_MAX: usize = 12;
 
-/// How often retries can double the checker's budget of steps.
+/// Each retry of a check doubles the checker's step budget, up to this many times.
 const BUDGET_DOUBLINGS_MAX: u32 = 8;
 
 /// Asks a worker to check a run up to a given moment.
@@ -31,9 +31,9 @@ const BUDGET_DOUBLINGS_MAX: u32 = 8;
 pub struct CheckJob {
     /// The run and the instant up to which it is checked, encoded as a link.
     pub run: String,
-    /// How many of the events at that very instant to include.
+    /// Several events can happen at the instant that `run` points to. The check includes this many of them.
     pub events: u32,
-    /// How often this moment was checked before without a decision. Each retry doubles the budget.
+    /// How many earlier checks of the same moment ended undecided. Each retry doubles the checker's step budget.
     pub retries: u32,
 }
 
@@ -140,7 +140,7 @@ impl From<check::Judgment> for GuaranteeResult {
     }
 }
 
-/// The results for a run up to one of its moments.
+/// The results of checking a run's guarantees, together with the run and the moment that were checked.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Verdicts {
     /// The store, the seed, and the inputs up to the checked moment.
@@ -196,7 +196,8 @@ impl Verdicts {
     }
 }
 
-/// Judges a growing run. Keeps the replay and the judge, so that a later check processes only new events.
+/// Checks the guarantees of a run as it grows. It keeps its state between checks, so each check only has to process the
+/// new events.
 pub struct IncrementalChecker {
     runner: Runner,
     judge: Judge,
@@ -239,8 +240,9 @@ impl IncrementalChecker {
         Ok(checker.continue_to(until, job.retries))
     }
 
-    /// Tries to continue the replay with `recording`. Returns false, and changes nothing, if that recording differs in
-    /// the part that has already been replayed, or if the replay has already passed `until`.
+    /// Switches the replay to `recording`, so that it can continue from where it is. Returns false and changes nothing
+    /// if that is impossible, either because `recording` differs from what has been replayed so far, or because the
+    /// replay is already past `until`.
     fn try_extend(&mut self, recording: &Recording, until: Moment) -> bool {
         self.runner.world().moment() <= until && self.runner.follow(recording)
     }
@@ -257,14 +259,16 @@ impl IncrementalChecker {
             ..Budget::LIVE
         };
         let results = CheckResults::new(self.judge.judge(&run, budget), prefix);
-        // Later operations are never checked, so all further jobs for this run get these results.
+        // The run has reached `OPERATIONS_MAX`. Operations beyond that limit are never checked, so all further jobs for
+        // this run can reuse these results.
         if prefix.is_some() {
             self.final_results = Some(results.clone());
         }
         results
     }
 
-    /// Advances the replay to `until`. If it has to stop at [`OPERATIONS_MAX`] instead, returns how far it got.
+    /// Advances the replay to `until`, and returns `None`. If the history reaches [`OPERATIONS_MAX`] first, stops there
+    /// and returns how much of the run was replayed.
     fn replay_to(&mut self, until: Moment) -> Option<CheckedPrefix> {
         let runner = &mut self.runner;
         let is_full = |history: &History| history.operations().len() >= OPERATIONS_MAX;

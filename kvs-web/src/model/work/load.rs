@@ -24,9 +24,9 @@ pub struct LoadCurve {
     pub store: u32,
     /// The highest rate that the store's servers can handle, in requests per second.
     pub limit: u32,
-    /// The servers that are busy all the time at this rate, such as `the leader`.
+    /// The bottleneck: the servers that are always busy when the rate reaches `limit`, such as `the leader`.
     pub limited_by: String,
-    /// The points, by rising rate.
+    /// The measurements, in order of increasing request rate.
     pub points: Vec<CurvePoint>,
 }
 
@@ -74,7 +74,8 @@ impl CurvePoint {
     }
 }
 
-/// Executes a job: measures the store of each link. Reports each curve as soon as it is known.
+/// Measures a load curve for each of `stores`, which are encoded as links. Reports each curve as soon as it is
+/// complete.
 pub fn load_curves(stores: &[String], catalog: &Catalog, report: &mut impl FnMut(WorkerReport)) {
     for (index, link) in (0..).zip(stores) {
         let config = match share::decode(link, catalog) {

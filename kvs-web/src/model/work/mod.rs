@@ -30,7 +30,7 @@ pub enum WorkerJob {
     Check(CheckJob),
     /// Explain an anomaly of a run.
     Explain(ExplainJob),
-    /// Measure the load curves of the stores of these runs, given as links.
+    /// Measure a load curve for each store. A store is given as a link to one of its runs.
     Load(Vec<String>),
 }
 

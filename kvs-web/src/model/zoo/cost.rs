@@ -83,7 +83,7 @@ impl RequestCost {
         path.latency().is_some().then(|| Self::from_path(path))
     }
 
-    /// Counts the messages of a path.
+    /// Computes the cost of a request from `path`, which lists the messages that the request caused.
     pub fn from_path(path: &RequestPath) -> Self {
         let has_background_work = path.steps.iter().any(|step| step.urgency == Urgency::Background);
         // A server that collects a quorum of answers has waited for other replicas, even if the remaining messages

@@ -15,7 +15,8 @@ use kvs_sim::explore::RandomRuns;
 /// How many random runs the search for an example tries.
 const SEARCH_RUNS: u32 = 2_000;
 
-/// The guarantees that are listed if a store lacks them, the strongest first. All others are variants of these.
+/// The guarantees worth pointing out when a store lacks them, strongest first. The remaining guarantees are only
+/// variants of these.
 const WELL_KNOWN: [Guarantee; 7] = [
     Guarantee::StrictSerializability,
     Guarantee::SnapshotIsolation,
@@ -26,8 +27,8 @@ const WELL_KNOWN: [Guarantee; 7] = [
     Guarantee::Durability,
 ];
 
-/// Returns the claims to list for a store. It leaves out claims that follow from stronger ones, and a claim of
-/// durability that a crash would void.
+/// Returns the guarantees to list as given by a store. Omits those that follow from a stronger one, and omits
+/// durability if the store only claims it for runs without crashes.
 pub fn given(config: &ClusterConfig) -> Vec<Claim> {
     let mut claims = config.strongest_claims();
     claims.retain(|claim| match claim.guarantee {
@@ -83,7 +84,7 @@ pub fn availability(config: &ClusterConfig) -> Option<AvailabilityClaim> {
     }
 }
 
-/// Says what a claim means, and which faults end it.
+/// Describes a claimed guarantee for the reader: what it means, and under which conditions it holds.
 pub fn describe_claim(claim: &Claim) -> String {
     let conditions: Vec<&str> = claim.ended_by.iter().map(|fault| fault.condition()).collect();
     let meaning = claim.guarantee.meaning();
@@ -96,9 +97,9 @@ pub fn describe_claim(claim: &Claim) -> String {
 
 /// Returns a job that searches for a run in which the store violates `guarantee`.
 pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> SearchJob {
-    // In some stores, a crash or resharding can erase a write, which breaks nearly any guarantee. Such a run would
-    // teach nothing about this particular guarantee, unless it is durability. So exclude these faults if they void one
-    // of the store's claims.
+    // In some stores, a crash or resharding can erase a write, which breaks nearly any guarantee. Such a run is only a
+    // good example for durability. For other guarantees, exclude each of the two faults if it voids one of the store's
+    // claims.
     let mut excluded_faults = Vec::new();
     if guarantee != Guarantee::Durability {
         let claims = config.claims();
@@ -108,7 +109,7 @@ pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> SearchJob
             }
         }
     }
-    // A roaming client would bypass the router that the reader has chosen.
+    // Don't let clients roam between servers, because that would bypass the router that the reader has chosen.
     excluded_faults.push(Fault::Roaming);
 
     let run = share::encode(&Recording::new(config.clone(), 1), Time::ZERO);
@@ -175,8 +176,8 @@ impl Example {
         }
     }
 
-    /// Returns an extra sentence if the example violates causal consistency in a store that keeps concurrent writes as
-    /// siblings. Its vector clocks might lead a reader to expect that guarantee. Returns an empty string otherwise.
+    /// Returns a sentence that explains why a store with vector clocks and siblings can still violate causal
+    /// consistency, which may surprise the reader. Returns an empty string for any other store or guarantee.
     fn siblings_note(&self) -> &'static str {
         let config = &self.recording.config;
         let looks_causal =

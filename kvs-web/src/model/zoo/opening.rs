@@ -36,7 +36,8 @@ pub struct Opening {
     start: Start,
     header: SceneHeader,
     caption: String,
-    /// The schedule's remaining inputs, which do what the caption asks the reader to do.
+    /// The inputs that come after the first caption in the schedule. They are the actions that the caption asks the
+    /// reader to take.
     solution: Vec<Input>,
 }
 
@@ -50,7 +51,7 @@ pub struct ExperimentButton {
 }
 
 impl Opening {
-    /// Plays the opening of a store up to its caption. `None` if the store has none.
+    /// Plays a store's opening up to its first caption. `None` if the store has no opening, or if the opening fails.
     pub fn new(store: &Store, catalog: &Catalog) -> Option<Self> {
         let mut schedule = Schedule::parse(store.opening, catalog).ok()?;
         let first_caption = schedule
@@ -88,12 +89,13 @@ impl Opening {
         })
     }
 
-    /// Finds the opening that a run began with: that of its own store, or that of the default store.
+    /// Finds the opening that `run` began with. The candidates are the openings of the run's own store and of the
+    /// default store.
     ///
     /// An opening is recognized by its first write. This way, a run keeps its buttons after a reload or in a shared
     /// link, even if the reader has changed the store's parts or options.
     pub fn recognize(run: &Recording, catalog: &Catalog) -> Option<Self> {
-        // A run without writes matches no opening, so don't simulate any.
+        // Return early if the run has no writes. No opening can match then, so there is no need to simulate them.
         writes(run).next()?;
 
         let stores = run.config.store.clone().into_iter().chain([catalog.default_store()]);
@@ -141,7 +143,8 @@ impl Opening {
         *run == self.start.recording
     }
 
-    /// Returns the buttons for experiments. They rely on this store's features, so a run of another store gets none.
+    /// Returns the opening's experiment buttons. Returns none if `run` uses a different store than the opening, because
+    /// the experiments rely on that store's features.
     pub fn experiments(&self, run: &Recording) -> Vec<ExperimentButton> {
         let original = &self.start.recording.config;
         if original.name() != run.config.name() {
@@ -224,7 +227,9 @@ impl Opening {
     }
 }
 
-/// If `op` puts the first item of a list in [`GROCERIES`], returns the client's next put from that list, and its item.
+/// Picks the value for the next press of a put button, and returns the put along with that value. For example, if `op`
+/// puts `milk` and `client` has written that key once, the next value is `tea`. `None` unless `op` puts the first item
+/// of a list in [`GROCERIES`].
 fn next_grocery(op: &KVSOperation, client: NodeId, player: &Player) -> Option<(KVSOperation, &'static str)> {
     let KVSOperation::Put(key, value) = op else { return None };
     let list = GROCERIES.iter().find(|list| list[0] == value.as_str())?;

@@ -1,8 +1,8 @@
 //! The menus with which the reader changes the parts of a `KVSServer<V, Storage, Router>`.
 //!
-//! Each menu lists all choices for one part. A choice either comes with the configuration that it leads to, or says
-//! why it doesn't fit the other parts. That configuration is always a store from the catalog plus options, because
-//! shared links refer to stores by name.
+//! Each menu lists all choices for one part. A choice that fits the other parts carries the resulting configuration,
+//! and one that doesn't carries the reason. Configurations are always expressed as a store from the catalog plus
+//! options, because shared links refer to stores by name.
 
 use kvs_core::catalog::parts::{BackendKind, Composition, ValueKind};
 use kvs_lesson::words::sentence;
@@ -20,7 +20,7 @@ const REPLICA_COUNTS: [&str; 4] = ["2", "3", "4", "5"];
 pub enum TypeSlot {
     /// The type of the stored values.
     Values,
-    /// `Sharded` around the backend, or nothing.
+    /// Whether the backend is wrapped in `Sharded`, and with how many shards.
     Shards,
     /// The backend.
     Storage,
@@ -30,7 +30,7 @@ pub enum TypeSlot {
     Router,
 }
 
-/// An entry in the menu of a slot.
+/// One choice in the menu for a part of the store, such as its backend or router.
 pub struct PartChoice {
     /// The part's name in Rust, or a number of shards or replicas.
     pub name: String,
@@ -38,7 +38,7 @@ pub struct PartChoice {
     pub description: String,
     /// Whether this is the store's current part.
     pub is_chosen: bool,
-    /// The store with this part, or why it doesn't fit.
+    /// The store that results from choosing this part, or the reason why the part doesn't fit the others.
     pub store: Result<ClusterConfig, PartError>,
 }
 
@@ -154,7 +154,8 @@ impl<'a> StoreType<'a> {
         choices
     }
 
-    /// Creates a menu entry that leads to `store`. The entry of the current part leaves the store as it is instead.
+    /// Creates a menu entry that switches to `store` when chosen. If `name` is already the part in `slot`, the entry
+    /// keeps the current configuration instead.
     fn choice(
         &self,
         slot: TypeSlot,
@@ -171,7 +172,8 @@ impl<'a> StoreType<'a> {
         }
     }
 
-    /// Returns the name of this store's most important part that differs from `other`, if any does.
+    /// Finds the most important part in which this store differs from `other`, and returns the name of that part in
+    /// this store. `None` if all parts are the same.
     pub fn difference_from(&self, other: &Self) -> Option<String> {
         let slots = [
             TypeSlot::Storage,
@@ -202,7 +204,8 @@ impl<'a> StoreType<'a> {
         })
     }
 
-    /// Switches the backend. If it can't store the current values, also switches to the first kind that it can.
+    /// Returns the store with `backend` swapped in. If `backend` doesn't support the current value type, the store also
+    /// gets the first value type in the menu that is supported.
     fn with_backend(&self, backend: BackendKind) -> Result<ClusterConfig, PartError> {
         let mut candidates = [self.parts.values].into_iter().chain(ValueKind::in_menu());
         let values = candidates
@@ -254,7 +257,8 @@ impl<'a> StoreType<'a> {
         Ok(config)
     }
 
-    /// Gives another store the clients, the network, the size and the router of this one, as far as they fit.
+    /// Copies this store's clients, network, number of replicas and router to `other`, skipping any that `other`
+    /// doesn't support.
     fn carry_over(&self, mut other: ClusterConfig) -> ClusterConfig {
         other.clients = self.config.clients;
         other.links.clone_from(&self.config.links);
@@ -269,7 +273,8 @@ impl<'a> StoreType<'a> {
         if self.replicas() > 1 {
             wanted.push(("replicas", self.name(TypeSlot::Replicas)));
         }
-        // Keep a router that the reader has chosen, if it is the proxy or has replicas to choose among.
+        // Keep the router if the reader has changed it from the default, and if it matters in the new store: either it
+        // is the proxy, or there are replicas to route among.
         let router_matters = other.option("replicas").is_some() || self.config.routing == RoutingOptions::Proxy;
         if router_matters && self.config.routing != self.config.store_defaults().routing {
             wanted.push(("routing", self.config.routing.to_value().to_string()));

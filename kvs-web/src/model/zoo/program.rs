@@ -12,8 +12,8 @@ impl StoreType<'_> {
     /// Returns a program that builds the store, and searches it for a run that breaks one of its guarantees.
     pub fn program(&self) -> String {
         let values = match self.parts.values {
-            // The program can only select a CRDT with a deliberately broken merge through an option. So its type names
-            // the first regular CRDT, and `option_calls` adds that option.
+            // A CRDT with a deliberately broken merge can only be selected through an option. So the generated program
+            // names the first regular CRDT as its value type, and `option_calls` adds the option.
             ValueKind::Crdt(crdt) if !crdt.is_lattice => ValueKind::Crdt(CRDTS[0]),
             values => values,
         };
@@ -73,7 +73,7 @@ fn main() -> Result<(), Error> {{
     }
 }
 
-/// Returns the calls of `option` that turn one store into another, each on a new line.
+/// Returns the Rust source of the `.option(…)` calls that turn `config` into `wanted`, one call per line.
 fn option_calls(mut config: ClusterConfig, wanted: &ClusterConfig) -> String {
     let mut calls = Vec::new();
     // Make two passes, because setting one option can make others available.

@@ -19,12 +19,13 @@ pub struct RequestStats {
     pub write_ms: Option<u64>,
     /// The single-key reads that got a reply.
     pub reads: u64,
-    /// The reads that missed a put, although it was confirmed before they began.
+    /// The number of reads that missed a put that was confirmed before they began.
     pub stale_reads: u64,
 }
 
 impl RequestStats {
-    /// Counts a player's run up to now. Returns `None` if the run is so long that its beginning has been discarded.
+    /// Computes the statistics of a player's run up to now. Returns `None` if the run is so long that its beginning has
+    /// been discarded.
     pub fn from_player(player: &Player) -> Option<Self> {
         Some(Self::count(player.history().whole()?.operations(), player.now()))
     }
@@ -75,7 +76,8 @@ fn precedes(first: &Operation, second: &Operation) -> bool {
     answered_at(first).is_some_and(|at| at <= second.called)
 }
 
-/// Whether a read returned neither the last write that was confirmed before it, nor a write that may be newer.
+/// Whether `read` is stale. To be fresh, a read must return the last write that was confirmed before it began, or a
+/// write that may be newer than that one.
 fn is_stale(read: &Operation, operations: &[Operation]) -> bool {
     let Some(ended) = &read.ended else { return false };
     let Outcome::Ok(response) = &ended.outcome else {

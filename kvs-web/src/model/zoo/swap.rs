@@ -21,15 +21,17 @@ const STEPS_MAX: u32 = 10_000;
 
 /// The store that the reader has switched away from. It also gets every request and fault that comes after the swap.
 pub struct PreviousStore {
-    /// The reader's run at the time it was last translated, kept to detect changes.
+    /// A copy of the reader's recording, used to detect when the run has changed and must be translated for the
+    /// previous store again.
     recording: Recording,
     /// Simulates the translated run in the previous store.
     runner: Runner,
     /// The number of inputs at the time of the swap.
     inputs_at_swap: usize,
-    /// The part that was swapped out, such as `Siblings`, or else "the old options".
+    /// What captions call the previous store: the name of the part that was swapped out, such as `Siblings`, or else
+    /// "the old options".
     pub name: String,
-    /// The sentence that compares the messages of a put in the two stores.
+    /// A sentence that compares how many messages a put waits for in the previous and the current store.
     cost: Option<String>,
 }
 
@@ -74,7 +76,8 @@ impl PreviousStore {
         Some(RequestStats::count(self.runner.history().operations(), player.now()))
     }
 
-    /// Says what has come out differently, and what a put costs now.
+    /// Describes how the run's outcome differs from that in the previous store, and how many messages a put now waits
+    /// for.
     pub fn summary(&mut self, player: &Player) -> Option<String> {
         if !self.catch_up(player) {
             return self.cost.clone();
@@ -115,8 +118,9 @@ impl PreviousStore {
         let is_confirmed = operation.is_answered() && outcome_by(operation, player.now()).is_some();
         let current_values = stored_values(player.world(), key);
         let previous_values = stored_values(self.runner.world(), key);
-        // The write only counts as lost if the previous store keeps it next to the values that replaced it here.
-        // Otherwise, it may have been properly overwritten, by a later write that the previous store didn't accept.
+        // The write only counts as lost if the previous store has both this value and all the values of the current
+        // store. Otherwise, the current store may have rightly overwritten it with a later write that the previous
+        // store didn't accept.
         let previous_has_all =
             previous_values.contains(value) && current_values.iter().all(|winner| previous_values.contains(winner));
         if !is_confirmed || current_values.contains(value) || !previous_has_all {
@@ -168,8 +172,9 @@ impl PreviousStore {
         })
     }
 
-    /// Simulates the previous store toward the player's time. Returns true once it is there, or once the first
-    /// [`REQUESTS_MAX`] requests have ended, since later ones are not counted.
+    /// Simulates the previous store for at most `STEPS_MAX` steps, and returns whether it has caught up with the
+    /// player. It also counts as caught up once its first [`REQUESTS_MAX`] requests have ended, because the statistics
+    /// ignore later ones.
     fn catch_up(&mut self, player: &Player) -> bool {
         if self.recording != *player.recording() {
             self.recording = player.recording().clone();

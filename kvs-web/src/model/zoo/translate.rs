@@ -1,8 +1,9 @@
 //! Translates a run for another store, keeping the same requests and faults at the same times.
 //!
-//! Nodes correspond by their *site*. The first client and the first replica of each shard are in Berlin, the second
-//! ones in Tokyo, and so on. So a partition around Tokyo stays there, however many servers Tokyo has. Requests are
-//! adapted to the store's values: a put may become an addition to a set or a counter, and vice versa.
+//! The nodes of the two stores are matched by their *site*. The first client and the first replica of each shard are in
+//! Berlin, the second ones in Tokyo, and so on. So a partition that isolates Tokyo does so in both stores, however many
+//! servers Tokyo has. Requests are adapted to the store's values: a put may become an addition to a set or a counter,
+//! and vice versa.
 
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Keyless, ObjectModel, UpdateType, Value};
@@ -27,7 +28,8 @@ pub fn translate_run(run: &Recording, config: &ClusterConfig) -> Recording {
         new: positions(config),
     };
     let counterpart = |node| nodes.counterpart(node);
-    // A cut that puts every server on some side must also cover the additional nodes of the new store.
+    // A cut that assigns every server to a side is a full partition. Its translation must also assign a side to the
+    // nodes that only the new store has.
     let is_partition = |sides: &[Vec<NodeId>]| {
         old.server_ids()
             .all(|server| sides.iter().any(|side| side.contains(&server)))
@@ -62,7 +64,8 @@ pub fn translate_run(run: &Recording, config: &ClusterConfig) -> Recording {
     translated
 }
 
-/// Translates a request of a client of `from` to the values of `to`. A request without an equivalent stays as it is.
+/// Rewrites a request for the store `from` so that it suits the value type of the store `to`. For example, a put may
+/// become an addition to a set. A request without an equivalent is returned unchanged.
 pub(super) fn translate_request(
     op: &KVSOperation,
     client: NodeId,
@@ -128,7 +131,8 @@ impl NodeMapping {
         self.old.get(node.index())?.same_among(&self.new)
     }
 
-    /// Puts each new node on the side of its nearest old node. Returns `None` if fewer than two sides are left.
+    /// Translates a partition: each node of the new store joins the same side as its closest match in the old store.
+    /// Returns `None` if that leaves fewer than two sides.
     fn partition(&self, old_sides: &[Vec<NodeId>]) -> Option<Links> {
         let mut sides = Vec::new();
         for old_side in old_sides {
@@ -164,7 +168,8 @@ impl NodePosition {
             .map(|other| other.node)
     }
 
-    /// Returns the nearest node of another store: the same one, else one at the same site, else the first server.
+    /// Returns this node's closest match among the nodes of another store. Prefers a node with the same role, shard and
+    /// site, then any node at the same site, and falls back to the first server.
     fn nearest_among(self, others: &[Self]) -> NodeId {
         let neighbor = others
             .iter()

@@ -75,8 +75,8 @@ impl App {
             return false;
         }
 
-        // A paused run gets no more frames in which the other batches could catch up, so render all panels now. Do the
-        // same if playback has started or changed its speed.
+        // If the run has paused, render all panels now, because no more frames will come in which they could take
+        // turns. Do the same if playback has started or changed its speed.
         let has_paused = !self.player.read(Player::is_playing);
         if has_paused || changes.playback {
             self.invalidate_all();
@@ -122,7 +122,8 @@ impl App {
             .guided_mut(|run| run.advance(advance_ms, || elapsed_ms() < deadline_ms))
     }
 
-    /// Marks the player as changed, so that the panels that are due render again. Also keeps the memory in check.
+    /// Marks the player as changed, so that the panels in this frame's batch render again. Also checks the memory
+    /// usage.
     fn refresh_panels(&mut self, now_ms: f64) {
         self.panels_rendered_ms = now_ms;
         // The memory needn't be checked with every batch, so only do it with the batch that has the time controls.

@@ -23,7 +23,7 @@ use crate::ui::saved::{load_setting, save_setting};
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::worker::Worker;
 
-/// The name under which the browser saves whether runs stop when a guarantee breaks.
+/// The storage key of the setting "Stop when a guarantee breaks".
 const STOP_SETTING: &str = "stops";
 
 /// Loads whether runs should stop when a guarantee breaks. By default, they do.
@@ -52,7 +52,8 @@ pub(super) fn AnomalyCard(props: &AnomalyCardProps) -> Html {
     let (fix_dialog, on_compare) = use_fix_dialog(explanation.as_ref(), props);
     let explanation = explanation.as_deref();
 
-    // Don't scroll a chapter before the reader has done anything.
+    // An embedded run may open at an anomaly. Don't scroll the chapter in that case, because the reader hasn't done
+    // anything yet.
     let may_scroll = !props.is_embedded || !props.player.guided(|run| run.opened_at_anomaly);
     let card = use_scroll_into_view(explanation, may_scroll);
 
@@ -64,7 +65,8 @@ pub(super) fn AnomalyCard(props: &AnomalyCardProps) -> Html {
             role={is_shown.then_some("region")} aria-label={is_shown.then_some("A guarantee broke")}>
             <div role="status" class="headline">{ headline }</div>
             if let Some(explanation) = explanation {
-                // A long run's labels come later, from the worker. The empty list reserves room for them.
+                // In a long run, the worker supplies the labels later. Render the list even while it is empty, to
+                // reserve room for them.
                 if explanation.is_long || !explanation.hop_labels.is_empty() {
                     { hop_list(&explanation.hop_labels) }
                 }
@@ -194,7 +196,8 @@ fn reasons(explanation: &AnomalyExplanation, props: &AnomalyCardProps) -> Html {
     }
 }
 
-/// Renders a step. While it is hovered or focused, the figures highlight its evidence.
+/// Renders one step of the explanation. While the step is hovered or focused, the figures highlight the operations and
+/// faults that it mentions.
 fn step_row(step: &ExplainedStep, on_point: &Callback<Evidence>) -> Html {
     let evidence = step.evidence.clone();
     let enter = on_point.reform(move |()| evidence.clone());

@@ -19,7 +19,8 @@ impl App {
         let has_figure = self.player.guided(|run| run.figure.is_some());
         let follows_request = self.player.read(|player| player.followed().is_some());
 
-        // Pointing at the operations that break a guarantee seeks to the moment at which they ended.
+        // When the user points at the operations that break a guarantee, seek to the moment at which the last of them
+        // ended.
         let player = self.player.clone();
         let on_point = ctx.link().batch_callback(move |operations: Vec<usize>| {
             let end = player.read(|player| end_of(player, &operations))?;
@@ -53,7 +54,8 @@ impl App {
         }
     }
 
-    /// Renders the link that opens this run on the playground's own page, if that page knows the store.
+    /// Renders a link that opens this run in the standalone playground. Renders nothing if the store comes from an
+    /// author's file, which the playground doesn't have.
     fn playground_link(&self, embedding: &Embedding) -> Html {
         if self.authors_file().is_some() {
             return Html::default();

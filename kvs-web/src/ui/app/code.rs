@@ -1,5 +1,5 @@
-//! The methods of [`App`] that render the code viewer. It shows the function of the store that has sent the selected
-//! message, or that has just run. [`code`] chooses the line.
+//! The methods of [`App`] that render the code viewer. The viewer shows one function from the store's source: the one
+//! that sent the selected message, or else the one that has just run. [`code`] chooses the line.
 
 use kvs_draw::Selection;
 use kvs_lesson::library::AuthorFile;
@@ -32,7 +32,8 @@ impl App {
     fn code_frame(&self, ctx: &Context<Self>) -> Option<Html> {
         let is_on_page = ctx.props().embedding().is_none() && !self.has_scene();
         let is_open = self.drawers.contains(&Drawer::Code);
-        // Whether the viewer follows the run, instead of appearing only for a selected message.
+        // If true, the viewer stays open and shows the code as it runs. Otherwise it only appears while a message is
+        // selected.
         let follows = is_open || self.player.guided(|run| run.shows_code);
         let selected = match self.selection {
             Selection::Message(id) if follows || is_on_page => {

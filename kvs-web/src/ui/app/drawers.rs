@@ -114,7 +114,7 @@ impl App {
         }
     }
 
-    /// Renders the buttons beside the time controls.
+    /// Renders the buttons that open drawers, and the "Tools" menu. They appear beside the time controls.
     pub(super) fn drawer_buttons(&self, ctx: &Context<Self>) -> Html {
         use Drawer::{Code, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
         let comparison = self.panels.render(PanelGroup::Comparison, || {

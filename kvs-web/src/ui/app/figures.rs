@@ -38,7 +38,8 @@ const MESSAGE_ATTRIBUTE: &str = "data-id";
 const OPERATION_ATTRIBUTE: &str = "data-operation";
 
 impl App {
-    /// Renders the frame of the figure. Where the user can choose the store, it also has a menu of figures.
+    /// Renders the section that contains the figure. In the zoo, where the user can choose the store, the section also
+    /// has a menu for choosing the figure.
     pub(super) fn figure_frame(&self, ctx: &Context<Self>) -> Html {
         let shown = self.player.guided(GuidedPlayer::shown_figure);
         let has_menu = self.player.guided(|run| run.is_zoo);
@@ -103,13 +104,13 @@ impl App {
 #[derive(Default)]
 pub(super) struct FigureCanvas {
     canvas: DomCanvas,
-    /// Shared with the element's event listeners.
+    /// The state of the pointer on the figure, shared with the element's event listeners.
     pointer: Rc<RefCell<FigurePointer>>,
 }
 
 impl FigureCanvas {
-    /// Draws the next picture with `evidence` highlighted. Also hands its time axis to the pointer, which needs the
-    /// axis to turn positions into times.
+    /// Draws the next picture with `evidence` highlighted. Also stores the picture's time axis in `self.pointer`, which
+    /// uses it to convert positions to times.
     fn prepare(&mut self, run: &GuidedPlayer, evidence: &Evidence) {
         self.canvas.prepare(|width, height| {
             let mut pointer = self.pointer.borrow_mut();
@@ -178,7 +179,8 @@ impl FigureCanvas {
 /// The state of the pointer on the figure.
 #[derive(Default)]
 struct FigurePointer {
-    /// The figure's time axis, if it has one. It is frozen during a drag, so that a position keeps its meaning.
+    /// The figure's time axis, if it has one. It isn't updated during a drag, so that the same position always maps to
+    /// the same time.
     axis: Option<Axis>,
     /// Where the pointer went down, in viewport coordinates. `None` while it is up.
     pressed_at: Option<(i32, i32)>,

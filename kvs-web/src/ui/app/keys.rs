@@ -57,7 +57,8 @@ impl App {
         true
     }
 
-    /// Translates a shortcut into a command for the player. Faults only apply while a server is selected.
+    /// Translates a shortcut into a command for the player. The shortcuts for crashing and isolating return `None`
+    /// unless a server is selected.
     fn command_for(&self, action: KeyAction, player: &Player) -> Option<Command> {
         let server = match self.selection {
             Selection::Node(node) if player.config().is_server(node) => Some(node),
@@ -73,7 +74,8 @@ impl App {
         }
     }
 
-    /// Dismisses the notice and one more thing: the focused drawer, or else the selection, or else the newest drawer.
+    /// Handles the Escape key. Closes the focused drawer if there is one. Otherwise clears the selection or, if nothing
+    /// is selected, closes the newest drawer. Always dismisses the notice, too.
     fn escape(&mut self) {
         if let Some(drawer) = self.focused_drawer() {
             self.toggle_drawer(drawer);
@@ -100,8 +102,8 @@ pub(super) fn may_be_shortcut(event: &KeyboardEvent) -> bool {
     let key = event.key();
     let is_typing = is_inside(&target, "input, textarea, select");
     let presses_button = key == " " && is_inside(&target, "button, summary, [role=button]");
-    // Letters change the run: `c`, for example, crashes a server. While a link or a button has the focus, a letter was
-    // probably typed by mistake.
+    // Ignore letters while a link or a button has the focus. They were probably typed by mistake, and could change the
+    // run: `c`, for example, crashes a server.
     let is_letter = key.len() == 1 && key.starts_with(char::is_alphabetic);
     let is_mistake = is_letter && is_inside(&target, "a, button, summary");
     key == "Escape" || !(is_typing || presses_button || is_mistake)

@@ -30,7 +30,8 @@ pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
         // An embedded run only gets the keys that are pressed inside it.
         AppLocation::Chapter(embedding) => listen_for_shortcuts(ctx, &embedding.root),
         AppLocation::Page(_) => listen_for_shortcuts(ctx, &window),
-        // The front page has no shortcuts, because it needs the keys for scrolling.
+        // The front page has no shortcuts, because it needs the keys for scrolling. It only tracks whether its puzzle
+        // is in view.
         AppLocation::Front => forward(ctx, &window, "scroll", || {
             Msg::InSight(is_puzzle_in_sight().unwrap_or(true))
         }),

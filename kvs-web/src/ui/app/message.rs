@@ -39,7 +39,7 @@ pub enum Msg {
     ShowPane(Pane),
     /// Draw the pictures again.
     Redraw,
-    /// A script changed the player.
+    /// JavaScript on the embedding page has changed the player.
     ChangedByScript(Changes),
     /// Highlight the node, link or messages that the text of the embedding page refers to.
     Highlight(Highlight),
@@ -105,7 +105,7 @@ impl App {
                 .guided_mut(|run| run.reduces_motion = prefers_reduced_motion()),
             Msg::Notice(notice) => self.notice = notice,
 
-            // The remaining messages don't always need a render.
+            // The arms below return their own result, because these messages don't always need a render.
             Msg::Frame(now_ms) => return self.handle_frame(ctx, now_ms),
             Msg::Gesture(gesture) => return self.handle_gesture(ctx, gesture),
             Msg::Key(action) => return self.handle_key(ctx, action),

@@ -65,13 +65,14 @@ use crate::ui::panels::notice::notice;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::{focus, library};
 
-/// The most events and inputs that one command simulates at once. Later frames do the rest, so the tab doesn't freeze.
+/// The maximum number of events and inputs that a command simulates right away. The rest is left to later frames, so
+/// that the tab doesn't freeze.
 const STEP_LIMIT: u64 = 2_000;
 
 /// Where a run is shown, and how it starts.
 #[derive(Clone, PartialEq)]
 pub enum AppLocation {
-    /// On its own page; the address says how it starts.
+    /// The run has a page to itself, and the URL says how the run starts.
     Page(PageVisit),
     /// Embedded in a chapter.
     Chapter(Box<Embedding>),
@@ -82,7 +83,7 @@ pub enum AppLocation {
 /// The properties of an embedded playground.
 #[derive(Clone, PartialEq)]
 pub struct Embedding {
-    /// The player, shared with the script that created it.
+    /// The player, shared with the JavaScript code that embedded the playground.
     pub player: SharedPlayer,
     /// The address of the playground's own page.
     pub page: AttrValue,
@@ -135,7 +136,8 @@ pub struct App {
     tab: Option<SideTab>,
     stage: StageState,
     figure: FigureCanvas,
-    /// Whether all pictures have to be painted after the next render, which may change their sizes.
+    /// Whether to repaint all pictures after the next render. Painting has to wait until then, because the render may
+    /// resize them.
     needs_paint: bool,
     frames: FrameLoop,
     /// The timestamp of the last frame that rendered panels.
@@ -147,8 +149,8 @@ pub struct App {
     is_in_sight: bool,
     /// The element to show and focus after the next render, as a selector.
     next_focus: Option<&'static str>,
-    /// Whether the reader has solved the scene or has been shown the author's solution. This is remembered so that the
-    /// embedding page is told only once.
+    /// Whether the reader has solved the scene or has been shown the author's solution. `None` while it is unsolved.
+    /// Stored so that the embedding page is notified only once.
     solved_by: Option<Success>,
     memory: MemoryMonitor,
     _listeners: Vec<EventListener>,
@@ -368,7 +370,7 @@ fn start_player(location: &AppLocation) -> SharedPlayer {
     player.guided_mut(|run| {
         run.reduces_motion = prefers_reduced_motion();
         run.stops_at_anomalies = load_stop_setting();
-        // A new player accepts any run, so there is no error to show.
+        // Ignore the result: opening a run in a new player can't fail.
         let _changes = match location {
             AppLocation::Chapter(_) | AppLocation::Front => run.begin([]),
             AppLocation::Page(visit) => run.open(&visit.start),

@@ -27,7 +27,7 @@ pub(super) enum PanelGroup {
     Figure,
     /// The buttons above the figure of the hash ring.
     Shards,
-    /// The steps of the request that is followed.
+    /// The steps of the request that is being shown message by message.
     Request,
     /// The buttons below the stage.
     Experiments,
@@ -35,14 +35,14 @@ pub(super) enum PanelGroup {
     Drawer(Drawer),
     /// The link from a chapter to the playground.
     PlaygroundLink,
-    /// The link to a comparison, which can contain a reader's code.
+    /// The "Compare with others" link, whose URL can include code that the reader wrote.
     Comparison,
 }
 
 /// The number of batches that take turns.
 pub(super) const BATCHES: u32 = 4;
 
-/// Groups that contain a link belong to no batch, and only render once per this many batches. Links are slow to
+/// A group that contains a link to the run is only rendered once every this many batches. Such links are slow to
 /// compute, since they can encode a whole run.
 const BATCHES_PER_LINK_UPDATE: u32 = 8 * BATCHES;
 
@@ -56,7 +56,8 @@ pub(super) struct PanelCache {
 }
 
 impl PanelCache {
-    /// Renders a group if it is due or has never been rendered. Otherwise, returns its cached HTML.
+    /// Returns the HTML of `group`. Calls `render` if it is the group's turn to update, or if nothing is cached for it.
+    /// Otherwise reuses the cached HTML.
     pub(super) fn render(&self, group: PanelGroup, render: impl FnOnce() -> Html) -> Html {
         if !self.is_due(group)
             && let Some((_, html)) = self.cached.borrow().iter().find(|(other, _)| *other == group)

@@ -1,10 +1,11 @@
 //! The layout that the [`App`] uses for a scene: a run that an author has scripted, with captions, questions and tasks
 //! for the reader. The reader's progress through the scene is its [`Playthrough`].
 //!
-//! A scene is rendered in two layers. Its *body* is usually the stage between two texts. It can also be a puzzle, or a
-//! *game* in which the reader puts the operations of a history in order. If the scene is about code, the body is
-//! wrapped in a workbench, where the reader edits the code. Or it is put beside a listing for an
-//! [*experiment*](RuleExperiment), in which the reader switches safety rules off.
+//! A scene consists of a *body* and an optional wrapper. The body is usually the stage between two texts. It can also
+//! be a puzzle, or a *game* in which the reader puts the operations of a history in order.
+//!
+//! Scenes about code have one of two wrappers: a workbench, where the reader edits the code, or an
+//! [*experiment*](RuleExperiment), where the reader switches off safety rules in a listing.
 
 use kvs_lesson::playthrough::{Pane, PassageState, Playthrough, RuleExperiment, RunDiagram, SceneAction};
 use kvs_lesson::puzzle::Turn;
@@ -34,7 +35,7 @@ impl App {
     }
 }
 
-/// What the parts of a scene need during one render.
+/// The state that the methods for rendering a scene share. It lives for one render.
 struct SceneView<'a> {
     app: &'a App,
     ctx: &'a Context<App>,
@@ -126,7 +127,8 @@ impl<'a> SceneView<'a> {
     }
 
     fn puzzle(&self, diagram: &RunDiagram) -> Html {
-        // A scene is locked while it shows a puzzle, but the reader may still change its settings.
+        // A scene's controls are normally disabled while it shows a puzzle. Enable the settings, since the reader may
+        // still change those.
         let settings = SceneControls {
             disabled: false,
             ..self.controls()
@@ -246,7 +248,8 @@ impl<'a> SceneView<'a> {
         }
     }
 
-    /// Renders the listing with its switches, and the search for a run that fails without the disabled rules.
+    /// Renders the listing, in which the reader can switch rules off, and the panel that searches for a run that fails
+    /// as a result.
     fn listing_and_search(&self, experiment: &RuleExperiment) -> Html {
         let link = self.ctx.link();
         let on_action = link.callback(|action| Msg::Guide(GuideEvent::Scene(SceneAction::Experiment(action))));
@@ -281,7 +284,8 @@ impl<'a> SceneView<'a> {
         } else {
             "◀ Without the fix"
         };
-        // A scene can begin with games. Once the reader is past them, a link leads back.
+        // A scene can begin with games in which the reader puts a history in order. Once the reader is past them, offer
+        // a link back.
         let has_left_games = playthrough.game().is_none() && !playthrough.scene().games.is_empty();
         let has_workbench = playthrough.scene().header.has_workbench();
         let can_take_over = playthrough.puzzle_diagram().is_none() && !has_workbench && app.authors_file().is_none();
@@ -303,7 +307,7 @@ impl<'a> SceneView<'a> {
                     <a class={classes!("button", "primary", (!playthrough.is_finished()).then_some("reserved"))}
                         href={FIRST_CHAPTER} data-testid="first-chapter">{ "Start with chapter 1" }</a>
                 }
-                // A workbench has its own link, which adds the reader's code to the report.
+                // A workbench renders its own link for reporting a problem, which includes the reader's code.
                 if !has_workbench {
                     { problem_report::link(self.on_problem_report().reform(|_| current_url())) }
                 }

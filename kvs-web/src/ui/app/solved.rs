@@ -27,7 +27,8 @@ impl App {
         }
     }
 
-    /// Sends the event once for each solution.
+    /// Dispatches the `kvs-zoo:solved` event to the embedding page, if the scene is solved and `solved_by` has changed
+    /// since the last call.
     pub(super) fn report_solved(&mut self, ctx: &Context<Self>, solved_by: Option<Success>) {
         if self.solved_by == solved_by {
             return;
@@ -43,7 +44,7 @@ impl App {
     }
 }
 
-/// Returns the name by which scripts and style sheets know who has solved a scene.
+/// Returns the string that tells scripts and style sheets who solved a scene.
 pub(super) fn solver_name(solver: Success) -> &'static str {
     match solver {
         Success::Reader => "reader",

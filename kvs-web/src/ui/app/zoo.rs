@@ -23,7 +23,7 @@ use crate::ui::panels::store_type::TypeBar;
 /// A tab beside the stage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SideTab {
-    /// The steps of the request that is followed.
+    /// The steps of the request that is being shown message by message.
     Request,
     /// The guarantees of the store, and the statistics of the run.
     Guarantees,
@@ -56,7 +56,7 @@ impl App {
             .then_some("allowed")
     }
 
-    /// Renders the store's Rust type, with menus that exchange its parts.
+    /// Renders the store's Rust type, with a menu for swapping out each of its parts.
     pub(super) fn type_bar(&self, ctx: &Context<Self>) -> Html {
         let config = self.player.read(|player| player.config().clone());
         // An embedded zoo must not change the chapter's URL, so it opens stores through a callback instead of links.
@@ -94,7 +94,8 @@ impl App {
         })
     }
 
-    /// Renders the line below the picture: the verdict, and the experiments that this store has.
+    /// Renders the row below the stage. It says whether the run keeps its guarantees, and has buttons for things to try
+    /// with this store.
     pub(super) fn verdict_and_experiments(&self, ctx: &Context<Self>) -> Html {
         let experiments = self.panels.render(PanelGroup::Experiments, || self.experiments(ctx));
         html! {
@@ -140,7 +141,7 @@ impl App {
             return tab;
         }
 
-        // Until the reader chooses a tab, show the steps of a request for as long as it is followed.
+        // The reader hasn't chosen a tab. Default to the request tab while a request is being shown message by message.
         let follows_request = self.player.read(|player| player.followed().is_some());
         if follows_request {
             SideTab::Request

@@ -1,7 +1,7 @@
 //! Charts that show a measure over time, with one strip per run.
 //!
 //! Time is divided into equal intervals, with at most one sample each. In a strip's SVG, an interval is one unit wide.
-//! A strip also works as a slider: pointing at an interval shows its sample, and clicking it seeks to it.
+//! A strip also works as a slider: pointing at an interval shows its sample, and a click seeks to that time.
 
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::Measure;
@@ -17,7 +17,7 @@ pub struct Chart<'a> {
     pub comparison: &'a Comparison,
     /// The interval under the pointer.
     pub pointed: Option<usize>,
-    /// Highlights an interval, or none.
+    /// Called with the interval to highlight, or with `None` to clear the highlight.
     pub on_point: Callback<Option<usize>>,
     /// Seeks to a time.
     pub on_seek: Callback<Time>,
@@ -42,7 +42,8 @@ impl Chart<'_> {
         }
     }
 
-    /// Renders the strip of the lane at `index`. `scale` is the value that fills the strip's height.
+    /// Renders the row of the chart for the run `lane`, which is at `index` in the comparison. A value of `scale` fills
+    /// the row's full height.
     fn strip(&self, measure: Measure, scale: u64, index: usize, lane: &Lane) -> Html {
         let Some(measurements) = lane.measurements() else {
             return html! {
@@ -106,7 +107,8 @@ impl Chart<'_> {
         }
     }
 
-    /// Returns a callback that takes an interval, and seeks to the event that was measured in it.
+    /// Returns a callback that takes the index of a time interval, and seeks to the event behind that interval's
+    /// sample.
     fn seek_to_interval(&self, measure: Measure, lane: usize, intervals: usize) -> Callback<usize> {
         // The callback can't borrow the comparison, so look up all times in advance.
         let targets: Vec<Time> = (0..intervals)
@@ -116,7 +118,8 @@ impl Chart<'_> {
             .reform(move |interval: usize| targets.get(interval).copied().unwrap_or_default())
     }
 
-    /// Returns the key handler of a strip whose slider is at the interval `shown`.
+    /// Returns the key handler for one row of a chart. Arrow keys move the highlight from the interval `shown`, and
+    /// Enter or Space calls `on_pick`.
     fn on_key(&self, shown: usize, intervals: usize, on_pick: Callback<usize>) -> Callback<KeyboardEvent> {
         let on_point = self.on_point.clone();
         Callback::from(move |event: KeyboardEvent| {

@@ -28,11 +28,11 @@ impl LanePicture {
     }
 }
 
-/// The callbacks of a card's buttons. A button without a callback is left out.
+/// The click handlers for the buttons on a run's card. A button whose handler is `None` isn't shown.
 pub struct LaneActions {
     /// Opens the run on its own page.
     pub on_open: Option<Callback<MouseEvent>>,
-    /// Removes the lane.
+    /// Removes the run from the comparison.
     pub on_remove: Option<Callback<MouseEvent>>,
 }
 

@@ -24,7 +24,8 @@ use crate::ui::panels::{field_value, notice, open_list};
 /// Properties of [`ComparisonPage`].
 #[derive(Clone, Properties)]
 pub struct ComparisonPageProps {
-    /// The number of this visit. Opening the same address again is a new visit, and restarts the comparison.
+    /// Identifies the navigation that led to this page. Opening the same address again gives a new number, which
+    /// restarts the comparison.
     pub number: u32,
     /// The comparison that the address describes.
     pub link: Rc<ComparisonLink>,
@@ -208,7 +209,8 @@ impl ComparisonPage {
 
 fn start_comparison(link: &ComparisonLink) -> SharedComparison {
     let mut comparison = Comparison::new(link.runs(), link.at, ComparisonLink::horizon());
-    // A link to a later moment stays paused there, so that the user sees what was shared.
+    // Only start playing if the link points to the beginning. A link to a later moment stays paused, so that the user
+    // sees what was shared.
     if link.at == Time::ZERO && !prefers_reduced_motion() {
         comparison.toggle_play();
     }

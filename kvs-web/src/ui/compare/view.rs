@@ -28,7 +28,8 @@ use crate::ui::panels::time_controls::{TimeAction, TimeControls};
 /// Minimum time between two updates of the charts and the time controls while the runs play.
 const PANELS_EVERY_MS: f64 = 120.0;
 
-/// A comparison that is shared by its page and the component. Two are equal if they are the same object.
+/// A handle to a comparison, shared between a `ComparisonView` and its parent. Two handles are equal if they point to
+/// the same comparison.
 #[derive(Clone)]
 pub struct SharedComparison(Rc<RefCell<Comparison>>);
 
@@ -55,7 +56,8 @@ impl SharedComparison {
     }
 }
 
-/// Properties of [`ComparisonView`]. A new comparison needs a new component, so give each its own key.
+/// Properties of [`ComparisonView`]. The component can't switch to another comparison, so give it a new Yew `key`
+/// whenever `comparison` is replaced.
 #[derive(Clone, PartialEq, Properties)]
 pub struct ComparisonViewProps {
     /// The runs.
@@ -63,16 +65,17 @@ pub struct ComparisonViewProps {
     /// The faults in all runs, with their times.
     #[prop_or_default]
     pub periods: Vec<FaultPeriod>,
-    /// When a guarantee broke in one of the runs, to mark it on the time bar.
+    /// The time at which a guarantee broke in one of the runs. It is marked on the time bar.
     #[prop_or_default]
     pub failure: Option<Time>,
     /// Whether a run can be opened on its own page, which navigates away from the comparison.
     #[prop_or_default]
     pub may_open: bool,
-    /// Removes a lane, by its position.
+    /// Called with the index of a run that the user wants to remove from the comparison.
     #[prop_or_default]
     pub on_remove: Option<Callback<usize>>,
-    /// Called when all runs are computed, and when the current time has changed while they are paused.
+    /// Called once all runs have been simulated to their end, and whenever the current time changes while playback is
+    /// paused.
     #[prop_or_default]
     pub on_change: Callback<()>,
 }
@@ -85,9 +88,9 @@ pub enum Msg {
     Frame(f64),
     /// Move through time in all runs.
     Time(TimeAction),
-    /// Highlight an interval in the charts, or none.
+    /// Highlight this time interval in the charts. `None` clears the highlight.
     Point(Option<usize>),
-    /// Open a lane's run on its own page.
+    /// Open the run with this index on its own page.
     Open(usize),
     /// The window was resized.
     Resized,
@@ -208,7 +211,8 @@ impl ComparisonView {
         lanes.map(|(index, (lane, picture))| card(lane, picture, comparison.now(), lane_actions(ctx, index)))
     }
 
-    /// Schedules the computation of the next run. One at a time, so that the page can render in between.
+    /// Sets a timer to simulate the next run. The runs are simulated one at a time, so that the page can render in
+    /// between.
     fn schedule_next_run(&mut self, ctx: &Context<Self>) {
         let link = ctx.link().clone();
         self.compute_timer = Some(Timeout::new(0, move || link.send_message(Msg::ComputeNext)));

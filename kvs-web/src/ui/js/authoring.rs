@@ -7,11 +7,11 @@ use wasm_bindgen::prelude::*;
 use super::convert::{read_file, to_js};
 use crate::ui::library;
 
-/// A coding exercise can suggest answers. Those that are meant to be correct must pass this many random runs, as in the
-/// command `kvs scenes`.
+/// When a scene is checked, each suggested answer to its coding exercise that is meant to be correct must pass this
+/// many random runs. The command `kvs scenes` does the same.
 const SUGGESTION_RUNS: u32 = 200;
 
-/// A [`Mistake`], as scripts get it.
+/// A [`Mistake`] in the form that is passed to JavaScript.
 #[derive(Serialize)]
 struct JsMistake {
     file: Option<String>,
@@ -53,7 +53,8 @@ pub fn check_scene(
     to_js(&mistakes)
 }
 
-/// Returns the mistakes in a scene's suggestions, or an error if the scene itself doesn't load or play.
+/// Plays a scene, and returns the mistakes in the suggested answers to its coding exercise. Returns an error if the
+/// scene itself doesn't load or play.
 fn review_scene(schedule: &str, files: &JsValue, attacks: Option<Vec<String>>) -> Result<Vec<Mistake>, Mistake> {
     let linked = author::link(schedule, &|path| read_file(files, path), library())?;
     let review = Review::new(&linked, library())?;

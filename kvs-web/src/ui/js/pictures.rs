@@ -36,7 +36,8 @@ pub(super) fn current(run: &GuidedPlayer, width: f64, height: f64) -> String {
     stage::to_svg(&run.player, &run.stage_options(), width, height)
 }
 
-/// Draws a scene's second picture: its solved ordering game, or else its figure, unless the scene is a puzzle.
+/// Draws the picture that accompanies a scene's stage. If the scene has an ordering game, this is the game's solution.
+/// Otherwise it is the scene's figure, or `None` if the scene is a puzzle or has no figure.
 pub(super) fn scene_figure(run: &GuidedPlayer, width: f64, height: f64) -> Option<String> {
     let scene = run.playthrough.as_ref()?.scene();
     if let Some(game) = scene.solved_game(width) {

@@ -92,8 +92,8 @@ impl Run {
         self.apply(command)
     }
 
-    /// Repeats the requests and faults of the run with other options, such as `replicas=5 loss=10%`. A scene in which
-    /// the reader has not acted goes to the end of the author's run first.
+    /// Repeats the requests and faults of the run with other options, such as `replicas=5 loss=10%`. If the run is a
+    /// scene and the reader hasn't acted in it yet, this first skips to the end of the author's run.
     #[wasm_bindgen(js_name = setOptions)]
     pub fn set_options(&self, options: &str) -> Result<(), JsError> {
         let config = self
@@ -107,7 +107,8 @@ impl Run {
         self.apply(Command::Reconfigure(Box::new(config)))
     }
 
-    /// Goes to an instant, in milliseconds from 0 to a day. One call goes at most 10 minutes beyond `horizon`.
+    /// Goes to the given time in milliseconds, which must be between 0 and 24 hours. One call goes at most 10 minutes
+    /// past `horizon`, the latest time simulated so far.
     pub fn seek(&self, ms: f64) -> Result<(), JsError> {
         if !(0.0..=SEEK_MAX_MS).contains(&ms) {
             return Err(js_error("a moment is a number of milliseconds, from 0 to a day"));
@@ -253,8 +254,9 @@ impl Run {
             .guided(|run| first_picture(run.playthrough.as_ref()?.scene(), width, height)))
     }
 
-    /// The author's run as an SVG file of this width, as `kvs draw` writes it. Pass `"steps"` to draw every step, or
-    /// `"end"` to draw all pictures of the scene at its end. Undefined if the run is not a scene.
+    /// Draws the run that the scene's author wrote as an SVG image of the given width, like the command `kvs draw`.
+    /// Pass `"steps"` to draw every step, or `"end"` to draw the final state in each of the scene's pictures. Returns
+    /// undefined if the run is not a scene.
     #[wasm_bindgen(js_name = storySvg)]
     pub fn story_svg(
         &self,
@@ -318,13 +320,13 @@ impl Run {
         }
     }
 
-    /// Reports whether the picture is in the viewport. Playback is suspended while it is not.
+    /// Tells the run whether its picture is in the viewport. Playback is suspended while the picture is out of view.
     #[wasm_bindgen(js_name = inSight)]
     pub fn in_sight(&self, is_in_sight: bool) {
         self.inner.send(Msg::InSight(is_in_sight));
     }
 
-    /// Reports that the element's size has changed.
+    /// Tells the run that the element in which it is mounted has changed size.
     pub fn resized(&self) {
         self.inner.send(Msg::DisplayChanged);
     }
@@ -354,8 +356,8 @@ impl Run {
         self.apply(Command::StepsBack(steps_back))?;
         self.apply(Command::SetSpeed(speed))?;
 
-        // A scene only goes back to its beginning once it is mounted. Until then, it stays at the end of the author's
-        // run, which is what a script then reads or draws.
+        // Only rewind a scene to its beginning if it is mounted. An unmounted scene stays at the end of the author's
+        // run, so that a script can inspect or draw the final state.
         match scene {
             Some(_) if self.inner.is_mounted() => self.change(|run| run.begin([])),
             None if autoplay => self.play(),

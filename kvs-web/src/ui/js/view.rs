@@ -19,7 +19,7 @@ use crate::ui::library;
 #[derive(Serialize)]
 pub(super) struct JsState {
     store: &'static str,
-    /// As text, because a JavaScript number can't hold every seed.
+    /// The seed as a string, because a JavaScript number can't represent every `u64`.
     seed: String,
     now: f64,
     nodes: Vec<JsNode>,
@@ -159,7 +159,7 @@ pub(super) struct JsEntry {
     words: String,
 }
 
-/// The trace entries from number `from` up to the current time.
+/// Returns the trace entries from index `from` up to the current time.
 pub(super) fn entries(player: &Player, from: usize) -> Vec<JsEntry> {
     player
         .entries_from(from)

@@ -17,8 +17,10 @@ use crate::ui::canvas::DomCanvas;
 #[derive(PartialEq, Properties)]
 pub struct BoardProps {
     pub board: Board,
-    /// The parent creates a new callback each time it renders, so the properties never compare equal. The board is
-    /// therefore repainted along with its parent, for example after the window is resized.
+    /// Called with each action that the reader takes on the board.
+    ///
+    /// The parent creates a new callback in every render, so the properties never compare equal. As a result, the board
+    /// is repainted whenever its parent renders, for example after the window is resized.
     pub on_turn: Callback<Turn>,
 }
 
@@ -38,15 +40,17 @@ pub enum BoardEvent {
     Release,
 }
 
-/// Paints a [`Board`], and translates the reader's input into turns.
+/// Paints a [`Board`], and reports the reader's clicks, keys and drags to the parent as `Turn`s.
 pub struct BoardView {
     canvas: DomCanvas,
-    /// A local copy of the board. It also remembers which page of each node's waiting messages is shown.
+    /// A local copy of the board. The reader can page through the messages that wait at a node, and this copy tracks
+    /// the current pages.
     board: Board,
     /// The diagram's time axis. It is frozen during a drag, so that a position keeps meaning the same time.
     axis: Option<Axis>,
     is_dragging: bool,
-    /// Whether a button was pressed with the keyboard. The next paint may remove that button, and lose the focus.
+    /// Whether to restore the focus after the next paint. Set when a button is pressed with the keyboard, because the
+    /// paint may remove that button.
     needs_focus: bool,
     /// The listener from [`keep_from_scrolling`]. It is attached after the first render.
     on_touch: Option<EventListener>,
@@ -95,8 +99,8 @@ impl Component for BoardView {
             BoardEvent::Release => return core::mem::take(&mut self.is_dragging),
         };
 
-        // The parent renders the board again after each turn. Input without a turn, such as paging through a node's
-        // waiting messages, never reaches the parent, so we have to render it ourselves.
+        // If the input produced a `Turn`, the parent handles it and renders the board again. Other input, such as
+        // paging through a node's waiting messages, never reaches the parent, so we request the render ourselves.
         let Some(turn) = turn else { return true };
         ctx.props().on_turn.emit(turn);
         false
@@ -139,7 +143,7 @@ impl Component for BoardView {
         }
 
         let painted = self.canvas.paint(|width, height| {
-            // Leave one pixel, since the browser may have rounded the height up.
+            // Subtract one pixel, since the browser may have rounded the height up.
             let drawing = self.board.draw(width, height - 1.0);
             if !self.is_dragging {
                 self.axis = drawing.axis;
@@ -155,8 +159,8 @@ impl Component for BoardView {
 }
 
 impl BoardView {
-    /// Presses `target` if it is a button. The button that pages through a node's waiting messages only changes the
-    /// local board, and returns no turn.
+    /// Presses `target` if it is a button, and returns the action to report to the parent. Returns `None` for the
+    /// button that pages through a node's waiting messages, because that only changes `self.board`.
     fn press(&mut self, target: &Element) -> Option<Turn> {
         let (attribute, index) = diagram_button(target)?;
         Turn::press(&mut self.board, attribute, index)
@@ -172,12 +176,13 @@ impl BoardView {
             "ArrowLeft" | "ArrowUp" => Some(Turn::Show(shown.saturating_sub(1))),
             "ArrowRight" | "ArrowDown" => Some(Turn::Show(shown + 1)),
             "Home" => Some(Turn::Show(0)),
-            // Of the keys that `view` forwards, only End is left.
+            // This must be End, the only other key that `view` forwards.
             _ => Some(Turn::Show(total)),
         }
     }
 
-    /// Returns the turn that moves the “now” line to the pointer, if the line is being dragged and isn't there yet.
+    /// Returns the action that moves the “now” line to the pointer. `None` if the line isn't being dragged, or is
+    /// already there.
     fn drag(&self, x: f64, y: f64) -> Option<Turn> {
         if !self.is_dragging {
             return None;
@@ -201,7 +206,8 @@ impl BoardView {
     }
 }
 
-/// If `target` is a button in the diagram, returns the attribute that gives its kind, and its index.
+/// If `target` is a button in the diagram, returns the name of the attribute that says which kind of button it is, and
+/// the index stored in that attribute.
 pub(super) fn diagram_button(target: &Element) -> Option<(&'static str, usize)> {
     Turn::BUTTONS
         .into_iter()
@@ -218,8 +224,8 @@ pub(super) fn keep_focus(canvas: &DomCanvas) {
     }
 }
 
-/// Keeps the page from scrolling while a finger drags the handle. CSS can't do this, because browsers ignore
-/// `touch-action` on SVG shapes.
+/// Keeps the page from scrolling while a finger drags the handle of the “now” line. CSS can't do this, because browsers
+/// ignore `touch-action` on SVG shapes.
 fn keep_from_scrolling(board: &Element) -> EventListener {
     EventListener::new_with_options(
         board,

@@ -25,10 +25,12 @@ const RETRIES_MAX: u32 = 5;
 
 type LatestVerdicts = UseStateHandle<Option<Rc<Verdicts>>>;
 
-/// Returns the latest verdicts. They can lag behind the player, so test them with [`Verdicts::applies_to`].
+/// Keeps checking the guarantees of the player's run, and returns the latest verdicts. The run may have changed since
+/// they were computed, so test them with [`Verdicts::applies_to`].
 #[hook]
 pub fn use_verdicts(player: &SharedPlayer) -> Option<Rc<Verdicts>> {
-    // Check before the first render. Otherwise the panel would grow later, and move everything below it.
+    // Run the first check before the first render. If the results arrived later, the panel would grow and push
+    // everything below it down.
     let latest = use_state(|| player.read(initial_verdicts).map(Rc::new));
     let checker = use_mut_ref(BackgroundChecker::default);
     use_effect({
@@ -44,7 +46,8 @@ fn initial_verdicts(player: &Player) -> Option<Verdicts> {
     Some(Verdicts::new(player, results))
 }
 
-/// Starts a check if the latest verdicts are outdated, or if a larger budget could decide more of them.
+/// Starts a check if the latest verdicts are outdated. Also retries a check that ran out of budget, up to `RETRIES_MAX`
+/// times.
 fn check_if_needed(player: &Player, latest: &LatestVerdicts, shared: &Rc<RefCell<BackgroundChecker>>) {
     let mut checker = shared.borrow_mut();
     if checker.pending.is_some() || player.is_seeking() {
@@ -92,7 +95,7 @@ struct BackgroundChecker {
     refused: Option<Verdicts>,
     /// When the worker last answered, in milliseconds since the page was loaded.
     answered_ms: Option<f64>,
-    /// How often the check of the current moment has been retried.
+    /// How many times the check of the current moment has been retried.
     retries: u32,
 }
 

@@ -10,7 +10,7 @@ pub struct DialogProps {
     #[prop_or_default]
     pub class: &'static str,
     pub on_close: Callback<()>,
-    /// Together with `ondragover`, lets the user drop a file anywhere on the dialog.
+    /// Called when the user drops a file anywhere on the dialog. This only works if `ondragover` is set, too.
     #[prop_or_default]
     pub ondrop: Callback<DragEvent>,
     #[prop_or_default]

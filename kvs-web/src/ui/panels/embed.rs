@@ -13,12 +13,14 @@ pub struct EmbedPanelProps {
     pub player: SharedPlayer,
 }
 
-/// Offers an HTML tag that embeds the current run, and an SVG picture of the path of the request being followed.
+/// Offers an HTML tag that embeds the current run. If a request is being shown message by message, also offers an SVG
+/// picture of its path.
 #[component]
 pub fn EmbedPanel(props: &EmbedPanelProps) -> Html {
     let (copy_status, copy) = use_clipboard();
     let tag = props.player.guided(|run| {
-        // If the run is still the one that the store opens with, the store's name is enough.
+        // If the reader hasn't changed the store's opening run, the tag only needs the store's name, and no link to the
+        // run.
         let link = (!run.is_opening()).then(|| run.link());
         snippet::zoo(run.player.config().name(), link.as_deref())
     });

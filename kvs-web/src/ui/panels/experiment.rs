@@ -1,4 +1,4 @@
-//! The search for a failure below a scene's code listing.
+//! The "Search for a failure" panel that appears below a scene's code listing.
 //!
 //! The reader switches rules of the protocol off in the listing, and then searches random runs to see what breaks. The
 //! state is in [`RuleExperiment`]. [`search_panel`] renders it, and [`Searcher`] runs the workers.
@@ -65,7 +65,8 @@ fn verdict(headline: &str, clients: &[String]) -> Html {
     }
 }
 
-/// Renders the progress as a grid of cells. A cell is filled once all of its runs have passed.
+/// Renders the search's progress as a grid in which each cell stands for `RUNS_IN_CELL` runs. A cell is filled once all
+/// of those runs have passed.
 fn grid_of_runs(state: &SearchState) -> Html {
     const RUNS_IN_CELL: u32 = 5;
     let (passed, has_failed) = match state {

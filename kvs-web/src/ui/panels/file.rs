@@ -11,7 +11,7 @@ pub(super) struct FileInput {
     /// Handles `dragover`. Without it, browsers don't allow a drop.
     pub(super) ondragover: Callback<DragEvent>,
     pub(super) ondrop: Callback<DragEvent>,
-    /// Handles a choice in the file field.
+    /// Called when the user picks a file with the file input.
     pub(super) onchange: Callback<Event>,
 }
 

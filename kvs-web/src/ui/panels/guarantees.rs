@@ -19,7 +19,7 @@ use crate::ui::shared_player::SharedPlayer;
 #[derive(Properties, PartialEq)]
 pub struct GuaranteesProps {
     pub player: SharedPlayer,
-    /// Highlights operations, by their positions in the history.
+    /// Called with the operations to highlight, as indices into the history.
     pub on_point: Callback<Vec<usize>>,
     /// The results of the latest check, which may be for an earlier moment or another run.
     pub verdicts: Option<Rc<Verdicts>>,

@@ -6,8 +6,8 @@ use yew::{Callback, UseStateHandle};
 
 /// Handles `keydown` on a `<select>` whose choice takes effect immediately, by opening its list.
 ///
-/// Some browsers would otherwise change the value of the closed list with each key, so that the user would apply every
-/// choice on the way to the intended one.
+/// Otherwise, some browsers would change the value on every key press while the list is closed. A user who steps to an
+/// option with the arrow keys would then apply each option along the way.
 #[expect(clippy::needless_pass_by_value, reason = "Yew passes events by value")]
 pub fn open_list(event: KeyboardEvent) {
     let key = event.key();
@@ -17,7 +17,8 @@ pub fn open_list(event: KeyboardEvent) {
         return;
     }
 
-    // A `<select>` has the same JavaScript method as an `<input>`. If the browser lacks it, the key acts as usual.
+    // The target is a `<select>`, but the cast works because it has the same `showPicker` method as an `<input>`. If
+    // the browser lacks that method, the key keeps its default behavior.
     let Some(target) = event.target() else { return };
     let has_opened = target.unchecked_ref::<HtmlInputElement>().show_picker().is_ok();
     if has_opened {

@@ -24,7 +24,8 @@ pub struct LogProps {
 const LINES_INITIAL: usize = 120;
 /// The number of lines that "Show earlier" adds.
 const LINES_ADDED: usize = 600;
-/// The number of lines while the run plays: about twice what is visible. Laying out more takes longer than a frame.
+/// The number of lines to render while the run plays, which is about twice as many as are visible. Laying out more
+/// would take longer than a frame.
 const LINES_PLAYING: usize = 24;
 
 /// Within this distance from its end, the list counts as scrolled to the end.

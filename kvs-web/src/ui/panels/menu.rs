@@ -1,7 +1,8 @@
 //! A button with a drop-down menu.
 //!
-//! The menu is a native popover, so the browser closes it on Escape and on a click outside. The handlers here also
-//! close it when an item is chosen or the focus leaves. They return `None` if there was nothing they could do.
+//! The menu is a native popover, so the browser closes it on Escape and on a click outside. The event handlers in this
+//! module also close it when an item is chosen or the focus leaves. They return an `Option` only so that they can use
+//! `?`.
 
 use wasm_bindgen::JsCast;
 use web_sys::{Element, EventTarget, HtmlElement};
@@ -18,7 +19,8 @@ pub fn menu(id: &'static str, class: &'static str, label: Html, items: Html) -> 
     </> }
 }
 
-/// Passes the button's position to the menu's CSS, because not all browsers support anchor positioning.
+/// Tells the menu's CSS where its button is, through the custom properties `--left` and `--top`. This replaces CSS
+/// anchor positioning, which not all browsers support.
 fn position_menu(event: &MouseEvent) -> Option<()> {
     let button = closest(event.target(), "button")?;
     let area = button.get_bounding_client_rect();

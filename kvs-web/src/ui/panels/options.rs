@@ -21,7 +21,8 @@ pub struct OptionsProps {
 
 /// The title of the group whose options deliberately put a bug into the store.
 const SAFETY: &str = "Safety";
-/// These groups come last, and start out collapsed unless one of their options has been changed.
+/// The titles of the option groups that can be collapsed. They are listed last, and start out collapsed unless one of
+/// their options has been changed.
 const COLLAPSIBLE: [&str; 3] = [SAFETY, "Disks", "Load"];
 
 /// An option whose new value was invalid, and the message to show for it.

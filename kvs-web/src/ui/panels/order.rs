@@ -14,7 +14,8 @@ use yew::prelude::*;
 use super::emphasis::rich_text_with_clients;
 use crate::ui::canvas::DomCanvas;
 
-/// Renders a game with its task and buttons. `is_last` means that the scene continues with its stage after this game.
+/// Renders an ordering game with its task and buttons. `is_last` is true for the scene's last game, after which the
+/// stage is shown.
 pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_action: &Callback<SceneAction>) -> Html {
     let is_over = game.is_over();
     let on_move = on_action.reform(SceneAction::Order);
@@ -46,8 +47,8 @@ pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_action: &Ca
     }
 }
 
-/// Renders a button for each client's order. There are only such buttons if the game's guarantee lets each client see
-/// the operations in a different order.
+/// Renders one button per client, which shows the operations in the order that this client sees. Returns no buttons if
+/// the game's guarantee requires all clients to see the same order.
 fn client_buttons(game: &OrderGame, on_move: &Callback<OrderMove>) -> Vec<Html> {
     let mut buttons = Vec::new();
     for (index, ClientOrder { name, is_valid }) in game.client_orders().into_iter().enumerate() {
@@ -94,16 +95,19 @@ fn verdict(game: &OrderGame, clients: &[String]) -> Html {
 #[derive(PartialEq, Properties)]
 struct OrderBoardProps {
     game: OrderGame,
-    /// The parent creates a new callback each time it renders, so the properties never compare equal. The board is
-    /// therefore repainted along with its parent, for example after the window is resized.
+    /// Called when the reader moves the point at which an operation takes effect.
+    ///
+    /// The parent creates a new callback in every render, so the properties never compare equal. As a result, the board
+    /// is repainted whenever its parent renders, for example after the window is resized.
     on_move: Callback<OrderMove>,
 }
 
-/// Paints the bars, and lets the reader move their points with a pointer or the arrow keys.
+/// Paints each operation as a bar, with a point where it takes effect. The reader can move these points with a pointer
+/// or the arrow keys.
 #[derive(Default)]
 struct OrderBoard {
     canvas: DomCanvas,
-    /// The bar whose point is being dragged.
+    /// The index of the operation whose point the reader is dragging.
     dragged: Option<usize>,
 }
 
@@ -163,7 +167,7 @@ impl Component for OrderBoard {
     }
 }
 
-/// Returns the point that an event comes from, and the index of its bar.
+/// If the event's target is the draggable point on an operation's bar, returns that element and the index of the bar.
 fn point_of(event: &Event) -> Option<(Element, usize)> {
     let point = event.target()?.dyn_into::<Element>().ok()?;
     let bar = point.get_attribute("data-point")?.parse().ok()?;

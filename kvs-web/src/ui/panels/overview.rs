@@ -78,8 +78,8 @@ pub fn Overview(props: &OverviewProps) -> Html {
     }
 }
 
-/// Returns the state of the search. Setting it to [`ExampleSearch::Searching`] starts a search, and any other value
-/// cancels it. The state is reset when the configuration changes.
+/// Returns a handle to the state of the search for an example. Set the state to [`ExampleSearch::Searching`] to start a
+/// search, or to any other value to cancel the search. The state is reset when `config` changes.
 #[hook]
 fn use_example_search(config: &ClusterConfig, on_event: &Callback<GuideEvent>) -> UseStateHandle<ExampleSearch> {
     let search = use_state_eq(|| ExampleSearch::Idle);
@@ -101,7 +101,8 @@ fn use_example_search(config: &ClusterConfig, on_event: &Callback<GuideEvent>) -
     search
 }
 
-/// Looks for a run that breaks `goal`, and plays it. Returns the workers, if any were started.
+/// Looks for a run that breaks `goal`, and plays it. Uses a handwritten example if one fits. Otherwise starts a search,
+/// and returns its workers, which the caller must keep alive.
 fn find_example(
     goal: Guarantee,
     config: &ClusterConfig,
@@ -143,7 +144,8 @@ fn example_steps(run: &GuidedPlayer) -> Option<Html> {
     </> })
 }
 
-/// Renders a guarantee that the store claims, and says if this run has broken it or a fault has voided it.
+/// Renders the row for a guarantee that the store claims. The row notes whether this run has broken the guarantee, or a
+/// fault has voided the claim.
 fn given_row(claim: &Claim, result: Option<&GuaranteeResult>) -> Html {
     let (class, icon, note) = match result {
         Some(result) if result.is_breach() => ("trouble", "✕", "broken".into()),
@@ -189,7 +191,8 @@ fn lacking_row(guarantee: Guarantee, search: &UseStateHandle<ExampleSearch>) -> 
     }
 }
 
-/// Renders the statistics of the run. After a change of the store, they are compared with those of the previous store.
+/// Renders the statistics of the run. If the user has switched stores, the previous store's statistics are shown
+/// alongside.
 fn statistics(run: &mut GuidedPlayer) -> Option<Html> {
     let current = RequestStats::from_player(&run.player)?;
     let previous = run.previous_store.as_mut().and_then(|store| store.stats(&run.player));
@@ -219,7 +222,8 @@ fn statistics(run: &mut GuidedPlayer) -> Option<Html> {
     </> })
 }
 
-/// Renders the bars of one statistic on a common scale.
+/// Renders one statistic as a bar for the current store and, if given, a bar for the previous store. Both bars use the
+/// same scale.
 fn stat_row(title: &'static str, current: StatBar, previous: Option<StatBar>) -> Html {
     let previous_max = previous.as_ref().map_or(0, |bar| bar.max);
     let max = current.max.max(previous_max).max(1);

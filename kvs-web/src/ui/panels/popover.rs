@@ -18,7 +18,7 @@ use yew::prelude::*;
 use super::operations::Operations;
 use crate::ui::shared_player::SharedPlayer;
 
-/// If the anchor is lower than this percentage of the stage's height, the popover opens upward.
+/// The popover opens upward if its anchor is more than this percentage of the way down the stage.
 const OPEN_UPWARD_PERCENT: i32 = 55;
 /// The minimum distance between the anchor and the edges of the stage, in percent.
 const EDGE_MARGIN_PERCENT: f64 = 2.0;
@@ -31,7 +31,7 @@ pub struct PopoverProps {
     pub send: Callback<Command>,
     pub selected: Selection,
     pub on_close: Callback<()>,
-    /// Opens the inspector. If `None`, the popover doesn't offer that.
+    /// Opens the inspector. If `None`, the "Look inside" button is hidden.
     pub on_inspect: Option<Callback<MouseEvent>>,
     pub anchor: PopoverAnchor,
     /// The vertical distance between the anchor and the popover.
@@ -46,7 +46,8 @@ pub struct PopoverAnchor {
 }
 
 impl PopoverAnchor {
-    /// Converts a position on a stage of the given size, and keeps it away from the edges.
+    /// Creates an anchor at `position` on a stage of the given size. The anchor is moved inward if it is too close to
+    /// an edge.
     pub fn new(position: Point, width: f64, height: f64) -> Self {
         #[expect(clippy::cast_possible_truncation, reason = "clamped to a percentage")]
         let percent = |part: f64, whole: f64| {

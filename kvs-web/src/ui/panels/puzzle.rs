@@ -1,8 +1,9 @@
 //! The texts and buttons around the board of a puzzle.
 //!
-//! In a puzzle, the reader plays the network, and tries to break a store one move at a time. A puzzle has three phases:
-//! a captioned *setup*, the reader's own moves, and an *ending* that plays by itself once the damage is done. The moves
-//! so far are in an [`Attempt`], and each button reports a [`Turn`], such as making a move or asking for a hint.
+//! In a puzzle, the reader acts as the network, and tries to break a store one move at a time. A puzzle has three
+//! phases: a captioned *setup*, the reader's own moves, and an *ending* that plays by itself once the damage is done.
+//! The moves so far are stored in an [`Attempt`]. Each button emits a [`Turn`], which is an action such as making a
+//! move or asking for a hint.
 //!
 //! A failure that a search has found uses the same layout. It appears as a puzzle that is already solved, with buttons
 //! to step through its moves.
@@ -21,7 +22,7 @@ use yew::prelude::*;
 use super::board::BoardView;
 use super::emphasis::rich_text_with_clients;
 
-/// The time for which each move of an ending is shown.
+/// Once the reader has broken the store, the puzzle's remaining moves play automatically. Each is shown for this long.
 const ENDING_MOVE_MS: u32 = 1_100;
 
 const DIAGRAM_LEGEND: &str = "\
@@ -34,7 +35,8 @@ const DISK_LEGEND: &str = "\
     left traces the last read, with a filled dot wherever the read looked. In a Bloom filter, the bits for that \
     read's key are taller, and hollow if they aren't set.";
 
-/// Renders a puzzle. `settings` are controls that change the store, and replay the reader's moves on it.
+/// Renders a puzzle. `settings` are the controls for the store's options. Changing one replays the reader's moves on
+/// the changed store.
 pub fn puzzle_frame(
     diagram: &RunDiagram,
     success: Option<Success>,
@@ -72,7 +74,7 @@ pub fn failure_frame(diagram: &RunDiagram, verdict: Html, clients: &[String], on
     html! { <>{ header }{ body(diagram, board, &diagram.status(), Vec::new(), clients, on_turn) }</> }
 }
 
-/// Whether the board shows the last move of a winning attempt.
+/// Whether the puzzle has been won, and the board is showing the final move.
 fn shows_win(diagram: &RunDiagram, board: &Board) -> bool {
     let (shown, total) = board.progress();
     shown == total && diagram.attempt().is_some_and(Attempt::is_won)
@@ -124,7 +126,8 @@ fn body(
     </> }
 }
 
-/// Lists the moves after the setup, and explains the symbols on the board.
+/// Renders the collapsible legend. It lists the moves made since the puzzle's setup, and explains the symbols on the
+/// board.
 fn legend(diagram: &RunDiagram, clients: &[String]) -> Html {
     let captions = diagram.captions();
     let moves = captions.get(diagram.setup_len()..).unwrap_or_default();
@@ -153,7 +156,7 @@ struct EndingTimerProps {
     on_turn: Callback<Turn>,
 }
 
-/// Plays an ending by advancing to the next move after a delay. Renders nothing.
+/// Plays the end of a puzzle automatically, by emitting `Turn::Next` a short while after each move. Renders nothing.
 #[component]
 fn EndingTimer(props: &EndingTimerProps) -> Html {
     let on_turn = props.on_turn.clone();
@@ -211,7 +214,8 @@ fn puzzle_text(attempt: &Attempt, success: Option<Success>, clients: &[String]) 
     </> }
 }
 
-/// Says that the moves that broke the store no longer work, now that the reader has changed the store.
+/// Renders the message "The same attack fails now", for when the reader has changed the store and the winning moves no
+/// longer break it.
 fn repelled_text(attempt: &Attempt) -> Html {
     let impossible = match attempt.impossible_moves() {
         0 => String::new(),
@@ -234,8 +238,8 @@ fn turn_button(label: &'static str, testid: &'static str, turn: Option<Turn>, on
 
 fn puzzle_buttons(attempt: &Attempt, on_turn: &Callback<Turn>) -> Html {
     let has_moved = attempt.caption().is_none() && attempt.shown().moves().len() > attempt.setup_len();
-    // A reader who clicks through the setup may click Next once too often. Undo then takes its place, so that the extra
-    // click can't land on a button that gives away a hint.
+    // When the setup ends, Undo takes the place of Next. That way, a reader who clicks Next once too often doesn't hit
+    // a button that gives away a hint.
     let first = match attempt.caption() {
         Some(_) => turn_button("Next", "scene-next", Some(Turn::Next), on_turn),
         None => turn_button("Undo", "scene-undo", has_moved.then_some(Turn::Undo(1)), on_turn),
@@ -255,7 +259,8 @@ fn puzzle_buttons(attempt: &Attempt, on_turn: &Callback<Turn>) -> Html {
 /// Renders the buttons that step through a failure.
 fn step_buttons(board: &Board, attempt: Option<&Attempt>, on_turn: &Callback<Turn>) -> Html {
     let (shown, total) = board.progress();
-    // If the reader has replaced the failure's moves with others, offer to restore them at the end of the run.
+    // If the reader has made different moves than the search found, the last step offers a Restore button that brings
+    // back the original moves.
     let has_other_moves =
         |attempt: &Attempt| !attempt.is_repelled() && !attempt.play().moves().eq(&attempt.puzzle().solution);
     html! { <>
@@ -269,8 +274,8 @@ fn step_buttons(board: &Board, attempt: Option<&Attempt>, on_turn: &Callback<Tur
     </> }
 }
 
-/// Renders each client with its last outcome and the moves that it can make, followed by the moves that involve no
-/// particular node.
+/// Renders each client's name, the outcome of its last request, and a button for each move that it can make. After
+/// those come the buttons for moves that involve no particular node.
 fn move_buttons(attempt: &Attempt, offers: &[Offer], on_turn: &Callback<Turn>) -> Html {
     let runner = attempt.shown().runner();
     let config = runner.config();

@@ -19,13 +19,16 @@ use crate::model::zoo::cost::{RequestCost, RequestKind};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 
-/// The labels of the steps come from a [`Stage`], which needs a size. The labels don't depend on that size.
+/// A dummy size for the [`Stage`] that is only created to get the labels of a request's steps. The labels don't depend
+/// on the size.
 const ARBITRARY_STAGE_SIZE: f64 = 600.0;
-/// A cost is drawn as one square per hop, up to this limit. The number beside the squares is not capped.
+/// A request's cost is drawn as one square per message hop, but with at most this many squares. The number beside them
+/// always shows the full count.
 const SQUARES_MAX: usize = 12;
 
 thread_local! {
-    // The costs in the well-known stores, by title. They are cached because measuring them takes several simulations.
+    // The cost of a put and of a get in each well-known store, paired with the store's title. The costs are cached
+    // because measuring them takes several simulations.
     static PUT_COSTS: OnceCell<Vec<(&'static str, RequestCost)>> = const { OnceCell::new() };
     static GET_COSTS: OnceCell<Vec<(&'static str, RequestCost)>> = const { OnceCell::new() };
 }
@@ -123,7 +126,8 @@ fn explanation(followed: FollowedRequest<'_>, headline: &str) -> Html {
     }
 }
 
-/// Renders a row of squares for this request, and for the same kind of request in each well-known store.
+/// Renders a chart that compares the message hops of this request with those of the same kind of request in each
+/// well-known store.
 fn comparison(path: Option<&RequestPath>) -> Html {
     let is_read = path.is_some_and(|path| !path.op.is_write());
     let (kind, title) = if is_read {

@@ -17,8 +17,8 @@ pub struct RunControlsProps {
 /// Shows the controls, and announces the run's events to screen readers.
 #[component]
 pub fn RunControls(props: &RunControlsProps) -> Html {
-    // A screen reader announces the changes to a live region, but not the text that the region is created with. So the
-    // region belongs in this panel, which is on the page before the run's first event.
+    // The live region for screen readers is part of this panel, because the panel exists before the run's first event.
+    // That matters because screen readers only announce changes to a region, and not its initial text.
     let announcer = use_mut_ref(Announcer::default);
     let on_click = |command: Command| props.send.reform(move |_: MouseEvent| command.clone());
     let on_action = props.send.reform(|action| match action {

@@ -29,7 +29,7 @@ pub fn text_above(above: TextAbove<'_>, clients: &[String]) -> Html {
 /// Renders the feedback on a task, the quiz, and the conclusion. `on_answer` is `None` for the invisible copies that
 /// only reserve space.
 pub fn text_below(below: TextBelow<'_>, clients: &[String], on_answer: Option<&Callback<usize>>) -> Html {
-    // Tests must not find the invisible copies.
+    // Only the visible text gets test IDs, so that tests don't match the invisible copies that reserve space.
     let testid = |name: &'static str| on_answer.map(|_| name);
     html! { <>
         if let Some((success, text)) = below.done {
@@ -88,7 +88,8 @@ fn answers(
     question.answers.iter().enumerate().map(button).collect()
 }
 
-/// Renders the reader's answer if it is wrong, and the right one, each with its explanation.
+/// Renders the correct answer to a quiz with its explanation. If the reader chose a wrong answer, that one is shown and
+/// explained first.
 fn explanations(question: &Question, chosen: Option<usize>, clients: &[String]) -> Html {
     let chosen = chosen.and_then(|index| question.answers.get(index));
     let wrong = chosen.filter(|answer| !answer.is_right);
@@ -130,7 +131,8 @@ impl PartialEq for ReservedSpaceProps {
     }
 }
 
-/// Renders invisible copies of all texts that can appear at a position, in the same grid cell as the visible text.
+/// Reserves room for the longest text that a scene can show above or below its stage. It does so by rendering invisible
+/// copies of all those texts in the same grid cell as the visible one.
 #[component]
 pub fn ReservedSpace(props: &ReservedSpaceProps) -> Html {
     let ReservedSpaceProps {

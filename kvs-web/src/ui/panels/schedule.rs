@@ -27,13 +27,13 @@ pub struct ScheduleDialogProps {
     pub on_close: Callback<()>,
 }
 
-/// Larger files are rejected without being read.
+/// The maximum size of a schedule file. Larger files are rejected without being read.
 const FILE_BYTES_MAX: f64 = 1_000_000.0;
 
 /// The preview is drawn when the text has not changed for this long.
 const DRAW_AFTER_MS: u32 = 200;
 
-/// The line below the editor.
+/// The status message below the editor, which says whether the schedule passed or failed.
 #[derive(Clone)]
 enum ScheduleStatus {
     Passed(String),

@@ -35,10 +35,10 @@ pub fn shards(player: &SharedPlayer, send: &Callback<Command>) -> Html {
     }
 }
 
-/// Returns the command that writes the keys.
+/// Returns the command that fills the store with `FILL_KEYS` keys.
 ///
-/// At normal speed, the puts would take minutes, so the command skips ahead until they are done. If a fault keeps the
-/// run from settling, the command only starts them.
+/// At normal speed, the puts would take minutes, so the command skips ahead until they are done. If a fault prevents
+/// that, the command starts the puts without skipping ahead.
 fn fill_command(player: &Player) -> Command {
     statements::parse_command(player, &format!("fill {FILL_KEYS}; settle"))
         .unwrap_or(Command::Input(Input::Fill(FILL_KEYS)))

@@ -29,7 +29,8 @@ impl PartialEq for TypeBarProps {
     }
 }
 
-/// Shows the presets and the store's type. A store that can't be written as such a type gets a description instead.
+/// Shows the preset stores, and the current store as a `KVSServer<…>` type. If the store can't be written as that type,
+/// its description is shown instead.
 #[component]
 pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
     let (copy_status, copy) = use_clipboard();
@@ -48,8 +49,8 @@ pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
 
 /// Renders the presets, and a menu with all other stores.
 fn presets(config: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> Html {
-    // Some stores let the user replace their protocol. "Sharded Raft" keeps its title even if its shards no longer run
-    // Raft, so highlight such a store only while it has its default protocol.
+    // Only highlight the current store if its title is still accurate. Some stores let the user replace their protocol,
+    // so the shards of "Sharded Raft" may no longer run Raft.
     let fits_title =
         config.info().protocols.is_none() || config.protocol.part() == config.store_defaults().protocol.part();
     let links = StoreLinks {
@@ -138,7 +139,7 @@ fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
             .collect::<Html>()
     };
 
-    // Sharding wraps the storage in another type, `Sharded<Storage>`. Without it, a placeholder offers to add shards.
+    // A sharded store is shown as `Sharded<Storage>`. An unsharded store gets a "+ shards" button in that position.
     let is_sharded = store_type.parts.shards.is_some();
     let shard_choices = choices(TypeSlot::Shards);
     let shards = if is_sharded {
@@ -187,8 +188,8 @@ fn absent_part(id: &'static str, name: &str, items: Html) -> Html {
     html! { <div>{ menu(id, "part absent", label, items) }</div> }
 }
 
-/// Renders a menu item. If its part doesn't fit the store, the item shows the reason. Such an item is only marked with
-/// `aria-disabled`, so that it stays focusable and screen readers read the reason out.
+/// Renders the menu item for one choice of part. If the part doesn't fit the store, the item says why. It then uses
+/// `aria-disabled` rather than `disabled`, so that it stays focusable and screen readers can read the reason.
 fn choice_button(choice: PartChoice, send: &Callback<Command>) -> Html {
     let PartChoice { name, is_chosen, .. } = choice;
     let is_refused = choice.store.is_err();

@@ -114,7 +114,7 @@ fn seek_bar(props: &TimeControlsProps) -> Html {
         }
     };
 
-    // A slider needs a range, even before anything has happened.
+    // Keep the slider's range from being empty while the run is still at time zero.
     let end_us = end.as_us().max(1);
     let failure_percent = props.failure.map(|time| time.as_us() as f64 / end_us as f64 * 100.0);
     html! {

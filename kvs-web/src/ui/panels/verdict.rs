@@ -86,8 +86,8 @@ fn describe_voided(results: &CheckResults, player: &Player) -> Option<String> {
         .iter()
         .filter_map(|claim| results.get(claim.guarantee)?.ended_by.first())
         .collect();
-    // The overview also lists availability as a guarantee. It isn't among `claims`, and no fault voids it, so a store
-    // that offers it always has a guarantee left.
+    // The overview panel also lists availability as a guarantee, although it isn't in `claims`. No fault voids
+    // availability, so a store that offers it never loses all of its guarantees.
     let has_remaining = faults.len() < claims.len() || availability(player.config()).is_some();
     let which = if has_remaining {
         "some of its guarantees"

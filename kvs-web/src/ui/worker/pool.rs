@@ -43,7 +43,7 @@ impl WorkerPool {
         });
 
         for index in 0..worker_count() {
-            // A new worker has no results to hand in yet.
+            // `next_job` takes the results of the worker's previous job, and a new worker has none.
             let Some(job) = search.dispatcher.borrow_mut().next_job(Vec::new()) else {
                 break;
             };

@@ -55,7 +55,7 @@ pub struct NoticeNumber {
 }
 
 impl NoticeNumber {
-    /// Before the first notice of any incarnation.
+    /// The number that means "no notice yet". It is lower than that of any notice.
     pub const NONE: Self = Self {
         incarnation: 0,
         index: 0,

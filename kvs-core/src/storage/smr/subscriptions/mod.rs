@@ -1,9 +1,10 @@
 //! Subscriptions to changes. One replica notifies the client, one notice at a time.
 //!
-//! The client subscribes with the last notice and change that it has received ([`Message::Subscribe`]). The replica
-//! sends the next notice and keeps it until the client acknowledges it by subscribing again, so no notice is lost. The
-//! client also repeats this message periodically, so a replica that lost the subscription in a crash knows where to
-//! continue. A slow subscriber doesn't block the replica: its oldest notices are dropped, and it is told how many.
+//! The client sends [`Message::Subscribe`], which names the last notice and the last change that it has received. The
+//! replica sends the next notice, and keeps a copy until the client acknowledges it with another `Subscribe`, so no
+//! notice is lost. The client also repeats `Subscribe` periodically, so a replica that lost the subscription in a crash
+//! knows where to continue. A slow subscriber doesn't block the replica: the oldest notices are dropped, and the
+//! subscriber is told how many.
 
 mod message;
 mod notifier;

@@ -111,17 +111,17 @@ impl Notifier {
 
         if let Some(index) = self.position(client, id) {
             let existing = &mut self.0[index];
-            // Keep the subscription if this replica hasn't crashed since the client's last notice, or if the
-            // subscription starts no earlier than the client now asks for.
+            // The existing subscription is still good if this replica hasn't crashed since the client's last notice. It
+            // is also good if it starts at or after the position that the client now asks for.
             let is_up_to_date = existing.number.incarnation == acknowledged.incarnation || existing.after >= after;
             if is_up_to_date {
                 existing.handle_ack(acknowledged, cx);
                 return;
             }
 
-            // The existing subscription comes from a message that was delayed until after this replica's crash, and the
-            // client has seen more changes since. Replace it, but don't reuse its notice numbers: a notice sent for it
-            // may still arrive.
+            // The existing subscription is stale: it was created by a delayed `Subscribe` from before this replica's
+            // crash, and the client has seen more changes since. Replace the subscription, but continue its notice
+            // numbers, because one of its notices may still be in flight.
             last_sent = existing.number;
             self.remove(index, store);
         }

@@ -51,8 +51,8 @@ impl ClientLibrary for Subscriber {
         }
     }
 
-    /// Repeats all subscriptions, with the last notice received: a message may have been lost, or a replica may have
-    /// lost them in a crash.
+    /// Sends `Subscribe` again for each subscription, in case a message was lost or the replica forgot the subscription
+    /// in a crash.
     fn on_timer(&mut self, _name: &str, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if !self.subscriptions.is_empty() {
             cx.set_timer(RENEW_TIMER, connection.options().retry_after);
@@ -113,7 +113,7 @@ impl Subscriber {
             cx.send(from, Message::Unsubscribe { id: *id }.into());
             return;
         };
-        // Ignore a duplicate. If the acknowledgment was lost, the next renewal repeats it.
+        // Ignore a duplicate notice. If our acknowledgment was lost, the renewal timer will send it again.
         if *number <= subscription.last_received {
             return;
         }

@@ -1,8 +1,9 @@
 //! Checks deletions and their death certificates (tombstones).
 //!
-//! If certificates expire, every replica first keeps a certificate for a minimum age. After that, only a few replicas,
-//! its *retention sites*, keep a *dormant* copy, which awakens if an older value shows up. The checks make sure that no
-//! certificate is dropped early, and that no deleted value returns while a certificate should exist.
+//! If certificates are set to expire, every replica first keeps a certificate until it reaches a minimum age. After
+//! that, only a few replicas, its *retention sites*, keep a *dormant* copy, which becomes active again if an older
+//! value shows up. The checks make sure that no certificate is dropped early, and that no deleted value returns while a
+//! certificate should exist.
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::disk::{Disk, WriteNumber};
@@ -32,7 +33,8 @@ pub(super) struct CertificateChecks {
     has_journal: bool,
     /// The latest deletion of each key.
     deleted: SortedMap<Key, LatestDeletion>,
-    /// The deletions whose certificates were lost in crashes at all their retention sites.
+    /// The deletions whose death certificates are gone, because every replica that was to keep a copy has lost it in a
+    /// crash.
     forgotten: SortedMap<Key, WriteRank>,
     /// The delete requests that each server has received for each key. Each is paired with the server's number of
     /// crashes, because a restarted server may execute a request again.
@@ -55,7 +57,7 @@ struct LatestDeletion {
 
 #[derive(Clone)]
 struct JournaledCertificate {
-    /// The certificate survives a crash if this disk write does.
+    /// The disk write that stored the certificate. The certificate survives a crash if this write does.
     write: WriteNumber,
     expires_at: Time,
 }
@@ -104,8 +106,8 @@ impl CertificateChecks {
         }
     }
 
-    /// Records which deletions are left without a certificate after `node` has crashed. `before` is its last state, and
-    /// `survivors` are the servers that are still up.
+    /// Records which deletions have lost their last death certificate in the crash of `node`. `before` is the node's
+    /// state before the crash, and `survivors` are the servers that are still up.
     pub(super) fn record_losses(
         &mut self,
         node: NodeId,
@@ -129,8 +131,9 @@ impl CertificateChecks {
         }
     }
 
-    /// Checks that a server creates no more deletion timestamps than it has received delete requests. A certificate
-    /// that got a new timestamp later would also delete the writes made in between.
+    /// Checks that a server creates no more deletion timestamps than it has received delete requests. This catches a
+    /// server that gives an old death certificate a new timestamp, which would wrongly delete the writes made in
+    /// between.
     pub(super) fn check_timestamp(&mut self, key: &Key, new: &StoredCrdt) -> InvariantResult {
         let Some(lww) = new.get::<LastWriteWins>() else {
             return Ok(());
@@ -299,8 +302,8 @@ impl CertificateChecks {
     }
 }
 
-/// Checks that the certificates that have moved from dormant back into the `store` count their age anew. Otherwise they
-/// would expire again before they could spread.
+/// Checks that a dormant death certificate has its age reset when it moves back into the `store`. Otherwise it would
+/// expire again before it could spread.
 fn check_awakened(
     before: &Dormant,
     after: &Dormant,

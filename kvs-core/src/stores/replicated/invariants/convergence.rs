@@ -1,7 +1,7 @@
 //! Checks that the replicas of each shard end up with equal data, which reflects all acknowledged writes.
 //!
-//! A replica acknowledges a write before it gossips about it, so a crash may lose the write. At each crash, the writes
-//! that no running server has seen are therefore exempted from the check.
+//! A replica acknowledges a write before gossiping about it, so a crash may lose the write. After each crash, the check
+//! therefore stops expecting any write that no running server has seen.
 //!
 //! This module adds methods to [`GossipInvariants`]. What it means to reflect a write depends on the type of the
 //! values: [`Siblings`] keeps concurrent writes side by side and names each by a *dot* (a replica and a counter), while
@@ -75,8 +75,9 @@ impl GossipInvariants {
         Ok(())
     }
 
-    /// Checks that some replica reflects an acknowledged put. Looking at one replica isn't enough: even if all agree
-    /// that a key is deleted, their death certificates can come from different deletions.
+    /// Checks that some replica has the value of an acknowledged put, or a later write that replaced it. Looking at one
+    /// replica isn't enough: even if all agree that a key is deleted, their death certificates can come from different
+    /// deletions.
     fn check_put_kept(&self, request: &Request, stores: &[(NodeId, &LatticeKVSCore)]) -> InvariantResult {
         if let KVSOperation::Put(key, value) = &request.op
             && !stores.iter().any(|(_, store)| self.is_reflected(key, value, store))
@@ -100,7 +101,8 @@ impl GossipInvariants {
             return false;
         };
         if let Some(register) = stored.get::<Siblings>() {
-            // The write replaces all siblings that its client had read.
+            // If the server has seen the write, all the concurrent values that the write's client had read must be
+            // gone.
             let has_replaced = register.context().has_seen(&request.context)
                 && !register.versions().any(|(dot, _)| request.context.covers(dot));
             if !has_replaced {
@@ -122,8 +124,9 @@ impl GossipInvariants {
 
         let mut versions = self.versions.with_value(key, value).peekable();
         let lww = stored.get::<LastWriteWins>();
-        // Versions are recorded after each step, so a write that was superseded within its step has none. That happens
-        // if its timestamp was too old, or if causal delivery released it together with a later write of the same key.
+        // We only record versions at the end of a step, so we never see a write that was superseded in the step that
+        // applied it. That happens if the write's timestamp was too old, or if causal delivery released it together
+        // with a later write of the same key.
         let may_lose_at_once = lww.is_some() || (self.has_causal_delivery && stored.version().is_some());
         if may_lose_at_once && versions.peek().is_none() {
             return true;
@@ -133,8 +136,8 @@ impl GossipInvariants {
             VersionId::Dot(dot) => stored
                 .get::<Siblings>()
                 .is_some_and(|register| register.context().covers(*dot)),
-            // A later deletion counts even if the store has an older value, which may have come back after the death
-            // certificate expired.
+            // A later deletion also counts as replacing the put. This holds even if the store now has an older value,
+            // which may have come back after the death certificate expired.
             VersionId::Stamp(time, replica) => {
                 let deletion = self.certificates.latest_deletion(key);
                 Some((*time, *replica)) <= lww.map(LastWriteWins::rank).max(deletion)

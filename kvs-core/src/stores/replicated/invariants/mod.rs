@@ -5,15 +5,15 @@
 //! checks the replicas once the run is quiet. An *incarnation* is the time between two crashes of a server.
 //!
 //! - **reads return written values**: a replica answers a read with what it stores.
-//! - **lattice laws**: merging the states that were reached is commutative, associative and idempotent.
+//! - **lattice laws**: merging is commutative, associative and idempotent for states that occur in the run.
 //! - **monotonic state**: the state of a replica only grows (in its lattice) within one incarnation.
 //! - **replica convergence** (when quiet): all replicas have equal data, which reflects every acknowledged write that
 //!   no crash has erased.
 //! - **replaced versions stay gone**: a version that a replica has replaced never reappears there within one
 //!   incarnation.
 //! - **unique versions**: a version identifies one value, on all replicas.
-//! - **removed rumors stay removed**: a removed rumor stays removed; only a newer version of the key becomes infective
-//!   again.
+//! - **removed rumors stay removed**: a replica that has stopped spreading a rumor only starts again for a newer
+//!   version of the key.
 //! - **causal delivery** (with causal delivery): a replica applies an update only after all its dependencies.
 //! - **causal version order** (with causal values): a version is greater than all versions that it depends on.
 //! - **complete dependencies** (with causal values): a version, even that of a deletion, depends on everything that its
@@ -110,9 +110,9 @@ impl Invariant for GossipInvariants {
 
     fn on_reply(&mut self, server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
         if request.op.is_write() {
-            // Reads are compared with the store at the end of the step, and a step can serve several waiting requests.
-            // So skip the earlier reads that this write may have outdated: those of its own key, or all of them if the
-            // write has a causal version, which can make hidden writes of other keys visible.
+            // Reads are only compared with the store at the end of the step. So drop this step's earlier reads if this
+            // write may have changed their result. Normally that only affects reads of the same key. But a write with a
+            // causal version can make hidden writes of any key visible.
             let may_change = |key: &Key| Some(key) == request.op.key() || response.seen.versions.is_some();
             self.answered_reads
                 .retain(|read| read.server != server || !may_change(&read.key));
@@ -179,8 +179,8 @@ impl Invariant for GossipInvariants {
     }
 
     fn is_quiet(&self, _cluster: &dyn ClusterView, _facts: &RunFacts) -> bool {
-        // Don't keep the run going for these invariants: it may end as soon as its replicas are equal. The default
-        // implementation would call `when_quiet` each time, which is slow.
+        // Always report quiet, so that the run can end as soon as the replicas are equal. The default implementation
+        // would call `when_quiet` each time, which is slow.
         true
     }
 }
@@ -242,7 +242,8 @@ impl GossipInvariants {
                 };
                 self.certificates.check_expired(key, certificate, now)?;
             }
-            // Without the key, the replica can't tell that a version is outdated, so it may accept one again.
+            // A replica that no longer stores the key can't recognize outdated versions of it, so allow them to
+            // reappear.
             self.versions.forget_key(node, key);
         }
         Ok(())

@@ -1,7 +1,8 @@
 //! Checks that a server keeps the keys that move to another shard until that shard has them.
 //!
-//! The former owner sends such keys to each server of the new shard in a *handoff*. The acknowledgment doesn't list the
-//! keys, but only has a [`digest`] of the handoff, so the check matches the two messages to learn which keys arrived.
+//! The former owner sends the moving keys to each server of the new shard in a *handoff*. An acknowledgment has only a
+//! [`digest`] of the handoff, not the keys. To learn which keys were acknowledged, the check matches each
+//! acknowledgment with its handoff.
 
 use alloc::vec::Vec;
 

@@ -43,7 +43,8 @@ use crate::sharding::{Ownership, Sharding};
 
 #[derive(Clone)]
 pub(in crate::stores) struct ShardingInvariants {
-    /// The shard map that the cluster starts with. Later maps apply its way of placing keys to other sets of shards.
+    /// The shard map that the cluster starts with. Later maps are derived from it: they have other shards, but place
+    /// keys by the same method.
     first_map: ShardMap,
     /// Whether keys are placed by consistent hashing, so that a new shard map should move as few of them as possible.
     is_ring: bool,
@@ -106,8 +107,8 @@ impl Invariant for ShardingInvariants {
         if step.has_started {
             self.requests.on_start(step.node, sharding)?;
         } else if let Some(before) = self.previous_placement.get(step.node) {
-            // Skip a server that hasn't changed. If another server has taken one of its keys in the meantime, the
-            // conflict was found in that server's step.
+            // Skip a server that hasn't changed. If another server has taken one of its keys in the meantime, the check
+            // of that other server has already caught it.
             if before.sharding == *sharding && before.keys == keys {
                 return Ok(());
             }
@@ -207,8 +208,8 @@ impl ShardingInvariants {
             .any(|view| view.shard_of(one).is_some_and(|shard| shard.nodes.contains(&other)))
     }
 
-    /// Checks a server's shard map against the other maps of the same epoch, or, if it is the first of its epoch,
-    /// against the previous map.
+    /// Checks that a server's shard map equals those that other servers have for the same epoch. For a new epoch,
+    /// checks instead that no keys have moved needlessly since the previous map.
     fn check_map(&mut self, map: &ShardMap) -> InvariantResult {
         let view = map.view();
         match self.views.get(&view.epoch) {

@@ -22,8 +22,8 @@ pub(super) struct RequestChecks {
     /// For each server and request, the epoch up to which the server has promised not to apply the request.
     refused: SortedMap<(NodeId, RequestId), u32>,
     has_journal: bool,
-    /// The last write of each client that each server has forwarded, unless the receiver refused it. Stays empty if
-    /// servers have no journal, and so can't remember these writes after a crash.
+    /// For each server and client, the last write that the server has forwarded, unless the receiver refused it. Stays
+    /// empty if servers have no journal, because they can't be expected to remember these writes after a crash.
     forwarded: SortedMap<(NodeId, ClientId), RequestId>,
     /// The servers that have crashed and not started again.
     down: SortedMap<NodeId, DiskState>,
@@ -77,8 +77,8 @@ impl RequestChecks {
 
     /// Checks what a server has recovered from its disk when it starts.
     pub(super) fn on_start(&mut self, node: NodeId, sharding: &Sharding) -> InvariantResult {
-        // A server that has lost its disk can't know what it forwarded. Its entries are only dropped now, because
-        // duplicates of its messages could add them again while it is down.
+        // A server that has lost its disk can't know what it forwarded, so drop its entries. This can't be done
+        // earlier: while the server is down, duplicates of its messages could add the entries again.
         let disk = self.down.remove(&node);
         if disk == Some(DiskState::Lost) {
             self.forwarded.retain(|(server, _), _| *server != node);
@@ -109,7 +109,8 @@ impl RequestChecks {
     /// another server.
     fn check_forwarded(&self, node: NodeId, sharding: &Sharding) -> InvariantResult {
         for (_, &id) in self.forwarded.iter().filter(|((server, _), _)| *server == node) {
-            // The server must remember this write or a later one, that is, anything after the preceding request.
+            // The server must remember this write or a later one. `has_forwarded_after` is exclusive, so pass it the
+            // preceding request ID.
             let preceding = RequestId {
                 sequence: id.sequence.saturating_sub(1),
                 ..id

@@ -22,7 +22,7 @@ use crate::player::{RecordedState, Stamp};
 
 /// The places to try for an arrow's label, best first, as fractions of the arrow's length.
 const LABEL_FRACTIONS: [f64; 9] = [0.5, 0.38, 0.62, 0.27, 0.73, 0.18, 0.82, 0.44, 0.56];
-/// A message that never arrives ends after this fraction of the way to the next line.
+/// How far the line of an undelivered message reaches, as a fraction of the distance to the neighboring node's line.
 const UNDELIVERED_FRACTION: f64 = 0.65;
 /// The distance between the end of an arrow and a sign on a node's line, in pixels.
 const SIGN_CLEARANCE: f64 = 1.0;
@@ -31,7 +31,7 @@ const SIGN_CLEARANCE: f64 = 1.0;
 pub(super) struct MoveArrow {
     line: Segment,
     hue: &'static str,
-    /// Empty if the arrow needs no label.
+    /// The text to write on the arrow. Empty if the arrow needs no label.
     pub(super) label: String,
     /// Whether the message arrives in the circled step.
     pub(super) is_circled: bool,
@@ -85,8 +85,9 @@ impl Diagram<'_> {
         let direction = (receiver - sender).signum();
         let arrival_along = self.axis.position(arrival);
 
-        // A wide sign sticks out from a vertical line, and would hide the arrowhead, so end the arrow at its edge. Of
-        // several signs in one place, the one that sorts first is drawn.
+        // If the receiver's line is vertical, a wide sign (an icon or label) on it would hide the arrowhead, so end the
+        // arrow at the sign's edge. If several signs share that place, measure the one that is drawn, which is the one
+        // that sorts first.
         let sign_reach = if self.axis.runs_down {
             signs
                 .iter()
@@ -118,7 +119,7 @@ impl Diagram<'_> {
 
         let involves_client = self.hue_of_client(flight).is_some();
         let mut label = if involves_client {
-            // The bar on the client's line already shows the request and the reply.
+            // Only a retry needs a label, because the bar on the client's line already shows the request and the reply.
             let is_retry = message.as_request().is_some() && copies().any(|copy| copy.sent < flight.sent);
             if is_retry { "retry".into() } else { String::new() }
         } else if term.is_some() && message.label().round().is_none() {
@@ -129,7 +130,7 @@ impl Diagram<'_> {
             message_words(message)
         };
 
-        // If the receiver has moved on to a later term, the message's stale term matters more than its contents.
+        // If the receiver has moved on to a later term, label the message with its stale term instead of its contents.
         if let Some(term) = term
             && !label.is_empty()
             && let Some(receiver_term) = server_term(&contents.states, flight.to, Stamp::start_of(arrival.time))
@@ -148,8 +149,8 @@ impl Diagram<'_> {
         label
     }
 
-    /// Draws a crossed-out message for each step in which a server replies to a client, but none of its messages to
-    /// other servers ever arrive. After such a step, the client knows something that the other servers don't.
+    /// Draws a crossed-out message for each step in which a server replies to a client and also sends messages to other
+    /// servers, none of which ever arrive. After such a step, the client knows something that the other servers don't.
     pub(super) fn draw_undelivered_updates(&self, canvas: &mut Canvas, events: &Events<'_>) -> Vec<MoveArrow> {
         let mut arrows = Vec::new();
         for step in events
@@ -183,7 +184,8 @@ impl Diagram<'_> {
         arrows
     }
 
-    /// Returns the line for a message that never arrives, if it was sent in a visible move before the latest one.
+    /// Returns the line to draw for a message that never arrives. Returns `None` if the message was sent in the latest
+    /// move, or outside the visible part of the run.
     fn undelivered_line(&self, flight: &TracedFlight<'_>) -> Option<Segment> {
         if flight.sent.time >= self.now.time || !self.shows(flight.sent) {
             return None;
@@ -231,7 +233,8 @@ fn message_term(flight: &TracedFlight<'_>, states: &[&RecordedState]) -> Option<
     }
 }
 
-/// Returns a server's term at a moment, or else the ballot in the first field that it reports.
+/// Returns a server's term at a moment. If the server has no term but its first status field holds a ballot, returns
+/// that ballot.
 fn server_term(states: &[&RecordedState], node: NodeId, at: Stamp) -> Option<Term> {
     let state = state_at(states, node, at)?;
     state.term().or_else(|| match state.fields.first()?.value {

@@ -14,9 +14,9 @@ use crate::figure::{DisplayMode, RunView};
 use crate::geometry::Extent;
 use crate::player::Stamp;
 
-/// The natural distance between columns if time runs to the right, in pixels.
+/// The distance between columns if time runs to the right, in pixels, before the axis is scaled to fit.
 pub(super) const HORIZONTAL_SPACING: f64 = 30.0;
-/// The natural distance between columns if time runs down, in pixels.
+/// The distance between columns if time runs down, in pixels, before the axis is scaled to fit.
 pub(super) const VERTICAL_SPACING: f64 = 27.0;
 /// How far horizontal lines extend past the last column.
 const HORIZONTAL_TAIL: f64 = 1.5 * HORIZONTAL_SPACING;
@@ -24,7 +24,8 @@ const HORIZONTAL_TAIL: f64 = 1.5 * HORIZONTAL_SPACING;
 const VERTICAL_TAIL: f64 = 1.1 * VERTICAL_SPACING;
 const SIGN_GAP: f64 = 2.0;
 
-/// The columns of a diagram, at their natural positions. The first column is the beginning of the run.
+/// The positions of a run's moves along the time axis, before they are scaled to fit. Each position is called a column,
+/// and the first one is the beginning of the run.
 pub(super) struct MoveColumns {
     knots: Vec<Knot>,
     pub(super) runs_down: bool,
@@ -44,7 +45,7 @@ impl MoveColumns {
         Self { knots, runs_down: true }
     }
 
-    /// Returns the natural distance from the first column to the last.
+    /// Returns the unscaled distance from the first column to the last.
     pub(super) fn length(&self) -> f64 {
         self.knots.last().map_or(0.0, |last| last.position)
     }

@@ -24,9 +24,9 @@ pub(super) const WIDTH: f64 = 184.0;
 pub(super) const TITLE_HEIGHT: f64 = 24.0;
 const INBOX_CORNER_RADIUS: f64 = 10.0;
 
-/// The height of a chip or a button in a wide figure.
+/// The height of a clickable message or a button in a wide figure.
 pub(super) const MOUSE_TARGET_HEIGHT: f64 = 32.0;
-/// The height of a chip or a button in a narrow figure, which is likely to be on a touch screen.
+/// The height of a clickable message or a button in a narrow figure, which is likely to be on a touch screen.
 pub(super) const TOUCH_TARGET_HEIGHT: f64 = 40.0;
 const TARGET_CORNER_RADIUS: f64 = 8.0;
 /// The distance between neighboring chips or buttons.
@@ -35,7 +35,7 @@ pub(super) const GAP: f64 = 3.0;
 /// Half the distance between the two lines of text on a chip.
 const CHIP_LINE_OFFSET: f64 = 7.0;
 const EXCHANGE_WIDTH: f64 = 32.0;
-/// A chip must be wider than this to have an exchange button.
+/// A message's chip must be wider than this to get an exchange button, which delivers both the message and its answer.
 const WIDTH_WITH_EXCHANGE_MIN: f64 = 3.0 * EXCHANGE_WIDTH;
 const BUTTON_TEXT_PADDING: f64 = 2.0;
 const BUTTON_LINE_HEIGHT: f64 = LINE - 2.0;
@@ -66,7 +66,7 @@ pub struct Controls {
 pub struct TurnedPages {
     /// The node that owns the inbox.
     pub node: NodeId,
-    /// The number of pages turned. The first page follows the last.
+    /// How many times the reader has gone to the next page. After the last page, the inbox wraps around to the first.
     pub count: usize,
 }
 
@@ -213,7 +213,7 @@ impl Diagram<'_> {
         }
     }
 
-    /// Draws a dotted line to a chip from the point where its message was sent.
+    /// Draws a dotted line from the point where a waiting message was sent to the message's box in the inbox.
     fn link_chip_to_sender(&self, canvas: &mut Canvas, controls: &Controls, chip: &MessageChip<'_>, inbox: Area) {
         let Some(start) = self.point_on_line(chip.flight.from, chip.flight.sent) else {
             return;
@@ -313,7 +313,7 @@ impl Diagram<'_> {
         canvas.text("small muted", point(x, y + CHIP_LINE_OFFSET), START, &sender);
     }
 
-    /// Draws a server's buttons so that they share an area of its card.
+    /// Draws a server's buttons, dividing `area` evenly among them.
     pub(super) fn draw_buttons(
         &self,
         canvas: &mut Canvas,

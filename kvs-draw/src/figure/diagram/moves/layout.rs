@@ -26,7 +26,8 @@ const HORIZONTAL_END_GAP: f64 = 5.0 * MARGIN;
 /// A figure wider than this has room for cards of [`WIDE_CARD_WIDTH`].
 const WIDE_FIGURE_WIDTH: f64 = 1.3 * HORIZONTAL_WIDTH_MIN;
 const WIDE_CARD_WIDTH: f64 = 1.15 * cards::WIDTH;
-/// With more horizontal lines than this, buttons go beside a card's fields to save height.
+/// The maximum number of horizontal lines for which buttons go below a card's fields. With more lines, they go beside
+/// the fields to save height.
 const LINES_WITH_BUTTONS_BELOW_MAX: usize = 3;
 const BUTTON_COLUMN_WIDTH: f64 = 72.0;
 
@@ -41,7 +42,7 @@ const FILE_STRETCH: f64 = 1.35;
 
 /// Like [`HORIZONTAL_WIDTH_MIN`], but smaller, because the debugger needs no room for inboxes.
 const DEBUGGER_HORIZONTAL_WIDTH_MIN: f64 = 460.0;
-/// The fraction of their natural length to which the debugger's lines may be squeezed.
+/// The smallest factor by which the debugger scales its time axis to make it fit.
 const DEBUGGER_SCALE_MIN: f64 = 0.8;
 const DEBUGGER_PITCH_MIN: f64 = 44.0;
 const DEBUGGER_PITCH_MAX: f64 = 130.0;
@@ -55,12 +56,13 @@ pub(super) struct MoveLayout {
     pub(super) first_line: f64,
     /// The distance between neighboring lines.
     pub(super) pitch: f64,
-    /// The areas at the end of the first line. For each further line, they are shifted by `pitch`.
+    /// The areas of the inbox, the card and the buttons at the end of the first line. For each further line, they are
+    /// shifted by `pitch`.
     pub(super) line_end: LineEnd,
     pub(super) height: f64,
 }
 
-/// The areas at the end of a line. They are all empty in the debugger.
+/// The areas of the inbox, the card and the buttons at the end of a node's line. They are all empty in the debugger.
 #[derive(Default)]
 pub(super) struct LineEnd {
     pub(super) inbox: Area,
@@ -258,7 +260,8 @@ impl MoveLayout {
     }
 }
 
-/// Whether the lines should be vertical, given the natural length that horizontal lines would have.
+/// Whether the nodes' lines should be vertical. `horizontal_length` is how long they would be if drawn horizontally
+/// without scaling.
 pub(super) fn should_run_down(run: RunView<'_>, width: f64, horizontal_length: f64) -> bool {
     if run.options.mode.is_debugger() {
         // The debugger shows the whole run. A long run is easier to read if it scrolls down than if it is squeezed.
@@ -270,8 +273,8 @@ pub(super) fn should_run_down(run: RunView<'_>, width: f64, horizontal_length: f
 
 /// Returns the sentence to show below vertical lines, which says what the circled server does wrong.
 ///
-/// Next to the circle, the sentence would cover arrows, so it replaces the inboxes once the puzzle is over. An exported
-/// file needs no legend, because its longer lines leave room next to the circle.
+/// The sentence would cover arrows if it were next to the circle, so it takes the place of the inboxes once the puzzle
+/// is over. Returns `None` for an exported file, whose longer lines leave room next to the circle.
 pub(super) fn legend(run: RunView<'_>, moves: &MoveOptions) -> Option<String> {
     if moves.controls.is_some() || run.options.mode.is_file() {
         return None;

@@ -33,7 +33,8 @@ use crate::figure::{FigureGeometry, RunView};
 use crate::geometry::{Area, Point};
 use crate::player::{RecordedState, Stamp};
 
-/// How far the line for the current moment is drawn after the latest move, so that it clears that move's icon.
+/// The distance from the latest move to the line that shows the current moment. It keeps the line clear of that move's
+/// icon.
 const NOW_OFFSET: f64 = 1.4 * SIGN_RADIUS;
 
 /// How to draw a run that consists of moves.
@@ -41,11 +42,12 @@ const NOW_OFFSET: f64 = 1.4 * SIGN_RADIUS;
 pub struct MoveOptions {
     /// The time of each move in the whole run.
     pub instants: Vec<Time>,
-    /// How many of the first moves only set up the puzzle. The moves after them are numbered.
+    /// The number of moves at the start of the run that set up the puzzle. Only the later moves get numbers in the
+    /// diagram.
     pub setup_moves: usize,
     /// Whether the clients, who appear as people, have lines of their own.
     pub shows_people: bool,
-    /// The moves that the reader can make. None if the reader can't play on from here.
+    /// The moves that the reader can make, or `None` if the diagram offers no further moves.
     pub controls: Option<Controls>,
 }
 
@@ -114,7 +116,7 @@ impl<'a> MoveContents<'a> {
         events
             .flights
             .retain(|flight| flight.loss.is_none() && !flight.is_hidden(run));
-        // A timer without a delay can set another timer within the same move. One sign is enough for all of them.
+        // Several timers can fire on a node within one move, if they have no delay. One icon is enough for all of them.
         events.timers.dedup();
 
         let nodes = nodes_with_lines(run, &events, moves);
@@ -277,7 +279,8 @@ impl Diagram<'_> {
             .map(|server| self.draw_status_bands(canvas, *server, states))
             .collect();
         let mut arrows = self.draw_deliveries(canvas, contents);
-        // Once the reader can't play on, there are no inboxes to show the messages that never arrived.
+        // Without controls, there are no inboxes to show the undelivered messages, so draw the relevant ones as
+        // crossed-out lines.
         if moves.controls.is_none() && self.run.options.circle.is_some() {
             arrows.extend(self.draw_undelivered_updates(canvas, events));
         }
@@ -295,7 +298,7 @@ impl Diagram<'_> {
             self.draw_signs(canvas, signs, None);
         }
 
-        // Labels that are placed first get the best spots, so the rest is in order of importance.
+        // Place the labels in order of importance, because the first ones get the best spots.
         self.explain_circle(canvas, moves, layout, circle_center);
         self.label_replies(canvas, events);
         for arrow in arrows.extract_if(.., |arrow| arrow.is_circled) {

@@ -11,7 +11,7 @@ use crate::figure::diagram::states::state_at;
 use crate::figure::{OutcomeLabel, Tone};
 
 impl Diagram<'_> {
-    /// Writes the replies to clients that have no line, each beside the server that sent it.
+    /// Writes each reply to a client beside the server that sent it, unless the client has its own line in the diagram.
     pub(super) fn label_replies(&self, canvas: &mut Canvas, events: &Events<'_>) {
         for flight in events.flights.iter().rev() {
             if self.nodes.contains(&flight.to) || !self.shows(flight.sent) {
@@ -46,7 +46,8 @@ impl Diagram<'_> {
         }
     }
 
-    /// Quotes the last mark of each step, unless the same text is already in the diagram.
+    /// Writes the servers' marks (notes that explain their steps) beside their lines. Only the last mark of each step
+    /// is shown, and only if the same text isn't already in the diagram.
     pub(super) fn quote_marks(&self, canvas: &mut Canvas, contents: &MoveContents<'_>) {
         let mut quoted_step = None;
         for &event in contents.events.marks.iter().rev() {
@@ -77,8 +78,8 @@ impl Diagram<'_> {
 
     /// Whether a mark is important enough to take up room.
     ///
-    /// The marks of the latest move and of the circled move always are. The others are left out on a narrow screen,
-    /// and those from the puzzle's setup disappear once the reader has made a move.
+    /// Marks from the latest move and from the circled move are always shown. Any other mark is left out if the screen
+    /// is narrow, or if it comes from the puzzle's setup and the reader has already made a move.
     fn deserves_room(&self, event: MarkEvent, contents: &MoveContents<'_>) -> bool {
         let options = self.run.options;
         let time = event.at.time;
@@ -96,13 +97,15 @@ impl Diagram<'_> {
     fn is_mark_redundant(&self, MarkEvent { at, node, mark }: MarkEvent, contents: &MoveContents<'_>) -> bool {
         let options = self.run.options;
 
-        // The circle's label explains the step where the run goes wrong, and what a disabled rule would have done.
+        // Skip the marks of the step where the run goes wrong, and marks about a disabled safety rule. The circle's
+        // label already explains both.
         let is_blamed = options.circle.is_some_and(|circle| circle.blames(at.time, node));
         if is_blamed || self.run.config.rule_of(mark).is_some() {
             return true;
         }
 
-        // In an exported picture of a healthy run, it is enough to see the server's state change.
+        // In an exported picture of a run without a failure, a step that changes the server's state needs no further
+        // explanation.
         let is_healthy_export = options.mode.is_file() && options.circle.is_none();
         is_healthy_export && state_at(&contents.states, node, at).is_some_and(|state| state.stamp() == at)
     }

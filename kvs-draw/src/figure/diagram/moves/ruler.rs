@@ -31,7 +31,7 @@ impl Diagram<'_> {
             self.draw_setup_border(canvas, moves);
         }
 
-        // The hint is placed last, so that it only appears if the numbers leave room for it.
+        // Place the "drag to go back" hint last, so that it only appears if the move numbers leave room for it.
         if has_slider && !self.axis.runs_down {
             let beside_handle = spot(self.now_along - 2.0 * HANDLE_RADIUS, self.slider_track(canvas), END);
             canvas.label(TEXT_LOOK, "drag to go back", &[beside_handle]);

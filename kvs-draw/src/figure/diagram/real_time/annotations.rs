@@ -35,7 +35,7 @@ impl Diagram<'_> {
                     &format_duration(cursor.selected.at.as_us()),
                 );
             }
-            // If a file shows the run up to its end, there is no future to separate from the past.
+            // An exported picture of the whole run needs no line at the current moment, because nothing comes after it.
             DisplayMode::File if self.now.time >= self.run.player.horizon() => {}
             DisplayMode::Screen | DisplayMode::File => {
                 let x = self.now_along;
@@ -57,7 +57,8 @@ impl Diagram<'_> {
             if x <= previous_x + TICK_SPACING_MIN {
                 continue;
             }
-            // The axis isn't linear, so even distant knots can have the same time after rounding.
+            // Skip a time that is already shown. The axis isn't linear, so even ticks that are far apart can round to
+            // the same time.
             let time = format_duration(stamp.time.as_us());
             if canvas.has_text(&time) {
                 continue;
@@ -86,16 +87,17 @@ impl Diagram<'_> {
         }
     }
 
-    /// Writes the marks so far beside their nodes' lines, without repeating a text.
+    /// Writes each mark (a node's note about its step) beside the node's line. Skips future marks, and texts that are
+    /// already shown.
     pub(super) fn draw_marks(&self, canvas: &mut Canvas, marks: &[MarkEvent]) {
         for &MarkEvent { at, node, mark } in marks.iter().filter(|event| event.at <= self.now) {
-            // Some marks say that a node has skipped a safety rule that is switched off. Hide them in a scene that
-            // chooses which fields to show, because it may switch off rules that the book hasn't introduced yet.
+            // Hide marks about a disabled safety rule if the scene picks its own `card_fields`. Such a scene may
+            // disable rules that the book hasn't introduced yet.
             if !self.run.options.card_fields.is_empty() && self.run.config.rule_of(mark).is_some() {
                 continue;
             }
 
-            // Long marks have the form `cause: consequence`. If both don't fit, keep the consequence.
+            // Long marks have the form `cause: consequence`. If the whole text is too wide, show only the consequence.
             let text = match mark.0.split_once(": ") {
                 Some((_, consequence)) if text_width("", mark.0) > canvas.width - 2.0 * MARGIN => consequence,
                 _ => mark.0,
@@ -122,7 +124,8 @@ impl Diagram<'_> {
             spot(x, y + offset, END),
         ];
 
-        // An exported picture of a healthy run leaves a mark out rather than let an arrow cross it.
+        // In an exported picture of a run without a failure, leave the text out if there is no spot that is free of
+        // arrows.
         if self.run.options.mode.is_file() && self.run.options.circle.is_none() {
             canvas.clear_label("muted aside", text, &spots);
         } else {

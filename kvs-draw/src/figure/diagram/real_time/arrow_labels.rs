@@ -17,9 +17,10 @@ use crate::player::RecordedState;
 
 /// The places to try for an arrow's label, best first, as fractions of the arrow's length.
 const LABEL_FRACTIONS: [f64; 9] = [0.5, 0.62, 0.38, 0.72, 0.28, 0.82, 0.18, 0.9, 0.1];
-/// Like [`LABEL_FRACTIONS`], for a lost message, whose label belongs near its cross.
+/// Like [`LABEL_FRACTIONS`], but for a lost message, whose label belongs near the cross at the end of its line.
 const LOST_LABEL_FRACTIONS: [f64; 9] = [1.0, 0.9, 0.8, 0.7, 0.6, 0.5, 0.4, 0.3, 0.2];
-/// A label that is closer than this to a node's line seems to belong to that line.
+/// The distance that an arrow's label should keep from the nodes' lines. Any closer, the label would seem to belong to
+/// the node.
 const LINE_CLEARANCE: f64 = HALF_STRIP + 6.0;
 /// The least distance between lines that leaves room for labels between them.
 const PITCH_FOR_LABELS_MIN: f64 = 4.0 * HALF_STRIP + LINE;
@@ -30,7 +31,8 @@ impl Diagram<'_> {
         self.run.options.mode.is_file() && !self.is_crowded
     }
 
-    /// Labels each reply that confirms a write with the other servers that had a copy by then, newest first.
+    /// Labels the replies that confirm a write, newest first. Each label names the other servers that already had the
+    /// value when the reply was sent.
     pub(super) fn label_confirmations(
         &self,
         canvas: &mut Canvas,
@@ -160,7 +162,8 @@ impl Diagram<'_> {
         {
             return None;
         }
-        // Apart from losses, a crowded diagram labels only the first message of each kind, or none if it is narrow.
+        // A crowded diagram labels only lost messages and the first message of each kind. If it is also narrow, it
+        // labels only lost messages.
         let is_first_of_kind = || earlier.iter().all(|other| other.message.kind() != message.kind());
         if self.is_crowded && !is_lost && (canvas.is_narrow() || !is_first_of_kind()) {
             return None;

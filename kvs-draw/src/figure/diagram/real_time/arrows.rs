@@ -20,10 +20,10 @@ use crate::figure::faults::FaultTarget;
 use crate::geometry::{Point, Segment, point};
 use crate::player::{RecordedState, Stamp};
 
-/// A message that the network drops ends after this fraction of its way.
+/// How far the line of a dropped message reaches, as a fraction of the way to its receiver.
 const LOST_FRACTION: f64 = 0.55;
 const LOST_WIDTH_MIN: f64 = 10.0;
-/// The gap between an arrow and a node's line where nothing is drawn on that line.
+/// The gap between the end of an arrow and a node's line, if the line has no bar or band at that point.
 const BARE_LINE_GAP: f64 = 1.0;
 
 /// The arrow of a message, as of the current moment.
@@ -37,7 +37,8 @@ pub(super) struct FlightArrow<'a> {
     pub(super) is_late: bool,
     /// Whether the message is late, and still hasn't arrived.
     is_held: bool,
-    /// The color of the message's client, or of the new value that it brings to a server. Empty if it has neither.
+    /// The arrow's color. That is the color of the client that sends or receives the message, or else of the new value
+    /// that the message brings to a server. Empty if neither applies.
     hue: &'static str,
 }
 
@@ -63,7 +64,7 @@ impl Diagram<'_> {
         arrows
     }
 
-    /// Returns None if the message's sender or receiver has no line.
+    /// Computes the arrow for a message. Returns `None` if the message's sender or receiver has no line.
     fn arrow_for<'a>(
         &self,
         flight: &'a TracedFlight<'a>,
@@ -76,7 +77,7 @@ impl Diagram<'_> {
         let from_y = sender_y + direction * self.arrow_gap(flight.from, flight.sent, changes);
         let to_y = receiver_y - direction * self.arrow_gap(flight.to, flight.ended.unwrap_or(self.now), changes);
 
-        // If the run has been rewound, future messages are drawn in full, but without revealing their loss.
+        // If the run has been rewound, a message that hasn't been sent yet gets a full arrow, even if it will be lost.
         let is_future = flight.sent > self.now;
         let ended = flight.ended.filter(|ended| *ended <= self.now || is_future);
         let loss = if ended.is_some() && !is_future {
@@ -93,7 +94,8 @@ impl Diagram<'_> {
         } else if ended.is_some() {
             point(x, to_y)
         } else if is_late {
-            // A held message waits next to its receiver. Halfway there, it might end on a third node's line.
+            // End the arrow of a held-back message just short of its receiver. The midpoint between sender and receiver
+            // might lie on a third node's line.
             point(x, receiver_y - direction * self.pitch / 2.0)
         } else {
             let elapsed_us = self.now.time.since(flight.sent.time).as_us();
@@ -129,7 +131,8 @@ impl Diagram<'_> {
         }
     }
 
-    /// Returns where a lost message ends: at a receiver that couldn't take it, at a partition's wall, or on the way.
+    /// Returns where the line of a lost message ends: at the receiver if that was down or overloaded, at the partition
+    /// if one blocked the message, and otherwise partway to the receiver.
     fn point_of_loss(&self, loss: LossReason, sent: Stamp, from: Point, to: Point) -> Point {
         let is_in_between = |y: &f64| (y - from.y) * (y - to.y) < 0.0;
         let wall = match loss {

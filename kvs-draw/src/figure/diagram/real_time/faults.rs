@@ -29,7 +29,8 @@ impl Diagram<'_> {
             .filter(move |fault| (fault.from..=fault.until).contains(&at))
     }
 
-    /// Returns the y coordinates of a partition's walls. Other faults have no walls.
+    /// Returns the y coordinates of a partition's *walls*, the shaded strips between the lines that it separates.
+    /// Returns an empty list for any other fault.
     pub(super) fn walls(&self, fault: &FaultSpan<'_>) -> Vec<f64> {
         let FaultTarget::Links(links) = fault.target else {
             return Vec::new();
@@ -44,7 +45,8 @@ impl Diagram<'_> {
             }
         }
 
-        // If the partition separates no neighboring lines, put one wall below the upper end of a cut link.
+        // If the partition only separates nodes whose lines aren't adjacent, take one such pair and draw a wall just
+        // below the upper node's line.
         if walls.is_empty()
             && let Some(y) = cut
                 .iter()

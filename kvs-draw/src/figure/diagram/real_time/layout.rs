@@ -86,15 +86,16 @@ impl RealTimeLayout {
     pub(super) fn axis(&self, run: RunView<'_>, events: &Events<'_>, faults: &[FaultSpan<'_>]) -> Axis {
         let mut stamps = notable_moments(run, events, faults);
         let start = match run.options.mode {
-            // The reader must be able to go back to the beginning of the run.
+            // Start at time zero, so that the reader can go back to the beginning of the run.
             DisplayMode::Screen => Stamp::default(),
-            // Without requests, the first event may be one that has an icon on a status band, such as a won election.
-            // The icon needs room on its left.
+            // Start at time zero to leave room on the left. In a run without requests, the first event may be drawn as
+            // an icon, as a won election is.
             DisplayMode::File if self.shows_status && events.bars.is_empty() => Stamp::default(),
             DisplayMode::File => stamps.iter().copied().min().unwrap_or_default(),
             DisplayMode::Debugger(_) => events.since,
         };
-        // This moment is added only now, because a file should start at its first event, which may be much later.
+        // Add `events.since` only after choosing `start`. An exported picture should start at its first event, which
+        // may be much later than `events.since`.
         stamps.push(events.since);
 
         let extent = Extent {
@@ -103,7 +104,7 @@ impl RealTimeLayout {
         };
         let mut axis = Axis::real_time(start, stamps, extent);
         match run.options.mode {
-            // Only on a screen can the run still grow, so only there does a short run leave part of the width empty.
+            // On a screen, the run can still grow, so don't stretch a short run to the full width.
             DisplayMode::Screen => {}
             DisplayMode::File => axis.stretch_to(extent.end),
             DisplayMode::Debugger(_) => axis.stretch_to(extent.end - CIRCLE_RADIUS),
@@ -112,7 +113,7 @@ impl RealTimeLayout {
     }
 }
 
-/// How much the servers' cards would add to what their lines already show.
+/// Whether the diagram needs cards with the servers' state, given what the servers' lines already show.
 #[derive(Clone, Copy, PartialEq)]
 enum CardNeed {
     Unneeded,

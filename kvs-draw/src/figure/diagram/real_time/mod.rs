@@ -32,7 +32,7 @@ use crate::figure::{FigureGeometry, RunView};
 use crate::geometry::{Area, point};
 use crate::player::RecordedState;
 
-/// With more nodes than this, only the most recently active ones get a line.
+/// The maximum number of lines in the diagram. If there are more nodes, only the most recently active ones get a line.
 const LINES_MAX: usize = 14;
 /// In a cluster of up to this many servers, even idle servers get a line.
 const SMALL_CLUSTER_MAX: u32 = 5;
@@ -74,7 +74,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, states: &[RecordedStat
 
     diagram.draw_lines(canvas, layout.lines);
     diagram.describe_requests(canvas, &events.bars);
-    // Cards beside the lines go before the events, so that the events' labels avoid their texts.
+    // Draw the cards before the events, so that the events' labels avoid the cards' texts.
     if let CardPlacement::BesideLines { height } = layout.card_placement {
         diagram.draw_cards_beside_lines(canvas, &servers, height);
     }
@@ -140,10 +140,10 @@ impl Diagram<'_> {
         states: &[RecordedState],
         changes: &[&RecordedState],
     ) {
-        // The arrows are drawn near the end, but all labels need to know where they will be.
+        // Compute the arrows' positions first, so that all labels can avoid them. The arrows are drawn later.
         let arrows = self.place_arrows(canvas, &events.flights, changes);
 
-        // Labels that are placed first get the best spots, so the rest is in order of importance.
+        // Draw the remaining parts in order of importance, because the labels that are placed first get the best spots.
         self.draw_times(canvas);
         if let Some(center) = self.draw_circle(canvas, &events.marks) {
             self.label_circle(canvas, center);

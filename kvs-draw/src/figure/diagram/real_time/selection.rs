@@ -19,16 +19,19 @@ use crate::player::{RecordedState, Stamp};
 
 /// The most trace entries that are read on either side of the current moment.
 const ENTRIES_MAX: usize = 6_000;
-/// If the run has been rewound, one in this many of the requests and messages shown comes from the future.
+/// The share of the diagram's requests and messages that may come after the current moment if the run has been rewound.
+/// 4 means a quarter.
 const FUTURE_ONE_IN: usize = 4;
 
 const PIXELS_PER_REQUEST: f64 = 100.0;
 /// Even the narrowest diagram may show this many requests.
 const REQUEST_LIMIT_MIN: usize = 6;
 
-/// If the diagram has less width per message than this, it drops the repeats within each [round](RepeatScope::Round).
+/// If the diagram has fewer pixels per message than this, it drops minor messages that repeat an earlier one, with [no
+/// input or new operation in between](RepeatScope::Round).
 const PIXELS_TO_KEEP_ALL_REPEATS: f64 = 24.0;
-/// If it then still has less width per message than this, it drops repeats however far apart they are.
+/// If the diagram has fewer pixels per message than this even after dropping nearby repeats, it drops every minor
+/// message that repeats an earlier one.
 const PIXELS_TO_KEEP_ANY_REPEATS: f64 = 11.0;
 const PIXELS_PER_MESSAGE_MIN: f64 = 10.0;
 /// Even the narrowest diagram may show this many messages.
@@ -66,12 +69,13 @@ pub(super) fn select_events<'a>(run: RunView<'a>, width: f64, changes: &[&Record
 }
 
 /// Returns the range of the trace that holds up to `request_limit` requests around the current moment. In the debugger,
-/// the range covers all of the cursor's stops instead.
+/// the range instead covers all steps that can be selected.
 fn trace_window(run: RunView<'_>, request_limit: usize) -> Range<usize> {
     let trace = run.player.whole_trace();
     let current = run.player.trace().len();
     if let Some(first_stop) = run.options.mode.cursor().and_then(|cursor| cursor.stops.first()) {
-        // Start early enough to include the sending of the message that arrives at the first stop.
+        // Start one maximum latency before the debugger's first step, to include the sending of the message that this
+        // step receives.
         let latency = run.config.links.latency_max;
         let start = trace[..current].partition_point(|entry| entry.time + latency < first_stop.at);
         return start..current;
@@ -91,8 +95,8 @@ fn trace_window(run: RunView<'_>, request_limit: usize) -> Range<usize> {
         })
         .collect();
 
-    // Narrow the window to `request_limit` consecutive calls. The future gets its share of them, or more if there
-    // aren't enough calls in the past.
+    // Narrow the window to `request_limit` consecutive calls. One in `FUTURE_ONE_IN` of them may come after the current
+    // moment, or more if there aren't enough calls before it.
     let past_calls = calls.partition_point(|&call| call < current);
     let calls_end = (past_calls + request_limit / FUTURE_ONE_IN)
         .max(request_limit)
@@ -114,7 +118,7 @@ fn trace_window(run: RunView<'_>, request_limit: usize) -> Range<usize> {
     window
 }
 
-/// Whether a message's receiver changes when the message ends, or the debugger circles that step.
+/// Whether a message's arrival changes the receiver's values or role, or is the step that the debugger circles.
 fn has_effect(run: RunView<'_>, flight: &TracedFlight<'_>, changes: &[&RecordedState]) -> bool {
     let Some(ended) = flight.ended else { return false };
     let first = changes.partition_point(|state| state.stamp() < ended);
@@ -127,7 +131,8 @@ fn has_effect(run: RunView<'_>, flight: &TracedFlight<'_>, changes: &[&RecordedS
     changes_receiver || circled.is_some_and(|stop| stop.stamp() == ended && stop.marked == Some(flight.to))
 }
 
-/// Drops routine messages that have no effect, and repeated losses. Keeps all requests and responses.
+/// Drops routine messages, such as heartbeats, that have no effect, and all but the first of repeated losses on a link.
+/// Keeps all requests and responses.
 fn drop_routine(flights: &mut Vec<TracedFlight<'_>>) {
     let mut shown_losses = Vec::new();
     flights.retain(|flight| {
@@ -154,16 +159,17 @@ fn drop_routine(flights: &mut Vec<TracedFlight<'_>>) {
     });
 }
 
-/// What all attempts to send a request have in common.
+/// Identifies a request across retries: all attempts to send it have the same key.
 #[derive(PartialEq)]
 struct AttemptKey<'a> {
     sender: NodeId,
     id: RequestId,
-    /// A request for several shards is split into parts with the same ID, which differ only in their operations.
+    /// The request's operation. It is part of the key because a request for several shards is split into one request
+    /// per shard, all with the same ID.
     op: &'a KVSOperation,
 }
 
-/// One sending of a request.
+/// One attempt to send a request.
 struct Attempt<'a> {
     message: Sequence,
     key: AttemptKey<'a>,
@@ -184,7 +190,7 @@ impl NodeStep {
         }
     }
 
-    /// Returns None while the message is in flight.
+    /// Returns the step in which a message is received, or `None` while the message is in flight.
     fn receiving(flight: &TracedFlight<'_>) -> Option<Self> {
         flight.ended.map(|at| Self { node: flight.to, at })
     }
@@ -237,9 +243,9 @@ fn drop_middle_attempts(flights: &mut Vec<TracedFlight<'_>>) {
 /// How far apart two messages may be for the second to count as a repeat of the first.
 #[derive(Clone, Copy)]
 enum RepeatScope {
-    /// There is no input and no new operation between them.
+    /// A message only counts as a repeat if no input and no new operation came between it and the earlier message.
     Round,
-    /// They can be anywhere in the diagram.
+    /// A message counts as a repeat wherever in the diagram the earlier message is.
     Diagram,
 }
 

@@ -20,9 +20,10 @@ const SHIFT_MAX: f64 = 80.0;
 const VALUE_SHIFTS: [f64; 5] = [0.0, 0.25, 0.5, 0.75, 1.0];
 /// The shifts to try for a role's label, as fractions of [`SHIFT_MAX`].
 const ROLE_SHIFTS: [f64; 3] = [0.0, 0.3, 0.6];
-/// A role that covers less of the line gets no label, because the label would crowd out the next role's.
+/// The length of line that a role must cover to get a label. The label of a shorter-lived role would leave no room for
+/// the next role's label.
 const ROLE_LENGTH_MIN: f64 = 45.0;
-/// The roles that go without saying, unless the server has been labeled with another role before.
+/// The ordinary roles. They get no label, unless the server's line already has a label for another role.
 const DEFAULT_ROLES: [&str; 3] = ["follower", "replica", "proxy"];
 
 /// A state of a server, with the part of its line during which the state lasts.
@@ -101,8 +102,9 @@ impl Diagram<'_> {
                 continue;
             }
 
-            // Other roles only get a label if it tells the reader something new. It doesn't if the server is about to
-            // lead in the same role, because the role is then named with a star.
+            // A role in which the server doesn't lead only gets a label if that tells the reader something new. For
+            // example, if the server is about to lead under the same role name, the starred label that follows is
+            // enough.
             let next_state = tenures.peek().map(|next| next[0].state);
             let is_labeled_next = next_state.is_some_and(|next| next.is_leader() && next.role_name() == role);
             let is_default = last_label.is_empty() && DEFAULT_ROLES.contains(&role);
@@ -187,7 +189,8 @@ fn value_bands<'a>(periods: &[StatePeriod<'a>]) -> Vec<ValueBand<'a>> {
             });
         } else if let Some(remaining) = state.values.first() {
             if state.values.len() < values_before.len() {
-                // A value was removed, and the previous band may have named it. Show a value that remains.
+                // A value was removed, so the previous band's label may no longer be true. Start a new band with a
+                // value that the server still has.
                 bands.push(ValueBand {
                     values: vec![remaining],
                     area,

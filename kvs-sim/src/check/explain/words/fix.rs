@@ -56,7 +56,8 @@ impl Explanation {
     /// Says how the replay with the fix ends, if a fix was found.
     pub fn result(&self) -> Option<String> {
         let Fix { change, experiment, .. } = self.fix.as_ref()?;
-        // A long run may have random traffic, whose individual requests differ once the store is changed.
+        // For a long run, say "the same traffic" instead of "the same requests": its requests may be random, and come
+        // out differently once the store is changed.
         let requests = if self.is_small { "requests" } else { "traffic" };
         let except = match change {
             FixKind::Store { left_out, .. } if *left_out > 0 => {
@@ -116,7 +117,8 @@ impl Explanation {
         }
     }
 
-    /// Whether this is the stale read's reply in the replay, and it still doesn't contain the missed write.
+    /// Whether `reply` answers the read that was stale in the original run, and still doesn't contain the write that
+    /// this read missed.
     fn still_lacks_write(&self, reply: &ReplayedReply) -> bool {
         if let Contradiction::Missed { key, write, .. } = &self.contradiction
             && let Some(Outcome::Ok(response)) = &reply.outcome

@@ -78,7 +78,8 @@ impl Explanation {
         key.filter(|key| self.operations[index].op().writes(key))
     }
 
-    /// Returns the values that an operation stores. If it writes the anomaly's key, only that key counts.
+    /// Returns the key-value pairs that the operation at `index` writes. If one of them is for the key that the anomaly
+    /// is about, returns only that pair.
     fn puts(&self, index: usize) -> Vec<(&Key, &Value)> {
         let puts = self.operations[index].op().puts();
         match self.anomaly_key_written_by(index) {

@@ -99,7 +99,8 @@ impl Explanation {
         }
     }
 
-    /// Lists the last operations of the proof.
+    /// Describes the operations that prove the anomaly, separated by semicolons. If there are more than `LISTED_MAX`,
+    /// the earliest are left out.
     fn list_proof(&self) -> String {
         let all = &self.anomaly.operations;
         let last = &all[all.len().saturating_sub(LISTED_MAX)..];
@@ -155,7 +156,8 @@ impl Explanation {
         }
     }
 
-    /// Says that `read` has seen the write `effect`, which follows the missed `write`.
+    /// Returns a clause saying that `read` saw the write `effect`, which was made after the missed `write`. For
+    /// example: "C2 had read y=1, which C1 wrote after x=1".
     fn describe_effect(&self, write: usize, read: usize, effect: usize) -> String {
         let author = self.client(effect);
         let missed = self.describe_write(write);
@@ -177,15 +179,16 @@ impl Explanation {
         )
     }
 
-    /// Returns an extra sentence on why the stale value can't simply be newer than the missed `write`. It is empty if
-    /// the confirmations of the two writes make that obvious.
+    /// Returns an extra sentence that explains how we know that the value that was read is older than the missed
+    /// `write`. Returns an empty string if that is obvious from when the two writes were confirmed.
     ///
     /// `witness` is the operation whose reply showed that the missed write had taken effect.
     fn order_of_writes(&self, key: &Key, write: usize, witness: usize) -> String {
         let subject = self.anomaly.subject;
         let cutoff = self.operations[witness].called;
 
-        // An unconfirmed write could have taken effect last, unless a client had already read its value.
+        // If the stale value's write wasn't confirmed in time, it could have taken effect after the missed write. Rule
+        // that out by citing a client that had already read the stale value.
         if let Some(read) = earlier_read(&self.operations, subject, key, cutoff) {
             let older = describe_values(key, values_read(&self.operations[read], key).unwrap_or_default());
             return format!(
@@ -195,7 +198,8 @@ impl Explanation {
             );
         }
 
-        // If the two writes overlap, either can be the newer one, but the two reads can't both be right.
+        // If the missed write overlaps the write of the stale value, either could be the newer one. But then the stale
+        // read and the `witness` read disagree about which, so one of them must be wrong.
         let stale = values_read(&self.operations[subject], key).unwrap_or_default().first();
         for other in &self.operations {
             if let Some((at, _)) = successful_reply(other)
@@ -221,7 +225,8 @@ impl Explanation {
             .unwrap_or_default()
     }
 
-    /// Returns the time from the reply to an operation until the anomaly.
+    /// Formats how long before the anomaly the operation at `index` got its reply. Less than a millisecond is "a
+    /// moment".
     fn time_since(&self, index: usize) -> String {
         match successful_reply(&self.operations[index]).map(|(at, _)| self.anomaly.at.since(at)) {
             Some(elapsed) if elapsed >= Span::from_ms(1) => span(elapsed),

@@ -106,8 +106,8 @@ impl Explanation {
         Some(rule.into())
     }
 
-    /// Says which timestamp a write got from its server's wall clock. The steps may not show this, because a write can
-    /// lose to a later timestamp before any server stores it.
+    /// Returns a sentence that says what the server's wall clock showed when it received `write`. The run's steps may
+    /// not show this timestamp, because a write can lose to a later timestamp before any server stores it.
     fn describe_clock(&self, write: usize) -> Option<String> {
         let operation = &self.operations[write];
         if self.config().server.timestamps != Timestamps::WallClock || !operation.op().is_write() {

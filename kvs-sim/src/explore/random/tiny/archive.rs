@@ -16,28 +16,31 @@ const CANDIDATES: u32 = 6;
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct PathCost {
     pub(super) requests: u32,
-    /// The number of steps that have changed the [facts](super::shape::ClusterFacts) from which the shape is computed.
+    /// The number of steps that have changed the [summary of the cluster's state](super::shape::ClusterFacts), such as
+    /// who leads or what is in each log.
     pub(super) changes: usize,
 }
 
 struct ArchiveEntry<S> {
     state: S,
     cost: PathCost,
-    /// How often runs have reached this shape or continued from it.
+    /// How many times runs have reached a state with this shape (the hash that similar states share), or have continued
+    /// from this entry.
     visits: u64,
 }
 
 impl<S> ArchiveEntry<S> {
     /// Rates the state as a starting point. Lower is better.
     ///
-    /// States late in a run get a penalty: the number of possible shapes grows quickly with each change, so a late
-    /// shape is rare even if it is not interesting.
+    /// States from late in a run get a penalty. The number of possible states grows quickly as a run goes on, so a late
+    /// state has few visits even if it isn't interesting.
     fn rank(&self) -> u64 {
         (self.visits + 1) * (self.cost.changes as u64 + 1).pow(2)
     }
 }
 
-/// One state of type `S` for each shape that has been visited.
+/// Saved states from which later runs can continue. Similar states share a hash, called their *shape*, and one state is
+/// kept for each shape.
 pub(super) struct Archive<S> {
     entries: Vec<ArchiveEntry<S>>,
     index_by_shape: SortedMap<u64, usize>,
@@ -57,7 +60,8 @@ impl<S> Archive<S> {
         self.entries.is_empty()
     }
 
-    /// Counts a visit to a shape. Keeps the state if it is the cheapest one with that shape.
+    /// Records that a run has reached a state with the hash `shape`. Saves a copy of the state if the shape is new, or
+    /// if `cost` is lower than that of the state already saved for it.
     pub(super) fn visit(&mut self, shape: u64, cost: PathCost, copy_state: impl FnOnce() -> S) {
         let Some(&index) = self.index_by_shape.get(&shape) else {
             self.index_by_shape.insert(shape, self.entries.len());

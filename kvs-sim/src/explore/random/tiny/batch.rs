@@ -21,11 +21,13 @@ use crate::explore::random::step_observer::StepObserver;
 use crate::explore::random::{LeaderClaim, RandomRun};
 use crate::{Fate, Input, Links, Recording, Runner};
 
-/// The number of events and moves in a leg.
+/// The length of a *leg*, counted in events and `TinyMove`s. A leg is a short stretch of a run, after which the search
+/// may jump to a saved state.
 const STEPS_PER_LEG: u32 = 90;
-/// The percentage of legs that begin a new run.
+/// The percentage of legs (short stretches of a run) that start a new run, instead of continuing from a saved state.
 const NEW_RUNS_PERCENT: u32 = 15;
-/// While the archive has no state to continue from, a new run begins after this many legs.
+/// As long as there is no saved state to continue from, each run lasts this many legs of `STEPS_PER_LEG` steps, and
+/// then a new run begins.
 const LEGS_PER_RUN: u32 = 3;
 
 #[derive(Clone, Copy)]
@@ -39,20 +41,22 @@ struct BatchLimits {
 }
 
 impl BatchLimits {
-    /// For half of the batches of a store with a replicated log. Very few requests can be enough there, because
-    /// invariants detect a wrong log without any read.
+    /// The limits for every other batch, if the store has a replicated log. Very few requests can be enough there,
+    /// because invariants detect a wrong log without any read.
     const SHORT_LOGS: Self = Self {
         legs: 180,
         requests: 3,
         changes_per_server: 7,
     };
-    /// For the other batches of such a store.
+    /// The limits for a store with a replicated log, in the batches that don't use `SHORT_LOGS`. They allow more
+    /// requests per run.
     const LONG_LOGS: Self = Self {
         legs: 180,
         requests: 7,
         changes_per_server: 13,
     };
-    /// Stores without logs have far fewer shapes, so they need fewer legs.
+    /// The limits for stores without a replicated log. Such stores have far fewer distinguishable states, so a shorter
+    /// batch is enough.
     const WITHOUT_LOGS: Self = Self {
         legs: 100,
         requests: 7,
@@ -81,7 +85,7 @@ impl RunMetadata {
     }
 }
 
-/// A copy of a run, from which later legs can continue.
+/// A saved copy of a run, from which the search can continue later.
 struct BranchPoint {
     runner: Runner,
     checks: RunCheck,
@@ -89,7 +93,7 @@ struct BranchPoint {
     metadata: RunMetadata,
 }
 
-/// Something that a batch does to a run between two events.
+/// A request or a fault that is injected into a tiny run between two events.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum TinyMove {
     /// A client sends a request or a transaction.
@@ -104,13 +108,14 @@ enum TinyMove {
     Isolate,
 }
 
-/// Plays the legs of a batch. `run` and `metadata` are overwritten whenever a leg starts from another state.
+/// Plays a batch of tiny runs in short stretches, called *legs*. Most legs continue from a rare state that an earlier
+/// leg has saved. `run` and `metadata` are overwritten whenever a leg jumps to another state.
 pub(super) struct TinyBatch<'a> {
     limits: BatchLimits,
     /// Whether servers report terms, which suggests that they elect a leader.
     has_terms: bool,
-    /// Whether the archive is used. It isn't if servers lack `Clone`: copying them would mean replaying their steps,
-    /// which costs as much as a new run.
+    /// Whether states are saved in `archive`. This is false if the servers aren't `Clone`, because copying them would
+    /// mean replaying their steps, which costs as much as a new run.
     keeps_states: bool,
     archive: Archive<BranchPoint>,
     run: RandomRun<'a>,
@@ -152,7 +157,7 @@ impl<'a> TinyBatch<'a> {
         &self.run.runner
     }
 
-    /// Plays all legs, up to the first violation.
+    /// Plays the whole batch, and stops at the first violation.
     pub(super) fn play(&mut self) -> Result<(), Violation> {
         for leg in 0..self.limits.legs {
             if self.archive.is_empty() {
@@ -198,7 +203,8 @@ impl<'a> TinyBatch<'a> {
 
         self.provoke_conflict(&delays)?;
         for _ in 0..STEPS_PER_LEG {
-            // If only timeouts are left, usually make a move instead of waiting for them.
+            // If no event is due soon, only timeouts are left. In that case, usually inject a request or a fault
+            // instead of waiting for them.
             let soon = self.run.now() + self.run.config.links.latency_max;
             let is_quiet = !self.run.runner.has_step_by(soon);
             if self.run.random.one_in(steps_per_move) || (is_quiet && !self.run.random.one_in(5)) {
@@ -211,8 +217,8 @@ impl<'a> TinyBatch<'a> {
         Ok(())
     }
 
-    /// Usually makes servers compete. With a leader, that takes a partition, because the leader stays until it is cut
-    /// off. Without a leader, two overlapping requests are enough.
+    /// Tries to make servers compete with each other. If the protocol has a leader, this usually creates a partition,
+    /// because a leader is only challenged once it is cut off. Otherwise, it usually sends two overlapping requests.
     fn provoke_conflict(&mut self, delays: &Delays) -> Result<(), Violation> {
         let isolation_percent = if self.has_terms { 70 } else { 10 };
         if self.run.random.percent(isolation_percent) {
@@ -226,7 +232,8 @@ impl<'a> TinyBatch<'a> {
         Ok(())
     }
 
-    /// Draws the list from which a leg picks its moves. A move that is repeated in the list is more likely.
+    /// Draws the list of `TinyMove`s from which the next stretch of the run picks at random. An entry that is listed
+    /// several times is more likely.
     fn draw_moves(&mut self) -> Vec<TinyMove> {
         const OPTIONAL_MOVES: [(TinyMove, usize); 4] = [
             (TinyMove::DeliverLate, 4),
@@ -356,7 +363,8 @@ impl<'a> TinyBatch<'a> {
         let leaders = run.leaders();
         let to = match self.run.random.choose(&leaders) {
             Some(leader) => self.run.addressable(*leader),
-            // A run has only a few requests, and a request during an election is usually wasted.
+            // There is no leader right now, so almost always send nothing. A run has only a few requests, and one that
+            // is sent during an election is usually wasted.
             None if self.has_terms && !self.run.random.one_in(16) => return None,
             None => self.draw_coordinator(),
         };
@@ -364,7 +372,8 @@ impl<'a> TinyBatch<'a> {
         Some(vec![Input::call(client, op, to)])
     }
 
-    /// Usually draws a server that no client waits for, so that two servers compete. `None` lets the router choose.
+    /// Draws the server for a request. It is usually one that isn't handling another client's request, so that two
+    /// servers compete. `None` lets the client's router choose.
     fn draw_coordinator(&mut self) -> Option<NodeId> {
         let run = &mut self.run;
         if run.random.one_in(4) {
@@ -388,7 +397,7 @@ impl<'a> TinyBatch<'a> {
         self.run.draw_preferring(if is_write { Write } else { Read })
     }
 
-    /// Delays some of the messages that were just sent, and offers the new state to the archive.
+    /// Holds back some of the messages that were just sent, and passes the new state to the archive, which may save it.
     fn finish_step(&mut self, delays: &Delays) -> Result<(), Violation> {
         let StepObserver { node, sent } = core::mem::take(&mut self.last_step);
         delays.apply(sent, &mut self.run, &mut self.metadata.held)?;
@@ -402,7 +411,8 @@ impl<'a> TinyBatch<'a> {
         Ok(())
     }
 
-    /// Offers the current state to the archive, if the step of `node` has changed any facts.
+    /// Passes the current state to the archive, which may save it as a starting point for later runs. Does nothing
+    /// unless the step that `node` just took has changed the `ClusterFacts`.
     fn archive_state(&mut self, node: NodeId) {
         let changes_max = self.limits.changes_per_server * self.run.servers.len();
         if !self.keeps_states || self.metadata.cost.changes >= changes_max {

@@ -4,9 +4,9 @@
 //! has few choices, and usually continues from a rare state of an earlier run instead of starting over. So the luck
 //! that led to that state is needed only once (Ecoffet et al., *First return, then explore*, 2021).
 //!
-//! The runs that share their states form a [`batch`]. This module adds the method to [`RandomRuns`] that decides which
-//! seeds have one. A batch depends on only one seed, so threads and workers can divide the seeds of a search in any
-//! way. Tiny runs have no recovery phase, and check only safety.
+//! Tiny runs that continue from each other's states form a [`batch`]. Only some seeds get a batch, and this module adds
+//! the method to [`RandomRuns`] that decides which. A batch depends only on its own seed, so threads and workers can
+//! divide the seeds of a search in any way. Tiny runs have no recovery phase, and check only safety.
 
 mod archive;
 mod batch;
@@ -18,10 +18,11 @@ use kvs_process::store::Fault;
 use self::batch::TinyBatch;
 use super::{Counterexample, RandomRun, RandomRuns, RequestMix, RunRng, Style};
 
-/// One in this many seeds has a batch. At this rate, batches take up to about half of a search's time.
+/// One in this many seeds also gets a batch of tiny runs. At this rate, tiny runs take up to about half of a search's
+/// time.
 const SEEDS_PER_BATCH: u64 = 40;
-/// In a store that elects leaders, this many seeds at the start of each thousand have no batch. That lets runs in the
-/// [`Style::Epochs`] find most bugs first, and those are quicker to shrink.
+/// If a store elects leaders, tiny runs are skipped for this many seeds at the start of every thousand. That lets
+/// [`Style::Epochs`] runs, which are quicker to shrink, find most bugs first.
 const EPOCHS_HEAD_START: u64 = 150;
 /// The number of runs in [`RandomRuns::batch_of_rounds`].
 const ROUNDS_BATCH_RUNS: u32 = 40;
@@ -29,8 +30,8 @@ const ROUNDS_BATCH_RUNS: u32 = 40;
 impl RandomRuns {
     /// Simulates the tiny runs of a seed, and returns the first one that fails.
     ///
-    /// Most seeds have no tiny runs. No seed has any if the [style](Self::style) is fixed or messages may not be
-    /// delayed.
+    /// Most seeds have no tiny runs. Tiny runs are skipped altogether if a fixed [style](Self::style) is set, or if
+    /// `Fault::Delay` is disabled.
     pub fn tiny_runs(&self, seed: u64) -> Option<Counterexample> {
         let has_batch = seed % SEEDS_PER_BATCH == SEEDS_PER_BATCH - 1;
         if !has_batch || self.style.is_some() || !self.faults.contains(Fault::Delay) {
@@ -56,12 +57,13 @@ impl RandomRuns {
         // Some stores get a batch of runs in the `Rounds` style, instead of the tiny runs or before them.
         if Style::rotation(self, batch.runner()).contains(&Style::Rounds) {
             let has_logs = batch.has_logs();
-            // With logs but no leader, either kind of batch may find a bug first. Playing both would take too long, so
-            // they alternate.
+            // If the store has a log but no leader, either `Rounds` runs or tiny runs may find a bug first. Doing both
+            // would take too long, so batches alternate between the two.
             if has_logs && !batch.has_terms() && batch_number % 2 == 1 {
                 return self.batch_of_rounds(seed);
             }
-            // Without logs, states look so much alike that continuing from rare ones doesn't lead to a bug in a round.
+            // If the store has no log, try `Rounds` runs first. Its states look so much alike that tiny runs, which
+            // continue from rare states, don't find bugs in its rounds of messages.
             if !has_logs && let Some(found) = self.batch_of_rounds(seed) {
                 return Some(found);
             }

@@ -57,21 +57,24 @@ impl HeldMessages {
 
 /// Decides which messages are held back during one stretch of a run.
 ///
-/// Most broadcasts reach a bare majority. Then each round succeeds, and yet two rounds share as few servers as
-/// possible. If messages were held independently, most rounds would either reach all servers or fail.
+/// Most broadcasts are allowed to reach just a bare majority. That way, each broadcast gets its quorum, but two quorums
+/// can share as few servers as possible. If each message were held independently, most broadcasts would either reach
+/// all servers or miss their quorum.
 pub(super) struct Delays {
     /// The percentage of broadcasts that reach no other server.
     held_broadcast_percent: u32,
-    /// The percentage of the other broadcasts that reach a bare majority.
+    /// Among the broadcasts that aren't held back entirely, the percentage that reach only a bare majority.
     bare_majority_percent: u32,
     /// If set, the servers that a broadcast reaches are drawn from this seed and the ID of the sender. So each sender
     /// reaches the same majority every time.
     majority_seed: Option<u64>,
     /// The percentage of single messages between servers that are held.
     held_peer_percent: u32,
-    /// The percentage of all other messages that are held: requests, replies, and a server's messages to itself.
+    /// The chance, in percent, of holding a message that isn't between two servers: a request, a reply, or a server's
+    /// message to itself.
     held_other_percent: u32,
-    /// The percentage of the remaining messages that are delivered normally while a copy is held.
+    /// The chance, in percent, that a message which isn't held is duplicated. One copy is then delivered normally, and
+    /// the other is held.
     duplicate_percent: u32,
 }
 
@@ -93,8 +96,8 @@ impl Delays {
             return usual;
         }
 
-        // A leader keeps resending its messages. Holding most of them would add so many inputs that the run could
-        // hardly be shrunk.
+        // Hold fewer messages if the protocol has a leader. A leader keeps resending its messages, so holding most of
+        // them would add so many inputs that the run could hardly be shrunk.
         Self {
             held_broadcast_percent: usual.held_broadcast_percent / 3,
             bare_majority_percent: usual.bare_majority_percent / 4,
@@ -104,14 +107,16 @@ impl Delays {
         }
     }
 
-    /// Holds some of the messages of one step, or copies of them.
+    /// Holds back a random selection of the messages that one step has `sent`. Some others are duplicated, and one of
+    /// the two copies is held.
     pub(super) fn apply(
         &self,
         sent: Vec<MessageHeader>,
         run: &mut RandomRun<'_>,
         held: &mut HeldMessages,
     ) -> Result<(), Violation> {
-        // Leave broadcasts alone during a partition, which already keeps them from reaching a minority.
+        // Don't hold back parts of a broadcast during a partition, because the partition already keeps it from reaching
+        // some servers.
         let late = if run.has_cut_links() {
             Vec::new()
         } else {

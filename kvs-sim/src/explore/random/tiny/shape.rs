@@ -14,7 +14,8 @@ use xxhash_rust::xxh64::xxh64;
 
 use crate::{Operation, Runner};
 
-/// A fact about a server, or about the clients.
+/// One item in the simplified description of a server's state, or of what the clients have seen. These items are hashed
+/// to recognize similar states.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum StateFact {
     /// The server leads this term.
@@ -29,7 +30,8 @@ enum StateFact {
     Request(Option<usize>),
 }
 
-/// The current facts about all nodes of a run.
+/// A simplified description of the current state of all nodes, such as who leads and what is in each log. It is used to
+/// recognize similar states.
 #[derive(Clone)]
 pub(super) struct ClusterFacts {
     /// One row for each server, and a last row for all clients together. Copies of a run share unchanged rows.
@@ -61,7 +63,7 @@ impl ClusterFacts {
         let (row, facts) = if runner.config().is_server(node) {
             (node.index(), server_facts(node, runner))
         } else if self.has_logs {
-            // The clients' facts would add nothing, because the logs already show what is committed.
+            // Ignore the steps of clients if the store has logs, because the logs already show what is committed.
             return false;
         } else {
             (self.rows.len() - 1, client_facts(runner.history().operations()))
@@ -74,7 +76,8 @@ impl ClusterFacts {
         has_changed
     }
 
-    /// Returns a hash of the shape.
+    /// Returns the cluster's *shape*: a hash that similar states share. It ignores which server is which, and only
+    /// depends on the relative order of terms and of requests.
     pub(super) fn shape(&self) -> u64 {
         let mut terms = Vec::new();
         let mut requests = Vec::new();
@@ -92,7 +95,8 @@ impl ClusterFacts {
         for row in &self.rows {
             let mut hash = 0;
             for fact in row.iter() {
-                // Each fact is encoded as a tag and a value. Terms and requests are replaced by their ranks.
+                // Each fact is encoded as a tag and a value. Terms and requests are replaced by their positions in
+                // sorted order, so that only their relative order matters.
                 let bytes = match *fact {
                     StateFact::Leads(term) => [0, u8::from(term == latest_leader_term)],
                     StateFact::Entries { are_committed } => [1, u8::from(are_committed)],
@@ -103,7 +107,7 @@ impl ClusterFacts {
                 };
                 hash = xxh64(&bytes, hash);
             }
-            // A sum doesn't depend on the order of the servers.
+            // Add up the rows' hashes, so that the result doesn't depend on the order of the servers.
             shape = shape.wrapping_add(hash);
         }
         shape
@@ -159,7 +163,8 @@ fn add_log_facts(facts: &mut Vec<StateFact>, log: impl Iterator<Item = LogEntry>
         if let Some(term) = entry.term {
             facts.push(StateFact::Term(term));
         }
-        // A Raft term identifies an entry, but a Paxos ballot doesn't. In that case, the request tells entries apart.
+        // A Raft term identifies an entry, but a Paxos ballot doesn't. If the term isn't enough, also record the
+        // entry's request, to tell entries apart.
         if !entry.term.is_some_and(Term::identifies_entries) {
             facts.push(StateFact::Request(
                 operations.iter().position(|operation| entry.has(operation.id)),
@@ -168,7 +173,8 @@ fn add_log_facts(facts: &mut Vec<StateFact>, log: impl Iterator<Item = LogEntry>
     }
 }
 
-/// Returns three writes: the latest confirmed write, the write that the latest read saw, and the latest pending write.
+/// Summarizes what clients have seen as three facts: the latest confirmed write, the write that the latest read
+/// returned, and the latest pending write.
 fn client_facts(operations: &[Operation]) -> Vec<StateFact> {
     let mut confirmed = None;
     let mut read = None;

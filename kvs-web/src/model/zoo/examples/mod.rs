@@ -18,7 +18,7 @@ use kvs_sim::{Recording, Runner};
 use super::translate::translate_run;
 use crate::model::work::CheckResults;
 
-/// The runs for each guarantee, in the order in which they are tried.
+/// Pairs of a guarantee and a schedule that violates it. They are tried in this order.
 const EXAMPLES: [(Guarantee, &str); 6] = [
     (Guarantee::Linearizability, include_str!("stale_read.kvs")),
     (Guarantee::CausalConsistency, include_str!("effect_in_other_shard.kvs")),
@@ -28,10 +28,11 @@ const EXAMPLES: [(Guarantee, &str); 6] = [
     (Guarantee::Durability, include_str!("lost_in_shard.kvs")),
 ];
 
-/// How much longer than the written run the reader's store may take for the last reply.
+/// The extra time that the reader's store gets to send its last reply, after the handwritten run has ended.
 const GRACE: Span = Span::from_secs(1);
 
-/// Returns a written run in which a store breaks a guarantee. `None` if no run fits this store.
+/// Returns a handwritten run, translated for the store `config`, in which that store violates `guarantee`. `None` if
+/// none of the handwritten runs fits the store.
 pub fn written_example(guarantee: Guarantee, config: &ClusterConfig, library: &Library) -> Option<FoundRun> {
     EXAMPLES
         .iter()
@@ -53,7 +54,8 @@ fn adapt_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, libra
         return None;
     }
 
-    // The captions also say what the clients read, and that this violates the guarantee.
+    // The captions state what the clients read, and that this violates the guarantee. Check that both are still true of
+    // the translated run.
     let (original_replies, _) = replies(original, original_end)?;
     let (translated_replies, end) = replies(&run, original_end)?;
     if translated_replies != original_replies || !is_violated(guarantee, &run, end) {

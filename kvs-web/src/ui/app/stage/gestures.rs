@@ -108,11 +108,12 @@ impl App {
         if device == InputDevice::Pointer
             && let Some(press) = press
         {
-            // The browser also sends a click at the end of a drag.
+            // Ignore the click that the browser sends at the end of a drag.
             if press.has_dragged {
                 return false;
             }
-            // Use the part that was pressed, because a message may have moved away from the pointer since.
+            // Use the part of the stage on which the pointer went down. If that was a message, it may have moved away
+            // by the time of the click.
             part = press.part;
         }
 
@@ -123,7 +124,7 @@ impl App {
         true
     }
 
-    /// Performs the action of a clicked part.
+    /// Reacts to a click or key press on a part of the stage, such as a node, a message or a button.
     fn activate(&mut self, ctx: &Context<Self>, part: StagePart, device: InputDevice) {
         let is_server = |node: NodeId| self.player.read(|player| player.config().is_server(node));
         match part {
@@ -165,7 +166,7 @@ impl App {
         }
     }
 
-    /// Applies the input that a part stands for, such as crashing a server or cutting a link.
+    /// Applies the input that a click on `part` triggers, such as crashing a server or cutting a link.
     fn apply_input_of(&mut self, ctx: &Context<Self>, part: StagePart) {
         let input = self.player.guided(|run| part.input(&run.player, &run.stage_options()));
         self.apply_inputs(ctx, input);

@@ -29,9 +29,9 @@ const MENU_GAP_PX: i32 = 8;
 #[derive(Default)]
 pub(super) struct StageState {
     pub(super) canvas: DomCanvas,
-    /// The part that the embedding page wants highlighted. It overrides the scene's own highlight.
+    /// The node, link or messages that the embedding page wants highlighted. This overrides the scene's own highlight.
     pub(super) highlight: Highlight,
-    /// Whether the menu of the selected part is open.
+    /// Whether the pop-up menu of the selected node or message is open.
     pub(super) is_menu_open: bool,
     /// The node that the Tab key moves to, which is the last one that had the focus.
     node_tab_stop: Option<NodeId>,
@@ -103,7 +103,8 @@ impl App {
             <div class="stage" data-testid="stage">
                 if self.player.guided(|run| run.is_zoo) { { self.caption(ctx) } }
                 { self.stage_canvas(ctx) }
-                // This hint is hidden from screen readers, because the picture already describes its keys.
+                // This hint is hidden from screen readers, because the picture's own description already explains the
+                // keyboard controls.
                 <p class="stage-keys" aria-hidden="true">{ "Press ↑ or ↓ to choose, and Enter to click." }</p>
                 if let Some(time) = self.player.read(Player::destination) {
                     <p class="travelling" role="status">{ format!("Going to {}…", clock(time)) }</p>

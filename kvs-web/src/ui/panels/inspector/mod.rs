@@ -90,7 +90,7 @@ fn node_details(player: &Player, node: NodeId) -> Html {
 
 /// Renders the fields of a node or a message. If its earlier state is given, the fields that have changed are marked.
 fn state_tree(tree: &Tree, before: Option<&Tree>) -> Html {
-    // Comparing the tree with itself marks nothing.
+    // Without an earlier state, compare the tree with itself, so that no field is marked as changed.
     field_tree(tree, Some(before.unwrap_or(tree)), 0)
 }
 

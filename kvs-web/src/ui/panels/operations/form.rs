@@ -33,7 +33,8 @@ pub(super) struct RequestFields {
     only_if: UseStateHandle<String>,
 }
 
-/// Keeps the text of the fields between renders.
+/// A hook that keeps the text of the form's fields between renders. `initial_value` returns the number that the value
+/// field starts with.
 #[hook]
 pub(super) fn use_fields<F>(initial_value: F) -> RequestFields
 where
@@ -210,7 +211,8 @@ impl<'a> RequestForm<'a> {
         }
     }
 
-    /// Renders the form for an object such as a set or a counter. The value is the argument of its updates.
+    /// Renders the form for a store that holds a single object, such as a set or a counter. Each update button uses the
+    /// entered value as its argument.
     fn object_requests(&self) -> Html {
         let config = self.player.config();
         let is_counter = config.workload().model() == Some(ObjectModel::Counter);
@@ -271,7 +273,8 @@ impl<'a> RequestForm<'a> {
         </> }
     }
 
-    /// Renders one button per replica, which reads the entered key there. Sharded stores don't get these buttons.
+    /// Renders a "Get from …" button for each replica, which reads the entered key from that replica. Returns `None`
+    /// for a sharded store.
     pub(super) fn get_from_each_replica(&self) -> Option<Html> {
         let config = self.player.config();
         if config.sharding.is_some() {
@@ -287,7 +290,8 @@ impl<'a> RequestForm<'a> {
         self.read_buttons(&replicas, &get, "get", "Get from ")
     }
 
-    /// Renders a button for each server. The server's name is appended to `testid` and `label`.
+    /// Renders one button per server, which sends the request `read` to that server. The server's name is appended to
+    /// `testid` and `label`.
     fn read_buttons(&self, servers: &[NodeId], read: &KVSOperation, testid: &str, label: &str) -> Option<Html> {
         if !SERVERS_WITH_READ_BUTTONS.contains(&servers.len()) {
             return None;

@@ -13,7 +13,8 @@ use crate::ui::shared_player::SharedPlayer;
 /// Probabilities are stored in parts per million.
 const PPM_PER_PERCENT: u32 = 10_000;
 
-/// Renders one slider for requests and one for replies. Empty for stores in which only the network loses messages.
+/// Renders two sliders, for the loss rates of requests and of replies. Renders nothing if the store doesn't simulate
+/// packet loss at its clients and servers.
 pub(super) fn loss_sliders(player: &SharedPlayer, send: &Callback<Command>) -> Html {
     let Some(current) = player.read(|player| player.sim().packet_loss()) else {
         return html! {};

@@ -33,7 +33,7 @@ use crate::ui::shared_player::SharedPlayer;
 pub struct OperationsProps {
     pub player: SharedPlayer,
     pub send: Callback<Command>,
-    /// The selection on the stage. Selecting a client makes it the sender.
+    /// The selection on the stage. If a client is selected, the form sends its requests as that client.
     pub selected: Selection,
     /// Whether to show only the basic form, as in a client's popover.
     #[prop_or_default]
@@ -53,8 +53,8 @@ pub fn Operations(props: &OperationsProps) -> Html {
     let chosen_client = use_client_index(props);
     let chosen_target = use_state(|| None::<NodeId>);
     let is_full = !props.is_compact;
-    // The value field starts out with a number. The compact form loses its state whenever it closes, so it would
-    // suggest 1 for every write. Count the earlier writes instead, so that the values can be told apart.
+    // Prefill the value field with a number. The compact form is recreated each time it opens, so starting at 1 would
+    // give every write the same value. It starts at one more than the number of earlier writes instead.
     let fields = use_fields(|| {
         if is_full {
             1
@@ -103,7 +103,8 @@ pub fn Operations(props: &OperationsProps) -> Html {
     })
 }
 
-/// Returns the sender's index among the clients. It is updated whenever the user selects a client on the stage.
+/// Returns the index of the client that sends the form's requests. The index changes whenever the user selects a client
+/// on the stage.
 #[hook]
 fn use_client_index(props: &OperationsProps) -> UseStateHandle<u32> {
     let selected = props.player.read(|player| match props.selected {
@@ -203,7 +204,7 @@ fn traffic_switch(player: &Player, send: &Callback<Command>) -> Html {
     }
 }
 
-/// Whether the most recent traffic input, as of the current moment, has turned the traffic on.
+/// Whether random traffic is on at the current moment, according to the latest `Input::Traffic` so far.
 fn is_traffic_on(player: &Player) -> bool {
     let now = player.world().moment();
     for (at, input) in player.recording().inputs().iter().rev() {

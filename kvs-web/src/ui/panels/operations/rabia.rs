@@ -31,7 +31,7 @@ pub struct RabiaRequestsProps {
     pub entered_value: Option<Value>,
 }
 
-/// Shows the forms, below the main request form.
+/// Shows the forms for Rabia's extra requests. They appear below the main request form.
 #[component]
 pub fn RabiaRequests(props: &RabiaRequestsProps) -> Html {
     let ttl = use_state(|| String::from("2s"));

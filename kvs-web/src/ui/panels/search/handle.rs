@@ -16,14 +16,14 @@ use crate::ui::worker::WorkerPool;
 
 /// Maximum number of runs in a search.
 pub(super) const RUNS_MAX: u32 = 50_000;
-/// After this many seconds, a search ends with its verdict on the runs so far.
+/// The time limit of a search. When it is reached, the search stops and reports on the runs that it has tried.
 pub(super) const SECONDS_MAX: u32 = 40;
 /// The seed with which a new search begins. Tests and `kvs hunt` begin with the same seed.
 const FIRST_SEED: u32 = 1;
 
 pub(super) enum SearchPanelState {
     Idle,
-    /// Contains the latest report of progress.
+    /// The search is running. Holds its latest progress report.
     Running(JobReport),
     Found(FoundRun),
     /// No run broke a guarantee. The text describes what was tested.
@@ -114,8 +114,8 @@ impl SearchHandle {
         }
     }
 
-    /// Discards a search of another configuration. A failure that was found is kept, because replaying it loads the
-    /// configuration in which it was found.
+    /// Discards the search if it was started for a different configuration than `config`. A failing run that was
+    /// already found is kept, since it includes its own configuration and can still be replayed.
     fn on_config_changed(&self, config: &ClusterConfig) {
         let is_current = self
             .active
@@ -160,7 +160,8 @@ pub(super) fn use_search(config: &ClusterConfig) -> SearchHandle {
         }
     });
 
-    // Each change of the state causes a render, so this terminates the workers as soon as the search has ended.
+    // Terminate the workers if the search has ended. This happens promptly, because every change of the state causes a
+    // render, which runs this hook.
     if !search.is_running() {
         *search.active.borrow_mut() = None;
     }

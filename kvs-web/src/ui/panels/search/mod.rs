@@ -32,7 +32,8 @@ pub struct SearchProps {
 
 /// Screen readers announce the progress only once per this many runs.
 const RUNS_PER_ANNOUNCEMENT: u32 = 10_000;
-/// The rate of runs is computed over at least this many seconds, so that it doesn't spike at the start.
+/// When computing runs per second, the elapsed time is taken to be at least this long, so that the rate doesn't spike
+/// at the start.
 const RATE_SECONDS_MIN: f64 = 0.1;
 
 /// Shown before the first search. The numbers come from `kvs-sim/tests/mutants/searches.txt`.
@@ -86,7 +87,8 @@ pub fn SearchPanel(props: &SearchProps) -> Html {
     }
 }
 
-/// Returns the guarantee to break, and the list to choose it from. `None` means any guarantee that the store claims.
+/// Returns the guarantee that the user wants the search to break, and the drop-down list for choosing it. `None` means
+/// any guarantee that the store claims.
 #[hook]
 fn use_goal(config: &ClusterConfig) -> (Option<Guarantee>, Html) {
     let chosen = use_state(|| None::<Guarantee>);

@@ -3,8 +3,8 @@
 //! One drawer offers suggestions and the book's answer. The other lists the reader's saved versions, and the ways to
 //! export the code.
 //!
-//! These are methods of [`WorkbenchPanel`]. A *rule* is the code of one exercise, in a chapter whose exercises [add up
-//! to a program](super::rules).
+//! These are methods of [`WorkbenchPanel`]. In some chapters, the exercises [add up to one program](super::rules).
+//! There, the code that the reader writes for one exercise is called a *rule*.
 
 use kvs_lesson::workbench::{Answer, TextOrigin};
 use yew::prelude::*;
@@ -69,12 +69,14 @@ impl WorkbenchPanel {
         }
     }
 
-    /// Whether the editor shows values next to its lines, from the current step of the debugger or the lattice figure.
+    /// Whether the editor shows runtime values next to the lines of code. They come from the debugger's current step or
+    /// from the lattice figure.
     fn shows_values(&self) -> bool {
         self.visible_run().is_some() || self.bench.session().is_some()
     }
 
-    /// Describes where the values next to the lines come from, or why the current step has none.
+    /// Returns a caption that says where the runtime values beside the code come from, or why the current step has no
+    /// values.
     fn describe_values(&self) -> Option<String> {
         if !self.shows_values() || self.bench.blamed_rule().is_some() {
             return None;

@@ -44,8 +44,8 @@ impl Component for WorkbenchView {
     fn changed(&mut self, ctx: &Context<Self>, old: &WorkbenchProps) -> bool {
         let WorkbenchProps { scene, attack, .. } = ctx.props();
         if !Rc::ptr_eq(scene, &old.scene) {
-            // Yew reuses the editor's DOM element for the new scene, and that element only replaces its text when the
-            // revision number changes. A new panel would count from 0 again, so continue the old panel's count.
+            // Continue the old panel's revision count instead of starting at 0. Yew reuses the editor's DOM element for
+            // the new scene, and that element only replaces its text when the revision number changes.
             let revision = self.state.panel_mut().map_or(0, |panel| panel.tools.revision + 1);
             *self = <Self as Component>::create(ctx);
             if let Some(panel) = self.state.panel_mut() {

@@ -66,8 +66,8 @@ impl CodeTools {
             let target = target.filter(|&target| target != index && target < traced.steps.len())?;
             Some(self.on_click(move || ToolMsg::ShowStep(target)))
         };
-        // A step names a server only if the reader's lines were traced in it. That never happens if the reader has
-        // written a lattice, because the servers that hold it are built in.
+        // `step.server` is only set for steps in which the reader's code was traced. A lattice exercise has no such
+        // steps, because its servers are built in.
         let traces_readers_code = traced.steps.iter().any(|step| step.server.is_some());
 
         html! {

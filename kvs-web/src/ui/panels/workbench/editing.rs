@@ -61,7 +61,8 @@ impl WorkbenchPanel {
     /// Saves the moves with which the reader has won the puzzle, so that tests can replay them.
     pub(super) fn save_attack(&mut self, moves: &[Move]) {
         self.saved_work.save_attack(moves);
-        // Code from a link is tested against the attack that came with it.
+        // Don't replace the current attack if the code came from a shared link. That code is tested against the attack
+        // from the same link.
         if self.bench.origin() != TextOrigin::Link {
             self.attack = moves.to_vec();
         }
@@ -104,7 +105,8 @@ impl WorkbenchPanel {
     }
 
     fn replace_code(&mut self, draft: Draft, origin: TextOrigin) {
-        // When the code from a link is replaced, go back to the reader's own attack as well.
+        // A shared link brings its own attack. Since the link's code is being replaced, switch back to the attack that
+        // the reader saved.
         if self.bench.origin() == TextOrigin::Link {
             self.attack = self.saved_work.attack().unwrap_or_default();
         }

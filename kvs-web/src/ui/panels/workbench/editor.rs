@@ -24,8 +24,8 @@ extern "C" {
 #[serde(rename_all = "camelCase")]
 pub struct EditorState {
     pub draft: Draft,
-    /// The editor only replaces its text with `draft` when this number changes. Otherwise, a render could overwrite
-    /// what the reader has just typed.
+    /// Increment this to make the editor replace its text with `draft`. As long as it stays the same, the editor
+    /// ignores `draft`, so that a render can't overwrite what the reader has just typed.
     pub revision: u32,
     /// The functions to show if `is_whole` is false.
     pub functions: Vec<String>,
@@ -38,7 +38,8 @@ pub struct EditorState {
     /// The values to show next to the lines, from the current step of a run.
     pub values: Vec<LineValues>,
     pub error: Option<Error>,
-    /// The reply to the last [`EditorEvent::Complete`]: the text before the word, and the possible completions.
+    /// The reply to the last [`EditorEvent::Complete`]: the text that precedes the word being typed, and the possible
+    /// completions of that word.
     pub completions: (String, Vec<Completion>),
 }
 

@@ -38,7 +38,8 @@ impl WorkbenchPanel {
         ]
     }
 
-    /// Renders a button for each rule, which opens that rule in the editor.
+    /// Renders a button for each of the chapter's exercises (its rules). A click opens that exercise's code in the
+    /// editor.
     pub(super) fn rule_list(&self) -> Html {
         let chapter = self.bench.chapter();
         html! {
@@ -54,7 +55,8 @@ impl WorkbenchPanel {
         }
     }
 
-    /// Renders an offer to write a skipped rule. It replaces the editor, which would give away the book's answer.
+    /// Renders a "Write it now" offer for an exercise that the reader has skipped. The offer is shown in place of the
+    /// editor, because the editor would give away the book's answer.
     pub(super) fn skipped_rule(&self) -> Html {
         html! {
             <div class="bench-checks">
@@ -73,7 +75,8 @@ impl WorkbenchPanel {
         html! { <LiveCluster {code} {mode} is_current=true clients={clients.to_vec()} {on_event} /> }
     }
 
-    /// Renders the checklist of attacks and random runs. It is shown as long as none of them has broken the program.
+    /// Renders the checklist of attacks and random runs that the reader's program has to survive. It is shown until one
+    /// of them breaks the program.
     pub(super) fn attack_checklist(&self) -> Html {
         let banner = self.ending_banner();
         let attack_class = self.has_survived_attacks().then_some("done");

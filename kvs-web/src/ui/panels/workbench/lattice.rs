@@ -66,7 +66,8 @@ impl WorkbenchPanel {
             } else {
                 "My solution."
             };
-            // The scene explains why the starting code fails, which may not apply to the reader's code.
+            // `goal.done` explains why the starting code fails. Omit it if the reader has changed the code, since it
+            // may no longer apply.
             let explanation = if is_starting_code { goal.done.as_str() } else { "" };
             Banner::new(BannerKind::Won, &format!("**{credit}** {explanation}"), remark)
         } else {
@@ -86,8 +87,8 @@ impl WorkbenchPanel {
         let mut banner = if let Some(counterexample) = &verdict.counterexample {
             Banner::new(BannerKind::Fails, &counterexample.headline, "")
         } else if let Some(traced) = self.bench.test().and_then(TestState::traced_run) {
-            // The lattice has passed its own checks, but has failed in a random run of a store that holds it. Keep
-            // reporting that failure while the reader looks at the figure instead of that run.
+            // The lattice passed its own checks, but failed when a store used it in a random run. Report that failure
+            // here too, even though the figure doesn't show that run.
             Banner::new(BannerKind::Fails, &traced.headline, "")
         } else {
             success_banner(verdict, scene.search_depth)
@@ -117,7 +118,8 @@ impl WorkbenchPanel {
         let has_error = self.bench.error().is_some();
         let verdict = if has_error { None } else { self.lattice_verdict() };
         let items = scene.checks.iter().enumerate().map(|(index, check)| {
-            // The verdict only counts the checks up to the first failure, so the later checks have no result.
+            // `verdict.passed` counts the checks before the first failure. The checks after that failure have no
+            // result.
             let class = match verdict {
                 Some(verdict) if index < verdict.passed => "done",
                 Some(verdict) if index == verdict.passed => "failed",
@@ -129,9 +131,11 @@ impl WorkbenchPanel {
     }
 }
 
-/// Describes a test that has passed. `max_updates` is the limit on updates per run in its exhaustive search.
+/// Returns the banner for a lattice that has passed its test. `max_updates` is the most updates per run that the test's
+/// exhaustive search tried.
 fn success_banner(verdict: &LatticeVerdict, max_updates: u8) -> Banner {
-    // If the merge breaks a lattice law, merging can produce new states forever, so no search covers all runs.
+    // Don't claim that all runs were tried if the merge breaks a lattice law. Such a merge can produce new states
+    // forever.
     let extent = if verdict.is_exhaustive && !verdict.breaks_other_law {
         "all"
     } else {

@@ -14,7 +14,7 @@ use super::banner::Banner;
 use super::tools::{CodeTools, ToolMsg};
 use super::widgets::{button, caption};
 
-/// The most updates of one client that are shown as separate dots. A larger count is written as a number, as in `4×●`.
+/// A client's updates are shown as one dot each, up to this many. A larger count is written as a number, as in `4×●`.
 const DOTS_MAX: u32 = 3;
 
 impl CodeTools {

@@ -35,14 +35,15 @@ pub enum Msg {
 
     Download,
     OpenWorkshop,
-    /// The reader wants to report a problem. The callback gets a link to the code.
+    /// The reader wants to report a problem. The callback is called with a link to the reader's code.
     ReportProblem(Callback<String>),
     /// The page's URL has changed, and may now contain a shared answer.
     Navigated,
 
-    /// The schedules of the book's scenes have arrived. They define the chapter's other rules.
+    /// The schedules of the book's scenes have been downloaded. They define the chapter's other exercises.
     ChapterLoaded(Rc<[String]>),
-    /// Another workbench on the page, or another browser tab, may have changed one of the reader's rules.
+    /// The reader's saved answer to one of the chapter's exercises may have changed, in another workbench or another
+    /// browser tab.
     RulesChanged,
     /// Opens the chapter's rule with this index in the editor.
     OpenRule(usize),
@@ -67,7 +68,8 @@ pub enum Msg {
 
 impl WorkbenchPanel {
     pub(super) fn update(&mut self, msg: Msg, props: &WorkbenchProps) {
-        // Every other message restarts the timer, so it only fires if both the reader and the workers are silent.
+        // Any message except the timeout itself restarts the timer, so it only fires when neither the reader nor the
+        // workers have sent anything for `SILENCE_MS`.
         self.silence_timer = match msg {
             Msg::SilenceTimeout => None,
             _ => Some(self.send_after(SILENCE_MS, Msg::SilenceTimeout)),
@@ -116,15 +118,15 @@ impl WorkbenchPanel {
     fn open_tab(&mut self, tab: WorkbenchTab, props: &WorkbenchProps) {
         let starts_fixing = self.tab == WorkbenchTab::Scene && tab == WorkbenchTab::Code;
         if starts_fixing && self.is_untouched() && !self.has_unsolved_puzzle(props) {
-            // Test the starting code right away, so that the reader sees how it fails, and which values a fix can use.
-            // Starting the test also switches the tab.
+            // Test the starting code right away, so that the reader sees how it fails, along with the runtime values
+            // that are available for a fix. `start_test` also switches the tab.
             self.start_test();
             return;
         }
 
         self.tab = tab;
-        // In a lattice exercise, the figure and the debugger share a pane. Outside the scene's tab, the debugger takes
-        // priority if a test of the current code has found a run.
+        // In a lattice exercise, the figure and the debugger share a pane. The scene tab always shows the figure. The
+        // other tabs show the debugger instead if a test of the current code has found a run to step through.
         let has_traced_run =
             self.bench.test().is_some_and(|test| test.traced_run().is_some()) && !self.bench.is_stale();
         self.bench.show_figure(tab == WorkbenchTab::Scene || !has_traced_run);

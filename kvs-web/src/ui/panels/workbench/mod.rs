@@ -71,7 +71,8 @@ pub struct WorkbenchProps {
     pub on_restore: Callback<Vec<Move>>,
     /// Called when the reader returns to the tab that shows `children`.
     pub on_reveal: Callback<()>,
-    /// Called after each render to report who has solved the hole, or with `None` if it is unsolved.
+    /// Called after each render with whose code solves the exercise (the reader's or the author's), or with `None` if
+    /// it is unsolved.
     pub on_solved: Callback<Option<Success>>,
     /// Called with a link to the reader's code when the reader wants to report a problem.
     pub on_report: Callback<String>,
@@ -88,8 +89,8 @@ struct WorkbenchPanel {
     bench: Workbench,
     tools: CodeTools,
     saved_work: SavedWork,
-    /// Whether the chapter's other rules are still being fetched. The editor stays hidden until then, because it
-    /// doesn't know yet which lines belong to those rules and have to be folded away.
+    /// Whether the chapter's other exercises are still being fetched. The editor is hidden in the meantime, because it
+    /// has to fold away their answers and doesn't know yet which lines those are.
     is_loading_chapter: bool,
     /// The titles of the chapter's attacks. Empty unless this workbench ends a chapter.
     attack_titles: Vec<String>,
@@ -99,15 +100,15 @@ struct WorkbenchPanel {
     /// The number of tests started so far, which also identifies the current test.
     test_count: u32,
     activity: TestActivity,
-    /// Code that passes a test replaces the reader's earlier answer for this rule. This holds the earlier answer, so
-    /// that it can be restored if the search through random runs still finds a failure.
+    /// The answer that was saved for this exercise before the code under test passed and replaced it. It is restored if
+    /// the search through random runs later finds a failure in the new code.
     previous_answer: Option<PreviousAnswer>,
     /// Whether the reader has chosen to keep the tested code, even though it behaves differently from the book's.
     is_accepted: bool,
-    /// Whether the reader has asked for the current test, and is still waiting for its verdict. Only then does a
-    /// failure switch to the run's tab.
+    /// Whether the reader started the current test, and is still waiting for its verdict. A failure only switches to
+    /// the Run tab while this is true.
     awaits_verdict: bool,
-    /// While this timer runs, preliminary verdicts are hidden.
+    /// A timer that starts with each test. Preliminary verdicts are hidden until it fires.
     verdict_delay: Option<Timeout>,
     /// Terminates the workers if the panel receives no message for a long time.
     silence_timer: Option<Timeout>,

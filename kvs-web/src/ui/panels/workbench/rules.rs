@@ -4,8 +4,9 @@
 //! the reader's version of that rule, and later workbenches use it instead of the book's version. If a later test fails
 //! because of a kept rule, that rule is *blamed*, and the reader can *revisit* it in the same workbench.
 //!
-//! These are methods of [`WorkbenchPanel`]. Its `bench` is a [`Workbench`], which is built for one version of the
-//! program with one rule open in the editor. So the bench is replaced whenever another rule changes or is opened.
+//! These are methods of [`WorkbenchPanel`]. Its field `bench`, a [`Workbench`], is tied to one version of the program
+//! and to the rule that is open in the editor. So `bench` is rebuilt whenever a different rule is opened, or one of the
+//! other rules changes.
 
 use std::mem;
 
@@ -17,20 +18,21 @@ use super::saved_work::{SavedWork, kept_rule};
 use super::widgets::button;
 use super::{Msg, TestActivity, WorkbenchPanel, WorkbenchTab};
 
-/// The window event with which a workbench tells the others on the page that a rule has changed. The browser's own
-/// `storage` event only reaches other tabs.
+/// The name of the event that a workbench dispatches on `window` after saving an answer, to notify the other
+/// workbenches on the page. The browser's own `storage` event only reaches other tabs.
 pub(super) const RULE_EVENT: &str = "kvs-zoo:rule";
 
 /// The answer that a rule had before the current test replaced it. `None` if the book's version was in use.
 pub(super) struct PreviousAnswer(Option<Answer>);
 
-/// Fills a chapter's rules with the answers that the reader has kept.
+/// Returns `chapter` with the reader's saved answer filled in for each exercise that has one.
 pub(super) fn with_kept_rules(chapter: Chapter, scene: &Scene) -> Chapter {
     chapter.with_answers(|rule| kept_rule(scene.config().name(), &rule.name))
 }
 
 impl WorkbenchPanel {
-    /// Finds the rules of this workbench's chapter in the book's scenes. `scenes` is empty if the download has failed.
+    /// Loads the exercises of this workbench's chapter from `scenes`, the schedules of the book's scenes. `scenes` is
+    /// empty if the download has failed.
     pub(super) fn load_chapter(&mut self, scenes: &[String]) {
         self.is_loading_chapter = false;
         self.load_rules(Chapter::from_scene(&self.scene, scenes).unwrap_or_default());
@@ -39,7 +41,8 @@ impl WorkbenchPanel {
         }
     }
 
-    /// Rebuilds the program around the code in the editor if the kept rules have changed.
+    /// Reloads the reader's saved answers to the exercises in `chapter`. If any have changed, rebuilds the workbench so
+    /// that its program uses them.
     pub(super) fn load_rules(&mut self, chapter: Chapter) {
         let chapter = with_kept_rules(chapter, &self.scene);
         if chapter == *self.bench.chapter() {
@@ -55,13 +58,14 @@ impl WorkbenchPanel {
             self.tab = WorkbenchTab::Code;
         }
 
-        // Test again if the change may have fixed the blamed rule, or if it has interrupted a test.
+        // Test again if the last test blamed another exercise's code, which may now be fixed. Also do so if rebuilding
+        // has interrupted a test.
         if old.blamed_rule().is_some() || old.test().is_some_and(|test| test.verdict.is_none()) {
             self.start_test();
         }
     }
 
-    /// Whether the code from the `old` bench should stay in the editor, instead of the new bench's code.
+    /// Whether the editor should keep the code that it had in `old`, now that `self.bench` has been rebuilt.
     fn should_carry_over_code(&self, old: &Workbench) -> bool {
         if old.chapter().is_revisiting() {
             return old.origin() == TextOrigin::Link;
@@ -70,8 +74,9 @@ impl WorkbenchPanel {
         match old.origin() {
             TextOrigin::Link => true,
             TextOrigin::Reader => {
-                // Until the chapter is loaded, the editor holds the code that the reader typed on an earlier visit. If
-                // the kept rule is a suggestion, assume that the reader picked it more recently, and prefer it.
+                // Keep what the reader typed, with one exception. On the first load, that code is left over from an
+                // earlier visit. If the saved answer is a suggestion, assume that the reader picked it more recently,
+                // and show the suggestion.
                 let is_first_load = old.chapter().rules.is_empty();
                 let has_kept_suggestion = matches!(self.bench.origin(), TextOrigin::Suggestion(_));
                 !(is_first_load && has_kept_suggestion)
@@ -81,15 +86,17 @@ impl WorkbenchPanel {
         }
     }
 
-    /// Puts the rule with this index into the editor.
+    /// Switches the editor to the chapter's exercise with this index.
     pub(super) fn open_rule(&mut self, index: usize) {
         let is_blamed = self.bench.blamed_rule() == Some(index);
         if is_blamed && !self.bench.is_stale() {
-            // Keep the code that is about to leave the editor, because the failing run may depend on it.
+            // Save the code that is about to leave the editor as part of the reader's program, because the failing run
+            // may depend on it.
             self.keep_rule(self.bench.answer_to_keep());
         }
 
-        // Set the workers aside, so that they can continue if the test also applies to the new bench.
+        // Take the running test's workers out first, because `replace_bench` would terminate them. They are put back
+        // below if the test still applies.
         let activity = mem::replace(&mut self.activity, TestActivity::Idle);
         let chapter = Chapter {
             open: index,
@@ -101,8 +108,8 @@ impl WorkbenchPanel {
         self.saved_work = SavedWork::new(self.scene.config().name(), &self.bench.chapter().rules[index].name);
         self.tab = WorkbenchTab::Code;
 
-        // The old test still applies if the program's text is the same. Take it over, so that the reader keeps seeing
-        // the run that blames this rule, or the result for the whole chapter.
+        // Carry the old test over, so that the reader still sees the failing run that points to this rule, or the
+        // result for the whole chapter. `adopt_test` only does so if the program's text is unchanged.
         if is_blamed || self.ends_chapter() {
             self.bench.adopt_test(old);
         }
@@ -113,7 +120,8 @@ impl WorkbenchPanel {
         }
     }
 
-    /// Builds a new bench for `chapter`, and returns the old bench. On failure, shows a notice and returns `None`.
+    /// Replaces `self.bench` with a new `Workbench` for `chapter`, and returns the old one. On failure, shows a notice
+    /// and returns `None`.
     fn replace_bench(&mut self, chapter: Chapter) -> Option<Workbench> {
         let bench = match Workbench::in_chapter(&self.scene, chapter) {
             Ok(bench) => bench,
@@ -130,19 +138,20 @@ impl WorkbenchPanel {
         Some(mem::replace(&mut self.bench, bench))
     }
 
-    /// Keeps the tested code as the reader's rule if it has passed. Restores the previous answer if the long search
-    /// later finds a failure in that code.
+    /// Updates the reader's saved answer after a verdict. Code that passes becomes the saved answer. If the search
+    /// through random runs later finds a failure in that code, the previous answer is restored.
     pub(super) fn update_kept_rule(&mut self) {
         if let Some(TestVerdict::MatchesReference(_) | TestVerdict::Differs(_)) = self.latest_verdict() {
             self.keep_tested_code();
         } else if self.bench.blamed_rule().is_none() {
-            // A failure only counts against this code if no other rule is to blame.
+            // The test failed, and no other exercise's code is to blame, so go back to the previous answer.
             self.restore_previous_answer();
         }
     }
 
     fn keep_tested_code(&mut self) {
-        // A wrong suggestion can pass for as long as the search hasn't found its failure.
+        // Never save a suggestion that is known to be wrong. It can appear to pass until the search finds a failing
+        // run.
         let is_known_wrong = self
             .bench
             .suggestion()
@@ -151,7 +160,8 @@ impl WorkbenchPanel {
             return;
         }
 
-        // A test can report several verdicts. Keeping its code a second time would lose the previous answer.
+        // Save the code only once per test, although a test can report several verdicts. Saving it again would
+        // overwrite `previous_answer` with the new code.
         if self.previous_answer.is_none() && self.bench.chapter().open_rule().is_some() {
             self.previous_answer = Some(self.keep_rule(self.bench.answer_to_keep()));
         }
@@ -164,7 +174,8 @@ impl WorkbenchPanel {
         }
     }
 
-    /// Saves `answer` as the open rule, and notifies the other workbenches. `None` goes back to the book's version.
+    /// Saves `answer` for the exercise that is open in the editor, and notifies the other workbenches. `None` goes back
+    /// to the book's version. Returns the answer that was replaced.
     pub(super) fn keep_rule(&mut self, answer: Option<Answer>) -> PreviousAnswer {
         let is_saved = self.saved_work.save_rule(answer.clone());
         if !is_saved {
@@ -180,14 +191,16 @@ impl WorkbenchPanel {
         PreviousAnswer(self.bench.keep(answer))
     }
 
-    /// Whether the reader's own code behaves differently from the book's, and the reader hasn't chosen to keep it.
+    /// Whether the reader still has to confirm the code with "Keep my code". This is needed for code that the reader
+    /// wrote, and that behaves differently from the book's.
     pub(super) fn needs_acceptance(&self) -> bool {
         let differs = matches!(self.latest_verdict(), Some(TestVerdict::Differs(_)));
         let is_chosen = self.is_accepted || self.bench.is_kept();
         differs && self.bench.origin() == TextOrigin::Reader && !is_chosen
     }
 
-    /// Renders the line below the verdict that says which rule has the mistake, or whether the code has been kept.
+    /// Renders the line below the verdict. It says which exercise's code has the mistake, or whether the tested code is
+    /// now part of the reader's program.
     pub(super) fn rule_status(&self) -> Option<Html> {
         let verdict = self.visible_verdict()?;
         if self.needs_acceptance() && !self.bench.is_stale() {
@@ -240,7 +253,7 @@ impl WorkbenchPanel {
         html! { <p class="bench-fate" data-testid="fate">{ text }{ accept }</p> }
     }
 
-    /// Renders a button that returns to this scene's own rule, if another rule is open.
+    /// If the editor shows another exercise of the chapter, renders a button that returns to this scene's own exercise.
     pub(super) fn back_to_own_rule(&self) -> Option<Html> {
         let Chapter { own, open, .. } = self.bench.chapter();
         own.filter(|own| own != open)

@@ -123,7 +123,8 @@ impl WorkbenchPanel {
         let server = step.server.as_ref()?;
         let Difference { own, reference } = step.difference.as_ref()?;
 
-        // What the book's code does is a hint at the solution, so it stays hidden until the reader has tried something.
+        // Describing what the book's code does would hint at the solution, so only do that once the reader has tested a
+        // change.
         let hint = if self.has_tested_a_change() {
             format!("With the book's rule, it {reference}.")
         } else {
@@ -142,7 +143,8 @@ impl WorkbenchPanel {
             return Some("Looking for a smaller run…");
         }
 
-        // Explain why a suggestion is right or wrong, but only if the test agrees and no other rule is to blame.
+        // Show the author's explanation of why the chosen suggestion is right or wrong. Omit it if the test's result
+        // contradicts it, or if the test blames another exercise's code.
         let answer = &self.bench.suggestion()?.answer;
         let test_agrees = answer.is_right != has_failed;
         (test_agrees && self.bench.blamed_rule().is_none()).then_some(&answer.why)

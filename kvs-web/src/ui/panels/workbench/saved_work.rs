@@ -18,14 +18,15 @@ use kvs_sim::moves::Move;
 use crate::ui::saved::local_storage;
 
 thread_local! {
-    /// The rules that couldn't be written to the storage, by key. They stay available until the reader leaves the page.
+    /// The answers that couldn't be written to local storage, by storage key. Keeping them here lets later exercises
+    /// use them until the reader leaves the page.
     static UNSAVED_RULES: RefCell<BTreeMap<String, Option<Answer>>> = RefCell::default();
 }
 
 /// Reads and writes the storage keys of one exercise.
 pub(super) struct SavedWork {
     key_prefix: String,
-    /// All known versions by key, including any that couldn't be written to the storage.
+    /// All known versions of the reader's code, by storage key. Includes any that couldn't be written to local storage.
     versions: BTreeMap<String, CodeVersion>,
     /// The key of the version that the next edit overwrites. If `None`, the next edit starts a new version.
     current_key: Option<String>,
@@ -61,7 +62,8 @@ impl SavedWork {
                 continue;
             };
 
-            // If the storage is full, our own copy may have later edits than the stored copy.
+            // Only load the stored version if it is newer. The one in memory can have later edits that weren't saved
+            // because the storage was full.
             let is_newer = self.versions.get(&key).is_none_or(|known| known.edited_ms < edited_ms);
             if is_newer {
                 self.versions.insert(key, CodeVersion { edited_ms, answer });
@@ -99,7 +101,8 @@ impl SavedWork {
         self.current_key = None;
     }
 
-    /// Sets the answer that [`kept_rule`] returns. Returns false if the storage is blocked or full.
+    /// Saves the answer that the chapter's later exercises build on, which they read with [`kept_rule`]. Returns false
+    /// if the storage is blocked or full.
     pub(super) fn save_rule(&self, answer: Option<Answer>) -> bool {
         let key = self.key("rule");
         let is_saved = write_item(&key, &encode_data(&answer));
@@ -145,7 +148,7 @@ fn read_item(key: &str) -> Option<String> {
     local_storage()?.get_item(key).ok()?
 }
 
-/// Returns false if the storage is blocked or full.
+/// Writes a value to local storage. Returns false if the storage is blocked or full.
 fn write_item(key: &str, value: &str) -> bool {
     local_storage().is_some_and(|storage| storage.set_item(key, value).is_ok())
 }

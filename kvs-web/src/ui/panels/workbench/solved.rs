@@ -9,7 +9,8 @@ use kvs_lesson::workbench::{TestVerdict, TextOrigin};
 
 use super::{TestActivity, WorkbenchPanel, WorkbenchProps};
 
-/// At the end of a chapter, the program counts as a solution after this many random runs, while the search continues.
+/// The last workbench of a chapter counts as solved once the reader's program has passed this many random runs. The
+/// search continues beyond that.
 const ENOUGH_RUNS: u32 = 50;
 
 impl WorkbenchPanel {
@@ -23,14 +24,14 @@ impl WorkbenchPanel {
         has_puzzle && !props.is_finished && props.attack.is_empty()
     }
 
-    /// Returns who gets credit for the code in the editor, or `None` if the code doesn't solve the hole. Picking a
-    /// correct suggestion counts as the reader's own solution.
+    /// Returns who gets credit for solving the exercise, or `None` if the code in the editor doesn't solve it. Picking
+    /// a correct suggestion counts as the reader's own solution.
     pub(super) fn solved_by(&self) -> Option<Success> {
         if self.ends_chapter() {
             return self.has_searched_enough().then_some(Success::Reader);
         }
         if self.bench.chapter().is_revisiting() {
-            // The editor shows the hole of another scene, which says nothing about this scene's hole.
+            // The editor is showing another scene's exercise, so its code can't solve this one.
             return None;
         }
 
@@ -61,13 +62,15 @@ impl WorkbenchPanel {
         match self.latest_verdict() {
             Some(TestVerdict::MatchesReference(_)) => true,
             Some(TestVerdict::Judged(verdict)) => verdict.counterexample.is_none(),
-            // The code differs from the book's, but no run has failed so far, so it may be right or wrong. For a
-            // suggestion, the scene knows which. The reader's own code passes once the reader chooses to keep it.
+            // The code differs from the book's, but no run has failed so far, so it may be right or wrong. A suggestion
+            // passes if its author has marked it as right. The reader's own code passes once the reader chooses to keep
+            // it.
             Some(TestVerdict::Differs(_)) => match self.bench.suggestion() {
                 Some(suggestion) => suggestion.answer.is_right,
                 None => !self.needs_acceptance(),
             },
-            // Code that is already part of the reader's program must have passed an earlier test.
+            // If no test has been run, the code still passes if it is the reader's saved answer, since it passed a test
+            // when it was saved.
             None => self.bench.test().is_none() && self.bench.is_kept(),
             Some(TestVerdict::Fails(_) | TestVerdict::Error(_)) => false,
         }

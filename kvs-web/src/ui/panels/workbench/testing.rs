@@ -17,8 +17,8 @@ use super::{Msg, WorkbenchPanel, WorkbenchTab};
 use crate::ui::fetch;
 use crate::ui::worker::{Worker, WorkerPool};
 
-/// A preliminary verdict stays hidden for this long after a test starts. If the final verdict arrives in that time, the
-/// picture changes only once.
+/// A preliminary verdict stays hidden for this long after a test starts. This avoids flicker when the final verdict
+/// follows quickly.
 const VERDICT_DELAY_MS: u32 = 2_400;
 
 /// What the current test is doing. Dropping this terminates the test's workers.
@@ -106,7 +106,8 @@ impl WorkbenchPanel {
             });
         }
 
-        // Checking the code also starts the worker that will later draw the test's run.
+        // Check the code now. As a side effect, this starts the worker that will later draw the run that the test
+        // finds.
         self.tools.check(&self.bench);
     }
 
@@ -184,9 +185,11 @@ impl WorkbenchPanel {
         match &reply {
             // Code that differs from the book's may be right or wrong, so look for a run in which it fails.
             TaskReply::Preview(TestVerdict::Differs(_)) => self.start_search(),
-            // A failure has been found, so a run that merely differs is no longer worth shrinking.
+            // A failing run has been found, so stop shrinking the run in which the code only behaved differently from
+            // the book's.
             TaskReply::Preview(_) => self.stop_shrinker(),
-            // The shrinker has finished, and the search continues.
+            // The worker has finished shrinking the run in which the code differs from the book's. Drop that worker,
+            // but let the search continue.
             TaskReply::Tested(TestVerdict::Differs(_)) if is_searching => self.stop_shrinker(),
             TaskReply::Tested(TestVerdict::MatchesReference(_)) if self.ends_chapter() => self.start_search(),
             // The verdict is final, so it can be shown at once.
@@ -214,8 +217,8 @@ impl WorkbenchPanel {
         self.tab = WorkbenchTab::Run;
     }
 
-    /// Switches from the code to the run when a test that the reader has asked for fails. If the failure marks a line
-    /// in the editor, the code stays in front.
+    /// Switches from the Code tab to the Run tab if a test that the reader started has failed. Stays on the Code tab if
+    /// the editor has an error to show.
     pub(super) fn reveal_failure(&mut self) {
         let Some(verdict) = self.visible_verdict() else { return };
         let has_failed = match verdict {
@@ -231,7 +234,8 @@ impl WorkbenchPanel {
         }
     }
 
-    /// Terminates the workers after a long silence. The reader is only told if one of them was still working.
+    /// Terminates the workers, because no message has arrived for `SILENCE_MS`. If one of them was still busy, tells
+    /// the reader that the code took too long.
     pub(super) fn stop_silent_workers(&mut self) {
         let was_working = self.tools.tasks.is_busy() || self.is_busy();
         self.tools.tasks.stop();

@@ -54,7 +54,7 @@ pub struct CodeTools {
     completions: (String, Vec<Completion>),
     /// A message to show below the editor that is not an error in the code, such as a failure to save.
     pub notice: Option<String>,
-    /// Runs while the reader is typing, and triggers a check when it fires.
+    /// A timer that is restarted with each edit. When it fires, the code is checked for errors.
     typing_timer: Option<Timeout>,
 
     /// The element that contains the picture.
@@ -157,7 +157,7 @@ impl CodeTools {
         }
     }
 
-    /// Makes the editor replace its text with the bench's draft on the next render.
+    /// Makes the editor replace its text with `Bench::draft` on the next render.
     pub fn replace_text(&mut self) {
         self.revision += 1;
         self.last_draw_task = None;
@@ -168,7 +168,8 @@ impl CodeTools {
         self.last_draw_task = None;
     }
 
-    /// Scrolls a new picture into position, and requests another if the run, the step or the size has changed.
+    /// Updates the picture after a render. Scrolls a newly arrived picture to the current step, and asks the worker for
+    /// another picture if the run, the step or the size has changed.
     pub fn refresh_picture(&mut self, bench: &Bench) {
         let Some(area) = self.picture_area.cast::<Element>() else {
             return;
@@ -182,8 +183,9 @@ impl CodeTools {
             self.picture_size = (area.client_width().unsigned_abs(), area.client_height().unsigned_abs());
         }
 
-        // Drawing a lattice's figure also yields the errors and values that the editor shows. So the figure is
-        // requested even while it is off screen, but like any check of the code, not while the reader is typing.
+        // Most pictures are only needed while they are visible. A lattice's figure is needed even off screen, because
+        // drawing it also produces the errors and values that the editor shows. So it is requested whenever the reader
+        // isn't typing.
         let needs_picture = if bench.session().is_some() {
             self.typing_timer.is_none()
         } else {
@@ -277,7 +279,8 @@ impl CodeTools {
     }
 }
 
-/// Describes which server and step the values shown next to the code belong to. Returns `None` if there are no values.
+/// Returns a caption that says which server and step the runtime values beside the code come from. `None` if there are
+/// no such values.
 pub fn values_caption(bench: &Bench) -> Option<String> {
     if let Some(session) = bench.session().filter(|session| !session.is_stale()) {
         let (replica, _) = session.view()?.values.as_ref()?;

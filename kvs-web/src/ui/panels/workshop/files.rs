@@ -62,8 +62,8 @@ impl BrowserStorage for LocalStorage {
 #[derive(Clone)]
 pub enum FileCommand {
     Rename(String),
-    /// Selects the lab whose tests the file must pass. If no lab has this name, the file is tested against the
-    /// guarantees that it claims itself.
+    /// Selects, by name, the lab whose tests the file must pass. If no lab has this name, the file is tested against
+    /// the guarantees that its own code claims.
     SetLab(String),
     Duplicate,
     Delete,

@@ -37,7 +37,8 @@ impl Workshop {
             .count();
         let items = indexes.zip(part.tests).map(|(index, test)| self.test_item(index, test));
 
-        // Expand the part that is being tested or has failed. Before any test has run, expand the first part.
+        // A lab's tests are grouped into parts. Expand the part whose test is running or has failed, or the first part
+        // if no test has run yet.
         let open = match &self.tests.lab_progress {
             Some(progress) => progress.part() == Some(number),
             None => number == 1,
@@ -68,8 +69,8 @@ impl Workshop {
         html! { <li {class}>{ rich_text(test.requirement) }<small>{ coverage }</small></li> }
     }
 
-    /// If the test with this index has passed, returns a description of its random runs, which is empty for a scripted
-    /// test.
+    /// Returns `None` unless the test with this index has passed. If it has, returns a description of the random runs
+    /// that it tried, or an empty string if it only plays a fixed script.
     fn coverage_if_passed(&self, index: usize) -> Option<&str> {
         self.tests.lab_progress.as_ref()?.passed(index)
     }

@@ -71,7 +71,8 @@ impl Workshop {
     }
 
     fn code_pane(&self) -> Html {
-        // Next to its lines, the editor shows the values that they computed in the step that the other pane shows.
+        // The editor annotates each line with the values that it computed. Take them from the step that the run pane is
+        // showing.
         let (caption, values) = match (self.tab, &self.cluster_values) {
             (WorkshopTab::Verdict | WorkshopTab::Lattice, _) => (values_caption(&self.bench), self.bench.values()),
             (WorkshopTab::Cluster(LiveMode::Puzzle), Some((server, values))) if self.is_cluster_current() => (
@@ -105,7 +106,7 @@ impl Workshop {
 
     fn run_pane(&self) -> Html {
         if let Some(session) = self.bench.session() {
-            // Unlike a lattice in an exercise, this one has no list of checks, and no buttons for hints.
+            // A lattice in the Workshop has no list of checks and no hint buttons, unlike one in an exercise.
             let banner = Banner::for_untested_lattice(&self.bench);
             return self
                 .tools

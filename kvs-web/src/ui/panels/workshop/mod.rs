@@ -98,7 +98,7 @@ impl Component for Workshop {
 
     fn create(ctx: &Context<Self>) -> Self {
         let link = ctx.link().clone();
-        // Start with the latest file, which stays open if the address turns out to be invalid.
+        // Start with the reader's most recent file. It stays open if the URL turns out not to name a valid file.
         let open = with_saved_files(|saved| saved.latest());
         let config = naming_config();
         let clients = config
@@ -187,7 +187,7 @@ impl Workshop {
         self.tests.clear();
 
         self.tools.replace_text();
-        // How the code is checked depends on whether the lattice figure is visible, so settle that first.
+        // Update the visibility of the lattice figure first, because it affects how `check` checks the code.
         self.sync_lattice_tab();
         self.tools.check(&self.bench);
     }
@@ -200,8 +200,8 @@ impl Workshop {
         }
     }
 
-    /// Tells the bench whether the lattice figure is visible. Leaves the lattice tab first if an edit has turned the
-    /// file into a store.
+    /// Tells `self.bench` whether the lattice figure is visible. If the Lattice tab is open but the file no longer
+    /// defines a lattice, switches to the default tab first.
     fn sync_lattice_tab(&mut self) {
         if self.tab == WorkshopTab::Lattice && !self.bench.is_lattice() {
             self.tab = self.default_tab();

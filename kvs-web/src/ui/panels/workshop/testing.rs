@@ -1,8 +1,10 @@
 //! The methods of [`Workshop`] that test the open file on web workers.
 //!
-//! Each test starts on a single worker, which either plays the test's script or prepares a search through random runs.
-//! A search then continues on a pool of workers. A solution to a lab goes through the lab's tests in turn, until one
-//! fails. Any other file gets a single search.
+//! Each test starts on a single worker. A scripted test runs there completely. A test that searches random runs is only
+//! prepared there, and continues on a pool of workers.
+//!
+//! If the file is a solution to a lab, the lab's tests run one after another until one fails. Any other file is tested
+//! with a single search.
 
 use gloo_timers::callback::Timeout;
 use kvs_lesson::work::{Dispatcher, JobReport};
@@ -115,8 +117,8 @@ impl Workshop {
             return;
         }
 
-        // During a search, reports come from the pool, and show that it is still alive. Otherwise, they come from the
-        // worker that starts each test, whose queue has to be told that its task is done.
+        // During a search, a report shows that the worker pool is still alive, so extend its deadline. Otherwise, the
+        // report comes from the single test worker, so tell its queue that the task is done.
         let deadline = self.search_deadline();
         if let Some(search) = &mut self.tests.search {
             search.deadline = deadline;

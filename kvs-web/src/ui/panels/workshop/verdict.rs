@@ -93,7 +93,8 @@ impl Workshop {
             .map(|passed| format!("Random run {}. ", passed + 1))
             .unwrap_or_default();
 
-        // The banner also appears above the list of a lab's tests, where there is no diagram.
+        // Only mention the circled step on the Verdict tab. The banner also appears above the list of a lab's tests,
+        // where there is no diagram.
         let shows_circle = self.tab == WorkshopTab::Verdict && traced.run.mistake.is_some();
         if shows_circle && traced.panic.is_none() {
             remark.push_str("The check fails after the circled step. The mistake may be earlier.");

@@ -3,10 +3,10 @@
 //! In [`LiveMode::Stage`], time passes on an animated stage, and the reader injects faults. In [`LiveMode::Puzzle`],
 //! time stands still, and the reader delivers each message by hand in a diagram.
 //!
-//! The simulation runs on a worker. In each of the browser's animation frames, this component can send the worker a
-//! [`FrameRequest`], and it paints the [`LiveFrame`] that comes back. Only one request is in flight at a time, so the
-//! reader's actions wait in a queue for the next request. The loop stops when nothing moves, and any render restarts
-//! it. [`view`] renders the texts and controls around the picture.
+//! The simulation runs on a worker. In each animation frame, this component can send the worker a [`FrameRequest`], and
+//! then paints the [`LiveFrame`] that comes back. Only one request is in flight at a time, so the reader's actions are
+//! queued until the next request. The animation loop stops when nothing moves, and restarts whenever the component
+//! renders. [`view`] renders the texts and controls around the picture.
 
 mod view;
 
@@ -31,7 +31,8 @@ use crate::ui::panels::board::keep_focus;
 #[derive(PartialEq, Properties)]
 pub struct LiveClusterProps {
     pub code: Submission,
-    /// `None` hides the cluster, but keeps the state of its simulation.
+    /// Whether to show the cluster as an animated stage or as a puzzle diagram. `None` hides the cluster, but keeps the
+    /// state of its simulation.
     pub mode: Option<LiveMode>,
     /// Whether `code` is the editor's current text, rather than an earlier version.
     pub is_current: bool,
@@ -60,7 +61,7 @@ pub enum Msg {
     Report(JobReport),
 }
 
-/// The inputs of a frame that come from the page. If any of them changes, even a paused run has to be drawn again.
+/// The settings with which the worker draws a frame. If any of them changes, even a paused run has to be drawn again.
 #[derive(PartialEq)]
 struct FrameSettings {
     code: Submission,
@@ -78,7 +79,8 @@ pub struct LiveCluster {
     animation: FrameLoop,
     /// The reader's actions that haven't been sent to the worker yet.
     queued_actions: Vec<LiveAction>,
-    /// The settings of the last request. `None` until a frame has been requested in the current mode.
+    /// The settings with which the last frame was requested from the worker. `None` until a frame has been requested in
+    /// the current mode.
     last_settings: Option<FrameSettings>,
     /// Whether the worker has yet to answer the last request.
     awaits_frame: bool,
@@ -212,7 +214,8 @@ impl LiveCluster {
             code: settings.code.clone(),
             mode: settings.mode,
             actions: mem::take(&mut self.queued_actions),
-            // Without an elapsed time, the worker skips the animation, and jumps to the run's next quiet moment.
+            // With reduced motion, pass `None`. The worker then skips the animation, and jumps ahead until the run is
+            // quiet.
             elapsed_ms: (!prefers_reduced_motion()).then_some(elapsed_ms),
             size: settings.size,
         };
@@ -228,7 +231,8 @@ impl LiveCluster {
         self.awaits_frame = false;
         self.animation.request(ctx.link().callback(Msg::AnimationFrame));
 
-        // Switching modes clears the settings. In that case, this frame belongs to the old mode, so discard it.
+        // If `last_settings` has been cleared, the mode has changed since this frame was requested, so discard the
+        // frame.
         if self.last_settings.is_none() {
             return false;
         }

@@ -168,8 +168,8 @@ fn client_row(ctx: &Context<LiveCluster>, index: u64, client: &ClientControls) -
     }
 }
 
-/// Returns the message for the part of the stage that the reader has activated. The component handles a client itself,
-/// and leaves any other part to the worker.
+/// Converts a click or key press on the stage into a `Msg`. A click on a client is handled by this component, and a
+/// click on anything else becomes an action for the worker.
 fn stage_message(event: &Event) -> Option<Msg> {
     match target(event)?.closest(".person").ok()? {
         Some(client) => client.get_attribute("data-node").map(Msg::SelectClient),
@@ -183,7 +183,7 @@ fn button_action(event: &Event) -> Option<LiveAction> {
     Some(LiveAction::Board(attribute.into(), index))
 }
 
-/// Returns the action for a key that was pressed in the diagram. Home and End step as far as the run goes.
+/// Returns the action for a key that was pressed in the diagram. Home and End jump to the start and the end of the run.
 fn key_action(event: &KeyboardEvent) -> Option<LiveAction> {
     match event.key().as_str() {
         "Enter" | " " => button_action(event),
