@@ -798,7 +798,10 @@ proptest! {
 
     /// Any bytes are either refused or accepted as a snapshot, without a panic.
     #[test]
-    fn random_bytes_are_refused_without_a_panic(mut bytes in proptest::collection::vec(any::<u8>(), 0..200), flag in 0..2_u8) {
+    fn random_bytes_are_refused_without_a_panic(
+        mut bytes in proptest::collection::vec(any::<u8>(), 0..200),
+        flag in 0..2_u8,
+    ) {
         let mut store = store(KVStoreConfig::default());
         let _refused = store.deserialize_state(&bytes);
         bytes.splice(0..0, *b"KVS\x01");

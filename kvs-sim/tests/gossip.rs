@@ -262,8 +262,8 @@ fn hybrid_clocks_lose_no_write_to_clock_skew() {
     // A delete stamped by a fast clock must not remove a value that the same client wrote later.
     for (timestamps, left) in [("wall-clock", "none"), ("hybrid", "new")] {
         run(&format!(
-            "zoo replicated values=lww timestamps={timestamps} certificates=limited certificate-age=1s retention-sites=1 \
-             gossip-interval=100ms anti-entropy-interval=200ms
+            "zoo replicated values=lww timestamps={timestamps} certificates=limited certificate-age=1s \
+             retention-sites=1 gossip-interval=100ms anti-entropy-interval=200ms
              clock R1 +20s
              C1: put k=old -> R1 expect ok
              C1: delete k -> R1 expect ok

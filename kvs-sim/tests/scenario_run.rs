@@ -193,9 +193,10 @@ proptest! {
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));
         prop_assert_eq!(recording.config.clients, ScenarioInputs::CLIENTS);
         let end = Time::ZERO + Span::from_secs(5);
-        prop_assert_eq!(Measurements::from_recording(&recording, end, EVERY), Measurements::from_recording(&recording, end, EVERY));
-        let asked = recording.inputs().iter().filter(|(at, input)| at.time <= end && matches!(input, Input::Call { .. }));
         let figures = Measurements::from_recording(&recording, end, EVERY);
+        prop_assert_eq!(&figures, &Measurements::from_recording(&recording, end, EVERY));
+        let inputs = recording.inputs().iter();
+        let asked = inputs.filter(|(at, input)| at.time <= end && matches!(input, Input::Call { .. }));
         prop_assert_eq!(figures.requested, asked.count() as u64);
     }
 }

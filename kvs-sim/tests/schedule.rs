@@ -30,6 +30,17 @@ fn trace_hash(recording: &Recording, until: Time) -> u64 {
     hash.digest()
 }
 
+#[test]
+fn exchange_can_select_a_message_by_number() {
+    let print = |lines: &str| {
+        parse_schedule(&format!("zoo local\n{lines}"))
+            .expect("a valid schedule")
+            .to_string()
+    };
+    assert!(print("exchange Request from C1 to S1 #2").contains("#2"));
+    assert!(!print("exchange Request from C1 to S1 # 2 is a comment").contains('#'));
+}
+
 /// One random input: its kind, two numbers that select nodes and keys, and the delay before it.
 type Move = (u8, u32, u32, u64);
 
@@ -174,9 +185,11 @@ proptest! {
         words in proptest::collection::vec((any::<Index>(), "[ \n]?"), 0..30),
     ) {
         const WORDS: [&str; 57] = [
-            "title", "task", "goal", "linearizable", "button", "setting", "dial", "to", "set", "put", "get", "delete", "k", "=", "v", "->", "R1", "R2", "c1", ":", "expect", "ok", "none", "{", "}", ",", "cut", "|",
-            "heal", "isolate", "drop", "next", "hold", "release", "Rumor", "*", "#", "#1", "run", "1s", "step", "3", "at", "after",
-            "settle", "agree", "mark", "\"", "\"x\"", "\\u{", "links", "loss", "5%", "traffic", "every", "zoo", "99999999999999999999",
+            "title", "task", "goal", "linearizable", "button", "setting", "dial", "to", "set", "put", "get", "delete",
+            "k", "=", "v", "->", "R1", "R2", "c1", ":", "expect", "ok", "none", "{", "}", ",", "cut", "|", "heal",
+            "isolate", "drop", "next", "hold", "release", "Rumor", "*", "#", "#1", "run", "1s", "step", "3", "at",
+            "after", "settle", "agree", "mark", "\"", "\"x\"", "\\u{", "links", "loss", "5%", "traffic", "every", "zoo",
+            "99999999999999999999",
         ];
         let text: String = words.iter().map(|(word, gap)| format!("{}{gap}", word.get(&WORDS))).collect();
         check_parser(&text)?;

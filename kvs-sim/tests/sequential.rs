@@ -70,7 +70,10 @@ proptest! {
         if let Verdict::Broken(proof) = last {
             // The proof must hold even if the other operations happen at any time or never.
             let name = |at: usize| u32::try_from(at).expect("few");
-            let kept: Vec<_> = (0..operations.len()).filter(|at| proof.contains(&name(*at))).map(|at| operations[at].clone()).collect();
+            let kept: Vec<_> = (0..operations.len())
+                .filter(|at| proof.contains(&name(*at)))
+                .map(|at| operations[at].clone())
+                .collect();
             let mut others: Vec<_> = Vec::new();
             for (at, (_, key, op)) in operations.iter().enumerate() {
                 if !proof.contains(&name(at)) && !StoreModel::default().is_read(op) {

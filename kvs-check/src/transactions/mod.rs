@@ -13,7 +13,8 @@
 //!    several transactions may have written the value that a read returned. A level holds only if a search finds an
 //!    execution that reproduces all replies.
 //!
-//! The first two phases take time in proportion to the history. The third is NP-complete, so it has a [`Budget`].
+//! The first two phases take time in proportion to the history. The third is NP-complete, so it has a
+//! [`Budget`](crate::Budget).
 //!
 //! ```
 //! use kvs_check::Budget;

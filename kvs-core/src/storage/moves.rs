@@ -19,8 +19,20 @@ use kvs_process::data::to_bytes;
 use kvs_process::model::{KVSOperation, KVSResponse, KeyMove, MoveStep, Snapshot};
 use kvs_process::routing::view::{ShardName, ShardView};
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
 use super::{Machine, Sessions};
+
+/// The content of an `Install` step.
+#[derive(Serialize, Deserialize)]
+struct Handover {
+    /// The old owner. This must be the first field, so that it can be decoded without the rest.
+    sender: ShardName,
+    /// The keys that move, with their values.
+    moved: Snapshot,
+    /// The old owner's last response to each client.
+    served: Sessions,
+}
 
 impl Machine {
     /// Returns the step that switches a group to the shard map of `view`.
@@ -46,11 +58,15 @@ impl Machine {
             Sessions::default()
         };
 
-        let content = to_bytes(&(group.name(), moved.save(), served)).into();
+        let handover = Handover {
+            sender: group.name().clone(),
+            moved: moved.save(),
+            served,
+        };
         Some(KVSOperation::Move(KeyMove {
             step: MoveStep::Install,
             epoch: group.epoch(),
-            content,
+            content: to_bytes(&handover).into(),
         }))
     }
 
@@ -66,35 +82,37 @@ impl Machine {
     }
 
     /// Whether this group has already executed a step.
-    pub(super) fn has_executed(&self, step: &KeyMove) -> bool {
+    pub(super) fn has_executed(&self, command: &KeyMove) -> bool {
         let Some(group) = &self.group else { return false };
-        let pending_shards = match step.step {
-            MoveStep::Enter => return step.epoch <= group.epoch(),
+        let pending_shards = match command.step {
+            MoveStep::Enter => return command.epoch <= group.epoch(),
             MoveStep::Install => &group.waiting_for,
             MoveStep::Forget => &group.receivers,
         };
         // The content of `Install` and `Forget` begins with the name of the other shard.
-        let is_pending = || decode_content::<ShardName>(step).is_some_and(|other| pending_shards.contains(&other));
-        step.epoch < group.epoch() || (step.epoch == group.epoch() && !is_pending())
+        let is_pending = || decode_content::<ShardName>(command).is_some_and(|other| pending_shards.contains(&other));
+        command.epoch < group.epoch() || (command.epoch == group.epoch() && !is_pending())
     }
 
-    /// Executes one step of moving keys, unless it was already executed. Returns None if the group isn't ready for that
-    /// step.
-    pub(super) fn execute_step(&mut self, step: &KeyMove) -> Option<KVSResponse> {
-        if self.has_executed(step) {
+    /// Executes one step of moving keys, unless it was already executed. Returns the acknowledgment for its sender.
+    ///
+    /// Returns None if the step must not be acknowledged: the group isn't ready for it, the store isn't sharded, or the
+    /// step's content can't be decoded.
+    pub(super) fn execute_step(&mut self, command: &KeyMove) -> Option<KVSResponse> {
+        if self.has_executed(command) {
             return Some(KVSResponse::PutOk);
         }
 
         let group = self.group.as_deref_mut()?;
-        match step.step {
-            MoveStep::Enter if step.epoch == group.epoch() + 1 && group.is_settled() => {
-                group.enter(decode_content(step)?);
+        match command.step {
+            MoveStep::Enter if command.epoch == group.epoch() + 1 && group.is_settled() => {
+                group.enter(decode_content(command)?);
             }
             MoveStep::Enter => return None,
             // The step belongs to a shard map that this group hasn't entered yet.
-            MoveStep::Install | MoveStep::Forget if step.epoch > group.epoch() => return None,
+            MoveStep::Install | MoveStep::Forget if command.epoch > group.epoch() => return None,
             MoveStep::Install => {
-                let (sender, moved, served): (ShardName, Snapshot, Sessions) = decode_content(step)?;
+                let Handover { sender, moved, served } = decode_content(command)?;
                 self.state.to_mut().extend(&moved)?;
                 group.waiting_for.remove(&sender);
 
@@ -107,7 +125,7 @@ impl Machine {
                 }
             }
             MoveStep::Forget => {
-                let receiver: ShardName = decode_content(step)?;
+                let receiver: ShardName = decode_content(command)?;
                 group.receivers.remove(&receiver);
                 self.state
                     .to_mut()
@@ -120,8 +138,8 @@ impl Machine {
 
 /// Decodes the content of a step. Trailing bytes are ignored, so the sender of an `Install` can be read without
 /// decoding its keys.
-fn decode_content<T: DeserializeOwned>(step: &KeyMove) -> Option<T> {
-    postcard::take_from_bytes(&step.content)
+fn decode_content<T: DeserializeOwned>(command: &KeyMove) -> Option<T> {
+    postcard::take_from_bytes(&command.content)
         .ok()
         .map(|(content, _)| content)
 }

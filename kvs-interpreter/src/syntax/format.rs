@@ -6,6 +6,7 @@
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
+use core::ops::RangeFrom;
 
 use super::parser::Parser;
 use super::{Arm, Expr, ExprKind, Mutability, Pattern};
@@ -71,7 +72,7 @@ impl Parser<'_> {
         text += line_end;
 
         let (names, arguments): (Vec<_>, Vec<_>) = self
-            .parse_list(closing, Self::parse_format_argument)?
+            .parse_list(closing, Self::parse_named_argument)?
             .into_iter()
             .unzip();
         let pieces = split_format_string(&text, &names, at)?;
@@ -84,7 +85,7 @@ impl Parser<'_> {
     }
 
     /// Parses an argument, with its name if it has one.
-    fn parse_format_argument(&mut self) -> Result<(Option<String>, Expr)> {
+    fn parse_named_argument(&mut self) -> Result<(Option<String>, Expr)> {
         let mut name = None;
         if self.look_ahead(1).text == "=" {
             name = Some(self.parse_name()?);
@@ -114,24 +115,37 @@ fn split_format_string(mut rest: &str, names: &[Option<String>], at: SourcePosit
             return Err(at.not_covered("a variable width or precision in a format"));
         }
 
-        let index = match name.trim() {
-            "" => unnamed.next(),
-            name => name
-                .parse()
-                .ok()
-                .or_else(|| names.iter().position(|given| given.as_deref() == Some(name))),
-        };
-        let source = match index {
-            Some(index) if index >= names.len() => return Err(at.error("the string has more `{}` than arguments")),
-            Some(index) => ArgumentRef::Given(index),
-            None if name.trim().contains(' ') => return Err(at.error("invalid format string: expected a name")),
-            None => ArgumentRef::Variable(name.trim().into()),
-        };
+        let source = ArgumentRef::resolve(name.trim(), names, &mut unnamed, at)?;
         pieces.extend([Piece::Literal(before.into()), Piece::Argument(source, spec.into())]);
         rest = after;
     }
     pieces.push(Piece::Literal(rest.into()));
     Ok(pieces)
+}
+
+impl ArgumentRef {
+    /// Finds the value of a placeholder such as `{}`, `{0}` or `{x}`. `name` is its text before any `:`, and `unnamed`
+    /// yields the index of the argument for each `{}` in turn.
+    fn resolve(
+        name: &str,
+        names: &[Option<String>],
+        unnamed: &mut RangeFrom<usize>,
+        at: SourcePosition,
+    ) -> Result<Self> {
+        let index = if name.is_empty() {
+            unnamed.next()
+        } else if let Ok(index) = name.parse() {
+            Some(index)
+        } else {
+            names.iter().position(|given| given.as_deref() == Some(name))
+        };
+        match index {
+            Some(index) if index >= names.len() => Err(at.error("the string has more `{}` than arguments")),
+            Some(index) => Ok(Self::Given(index)),
+            None if name.contains(' ') => Err(at.error("invalid format string: expected a name")),
+            None => Ok(Self::Variable(name.into())),
+        }
+    }
 }
 
 impl Piece {
@@ -154,9 +168,13 @@ impl FormatArgs {
         join: impl Fn(Vec<Expr>) -> Expr,
     ) -> Result<Expr> {
         let Self { at, pieces, arguments } = self;
-        // Each argument must be evaluated exactly once, from left to right. If the placeholders use each argument once
-        // and in order, the arguments can simply be evaluated where they are used.
-        let is_in_order = pieces.iter().filter_map(Piece::argument_index).eq(0..arguments.len());
+        // Each argument must be evaluated exactly once, from left to right, and before any `{name}` is read. If the
+        // placeholders are in that order, the arguments can simply be evaluated where they are used.
+        let placeholders = pieces.iter().filter(|piece| matches!(piece, Piece::Argument(..)));
+        let is_in_order = placeholders.enumerate().all(|(position, piece)| {
+            let expected = (position < arguments.len()).then_some(position);
+            piece.argument_index() == expected
+        });
         let mut arguments = arguments.into_iter().map(Expr::borrowed);
 
         let mut results = Vec::new();

@@ -96,5 +96,6 @@ same! { debug_formats:
       (a, format!("{:?}", m.get_mut(&1))) }
     { let s: std::collections::BTreeSet<_> = (1..3).collect(); format!("{s:?}{:?}", std::cmp::Reverse(1.cmp(&2))) }
     { format!("{:?}", std::time::Duration::from_millis(1500)) }
+    { let mut v = vec![1, 2]; format!("{v:?} {:?}", v.pop()) }
     { let mut n = 0; println!("{:?}", { n += 1; n }); println!(); dbg!(n, 2) }
 }

@@ -137,7 +137,8 @@ impl Disk {
     }
 }
 
-/// Builds [`PendingParts`] by following the writes in order, and tracking the files as the node saw them.
+/// Splits pending writes into the parts that a crash can lose independently. To know which file and offset each write
+/// refers to, it tracks the names and lengths that the files have if no write is lost.
 struct WriteSplitter<'a> {
     pending: PendingParts<'a>,
     names: SortedMap<&'a str, ContentId>,

@@ -85,7 +85,10 @@ fn starts_message_number(rest: &str, previous: &[LocatedToken]) -> bool {
 }
 
 fn is_message_statement(tokens: &[LocatedToken]) -> bool {
-    matches!(tokens.first(), Some(LocatedToken { token: Token::Word(word), .. }) if parse_fate(word).is_some())
+    match tokens.first().map(|located| &located.token) {
+        Some(Token::Word(word)) => parse_fate(word).is_some() || word == "exchange",
+        _ => false,
+    }
 }
 
 /// Reads the token at the start of `rest`, and returns it with its length in bytes.

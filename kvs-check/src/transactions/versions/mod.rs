@@ -79,7 +79,7 @@ pub(super) enum ListOrder {
     },
     /// No order explains all reads. An anomaly has been reported for this.
     Contradictory,
-    /// A value that was read was appended twice, so the key is not judged.
+    /// Two appends wrote the same value, so we can't tell which of them a read saw. The key is not checked.
     Ambiguous,
 }
 

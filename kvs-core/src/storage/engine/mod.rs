@@ -134,7 +134,8 @@ impl Incarnation {
         Generation::of_incarnation(self.0.unwrap_or(0))
     }
 
-    /// Whether crashes and deletions start new generations. False only for [`UNCOUNTED`](Self::UNCOUNTED).
+    /// Whether the store counts its crashes and deletions, and includes those counts in each version. That keeps a
+    /// recreated key from repeating its old versions.
     pub fn is_counted(self) -> bool {
         self.0.is_some()
     }

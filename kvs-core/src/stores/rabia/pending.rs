@@ -43,6 +43,11 @@ impl Pending {
         self.0.is_empty()
     }
 
+    /// Removes the commands whose requests `machine` has already executed.
+    pub(super) fn remove_executed(&mut self, machine: &Machine) {
+        self.0.retain(|_, command| !is_executed(command, machine));
+    }
+
     /// Removes an executed command, and all others whose requests are executed.
     pub(super) fn remove(&mut self, executed: &LogCommand, machine: &Machine) {
         self.0

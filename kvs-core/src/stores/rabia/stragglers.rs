@@ -78,7 +78,7 @@ impl Rabia {
                 self.decided.clear();
                 self.move_to_slot(until);
                 // Drop the waiting requests that the snapshot has already executed.
-                self.pending.remove(&LogCommand::Noop, cx.machine);
+                self.pending.remove_executed(cx.machine);
                 self.checkpoint(cx);
                 cx.mark(CAUGHT_UP, until);
             }

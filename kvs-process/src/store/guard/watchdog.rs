@@ -83,8 +83,12 @@ fn run_watchdog(new_threads: &Receiver<Arc<ThreadActivity>>) {
 
         let is_any_working = threads.iter().any(WatchedThread::is_working);
         for thread in &mut threads {
-            if let Some(problem) = thread.inspect(elapsed, limit, is_any_working) {
-                report(&thread.activity, problem);
+            let Some(problem) = thread.inspect(elapsed, limit, is_any_working) else {
+                continue;
+            };
+            // The call may have returned just now, in which case the thread doesn't hang after all.
+            if let Some(call) = thread.activity.call() {
+                report(&thread.activity, call, problem);
                 process::exit(1);
             }
         }
@@ -179,9 +183,8 @@ fn resident_bytes() -> Option<u64> {
     Some(kibibytes * KIB)
 }
 
-/// Prints where a thread is stuck, unless it has left the user's code in the meantime.
-fn report(activity: &Arc<ThreadActivity>, problem: String) {
-    let Some(call) = activity.call() else { return };
+/// Prints where a thread is stuck.
+fn report(activity: &Arc<ThreadActivity>, call: CallKind, problem: String) {
     let activity = activity.clone();
     let (done_sender, done_receiver) = mpsc::channel::<()>();
 

@@ -59,10 +59,10 @@ impl LiveCheck {
         self.found.take()
     }
 
-    /// Checks for up to `key_count` keys whether the store still has their last acknowledged write.
+    /// Takes the next `key_count` keys, and checks that the store still has the last acknowledged write of each.
     ///
-    /// Each call continues with the keys after those of the previous call, so its time doesn't depend on the number of
-    /// keys in the store. `last_input` is when the user last changed the world.
+    /// Successive calls cycle through all keys, so a single call stays cheap even in a large store. `last_input` is the
+    /// time of the user's last input, after which servers get some time to catch up before a write counts as lost.
     pub fn look_for_lost_writes(&mut self, key_count: usize, config: &ClusterConfig, world: &World, last_input: Time) {
         // Looking for copies of a value only needs the current state of the world, so an empty history will do.
         let run = CheckedRun {

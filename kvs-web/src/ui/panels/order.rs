@@ -111,36 +111,51 @@ struct OrderBoard {
     dragged: Option<usize>,
 }
 
+enum PointDrag {
+    /// The reader has grabbed the point of the operation with this index.
+    Start(usize),
+    Move {
+        client_x: i32,
+    },
+    End,
+}
+
 impl Component for OrderBoard {
-    type Message = PointerEvent;
+    type Message = PointDrag;
     type Properties = OrderBoardProps;
 
     fn create(_ctx: &Context<Self>) -> Self {
         Self::default()
     }
 
-    fn update(&mut self, ctx: &Context<Self>, event: PointerEvent) -> bool {
-        match event.type_().as_str() {
-            "pointermove" => {
+    fn update(&mut self, ctx: &Context<Self>, drag: PointDrag) -> bool {
+        match drag {
+            PointDrag::Start(bar) => self.dragged = Some(bar),
+            PointDrag::Move { client_x } => {
                 let Some(bar) = self.dragged else { return false };
                 let Some(board) = self.canvas.node.cast::<Element>() else {
                     return false;
                 };
                 let bounds = board.get_bounding_client_rect();
-                let fraction = fraction_at(f64::from(event.client_x()) - bounds.left(), bounds.width());
+                let fraction = fraction_at(f64::from(client_x) - bounds.left(), bounds.width());
                 ctx.props().on_move.emit(OrderMove::Drag(bar, fraction));
             }
-            "pointerdown" if let Some((point, bar)) = point_of(&event) => {
-                // Capturing fails only if the pointer has already been released.
-                self.dragged = point.set_pointer_capture(event.pointer_id()).is_ok().then_some(bar);
-            }
-            _ => self.dragged = None,
+            PointDrag::End => self.dragged = None,
         }
         false
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let pointer = ctx.link().callback(|event: PointerEvent| event);
+        let onpointerdown = ctx.link().batch_callback(|event: PointerEvent| {
+            let (point, bar) = point_of(&event)?;
+            // Capturing fails only if the pointer has already been released.
+            point.set_pointer_capture(event.pointer_id()).ok()?;
+            Some(PointDrag::Start(bar))
+        });
+        let onpointermove = ctx.link().callback(|event: PointerEvent| PointDrag::Move {
+            client_x: event.client_x(),
+        });
+        let on_end = ctx.link().callback(|_| PointDrag::End);
         let on_move = ctx.props().on_move.clone();
         let onkeydown = move |event: KeyboardEvent| {
             let Some((_, bar)) = point_of(&event) else { return };
@@ -154,8 +169,7 @@ impl Component for OrderBoard {
         };
         html! {
             <div class="board" data-testid="order" ref={self.canvas.node.clone()} {onkeydown}
-                onpointerdown={pointer.clone()} onpointermove={pointer.clone()} onpointerup={pointer.clone()}
-                onpointercancel={pointer}></div>
+                {onpointerdown} {onpointermove} onpointerup={on_end.clone()} onpointercancel={on_end}></div>
         }
     }
 
