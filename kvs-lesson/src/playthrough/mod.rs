@@ -2,8 +2,8 @@
 //!
 //! A [`Scene`] has one or two *parts*, each of which is a run by the author. A part is divided into passages that each
 //! begin with a caption, a question or a task. A [`Playthrough`] tracks which passage the reader has reached, and
-//! drives a [`Player`] to match. While the author's statements play, the stage is locked. At a task, or at the end of a
-//! part, the reader takes control of the run.
+//! drives a [`Player`](kvs_draw::player::Player) to match. While the author's statements play, the stage is locked. At
+//! a task, or at the end of a part, the reader takes control of the run.
 //!
 //! A scene may show a puzzle in place of the stage, or begin with [*ordering games*](OrderGame), in which the reader
 //! puts the clients' operations in order.

@@ -52,8 +52,8 @@
 //! 2. *A write gets two tags*: the client retries the write, and another replica, or a restarted one, executes it
 //!    again. The retry then overwrites any write that came in between. To prevent this, a coordinator saves the tag to
 //!    disk before it sends Update, and a client retries a write only at the same coordinator
-//!    ([`Retries`](kvs_process::routing::Retries)). If that coordinator stays down, the outcome is unknown: no other
-//!    replica can tell whether its Update will still arrive.
+//!    ([`RetryPolicy`](kvs_process::routing::RetryPolicy)). If that coordinator stays down, the outcome is unknown: no
+//!    other replica can tell whether its Update will still arrive.
 
 mod invariants;
 mod message;
