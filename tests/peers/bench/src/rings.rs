@@ -2,7 +2,7 @@
 
 use hashring::HashRing;
 use kvs_process::model::Key;
-use kvs_process::routing::hash::{HashOf, position_of};
+use kvs_process::routing::hash::{HashInput, position_of};
 use kvs_process::routing::ring::{RingOptions, RingRouter};
 
 use crate::table::Row;
@@ -32,7 +32,7 @@ pub fn rows() -> Vec<Row> {
         .collect();
     let figures = compare(
         KEYS,
-        || processor_time(|| look_up(&keys, |key| ours.owner(position_of(key, HashOf::Bytes)))),
+        || processor_time(|| look_up(&keys, |key| ours.owner(position_of(key, HashInput::Bytes)))),
         || processor_time(|| look_up(&keys, |key| theirs.get(&key.as_str()).map(|(shard, _)| *shard))),
     );
     vec![Row::new(

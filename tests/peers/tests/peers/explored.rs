@@ -4,7 +4,7 @@ use kvs_core::catalog;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_sim::explore::exhaustive::{Bounds, ClusterState, explore, standing_still};
+use kvs_sim::explore::exhaustive::{Bounds, ClusterState, exploration_config, explore};
 
 use crate::models::{Core, Verdict, theirs};
 
@@ -45,7 +45,7 @@ fn stateright_counts_the_same_states() {
         let ours = explore(&local, &calls, bounds, &mut |_| true);
         // A crash without a journal loses data, but the store guarantees nothing else.
         assert!(ours.is_complete && ours.found.is_none());
-        let first = ClusterState::new(&standing_still(&local), &calls, bounds);
+        let first = ClusterState::new(&exploration_config(&local), &calls, bounds);
         assert_eq!(theirs(&first), Verdict::Holds { states: ours.states });
     }
 }

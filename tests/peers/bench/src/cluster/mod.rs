@@ -8,8 +8,8 @@ use std::error::Error;
 use std::sync::Arc;
 use std::{env, thread};
 
-use kvs_cli::client::{Client, Witness, connect};
-use kvs_cli::cluster::{Cluster, Settings};
+use kvs_cli::client::{BlockingClient, HistoryHook, connect};
+use kvs_cli::cluster::{ClusterSettings, LocalCluster};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use tempfile::TempDir;
 
@@ -53,18 +53,18 @@ fn measure(peer: &str) -> Result<Vec<Row>> {
     // The system's temporary folder may be in memory.
     let folder = TempDir::new_in(env!("CARGO_TARGET_TMPDIR"))?;
     let (program, data) = (env::current_exe()?, folder.path().join("raft"));
-    let our_cluster = Cluster::start(
+    let our_cluster = LocalCluster::start(
         &program,
         &RAFT.map(String::from),
         SERVERS,
         &data,
-        Settings::default(),
+        ClusterSettings::default(),
         &kvs_core::catalog::built_in(),
     )?;
     let their_cluster = etcd::Cluster::start(folder.path())?;
     let leader = their_cluster.leader()?;
 
-    let no_history: Witness = Arc::new(|_, _| {});
+    let no_history: HistoryHook = Arc::new(|_, _| {});
     let mut ours = connect(
         &our_cluster.addresses(),
         None,
@@ -115,7 +115,7 @@ fn run(clients: &mut [impl Caller], operation: Operation) {
     });
 }
 
-impl Caller for Client {
+impl Caller for BlockingClient {
     fn put(&mut self, key: &str, value: &str) -> Result<()> {
         match self.call(KVSOperation::Put(Key::new(key)?, Value::new(value)?)) {
             Outcome::Ok(KVSResponse::PutOk) => Ok(()),

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvs_core::stores::rabia::agreement::{AgreementStep, AgreementStage, Parameters, SlotAgreement, SlotMessage};
+use kvs_core::stores::rabia::agreement::{AgreementStage, AgreementStep, Parameters, SlotAgreement, SlotMessage};
 use kvs_core::stores::rabia::{Coin, RabiaOptions, Rule, WithoutMajority};
 use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
 use kvs_process::process::NodeId;
@@ -170,7 +170,7 @@ impl Slot {
             };
             fingerprint_of(&(
                 replica.agreement.stage(),
-                replica.agreement.most_proposed(rules),
+                replica.agreement.majority_request(rules),
                 said,
                 replica.decided,
             ))
@@ -214,7 +214,7 @@ impl Slot {
         };
         let speaker = &mut self.replicas[replica as usize];
         speaker.said.push(said.clone());
-        speaker.agreement.hear(NodeId(replica), said.clone(), rules);
+        speaker.agreement.record(NodeId(replica), said.clone(), rules);
         for to in (0..REPLICAS).filter(|to| *to != replica) {
             self.envelopes.push(self.envelope(replica, to, said));
         }
@@ -228,7 +228,7 @@ impl Slot {
         };
         let request = match said {
             SlotMessage::State { value: true, .. } => {
-                self.replicas[from as usize].agreement.most_proposed(rules).cloned()
+                self.replicas[from as usize].agreement.majority_request(rules).cloned()
             }
             _ => None,
         };
@@ -250,7 +250,7 @@ impl Slot {
         };
         loop {
             let agreement = &mut self.replicas[replica as usize].agreement;
-            match agreement.turn(rules, &mut || toss) {
+            match agreement.advance(rules, &mut || toss) {
                 Some(AgreementStep::Broadcast { message, .. }) => self.say(replica, &message),
                 Some(AgreementStep::Decide(value)) => {
                     self.replicas[replica as usize].decided = Some(value);
@@ -302,7 +302,7 @@ impl Slot {
         let before = self.replicas[replica as usize].clone();
         self.envelopes.retain(|envelope| envelope.to != replica);
         if options.rules.is_on(Rule::PersistVotes) {
-            let held = before.agreement.most_proposed(rules).cloned();
+            let held = before.agreement.majority_request(rules).cloned();
             let agreement = SlotAgreement::restore(NodeId(replica), &before.said, held, rules);
             self.replicas[replica as usize] = Replica { agreement, ..before };
         } else {
@@ -380,9 +380,9 @@ impl StateSpace for Slot {
                         from, said, request, ..
                     } = self.envelopes.remove(place);
                     let agreement = &mut self.replicas[to as usize].agreement;
-                    agreement.hear(NodeId(from), said, rules);
+                    agreement.record(NodeId(from), said, rules);
                     if let Some(request) = request {
-                        agreement.hold(request);
+                        agreement.record_request(request);
                     }
                 }
                 self.go_on(to, toss);
