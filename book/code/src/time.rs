@@ -187,7 +187,7 @@ impl Write {
             return false;
         }
         let had_seen = self.author_had_seen(old);
-        // Asking for a rule that is off marks the step as a mistake, so don't ask for dots if vectors agree with them.
+        // If comparing the two vectors gives the same answer, then this case doesn't need dots.
         if had_seen == self.has_later_vector(old) && cx.rule(Rule::VectorClocks, true) {
             return had_seen;
         }
