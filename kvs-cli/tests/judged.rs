@@ -11,11 +11,11 @@ use std::time::{Duration, Instant, SystemTime};
 
 use kvs_check::foreign::{CheckOptions, Reader};
 use kvs_check::{Budget, Verdict};
-use kvs_cli::client::{Client, connect};
-use kvs_cli::cluster::{Cluster, Settings};
+use kvs_cli::client::{BlockingClient, connect};
+use kvs_cli::cluster::{ClusterSettings, LocalCluster};
 use kvs_cli::load::{Load, call_until_answered};
 use kvs_process::model::{KVSOperation, Key};
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
@@ -83,11 +83,18 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
 }
 
 /// Starts a cluster and connects clients to it. The last one is for requests of the test.
-fn start(store: &[&str], folder: &Path, load: &Load) -> Result<(Cluster, Vec<Client>, Client)> {
+fn start(store: &[&str], folder: &Path, load: &Load) -> Result<(LocalCluster, Vec<BlockingClient>, BlockingClient)> {
     let words: Vec<String> = store.iter().map(|word| (*word).to_owned()).collect();
     let program = Path::new(env!("CARGO_BIN_EXE_kvs"));
     let catalog = kvs_core::catalog::built_in();
-    let cluster = Cluster::start(program, &words, PROCESSES_MAX, folder, Settings::default(), &catalog)?;
+    let cluster = LocalCluster::start(
+        program,
+        &words,
+        PROCESSES_MAX,
+        folder,
+        ClusterSettings::default(),
+        &catalog,
+    )?;
     let mut clients = connect(&cluster.addresses(), None, CLIENTS + 1, &load.history_hook(), &catalog)?;
     let probe = clients.pop().ok_or("there is no client")?;
     Ok((cluster, clients, probe))
@@ -142,9 +149,9 @@ struct Faults {
 
 /// Inflicts one fault after the other, and waits after each until the store replies. So at most one process has lost
 /// its memory at a time.
-fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) -> Result<Faults> {
+fn inflict(cluster: &mut LocalCluster, probe: &BlockingClient, until: Instant, kills: u32) -> Result<Faults> {
     let seed = SystemTime::UNIX_EPOCH.elapsed()?.as_micros();
-    let mut luck = Stream::new(u64::try_from(seed)?, Purpose::Workload);
+    let mut luck = Stream::new(u64::try_from(seed)?, StreamPurpose::Workload);
     let mut faults = Faults::default();
     let processes = cluster.size();
     while Instant::now() < until || faults.kills < kills || faults.pauses == 0 || faults.cuts == 0 {
