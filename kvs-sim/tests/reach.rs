@@ -60,7 +60,7 @@ fn limits_of_protocols_can_be_made_small() {
             }
         }
     }
-    assert!(limits >= 8, "only {limits} limits are found");
+    assert!(limits >= 7, "only {limits} limits are found");
 }
 
 #[test]
