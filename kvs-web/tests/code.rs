@@ -38,12 +38,13 @@ fn function_of(run: &GuidedPlayer) -> String {
 
 #[test]
 fn every_message_of_every_store_has_a_line_that_sends_it() {
-    const SENDING: [&str; 13] = [
+    const SENDING: [&str; 14] = [
         ".transmit(",
         ".send(",
         ".send_common(",
         ".send_to_all(",
         ".send_durably(",
+        ".send_append_reply(",
         ".broadcast(",
         "ask(",
         ".execute(",
