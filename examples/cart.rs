@@ -14,9 +14,9 @@ struct Cart {
 }
 
 impl Merge for Cart {
-    /// Keeps the cart that was changed later. Returns true if that is the other one.
+    /// Keeps the cart that was changed later. Returns true if that is `other`.
     fn merge(&mut self, other: &Self) -> bool {
-        // If the times are equal, the items decide, so that all replicas choose the same.
+        // If the times are equal, the items decide, so that all replicas choose the same cart.
         let is_later = (other.changed, &other.items) > (self.changed, &self.items);
         if is_later {
             *self = other.clone();
@@ -51,9 +51,9 @@ struct SetCart(BTreeSet<String>);
 impl Merge for SetCart {
     /// Keeps the items of both carts. Returns true if one of them is new here.
     fn merge(&mut self, other: &Self) -> bool {
-        let is_news = !other.0.is_subset(&self.0);
+        let has_changed = !other.0.is_subset(&self.0);
         self.0.extend(other.0.iter().cloned());
-        is_news
+        has_changed
     }
 }
 // ANCHOR_END: set
@@ -77,11 +77,14 @@ impl Crdt for SetCart {
 // ANCHOR_END: set_updates
 
 fn has_all(items: &BTreeSet<String>, added: &[String]) -> Result<(), String> {
-    added.iter().find(|item| !items.contains(*item)).map_or(Ok(()), |item| Err(format!("the cart has lost the {item}")))
+    added
+        .iter()
+        .find(|item| !items.contains(*item))
+        .map_or(Ok(()), |item| Err(format!("the cart has lost the {item}")))
 }
 
 // ANCHOR: hunt
-/// Adds to a value on three replicas, in runs with partitions and lost messages.
+/// Checks that three replicas of `V` converge, in runs with partitions and lost messages.
 fn try_out<V: Crdt>(name: &str) -> Result<(), Error> {
     let store = KVSServer::<V, _, _>::new(Gossip::default(), Sticky).replicas(3);
     match hunt(&store).runs(50).check(Guarantee::Convergence) {

@@ -42,7 +42,9 @@ impl AsyncProcess for Server {
     type Options = RuleSet<Rule>; // Without rules: `()`.
 
     async fn boot(cx: &AsyncContext<Self>) -> Self {
-        Self { data: Mutex::new(load(cx)) }
+        Self {
+            data: Mutex::new(load(cx)),
+        }
     }
 
     async fn on_request(&self, Request { id, op, .. }: Request, cx: &AsyncContext<Self>) {
@@ -58,7 +60,7 @@ impl AsyncProcess for Server {
         self.execute(&op, cx).await
     }
 
-    /// Optional: what reports show.
+    /// Returns the state that reports show. This method is optional.
     fn state(&self, cx: &AsyncContext<Self>) -> impl std::fmt::Debug {
         load(cx)
     }
@@ -71,12 +73,18 @@ fn load(cx: &AsyncContext<Server>) -> KeyValue {
 fn main() -> Result<(), Error> {
     let store = Servers::<Tokio<Server>>::minimal(2).surviving(Survives::TransientFaults);
 
-    // The primary would execute a copy of a call again. Over TCP and without retries, there are no copies.
-    let summary = hunt(&store).runs(20).without(Fault::Duplicate).check(Guarantee::Linearizability)?;
+    // Leave out duplicates, which the primary would execute twice. Over TCP and without retries, there are none.
+    let summary = hunt(&store)
+        .runs(20)
+        .without(Fault::Duplicate)
+        .check(Guarantee::Linearizability)?;
     println!("{summary}\n");
 
     let hasty = store.option("sync-first", "off");
-    let error = hunt(&hasty).without(Fault::Duplicate).check(Guarantee::Linearizability).expect_err("a write is lost");
+    let error = hunt(&hasty)
+        .without(Fault::Duplicate)
+        .check(Guarantee::Linearizability)
+        .expect_err("a write is lost");
     println!("{error}");
     Ok(())
 }

@@ -1,6 +1,6 @@
 //! A storage engine of your own, on the embedded database redb. It passes the test of the contract, with a real file.
 //!
-//! The simulator can't crash a file that isn't its own. For an engine that it can, see the docs of `kvs_zoo::engine`.
+//! The simulator can't crash real files. For an engine on simulated files, see the docs of `kvs_zoo::engine`.
 //! `kvs-cli/examples/serve_my_engine.rs` runs this engine as a real server.
 
 // `wasm-pack test` builds the examples, too, and this one needs files.
@@ -39,7 +39,10 @@ impl Redb {
         let stored = transaction.open_table(GENERATION)?.get(())?.map(|row| row.value());
         transaction.commit()?;
         let stored = stored.map(|(incarnation, deletions)| Generation { incarnation, deletions });
-        Ok(Self { database, generation: stored.unwrap_or(incarnation.generation()) })
+        Ok(Self {
+            database,
+            generation: stored.unwrap_or(incarnation.generation()),
+        })
     }
 
     fn read(&self, range: &KeyRange) -> Fallible<Vec<(Key, Versioned)>> {
@@ -48,8 +51,17 @@ impl Redb {
         for row in self.database.begin_read()?.open_table(ENTRIES)?.range::<&str>(bounds)? {
             let (key, entry) = row?;
             let (value, incarnation, deletions, number) = entry.value();
-            let version = Version { generation: Generation { incarnation, deletions }, number };
-            entries.push((Key::new(key.value())?, Versioned { value: Value::new(value)?, version }));
+            let version = Version {
+                generation: Generation { incarnation, deletions },
+                number,
+            };
+            entries.push((
+                Key::new(key.value())?,
+                Versioned {
+                    value: Value::new(value)?,
+                    version,
+                },
+            ));
         }
         Ok(entries)
     }
@@ -59,13 +71,20 @@ impl Redb {
         for (key, entry) in entries {
             let mut table = transaction.open_table(ENTRIES)?;
             match entry {
-                Some(Versioned { value, version: Version { generation: made, number } }) => {
-                    table.insert(key.as_str(), (value.as_str(), made.incarnation, made.deletions, number))?
-                }
+                Some(Versioned {
+                    value,
+                    version:
+                        Version {
+                            generation: made,
+                            number,
+                        },
+                }) => table.insert(key.as_str(), (value.as_str(), made.incarnation, made.deletions, number))?,
                 None => table.remove(key.as_str())?,
             };
         }
-        transaction.open_table(GENERATION)?.insert((), (generation.incarnation, generation.deletions))?;
+        transaction
+            .open_table(GENERATION)?
+            .insert((), (generation.incarnation, generation.deletions))?;
         transaction.commit()?;
         self.generation = generation;
         Ok(())
@@ -75,22 +94,37 @@ impl Redb {
 impl Storage for Redb {
     fn get(&self, files: &dyn Files, key: &Key) -> Result<Option<Versioned>, StorageError> {
         let only = std::ops::Bound::Included(key.clone());
-        Ok(self.scan(files, &KeyRange { from: only.clone(), to: only })?.pop().map(|(_, entry)| entry))
+        let mut found = self.scan(
+            files,
+            &KeyRange {
+                from: only.clone(),
+                to: only,
+            },
+        )?;
+        Ok(found.pop().map(|(_, entry)| entry))
     }
 
     fn scan(&self, _files: &dyn Files, range: &KeyRange) -> Result<Vec<(Key, Versioned)>, StorageError> {
-        Ok(if range.is_empty() { Vec::new() } else { self.read(range).map_err(fault)? })
+        if range.is_empty() {
+            return Ok(Vec::new());
+        }
+        Ok(self.read(range).map_err(fault)?)
     }
 
     fn batch(&mut self, files: &mut dyn Files, batch: &Batch) -> Result<Vec<Version>, StorageError> {
-        let Plan { effect, versions } = Plan::new(batch, self.generation, true, |key| self.get(files, key))?;
+        let counts_deletions = true;
+        let Plan { effect, versions } =
+            Plan::new(batch, self.generation, counts_deletions, |key| self.get(files, key))?;
         self.write(effect).map_err(fault)?;
         Ok(versions)
     }
 }
 
 pub(crate) fn fault(why: impl std::fmt::Display) -> StorageFault {
-    StorageFault::Io { file: "redb".into(), why: why.to_string() }
+    StorageFault::Io {
+        file: "redb".into(),
+        why: why.to_string(),
+    }
 }
 
 fn main() -> Fallible<()> {

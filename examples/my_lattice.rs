@@ -23,7 +23,11 @@ enum Edit {
 
 impl Cart {
     fn items(&self) -> BTreeSet<&String> {
-        self.added.iter().filter(|(tag, _)| !self.removed.contains(tag)).map(|(_, item)| item).collect()
+        self.added
+            .iter()
+            .filter(|(tag, _)| !self.removed.contains(tag))
+            .map(|(_, item)| item)
+            .collect()
     }
 }
 
@@ -32,7 +36,7 @@ impl<const HAS_BUG: bool> Merge for Cart<HAS_BUG> {
         let before = self.clone();
         self.added.extend(other.added.clone());
         if HAS_BUG {
-            self.removed.clear(); // Takes the other side's removals in place of both.
+            self.removed.clear(); // The bug: this replica forgets its own removals.
         }
         self.removed.extend(&other.removed);
         *self != before
@@ -44,15 +48,25 @@ impl<const HAS_BUG: bool> Crdt for Cart<HAS_BUG> {
 
     fn update(&mut self, edit: &Edit, replica: Replica) {
         match edit {
-            Edit::Add(item) => _ = self.added.insert((replica.id, self.added.len()), item.clone()),
-            // Removes only the additions that this replica has seen.
-            Edit::Remove(item) => self.removed.extend(self.added.iter().filter(|it| it.1 == item).map(|it| it.0)),
+            Edit::Add(item) => {
+                let tag = (replica.id, self.added.len());
+                self.added.insert(tag, item.clone());
+            }
+            Edit::Remove(item) => {
+                // Remove only the additions that this replica has seen, so that a concurrent addition wins.
+                let seen = self.added.iter().filter(|(_, added)| *added == item);
+                self.removed.extend(seen.map(|(tag, _)| tag));
+            }
         }
     }
 
     fn random_update(random: &mut Random<'_>) -> Edit {
         let item = random.pick(&["eggs", "milk"]).into();
-        if random.below(2) == 0 { Edit::Add(item) } else { Edit::Remove(item) }
+        if random.below(2) == 0 {
+            Edit::Add(item)
+        } else {
+            Edit::Remove(item)
+        }
     }
 }
 
@@ -60,16 +74,31 @@ fn main() -> Result<(), Error> {
     let store = KVSServer::<Cart, _, _>::new(Gossip::default(), Sticky);
     let mut cluster = Cluster::new(&store, Seed(1))?;
 
-    cluster.client("Alice").at(NodeId(0)).update("cart", Edit::Add("milk".into()))?;
+    cluster
+        .client("Alice")
+        .at(NodeId(0))
+        .update("cart", Edit::Add("milk".into()))?;
     cluster.settle()?;
     cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)])?;
-    cluster.client("Alice").at(NodeId(0)).update("cart", Edit::Remove("milk".into()))?;
-    cluster.client("Bob").at(NodeId(1)).update("cart", Edit::Add("milk".into()))?;
+    cluster
+        .client("Alice")
+        .at(NodeId(0))
+        .update("cart", Edit::Remove("milk".into()))?;
+    cluster
+        .client("Bob")
+        .at(NodeId(1))
+        .update("cart", Edit::Add("milk".into()))?;
     cluster.heal()?;
     cluster.settle()?;
     let cart = cluster.client("Alice").value("cart")?.unwrap_or_default();
-    println!("Alice removes milk while Bob adds it again. The addition wins: {:?}.", cart.items());
-    println!("The right merge: {}", hunt(&store).runs(20).check(Guarantee::Convergence)?);
+    println!(
+        "Alice removes milk while Bob adds it again. The addition wins: {:?}.",
+        cart.items()
+    );
+    println!(
+        "The right merge: {}",
+        hunt(&store).runs(20).check(Guarantee::Convergence)?
+    );
 
     let wrong = KVSServer::<Cart<true>, _, _>::new(Gossip::default(), Sticky);
     if let Err(error) = hunt(&wrong).check(Guarantee::Convergence) {

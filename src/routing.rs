@@ -1,53 +1,56 @@
-//! How clients choose a server.
+//! How clients choose the server for each request.
+//!
+//! Use a built-in strategy, such as [`Sticky`] or [`Leader`], or implement [`Router`]. Both kinds implement
+//! [`Routing`], which is what a store takes.
 
 use std::sync::Arc;
 
-use kvs_process::data::CustomPart;
+use kvs_process::data::{CustomPart, fail};
 use kvs_process::model::{KVSOperation as Op, Key, RequestId};
 use kvs_process::routing::{CustomRouter, RoutingOptions};
 
 use crate::NodeId;
-use crate::blueprint::Blueprint;
-use crate::guard::fail;
+use crate::erased_store::ErasedStore;
 
 /// A way to choose a server: the `R` of a [`KVSServer`](crate::KVSServer), or the [routing](crate::Servers::routing) of
 /// your own servers.
 ///
-/// That is [`Sticky`], [`RoundRobin`], [`Leader`], [`Proxy`] or your own [`Router`]. In a sharded store, the key
-/// determines the shard, and the router chooses among its servers.
+/// This trait is implemented by [`Sticky`], [`RoundRobin`], [`Leader`], [`Proxy`] and any [`Router`] that you write. In
+/// a sharded store, the key determines the shard, and the router chooses among that shard's servers.
 #[diagnostic::on_unimplemented(note = "use `Sticky`, `RoundRobin`, `Leader` or `Proxy`, or implement `Router`")]
 pub trait Routing: Send + Sync + 'static {
     #[doc(hidden)]
-    fn add_to(self: Arc<Self>, blueprint: &mut Blueprint);
+    fn add_to(self: Arc<Self>, store: &mut ErasedStore);
 }
 
+/// Declares a type for each of these variants of [`RoutingOptions`].
 macro_rules! routers {
-    ($($(#[$about:meta])* $Name:ident,)*) => {$(
-        $(#[$about])*
+    ($($(#[$attribute:meta])* $Name:ident,)*) => {$(
+        $(#[$attribute])*
         #[derive(Clone, Copy, Debug, Default)]
         pub struct $Name;
 
         impl Routing for $Name {
-            fn add_to(self: Arc<Self>, blueprint: &mut Blueprint) {
-                blueprint.config = blueprint.config.clone().routed(RoutingOptions::$Name);
+            fn add_to(self: Arc<Self>, store: &mut ErasedStore) {
+                store.config = store.config.clone().routed(RoutingOptions::$Name);
             }
         }
     )*};
 }
 
 routers! {
-    /// Each client stays with one server: the first client with the first server, and so on. With shards, it stays at
-    /// one site: the first client with `A1`, `B1`, ….
+    /// Each client always uses the same server: the first client uses the first server, and so on. In a sharded store,
+    /// this applies within each shard, so the first client uses `A1`, `B1`, and so on.
     Sticky,
-    /// Each request of a client goes to the next server.
+    /// Each client cycles through the servers, sending each request to the next one.
     RoundRobin,
-    /// Requests go to the server that replied last, or that a redirect named. After a timeout or a
-    /// [refusal](crate::Context::refuse), they go to the next server. For backends that order requests, and for your
-    /// [`Process`](crate::Process).
+    /// Clients try to find the leader. A request goes to the server that replied last, or to the one that a redirect
+    /// named. After a timeout or a [refusal](crate::Context::refuse), the client tries the next server. Use this with
+    /// backends that order requests, or with your own [`Process`](crate::Process).
     Leader,
-    /// All requests go to one more server, `P1`. It forwards each to the server that [`Sticky`] would choose, and
-    /// returns the reply. For [`Sharded`](crate::backend::Sharded) around [`Local`](crate::backend::Local) or
-    /// [`Gossip`](crate::backend::Gossip).
+    /// All requests go through an additional proxy server, `P1`. It forwards each request to the server that [`Sticky`]
+    /// would choose, and relays the reply. Use this with a [`Sharded`](crate::backend::Sharded) backend whose shards
+    /// are [`Local`](crate::backend::Local) or [`Gossip`](crate::backend::Gossip).
     Proxy,
 }
 
@@ -83,9 +86,9 @@ pub trait Router: Send + Sync + 'static {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Route<'a> {
-    /// The client.
+    /// The client that sends the request.
     pub client: NodeId,
-    /// The number of the request at its client, from 1. It starts again after a write with an unknown outcome.
+    /// The client's sequence number for the request, from 1. It restarts after a write with an unknown outcome.
     pub number: u32,
     /// The key; the first one if there are several, and empty if there is none.
     pub key: &'a str,
@@ -96,17 +99,24 @@ pub struct Route<'a> {
 }
 
 impl<R: Router> Routing for R {
-    fn add_to(self: Arc<Self>, blueprint: &mut Blueprint) {
-        blueprint.config.custom.router = Some(CustomPart(Arc::new(Erased(self))));
+    fn add_to(self: Arc<Self>, store: &mut ErasedStore) {
+        store.config.custom.router = Some(CustomPart(Arc::new(RouterAdapter(self))));
     }
 }
 
-struct Erased<R>(Arc<R>);
+/// Lets the simulator call a user's [`Router`]. Fails the run if the router chooses a server that wasn't offered.
+struct RouterAdapter<R>(Arc<R>);
 
-impl<R: Router> CustomRouter for Erased<R> {
+impl<R: Router> CustomRouter for RouterAdapter<R> {
     fn route(&self, id: RequestId, op: &Op, servers: &[NodeId]) -> NodeId {
         let key = op.keys().first().map_or("", Key::as_str);
-        let route = Route { client: id.client.node, number: id.sequence, key, is_write: op.is_write(), servers };
+        let route = Route {
+            client: id.client.node,
+            number: id.sequence,
+            key,
+            is_write: op.is_write(),
+            servers,
+        };
         let server = self.0.route(&route);
         if !servers.contains(&server) {
             fail(format!("the router chose {server:?}, which is not one of {servers:?}"));

@@ -1,4 +1,7 @@
-//! Describes a store whose servers run a user's process.
+//! The builder for a store whose servers run a user's [`Process`].
+//!
+//! The methods of [`Servers`] come in three groups: the shape of the cluster, the behavior of its clients, and the
+//! properties to check.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,11 +14,11 @@ use kvs_process::store::{
 };
 use kvs_process::time::Span;
 
-use crate::blueprint::{Blueprint, Testable, short_name};
+use crate::erased_store::{ErasedStore, Testable, short_name};
 use crate::routing::{Routing, Sticky};
 use crate::{Claim, Data, Error, Process, StateMachine, Survives, machine};
 
-/// A store whose servers all run your [`Process`] `P`, with all that you state about it.
+/// A store whose servers all run your [`Process`] `P`, together with its settings and the properties to check.
 ///
 /// It is only a description. [`hunt`](crate::hunt()) runs it with random faults, and a [`Cluster`](crate::Cluster) step
 /// by step. Both return [`Error::Invalid`] if its settings don't fit together.
@@ -87,13 +90,14 @@ pub struct Servers<P: Process<M>, M: StateMachine = KeyValue> {
     replicas: u32,
     shards: Option<u32>,
     routing: Arc<dyn Routing>,
-    /// The options that the user has set, in order.
+    /// The names and values of the options that the user has set, in order.
     options: Vec<(String, String)>,
 }
 
 /// # The cluster
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
-    /// Creates a store of 1 to 25 servers. Each client stays with one of them, waits for a second, and doesn't retry.
+    /// Creates a store with `replicas` servers, which must be 1 to 25. By default, each client always uses the same
+    /// server, waits up to one second for a reply, and doesn't retry.
     pub fn new(replicas: u32) -> Self
     where
         P: Clone,
@@ -102,15 +106,22 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         Self::minimal(replicas).with_clone().with_serde()
     }
 
-    /// Like [`new`](Self::new), for a process that isn't `Clone`, or whose messages have only `Clone` and `Debug`. That
-    /// is enough for random runs, their reports and the page: a server is then copied by repeating its steps.
+    /// Like [`new`](Self::new), but doesn't require the process to be `Clone`, or its messages to be serializable.
+    /// Random runs, reports and the playground still work: when the simulator needs a copy of a server, it replays that
+    /// server's steps.
     pub fn minimal(replicas: u32) -> Self {
         let protocol = ProcessProtocol::default();
-        Self { protocol, replicas, shards: None, routing: Arc::new(Sticky), options: Vec::new() }
+        Self {
+            protocol,
+            replicas,
+            shards: None,
+            routing: Arc::new(Sticky),
+            options: Vec::new(),
+        }
     }
 
-    /// Lets the simulator clone a [minimal](Self::minimal) process. The exhaustive search needs that, and the page
-    /// rewinds faster.
+    /// Lets the simulator clone the servers of a store that was created with [`minimal`](Self::minimal). The exhaustive
+    /// search requires this, and it makes rewinding in the playground faster.
     pub fn with_clone(mut self) -> Self
     where
         P: Clone,
@@ -119,7 +130,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Lets the messages of a [minimal](Self::minimal) process be encoded. Real processes need that.
+    /// Enables the serialization of messages for a store that was created with [`minimal`](Self::minimal). This is
+    /// required to run the servers as real processes.
     pub fn with_serde(mut self) -> Self
     where
         P::Message: Data,
@@ -128,7 +140,7 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Changes the number of servers. With [shards](Self::shards), it is that of each shard.
+    /// Changes the number of servers. With [shards](Self::shards), this is the number per shard.
     pub fn replicas(self, replicas: u32) -> Self {
         Self { replicas, ..self }
     }
@@ -137,18 +149,22 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// [`servers`](crate::Context::servers), and gets only the requests for its keys. Reports call the servers `A1`,
     /// `A2`, …, `B1`, ….
     pub fn shards(self, shards: u32) -> Self {
-        Self { shards: Some(shards), ..self }
+        Self {
+            shards: Some(shards),
+            ..self
+        }
     }
 
     /// Sets the shortest and the longest time that a message takes. The default is 20 to 60 ms.
     pub fn latency(self, min: Duration, max: Duration) -> Self {
-        self.option("latency-min", Span::from(min)).option("latency-max", Span::from(max))
+        self.option("latency-min", Span::from(min))
+            .option("latency-max", Span::from(max))
     }
 
     /// Sets any other option by its name: one of [your own](Process::Options), as in `option("quorum", 2)`, or one of
     /// the simulator, as in `option("crash-fate", "torn")`.
     ///
-    /// The error for an unknown name lists those of this store. It is also an error to give an option two values.
+    /// The error for an unknown name lists the store's options. It is also an error to give an option two values.
     pub fn option(mut self, name: &str, value: impl fmt::Display) -> Self {
         let option = (name.into(), value.to_string());
         if !self.options.contains(&option) {
@@ -157,15 +173,15 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Gives the store a name, so that it can join the [catalog](crate::catalog) of the page and of `kvs`. The options
-    /// that were set become its defaults.
+    /// Gives the store a name, so that it can join the [catalog](crate::catalog) of the playground and of `kvs`. The
+    /// options that were set become its defaults.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if the settings don't fit together, or if the name is not a word of small letters,
-    /// digits and hyphens.
+    /// Returns [`Error::Invalid`] if the settings don't fit together, or if the name is not a word of lowercase
+    /// letters, digits and hyphens.
     pub fn into_store(self, info: StoreInfo) -> Result<Store, Error> {
-        self.blueprint().into_store(info)
+        self.erase().into_store(info)
     }
 }
 
@@ -173,11 +189,14 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// Sets how clients choose a server. The default is [`Sticky`].
     pub fn routing(self, routing: impl Routing) -> Self {
-        Self { routing: Arc::new(routing), ..self }
+        Self {
+            routing: Arc::new(routing),
+            ..self
+        }
     }
 
-    /// Lets a client send a request again this many times if no reply comes. Servers then get every copy, so they must
-    /// recognize its [`RequestId`](crate::RequestId). The default is 0.
+    /// Sets how many times a client resends a request that gets no reply. The default is 0. Retries are not
+    /// deduplicated for you, so servers must recognize a repeated request by its [`RequestId`](crate::RequestId).
     pub fn retries(self, retries: u32) -> Self {
         self.option("retries", retries)
     }
@@ -187,40 +206,40 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self.option("retry-after", Span::from(timeout))
     }
 
-    /// Lets clients send deletes, on the page and in searches.
+    /// Lets clients send deletes, in the playground and in searches.
     pub fn with_deletes(self) -> Self {
-        self.taking(OperationKind::Delete)
+        self.with_operation(OperationKind::Delete)
     }
 
-    /// Lets clients send compare-and-set, in schedules, on the page and in searches.
+    /// Lets clients send compare-and-set, in schedules, in the playground and in searches.
     pub fn with_compare_and_set(self) -> Self {
-        self.taking(OperationKind::CompareAndSet)
+        self.with_operation(OperationKind::CompareAndSet)
     }
 
     /// Lets clients send [begin, commit and abort](crate::values::TransactionOp). Runs are then checked for isolation
     /// levels, and not for the guarantees of single operations.
     ///
     /// A transaction belongs to the [`ClientId`](crate::values::ClientId) of its requests. After any timeout, a client
-    /// goes on with a new one, as if it had lost its connection. So refuse a get, put or commit whose client has no
-    /// open transaction: it may be the rest of one that a timeout or a crash has ended.
+    /// continues with a new ID, as if it had lost its connection. So refuse a get, put or commit whose client has no
+    /// open transaction: the request may belong to a transaction that a timeout or a crash has ended.
     pub fn with_transactions(self) -> Self {
-        self.taking(OperationKind::Transaction)
+        self.with_operation(OperationKind::Transaction)
     }
 
-    fn taking(mut self, kind: OperationKind) -> Self {
+    fn with_operation(mut self, kind: OperationKind) -> Self {
         self.protocol.operations = self.protocol.operations.with(kind);
         self
     }
 
-    /// Lets a client have many open requests while a search [overloads](crate::Fault::Overload) the store. Each has
-    /// another [`sender`](crate::values::ClientId::sender).
+    /// Lets a client have many open requests while a search [overloads](crate::Fault::Overload) the store. Each request
+    /// has a different [`sender`](crate::values::ClientId::sender).
     pub fn with_concurrent_requests(mut self) -> Self {
         self.protocol.testability.takes_concurrent_requests = true;
         self
     }
 
-    /// Says that the protocol has no clients, as an election. Searches then send no requests, and check only its
-    /// [invariants](Self::invariant) and what must [eventually](Self::eventually) hold.
+    /// Says that the protocol has no clients, like a leader election. Searches then send no requests, and check only
+    /// its [invariants](Self::invariant) and what must [eventually](Self::eventually) hold.
     pub fn without_clients(mut self) -> Self {
         self.protocol.operations = self.protocol.operations.without(OperationKind::PutAndGet);
         self
@@ -231,42 +250,49 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
     /// Adds an invariant, such as "a shard has at most one owner". It is checked after each step of each run.
     ///
-    /// `check` gets the servers that are up, in the order of their IDs; with [shards](Self::shards), those of one shard
-    /// at a time. So a position is no ID: keep [`me`](crate::Context::me) in your state if you need it. If `check`
-    /// returns an error, which says what is wrong, the run fails. A closure that uses a local variable needs `move`.
+    /// `check` is called with the servers that are up, in the order of their IDs. With [shards](Self::shards), it is
+    /// called for each shard separately. To fail the run, return an error that says what is wrong.
+    ///
+    /// Since servers can be missing, an index into the slice is not a server's ID. If you need the ID, keep
+    /// [`me`](crate::Context::me) in your state. A closure that uses a local variable needs `move`.
     pub fn invariant(
         mut self,
         name: &'static str,
         check: impl Fn(&[&P]) -> Result<(), String> + Send + Sync + 'static,
     ) -> Self {
-        self.protocol.invariants.push(NamedInvariant { name, condition: Arc::new(check) });
+        self.protocol.invariants.push(NamedInvariant {
+            name,
+            condition: Arc::new(check),
+        });
         self
     }
 
-    /// Adds a condition of liveness, such as "exactly one server leads". The error says what doesn't hold yet.
+    /// Adds a liveness condition, such as "exactly one server leads". While the condition doesn't hold, `check` should
+    /// return an error that says why.
     ///
-    /// After the faults of a run, the condition must become true within a minute, and then stay true for five seconds.
-    /// As many servers as the protocol [survives](Self::surviving) stay down or cut off meanwhile, by default none.
-    /// `check` gets the others.
+    /// Once a run's faults have ended, the condition must become true within a minute, and then stay true for five
+    /// seconds. If you have declared that the store [survives](Self::surviving) some failed servers, that many stay
+    /// down or cut off during this time, and `check` is only given the remaining servers.
     pub fn eventually(mut self, check: impl Fn(&[&P]) -> Result<(), String> + Send + Sync + 'static) -> Self {
         self.protocol.eventually.push(Arc::new(check));
         self
     }
 
-    /// Adds a guarantee, which [`Hunt::check_all`](crate::Hunt::check_all), `kvs hunt` and the page check.
+    /// Adds a guarantee, which [`Hunt::check_all`](crate::Hunt::check_all), `kvs hunt` and the playground check.
     pub fn claiming(mut self, claim: Claim) -> Self {
         self.protocol.claims.push(claim);
         self
     }
 
-    /// Says how many servers the store can lose. Searches then check its progress, too: after their random faults, they
-    /// keep that many servers down or cut off, and the others must serve a client. If clients retry, a request must
-    /// also succeed when its first reply is lost.
+    /// Declares how many failed servers the store can tolerate, which makes searches check its progress, too. After a
+    /// run's random faults, that many servers are kept down or cut off, and the remaining ones must still serve a
+    /// client. If clients retry, a request must also succeed when its first reply is lost.
     pub fn surviving(self, survives: Survives) -> Self {
         self.surviving_with(move |_| Some(survives))
     }
 
-    /// Like [`surviving`](Self::surviving), if that depends on the options. None promises no progress.
+    /// Like [`surviving`](Self::surviving), for a store whose fault tolerance depends on its options. Return `None` for
+    /// options with which it doesn't promise progress.
     pub fn surviving_with(
         mut self,
         survives: impl Fn(&P::Options) -> Option<Survives> + Send + Sync + 'static,
@@ -275,8 +301,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Switches off a safety rule of your [`rules!`](crate::options::rules), to see whether a search notices. That is
-    /// short for `option("vote-once", "off")`, with the rule's name.
+    /// Switches off one of the safety rules that you declared with [`rules!`](crate::options::rules), to see whether a
+    /// search notices. For a rule named `vote-once`, this is short for `option("vote-once", "off")`.
     pub fn without_rule<R: SafetyRule>(self, rule: R) -> Self {
         self.option(R::OPTIONS[rule.index()].name, "off")
     }
@@ -287,8 +313,8 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Servers<P, M> {
         self
     }
 
-    /// Says that a step takes about this many times the usual few microseconds. Shrinking then makes fewer attempts,
-    /// and long runs are shorter.
+    /// Declares that a step of this process takes about `factor` times as long as a typical step, which is a few
+    /// microseconds. To compensate, a search makes fewer attempts at shrinking, and shortens its longest runs.
     pub fn with_slowdown(mut self, factor: u32) -> Self {
         self.protocol.testability.step_cost = factor.max(1).into();
         self
@@ -299,36 +325,50 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Testable for Serve
     type Values = M;
     type Server = P;
 
-    fn blueprint(&self) -> Blueprint {
+    fn erase(&self) -> ErasedStore {
         let config = ClusterConfig::without_retries(AnyProtocol::new(self.protocol.clone()));
-        let mut blueprint = machine::specify::<M>(Blueprint::of(config));
+        let mut store = machine::set_specification::<M>(ErasedStore::new(config));
         if let Some(shards) = self.shards {
-            blueprint.config = blueprint.config.in_shards(shards);
+            store.config = store.config.in_shards(shards);
         }
-        self.routing.clone().add_to(&mut blueprint);
+        self.routing.clone().add_to(&mut store);
+
         let mut options = self.options.clone();
         ClusterConfig::add_replicas_option(&mut options, self.replicas);
-        Blueprint { name: short_name::<P>(), options, ..blueprint }
+        ErasedStore {
+            name: short_name::<P>(),
+            options,
+            ..store
+        }
     }
 }
 
-/// Gives the store to the crates below this one, for example to `kvs-cli`, which runs it as real processes.
+/// Converts the store to the configuration that other crates take. `kvs-cli` uses it to run real processes.
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> TryFrom<Servers<P, M>> for ClusterConfig {
     type Error = Error;
 
     fn try_from(store: Servers<P, M>) -> Result<Self, Error> {
-        store.blueprint().config_for_processes()
+        store.erase().config_for_processes()
     }
 }
 
 impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Clone for Servers<P, M> {
     fn clone(&self) -> Self {
-        Self { protocol: self.protocol.clone(), routing: self.routing.clone(), options: self.options.clone(), ..*self }
+        Self {
+            protocol: self.protocol.clone(),
+            routing: self.routing.clone(),
+            options: self.options.clone(),
+            ..*self
+        }
     }
 }
 
 impl<P: Process<M>, M: StateMachine> fmt::Debug for Servers<P, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_tuple("Servers").field(&short_name::<P>()).field(&self.replicas).field(&self.options).finish()
+        f.debug_tuple("Servers")
+            .field(&short_name::<P>())
+            .field(&self.replicas)
+            .field(&self.options)
+            .finish()
     }
 }

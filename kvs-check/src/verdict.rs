@@ -1,4 +1,4 @@
-//! Verdicts, and the budget for finding them.
+//! The types that all checkers share: the verdict, the budget that limits a search, and progress reports.
 
 use core::fmt;
 
@@ -20,10 +20,10 @@ impl<Proof> Verdict<Proof> {
     }
 
     /// Converts the proof.
-    pub fn map<Other>(self, change: impl FnOnce(Proof) -> Other) -> Verdict<Other> {
+    pub fn map<Other>(self, convert: impl FnOnce(Proof) -> Other) -> Verdict<Other> {
         match self {
             Self::Holds => Verdict::Holds,
-            Self::Broken(proof) => Verdict::Broken(change(proof)),
+            Self::Broken(proof) => Verdict::Broken(convert(proof)),
             Self::Undecided(why) => Verdict::Undecided(why),
         }
     }
@@ -43,18 +43,19 @@ pub enum Undecided {
     },
     /// Two writes to one key wrote the same value, so it isn't clear which of them a read saw.
     Ambiguous,
-    /// No operation has succeeded with a result that can be checked. A store that is down has such a history.
+    /// No operation succeeded with a result that can be checked, for example because the store was down.
     NothingTested,
     /// The run must continue before the check can decide. The text says what it waits for.
     NotYet(&'static str),
-    /// No check applies: some operations can only be judged together, and linearizability, which would imply the
-    /// guarantee, is broken or undecided.
+    /// The requested guarantee can't be checked directly, because the history has operations that only the
+    /// linearizability checker supports. Linearizability would imply the guarantee, but the history isn't known to be
+    /// linearizable.
     Unknown,
 }
 
 impl Undecided {
     /// Whether a larger [`Budget`] could decide the check.
-    pub fn is_for_lack_of_budget(self) -> bool {
+    pub fn is_out_of_budget(self) -> bool {
         matches!(self, Self::OutOfSteps | Self::OutOfMemory)
     }
 }
@@ -75,25 +76,29 @@ impl fmt::Display for Undecided {
     }
 }
 
-/// How far a search for an order is.
+/// A progress report from a long search for an order of operations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Progress {
-    /// The number of steps that it has taken from its [`Budget`].
+pub struct CheckProgress {
+    /// The number of steps that the search has taken from its [`Budget`].
     pub steps: u64,
-    /// The number of operations or transactions that it has put in an order. It falls when the search backtracks.
+    /// The number of operations or transactions ordered so far. Decreases when the search backtracks.
     pub ordered: u64,
     /// The number of operations or transactions in the history.
     pub total: u64,
 }
 
-impl Progress {
+impl CheckProgress {
     /// The number of steps between two reports.
     pub(crate) const INTERVAL: u64 = 2_000_000;
 }
 
-impl fmt::Display for Progress {
+impl fmt::Display for CheckProgress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} of {} operations are in an order after {} steps", self.ordered, self.total, self.steps)
+        write!(
+            f,
+            "{} of {} operations are in an order after {} steps",
+            self.ordered, self.total, self.steps
+        )
     }
 }
 
@@ -102,20 +107,29 @@ impl fmt::Display for Progress {
 pub struct Budget {
     /// The number of model steps that the check may still try.
     pub steps: u64,
-    /// The number of configurations that the check may store, at some 20 to 40 bytes each.
+    /// The number of configurations (visited search states) that the check may store, at 20 to 40 bytes each.
     pub configurations: u32,
 }
 
 impl Budget {
-    /// Takes a fraction of an animation frame.
-    pub const GLANCE: Self = Self { steps: 12_500, configurations: 100_000 };
-    /// Enough for any run that a user makes by hand, without a noticeable delay.
-    pub const LIVE: Self = Self { steps: 200_000, configurations: 100_000 };
-    /// Takes up to some seconds on one core and about 600 MB.
-    pub const PATIENT: Self = Self { steps: 200_000_000, configurations: 16_000_000 };
+    /// A budget small enough for a check to finish in a fraction of an animation frame.
+    pub const QUICK: Self = Self {
+        steps: 12_500,
+        configurations: 100_000,
+    };
+    /// A budget that is enough for any run that a user makes by hand, and causes no noticeable delay.
+    pub const LIVE: Self = Self {
+        steps: 200_000,
+        configurations: 100_000,
+    };
+    /// A budget for large histories. A check may take several seconds on one core, and about 600 MB.
+    pub const PATIENT: Self = Self {
+        steps: 200_000_000,
+        configurations: 16_000_000,
+    };
 
     /// Takes one step off the budget. Returns false if none was left.
-    pub(crate) fn take(&mut self) -> bool {
+    pub(crate) fn try_spend_step(&mut self) -> bool {
         match self.steps.checked_sub(1) {
             Some(left) => {
                 self.steps = left;
@@ -123,5 +137,11 @@ impl Budget {
             }
             None => false,
         }
+    }
+
+    /// Takes `steps` off the budget, or as many as are left.
+    #[inline]
+    pub(crate) fn charge(&mut self, steps: u64) {
+        self.steps = self.steps.saturating_sub(steps);
     }
 }

@@ -12,6 +12,7 @@ use kvs_zoo::catalog;
 use kvs_zoo::catalog::StoreInfo;
 use kvs_zoo::prelude::*;
 
+/// S1, the server that keeps the values.
 const KEEPER: NodeId = NodeId(0);
 
 #[derive(Clone, Debug)]
@@ -30,17 +31,21 @@ impl Process for Relay {
     type Options = ();
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        Self { data: cx.load().unwrap_or_default() }
+        Self {
+            data: cx.load().unwrap_or_default(),
+        }
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
         if cx.me() != KEEPER {
             return cx.send(KEEPER, Message::Forward(request));
         }
+
         let reply = self.data.apply_command(&request.op);
         if request.op.is_write() {
             cx.save(&self.data);
         }
+        // Hold the reply back until the data is on disk, so that a crash can't undo what the client was told.
         cx.durably().reply(request.id, reply);
     }
 

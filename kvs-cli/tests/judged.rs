@@ -11,11 +11,11 @@ use std::time::{Duration, Instant, SystemTime};
 
 use kvs_check::foreign::{CheckOptions, Reader};
 use kvs_check::{Budget, Verdict};
-use kvs_cli::client::{Client, connect};
-use kvs_cli::cluster::{Cluster, Settings};
-use kvs_cli::load::{Load, insist};
+use kvs_cli::client::{BlockingClient, connect};
+use kvs_cli::cluster::{ClusterSettings, LocalCluster};
+use kvs_cli::load::{Load, call_until_answered};
 use kvs_process::model::{KVSOperation, Key};
-use kvs_process::random::{Choose, Purpose, Stream};
+use kvs_process::random::{Choose, Stream, StreamPurpose};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
@@ -52,31 +52,50 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
     let (seconds, kills) = (setting("KVS_NODE_SECONDS", 12)?, setting("KVS_NODE_KILLS", 1)?);
     let (folder, load) = (tempfile::tempdir()?, Load::default());
     let (mut cluster, clients, probe) = start(&["transactions", "replicas=3"], folder.path(), &load)?;
-    let transfers: Vec<_> = clients.into_iter().map(Load::transfer).collect();
-    let faults = inflict(&mut cluster, &probe, Instant::now() + Duration::from_secs(seconds.into()), kills)?;
+    let transfers: Vec<_> = clients.into_iter().map(Load::start_transfers).collect();
+    let faults = inflict(
+        &mut cluster,
+        &probe,
+        Instant::now() + Duration::from_secs(seconds.into()),
+        kills,
+    )?;
     // Reads that begin after the last fault see whether it has lost anything.
-    let (healed, before) = (Instant::now(), load.sums().len());
-    while load.sums().len() < before + 2 * CLIENTS {
-        assert!(healed.elapsed() < RECOVERY, "no transaction could read all accounts after {faults:?}");
+    let (healed, before) = (Instant::now(), load.total_balances().len());
+    while load.total_balances().len() < before + 2 * CLIENTS {
+        assert!(
+            healed.elapsed() < RECOVERY,
+            "no transaction could read all accounts after {faults:?}"
+        );
         thread::sleep(Duration::from_millis(100));
     }
     drop(transfers);
-    let sums = load.sums();
+    let sums = load.total_balances();
     assert!(sums.iter().all(|sum| *sum == sums[0]), "{faults:?}: {sums:?}");
     let isolation = load.judge_isolation(cluster.config());
     assert_eq!(isolation, Some(Verdict::Holds), "{faults:?}");
     assert_eq!(cluster.failure(), None);
-    println!("transactions: {} times, all accounts had {} together, {faults:?}", sums.len(), sums[0]);
+    println!(
+        "transactions: {} times, all accounts had {} together, {faults:?}",
+        sums.len(),
+        sums[0]
+    );
     Ok(())
 }
 
 /// Starts a cluster and connects clients to it. The last one is for requests of the test.
-fn start(store: &[&str], folder: &Path, load: &Load) -> Result<(Cluster, Vec<Client>, Client)> {
+fn start(store: &[&str], folder: &Path, load: &Load) -> Result<(LocalCluster, Vec<BlockingClient>, BlockingClient)> {
     let words: Vec<String> = store.iter().map(|word| (*word).to_owned()).collect();
     let program = Path::new(env!("CARGO_BIN_EXE_kvs"));
     let catalog = kvs_core::catalog::built_in();
-    let cluster = Cluster::start(program, &words, PROCESSES_MAX, folder, Settings::default(), &catalog)?;
-    let mut clients = connect(&cluster.addresses(), None, CLIENTS + 1, &load.witness(), &catalog)?;
+    let cluster = LocalCluster::start(
+        program,
+        &words,
+        PROCESSES_MAX,
+        folder,
+        ClusterSettings::default(),
+        &catalog,
+    )?;
+    let mut clients = connect(&cluster.addresses(), None, CLIENTS + 1, &load.history_hook(), &catalog)?;
     let probe = clients.pop().ok_or("there is no client")?;
     Ok((cluster, clients, probe))
 }
@@ -130,9 +149,9 @@ struct Faults {
 
 /// Inflicts one fault after the other, and waits after each until the store replies. So at most one process has lost
 /// its memory at a time.
-fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) -> Result<Faults> {
+fn inflict(cluster: &mut LocalCluster, probe: &BlockingClient, until: Instant, kills: u32) -> Result<Faults> {
     let seed = SystemTime::UNIX_EPOCH.elapsed()?.as_micros();
-    let mut luck = Stream::new(u64::try_from(seed)?, Purpose::Workload);
+    let mut luck = Stream::new(u64::try_from(seed)?, StreamPurpose::Workload);
     let mut faults = Faults::default();
     let processes = cluster.size();
     while Instant::now() < until || faults.kills < kills || faults.pauses == 0 || faults.cuts == 0 {
@@ -143,7 +162,7 @@ fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) ->
             0 | 2 => {
                 cluster.kill(process);
                 thread::sleep(wait);
-                cluster.run(process)?;
+                cluster.start_process(process)?;
                 cluster.wait_for(process)?;
                 faults.kills += 1;
             }
@@ -155,7 +174,9 @@ fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) ->
             }
             _ => {
                 // Cuts off a minority of the processes, in one direction or both.
-                let others = (1..processes).map(|step| (process + step) % processes).collect::<Vec<_>>();
+                let others = (1..processes)
+                    .map(|step| (process + step) % processes)
+                    .collect::<Vec<_>>();
                 let minority_max = u32::try_from((processes - 1) / 2)?;
                 let (more, rest) = others.split_at(luck.choose(minority_max) as usize);
                 let minority = [&[process], more].concat();
@@ -171,7 +192,7 @@ fn inflict(cluster: &mut Cluster, probe: &Client, until: Instant, kills: u32) ->
                 faults.cuts += 1;
             }
         }
-        insist(probe, &KVSOperation::Get(Key::new("probe")?), RECOVERY)
+        call_until_answered(probe, &KVSOperation::Get(Key::new("probe")?), RECOVERY)
             .map_err(|why| format!("{why} after {faults:?}, the last of process {}", process + 1))?;
     }
     Ok(faults)

@@ -11,14 +11,16 @@
 //!
 //! - The components of a store: [`lattice`] and [`crdt`] (values that merge), [`storage`] (how values are stored),
 //!   [`gossip`] (how replicas exchange writes without agreement), [`consensus`] (how servers agree on an order of
-//!   requests), [`sharding`] (how keys are divided among servers).
+//!   requests), [`sharding`] (how keys are divided among servers), [`transactions`] (how several keys change
+//!   atomically).
 //! - [`server`]: the servers that several stores share, which combine the components.
-//! - [`stores`]: the built-in stores. [`catalog`]: their list.
+//! - [`stores`]: the built-in stores.
+//! - [`catalog`]: the list of those stores.
 //!
 //! The stores are written against [`kvs_process`], which has `Process`, requests, time and the disk.
 
 #![no_std]
-// `wasm-pack test` selects this crate, too, but its tests are native.
+// Build an empty crate under `wasm-pack test`, which also picks up this crate even though its tests only run natively.
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]
@@ -35,3 +37,4 @@ pub mod server;
 pub mod sharding;
 pub mod storage;
 pub mod stores;
+pub mod transactions;

@@ -1,21 +1,23 @@
-//! The picture of a puzzle, or of a failure that the search has found, at one of its steps: the space-time diagram, or
-//! a server's memory and files.
+//! The picture that the reader steps through in a puzzle, or in a failing run that a search has found.
+//!
+//! A [`Board`] holds a recording, the instants at which its steps end, and how many of the steps are shown. To draw
+//! itself, it replays the recording up to that step and passes the result to a figure, usually the space-time diagram.
 
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::schedule::Front;
+use kvs_sim::schedule::SceneHeader;
 use kvs_sim::story::{Culprit, Report};
 
 use crate::command::Command;
-use crate::figure::{self, Circle, Controls, Drawing, Moves, Tone, View};
+use crate::figure::{self, Circle, CircleTone, Controls, DisplayMode, Drawing, FigureOptions, MoveOptions};
 use crate::player::Player;
 
-/// The words at a circle if no rule is known to be missing.
-const WITHOUT_DEED: &str = "fails the check here";
+/// The label for the step where a run goes wrong, if it isn't known what the server did wrong.
+const DEFAULT_CULPRIT_LABEL: &str = "fails the check here";
 
-/// A run in steps, one of which is shown.
+/// A run that is divided into steps, and shown up to one of them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Board {
     recording: Recording,
@@ -24,70 +26,97 @@ pub struct Board {
     instants: Vec<Time>,
     /// The number of steps that are shown.
     shown: usize,
-    card: Vec<String>,
+    /// The names of the fields of the servers' state to show.
+    card_fields: Vec<String>,
+    /// The names of the nodes and of the kinds of messages to leave out.
     hidden: Vec<String>,
+    /// The circle that the figure draws around the decisive step. See [`Self::with_culprit`].
     circle: Option<Circle>,
-    /// None if durations matter.
-    moves: Option<Moves>,
+    /// The options for drawing a run that consists of moves, such as "deliver this message". `None` if the run is
+    /// driven by a clock instead.
+    moves: Option<MoveOptions>,
 }
 
 impl Board {
-    /// Returns the board of a run in real time, after `shown` of its steps, which end at these instants.
-    pub fn of_steps(recording: Recording, instants: Vec<Time>, culprit: Option<Culprit>, shown: usize) -> Self {
-        let circle = culprit.and_then(|culprit| circle(culprit, &instants, false));
+    /// Creates a board that shows the first `shown` steps of a run that is driven by a clock, as opposed to a puzzle's
+    /// moves. The steps end at `instants`.
+    pub fn from_steps(recording: Recording, instants: Vec<Time>, culprit: Option<Culprit>, shown: usize) -> Self {
+        let circle = culprit.and_then(|culprit| failure_circle(culprit, &instants));
         Self {
             recording,
             figure: Figure::Time,
             instants,
             shown,
-            card: Vec::new(),
+            card_fields: Vec::new(),
             hidden: Vec::new(),
             circle,
             moves: None,
         }
     }
 
-    /// Returns the board of a run that is made of moves, after `shown` of them.
-    pub fn of_moves(recording: Recording, moves: Moves, shown: usize) -> Self {
-        Self { moves: Some(moves.clone()), ..Self::of_steps(recording, moves.instants, None, shown) }
+    /// Creates a board that shows the first `shown` moves of a puzzle. Each move, such as a delivery, is one step.
+    pub fn from_moves(recording: Recording, moves: MoveOptions, shown: usize) -> Self {
+        Self {
+            moves: Some(moves.clone()),
+            ..Self::from_steps(recording, moves.instants, None, shown)
+        }
     }
 
-    /// Returns it as the header of a scene directs, on this figure.
-    #[must_use]
-    pub fn directed_by(self, front: &Front, figure: Figure) -> Self {
-        Self { figure, card: front.card.clone(), hidden: front.hidden.clone(), ..self }
-    }
-
-    /// Returns it with a circle at the step in which the run goes wrong, or in which a rule now prevents that.
-    #[must_use]
-    pub fn circling(self, culprit: Option<Culprit>, is_prevented: bool) -> Self {
-        Self { circle: culprit.and_then(|culprit| circle(culprit, &self.instants, is_prevented)), ..self }
-    }
-
-    /// Returns the board of a report after `shown` of its steps. None if it has no steps.
-    pub fn of_report(report: &Report, shown: usize) -> Option<Self> {
-        let (recording, story) = (&report.counterexample.recording, report.story.as_ref()?);
+    /// Creates a board that shows the first `shown` steps of a report's failing run. The steps come from
+    /// `report.story`, so this returns `None` if the report has no story.
+    pub fn from_report(report: &Report, shown: usize) -> Option<Self> {
+        let recording = &report.counterexample.recording;
+        let story = report.story.as_ref()?;
         let instants: Vec<Time> = story.steps.iter().map(|step| step.at.time).collect();
-        let moves = report.play.as_ref().map(|play| Moves {
+        let moves = report.play.as_ref().map(|play| MoveOptions {
             instants: instants.clone(),
             shows_people: play.network().holds_clients(&recording.config),
-            ..Moves::default()
+            ..MoveOptions::default()
         });
-        Some(Self { moves, ..Self::of_steps(recording.clone(), instants, story.culprit.clone(), shown) })
+        Some(Self {
+            moves,
+            ..Self::from_steps(recording.clone(), instants, story.culprit.clone(), shown)
+        })
     }
 
-    /// Returns the figure that it draws.
+    /// Sets the figure to draw, and copies two settings from a scene's header: which state fields to show, and which
+    /// nodes and messages to hide.
+    #[must_use]
+    pub fn with_header(self, header: &SceneHeader, figure: Figure) -> Self {
+        Self {
+            figure,
+            card_fields: header.card.clone(),
+            hidden: header.hidden.clone(),
+            ..self
+        }
+    }
+
+    /// Circles the step where the run goes wrong.
+    ///
+    /// Set `is_prevented` if one of the store's safety rules now prevents the failure at that step. The circle is then
+    /// drawn as a success, without a label.
+    #[must_use]
+    pub fn with_culprit(self, culprit: Option<Culprit>, is_prevented: bool) -> Self {
+        let mut circle = culprit.and_then(|culprit| failure_circle(culprit, &self.instants));
+        if is_prevented && let Some(circle) = &mut circle {
+            circle.label = None;
+            circle.tone = CircleTone::Good;
+        }
+        Self { circle, ..self }
+    }
+
+    /// Returns the figure that the board draws.
     pub fn figure(&self) -> Figure {
         self.figure
     }
 
-    /// Returns the number of steps that are shown, and of all steps.
+    /// Returns the number of steps that are shown, and the total number of steps.
     pub fn progress(&self) -> (usize, usize) {
         (self.shown, self.instants.len())
     }
 
     /// Returns the number of steps that have ended by an instant.
-    pub fn steps_by(&self, time: Time) -> usize {
+    pub fn steps_ended_by(&self, time: Time) -> usize {
         self.instants.partition_point(|instant| *instant <= time)
     }
 
@@ -98,40 +127,62 @@ impl Board {
 
     /// Shows the next page of a node's inbox.
     pub fn turn_inbox(&mut self, node: NodeId) {
-        if let Some(Controls { turned, .. }) = self.moves.as_mut().and_then(|moves| moves.controls.as_mut()) {
-            *turned = Some((node, turned.filter(|(other, _)| *other == node).map_or(0, |(_, turns)| turns) + 1));
-        }
+        let Some(controls) = self.moves.as_mut().and_then(|moves| moves.controls.as_mut()) else {
+            return;
+        };
+        controls.turn_page(node);
     }
 
-    /// Draws it in a room of this size, in pixels. With many lines, it is higher.
+    /// Draws the board in an area of this size, in pixels. The drawing is taller if its contents need more room.
     pub fn draw(&self, width: f64, height: f64) -> Drawing {
-        self.draw_in(View::new(width, height))
+        self.draw_with(FigureOptions::new(width, height))
     }
 
-    /// Draws it for a file: whole, and without anything to press.
+    /// Draws the whole board without controls, for export to a file.
     pub fn draw_still(&self, width: f64, height: f64) -> Drawing {
-        let moves = self.moves.clone().map(|moves| Moves { controls: None, ..moves });
-        Self { moves, ..self.clone() }.draw_in(View { is_file: true, ..View::new(width, height) })
+        let moves = self.moves.clone().map(|moves| MoveOptions {
+            controls: None,
+            ..moves
+        });
+        Self { moves, ..self.clone() }.draw_with(FigureOptions {
+            mode: DisplayMode::File,
+            ..FigureOptions::new(width, height)
+        })
     }
 
-    fn draw_in(&self, view: View<'_>) -> Drawing {
-        let instant = |steps: usize| steps.checked_sub(1).and_then(|last| self.instants.get(last).copied());
-        // The player first goes to the end, so that all steps share the axis of time.
-        let mut player = Player::at(self.recording.clone(), instant(self.instants.len()).unwrap_or(Time::ZERO));
+    fn draw_with(&self, options: FigureOptions<'_>) -> Drawing {
+        // Play to the end first, so that the time axis is the same whichever step is shown.
+        let mut player = Player::at(self.recording.clone(), self.time_after(self.instants.len()));
         player.finish_seek();
-        let sought = player.apply(Command::Seek(instant(self.shown).unwrap_or(Time::ZERO)));
-        debug_assert!(sought.is_ok(), "a player can go to any moment of its run");
+
+        let result = player.apply(Command::Seek(self.time_after(self.shown)));
+        debug_assert!(result.is_ok(), "a player can go to any moment of its run");
         player.finish_seek();
-        let (circle, moves) = (self.circle.as_ref(), self.moves.as_ref());
-        figure::draw(self.figure, &player, &View { card: &self.card, hidden: &self.hidden, circle, moves, ..view })
+
+        let options = FigureOptions {
+            card_fields: &self.card_fields,
+            hidden: &self.hidden,
+            circle: self.circle.as_ref(),
+            moves: self.moves.as_ref(),
+            ..options
+        };
+        figure::draw(self.figure, &player, &options)
+    }
+
+    fn time_after(&self, steps: usize) -> Time {
+        steps
+            .checked_sub(1)
+            .and_then(|last| self.instants.get(last).copied())
+            .unwrap_or(Time::ZERO)
     }
 }
 
-fn circle(Culprit { step, node, deed }: Culprit, instants: &[Time], is_prevented: bool) -> Option<Circle> {
+fn failure_circle(Culprit { step, node, action }: Culprit, instants: &[Time]) -> Option<Circle> {
+    let label = action.unwrap_or_else(|| DEFAULT_CULPRIT_LABEL.into());
     Some(Circle {
         at: *instants.get(step)?,
         node,
-        words: if is_prevented { None } else { deed.or(Some(WITHOUT_DEED.into())) },
-        tone: if is_prevented { Tone::Good } else { Tone::Bad },
+        label: Some(label),
+        tone: CircleTone::Bad,
     })
 }

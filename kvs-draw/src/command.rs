@@ -7,7 +7,7 @@ use kvs_sim::{Input, Recording};
 /// A command to the player.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Command {
-    /// Apply an input to the world now. This discards everything after the present; [`Command::Undo`] restores it.
+    /// Apply an input to the world now. This discards the rest of the run; [`Command::Undo`] restores it.
     Input(Input),
     /// Start playing.
     Play,
@@ -15,22 +15,23 @@ pub enum Command {
     Pause,
     /// Start playing if paused, else pause.
     TogglePlay,
-    /// Pause, and go on at once to the next quiet moment. This replaces playing for readers who prefer reduced motion.
+    /// Pause, and jump to the next moment at which the network is quiet. This replaces playing for readers who prefer
+    /// reduced motion.
     Skip,
     /// Execute the next event or input, and pause.
     StepForward,
     /// Go back to before the last event or input, and pause.
     StepBack,
-    /// Play the step with this index of the request that is followed, and pause at its end. An index after the last
-    /// step goes to the conclusion.
-    ShowStep(usize),
-    /// Go back by this many events and inputs. During a seek, this happens at its end.
+    /// Play one step of the request that the reader follows, and pause at its end. An index past the last step shows
+    /// the conclusion.
+    ShowPathStep(usize),
+    /// Go back by this many events and inputs. If a seek is in progress, it finishes first.
     StepsBack(u32),
     /// Go to an instant, at most 10 minutes after the latest one simulated so far.
     Seek(Time),
     /// Set the playback speed.
     SetSpeed(Speed),
-    /// Undo the last input. If there is none, return to the run before this one.
+    /// Undo the last input. If there is none to undo, return to the run that was open before this one.
     Undo,
     /// Redo what was undone last.
     Redo,
@@ -38,19 +39,21 @@ pub enum Command {
     Restart,
     /// Start again with the same configuration and another seed, without inputs.
     Reseed(u64),
-    /// Set one option from text, and repeat the requests and faults of the run with it.
+    /// Set one option, given as text, and replay the run's requests and faults with the new value.
     SetOption {
         /// The option's name.
         name: &'static str,
         /// The new value.
         value: String,
     },
-    /// Repeat the run with other options. Another store starts without inputs, with the same seed.
-    Compose(Box<ClusterConfig>),
-    /// Return to the run that a restart, a change of the configuration or [`Command::Open`] has replaced, at the
-    /// instant where it was left.
+    /// Repeat the run with another configuration. If that configuration is for a different store, keep the seed but
+    /// drop the inputs.
+    Reconfigure(Box<ClusterConfig>),
+    /// Return to the previous run, at the instant where it was left. That is the run from before the last restart,
+    /// change of the configuration or [`Command::Open`].
     RestoreReplaced,
-    /// Replace the recording by one that shares its beginning, and go to an instant in it. Can be undone.
+    /// Switch to another recording of the same store and seed, which differs in its later inputs, and go to an instant
+    /// in it. Can be undone.
     Continue(Box<Recording>, Time),
     /// Open another run at an instant. Can be undone.
     Open(Box<Recording>, Time),
@@ -59,10 +62,10 @@ pub enum Command {
 }
 
 impl Command {
-    /// Whether the command does something to the cluster, and doesn't only move in its time.
+    /// Whether the command acts on the cluster, as opposed to controlling playback or switching between runs.
     pub fn is_action(&self) -> bool {
-        use Command::{Compose, Input, Reseed, Restart, SetOption};
-        matches!(self, Input(_) | Restart | Reseed(_) | SetOption { .. } | Compose(_))
+        use Command::{Input, Reconfigure, Reseed, Restart, SetOption};
+        matches!(self, Input(_) | Restart | Reseed(_) | SetOption { .. } | Reconfigure(_))
     }
 }
 
@@ -71,6 +74,7 @@ impl Command {
 pub struct Speed(usize);
 
 impl Speed {
+    /// The factor and the label of each speed. A `Speed` is an index into this table.
     const STEPS: [(f64, &'static str); 11] = [
         (0.02, "1/50×"),
         (0.05, "1/20×"),
@@ -85,8 +89,12 @@ impl Speed {
         (50.0, "50×"),
     ];
 
+    /// The maximum real time that is simulated in one frame, in milliseconds. A longer frame is treated as if it were
+    /// this long.
+    const FRAME_MS_MAX: f64 = 250.0;
+
     /// 1×, which is real time.
-    pub const REAL: Self = Self(5);
+    pub const REAL_TIME: Self = Self(5);
 
     /// All speeds, slowest first.
     pub fn all() -> impl DoubleEndedIterator<Item = Self> {
@@ -108,21 +116,25 @@ impl Speed {
         Self::STEPS[self.0].0
     }
 
-    /// The simulated time that passes in `elapsed_ms` of real time. Capped at 250 ms, so that a tab that was hidden for
-    /// an hour doesn't simulate that hour at once.
-    pub fn passes(self, elapsed_ms: f64) -> Span {
-        let elapsed_us = elapsed_ms.clamp(0.0, 250.0) * 1_000.0 * self.factor();
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most 12.5 million")]
+    /// The simulated time that passes in `elapsed_ms` of real time. The real time is capped, so that a browser tab that
+    /// was hidden for an hour doesn't simulate that hour at once.
+    pub fn simulated_time(self, elapsed_ms: f64) -> Span {
+        let elapsed_us = elapsed_ms.clamp(0.0, Self::FRAME_MS_MAX) * 1_000.0 * self.factor();
+        #[expect(
+            clippy::cast_possible_truncation,
+            clippy::cast_sign_loss,
+            reason = "at most 12.5 million"
+        )]
         Span::from_us(elapsed_us as u64)
     }
 
-    /// The speed as shown on the page.
+    /// The speed as text, such as `1/20×`.
     pub fn label(self) -> &'static str {
         Self::STEPS[self.0].1
     }
 }
 
-/// 1/20×: slow enough to follow a message by eye. A link takes 20 to 60 simulated milliseconds.
+/// 1/20×: slow enough to follow a message by eye. Crossing a link takes 20 to 60 simulated milliseconds.
 impl Default for Speed {
     fn default() -> Self {
         Self(1)

@@ -1,4 +1,8 @@
 //! What a user can do to a simulation, and why that may be refused.
+//!
+//! Every request, fault and repair is an [`Input`], whether it comes from a click, a test or a random search. Inputs
+//! are plain data, so they can be recorded and replayed. [`Links`] and [`Pattern`] select the links and messages that
+//! an input affects.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -8,7 +12,7 @@ use kvs_process::disk::FileDamage;
 use kvs_process::message::{Call, Message, OpenTraffic, PacketLoss, Traffic, Watch};
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::routing::view::{ShardName, View, ViewError};
+use kvs_process::routing::view::{ShardName, ShardView, ViewError};
 use kvs_process::store::LinkOptions;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Span;
@@ -16,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::world::{Envelope, MessageStatus, World};
 
-/// An intervention of the user in a simulation.
+/// Something that the user does to a simulation, such as sending a request or injecting a fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Input {
     /// A client calls an operation, after its previous ones have ended.
@@ -55,10 +59,10 @@ pub enum Input {
     Fire {
         /// The node.
         node: NodeId,
-        /// The timer.
+        /// The name of the timer or action.
         timer: Arc<str>,
     },
-    /// Something happens to one message.
+    /// A single message is dropped, duplicated, held, released or delivered.
     Message {
         /// The message.
         id: Sequence,
@@ -78,13 +82,14 @@ pub enum Input {
     /// A new view (shard map) is announced.
     View {
         /// The new view.
-        view: View,
-        /// The servers that are told; if empty, all of them. The others learn the view from messages of informed nodes.
+        view: ShardView,
+        /// The servers that receive the announcement. An empty list means all servers. Servers that are left out learn
+        /// the view from the messages of nodes that know it.
         to: Vec<NodeId>,
     },
     /// A shard is declared lost: all servers are told that its data will never arrive.
     Lost(ShardName),
-    /// Clients put this many keys.
+    /// The clients fill the store by writing this many keys in total.
     Fill(u32),
     /// A client subscribes to changes, or unsubscribes.
     Watch {
@@ -95,27 +100,28 @@ pub enum Input {
     },
     /// Clients and servers drop messages with these probabilities from now on.
     PacketLoss(PacketLoss),
-    /// The speed of a server's monotonic clock changes, and that of its timers.
+    /// The speed of a server's monotonic clock changes, which also affects its timers.
     ClockSpeed {
         /// The server.
         node: NodeId,
-        /// The speed in percent of true time, within [`SPEEDS`].
+        /// The speed in percent of true time, within [`CLOCK_SPEEDS`].
         percent: u32,
     },
-    /// A bit flips on a server's disk. The server notices when it reads the disk, which most do only when they start.
+    /// A bit flips on a server's disk. Most servers read their disk only when they boot, and don't notice until then.
     FlipBit {
         /// The server.
         node: NodeId,
-        /// The number of the byte: see [`Disk::rot_anywhere`](kvs_process::disk::Disk::rot_anywhere).
+        /// The offset of the byte, counted across all files. See
+        /// [`Disk::rot_anywhere`](kvs_process::disk::Disk::rot_anywhere).
         byte: u32,
     },
-    /// Clients start or stop sending requests at a rate.
+    /// Clients start or stop open-loop traffic: they send requests at a given rate, without waiting for replies.
     OpenTraffic(Option<OpenTraffic>),
-    /// A server becomes slower, or as fast as before.
+    /// A server is slowed down, or returns to its normal speed if `by` is zero.
     Slow {
         /// The server.
         node: NodeId,
-        /// How much longer than usual it works on each message, up to [`SLOWEST`].
+        /// How much longer than usual it works on each message, up to [`SLOWDOWN_MAX`].
         by: Span,
     },
     /// A file of a server that is down loses synced data.
@@ -124,16 +130,40 @@ pub enum Input {
         node: NodeId,
         /// What happens to the file.
         how: FileDamage,
-        /// The number of a byte in it, as for [`Self::FlipBit`].
+        /// Selects the file and the position in it, by an offset across all files as in [`Self::FlipBit`].
         byte: u32,
     },
 }
 
-/// The possible speeds of a clock, in percent of true time.
-pub const SPEEDS: RangeInclusive<u32> = 1..=10_000;
+impl Input {
+    /// Creates an [`Input::Call`]. If `to` is `None`, the client's router chooses the server.
+    pub(crate) fn call(client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Self {
+        let call = Arc::new(Call { op, to });
+        Self::Call { client, call }
+    }
 
-/// The maximum of [`Input::Slow`].
-pub const SLOWEST: Span = Span::from_secs(1);
+    /// Creates an [`Input::Message`].
+    pub(crate) fn message(id: Sequence, fate: Fate) -> Self {
+        Self::Message { id, fate }
+    }
+
+    /// Whether clients make requests because of this input, now or later.
+    pub fn makes_requests(&self) -> bool {
+        matches!(
+            self,
+            Self::Call { .. } | Self::Traffic(_) | Self::OpenTraffic(_) | Self::Fill(_)
+        )
+    }
+}
+
+/// The maximum number of keys in an [`Input::Fill`].
+pub(crate) const FILL_MAX: u32 = 1_000;
+
+/// The possible speeds of a clock, in percent of true time.
+pub const CLOCK_SPEEDS: RangeInclusive<u32> = 1..=10_000;
+
+/// The longest delay that [`Input::Slow`] can add to each message.
+pub const SLOWDOWN_MAX: Span = Span::from_secs(1);
 
 /// A set of links.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -155,18 +185,20 @@ impl Links {
         Self::Between(vec![vec![one], vec![other]])
     }
 
-    /// Returns the links, each in one direction.
+    /// Returns a `(from, to)` pair for each direction of each link, without links from a node to itself.
     pub fn directions(&self) -> Vec<(NodeId, NodeId)> {
         let mut directions = Vec::new();
         match self {
             Self::OneWay { from, to } => {
-                directions.extend(from.iter().flat_map(|&from| to.iter().map(move |&to| (from, to))));
+                directions.extend(all_pairs(from, to));
             }
             Self::Between(groups) => {
                 for (index, group) in groups.iter().enumerate() {
                     for other in groups.iter().skip(index + 1) {
-                        let pairs = group.iter().flat_map(|&a| other.iter().flat_map(move |&b| [(a, b), (b, a)]));
-                        directions.extend(pairs);
+                        for (from, to) in all_pairs(group, other) {
+                            directions.push((from, to));
+                            directions.push((to, from));
+                        }
                     }
                 }
             }
@@ -183,18 +215,24 @@ impl Links {
     }
 }
 
+fn all_pairs(senders: &[NodeId], receivers: &[NodeId]) -> impl Iterator<Item = (NodeId, NodeId)> {
+    senders
+        .iter()
+        .flat_map(move |&from| receivers.iter().map(move |&to| (from, to)))
+}
+
 /// What happens to a single message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fate {
-    /// It is dropped.
+    /// The message is dropped.
     Drop,
-    /// It is duplicated.
+    /// The message is duplicated.
     Duplicate,
-    /// It is held on its link.
+    /// The message stays on its link, and doesn't arrive until it is released or delivered by hand.
     Hold,
-    /// It is released.
+    /// A message that was held continues on its way.
     Release,
-    /// It is delivered now.
+    /// The message is delivered now.
     Deliver,
 }
 
@@ -211,36 +249,55 @@ pub struct Pattern {
 
 impl Pattern {
     /// Returns the pattern of the messages that have the same kind, sender and receiver as this one.
-    pub fn of(envelope: &Envelope) -> Self {
+    pub fn from_envelope(envelope: &Envelope) -> Self {
         let kind = Some(envelope.message.kind().into());
-        Self { kind, from: Some(envelope.from), to: Some(envelope.to) }
+        Self {
+            kind,
+            from: Some(envelope.from),
+            to: Some(envelope.to),
+        }
+    }
+
+    /// Returns the pattern of all messages that `sender` sends.
+    pub(crate) fn sent_by(sender: NodeId) -> Self {
+        Self {
+            kind: None,
+            from: Some(sender),
+            to: None,
+        }
     }
 
     /// Whether a message matches.
     pub fn matches(&self, from: NodeId, to: NodeId, message: &Message) -> bool {
         self.from.is_none_or(|wanted| wanted == from)
             && self.to.is_none_or(|wanted| wanted == to)
-            && self.kind.as_ref().is_none_or(|kind| kind.eq_ignore_ascii_case(&message.kind()))
+            && self
+                .kind
+                .as_ref()
+                .is_none_or(|kind| kind.eq_ignore_ascii_case(&message.kind()))
     }
 
     /// Returns the matching messages that have not arrived, oldest first.
     pub fn find(&self, world: &World) -> Vec<(Sequence, MessageStatus)> {
-        let envelopes = world.in_flight().into_iter();
-        let matching = envelopes.filter(|(_, _, envelope)| self.matches(envelope.from, envelope.to, &envelope.message));
-        matching.map(|(id, status, _)| (id, status)).collect()
+        world
+            .in_flight()
+            .into_iter()
+            .filter(|(_, _, envelope)| self.matches(envelope.from, envelope.to, &envelope.message))
+            .map(|(id, status, _)| (id, status))
+            .collect()
     }
 }
 
 /// Why an input was refused. A refused input changes nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// It names a node that does not exist.
+    /// The input names a node that does not exist.
     #[error("there is no such node")]
     NoSuchNode,
-    /// The node is a server.
+    /// The input needs a client, but names a server.
     #[error("only a client can do that")]
     NotAClient,
-    /// The node is a client.
+    /// The input needs a server, but names a client.
     #[error("only a server can do that")]
     NotAServer,
     /// The server is already down.
@@ -249,94 +306,85 @@ pub enum Refusal {
     /// The server is already up.
     #[error("the server is already up")]
     AlreadyUp,
-    /// The server is paused or down.
+    /// The server to pause is already paused, or is down.
     #[error("the server isn't running")]
     NotRunning,
-    /// The server is not paused.
+    /// The server to resume is not paused.
     #[error("the server isn't paused")]
     NotPaused,
-    /// The server's disk has no files.
+    /// The input would damage a server's disk, but that disk has no files.
     #[error("the server's disk is empty")]
     EmptyDisk,
-    /// The server must be down.
+    /// The input would damage a file of a server that is still up.
     #[error("the server is up: crash it first")]
     NotDown,
     /// The timer is not set.
     #[error("that timer isn't set")]
     NoSuchTimer,
-    /// The message is not in flight, or not held.
+    /// The message is not in flight, or the input releases a message that is not being held.
     #[error("that message isn't in flight")]
     NoSuchMessage,
-    /// The link keeps the order of messages, and this one is not the next.
+    /// The message can't be delivered yet, because an earlier message is still ahead of it on a FIFO link.
     #[error("with fifo=on, that message can't overtake an earlier one on its link: deliver or drop that one first")]
     Overtakes,
-    /// The latencies contradict each other, or a number is out of range.
+    /// A number is out of range, the minimum latency exceeds the maximum, or a set of links has an empty side.
     #[error("a number is out of range, or the minimum exceeds the maximum")]
-    Contradiction,
-    /// The store has no shards.
+    OutOfRange,
+    /// The input changes shards, but the store has none.
     #[error("this store has no shards")]
     NotSharded,
     /// The Raft cluster has no spare servers, so its members are fixed.
     #[error("no server can join or leave: set spares to 1 or more")]
     NoSpares,
-    /// The views of this store come from its view service.
+    /// The input announces a view, but in this store only the view service does that.
     #[error("the view service announces the views here: set views=external to do it yourself")]
     ViewService,
-    /// With causal delivery, only the log tells which updates a replica has applied, and a handoff does not include the
-    /// log.
+    /// The input changes the shards of a store with causal delivery. Such a store uses each replica's log to know which
+    /// updates were applied, and that log is not handed over when keys move to another shard.
     #[error("shards can't change with causal delivery: set delivery=eventual")]
     FixedShards,
-    /// The servers of each shard agree on an order, so the shard has its data again as soon as a majority of them is
-    /// up.
+    /// The input declares a shard lost, but the shard has a replicated log, so its data is back as soon as a majority
+    /// of its servers is up.
     #[error("a shard whose servers have a log can't be lost: restart them")]
     NeverLost,
     /// The view is invalid.
     #[error(transparent)]
     View(#[from] ViewError),
-    /// A multi-get has no keys, too many, or not in strictly ascending order.
+    /// A multi-get has no keys or too many, or its keys are not in strictly ascending order.
     #[error("mget asks for 1 to {} different keys", KVSOperation::KEYS_MAX)]
-    Keys,
+    InvalidKeys,
     /// The store does not support this operation.
     #[error("this store supports only put, get and delete")]
-    NoCommand,
-    /// A client runs one transaction at a time.
+    UnsupportedOperation,
+    /// The input starts open-loop traffic (requests that don't wait for replies), but this store's clients run only one
+    /// transaction at a time.
     #[error("a client of this store sends one request at a time: use `traffic`")]
     OneAtATime,
     /// The store has no transactions.
     #[error("this store has no transactions: use `zoo transactions`")]
     NoTransactions,
-    /// Only a set or a counter supports this operation.
+    /// The operation is meant for a set or a counter, but the store maps keys to values.
     #[error("this request needs a counter or a set: use `zoo gossip` with values=counter or values=set")]
     NeedsKeyless,
-    /// The store's values have no versions.
+    /// The operation is a conditional put, but the store's values have no versions to compare.
     #[error("this store can't create a key only if it doesn't exist: its values have no versions")]
     NoVersions,
-    /// A versioned store supports only put and get.
+    /// The operation is neither a put nor a get, which are all that a versioned store supports.
     #[error("this store supports only put and get")]
-    OfVersions,
+    OnlyPutAndGet,
     /// A batch is empty or too long.
     #[error("a batch has 1 to {} commands", KVSOperation::BATCH_MAX)]
-    Batch,
-    /// In this store, only the network loses messages.
+    InvalidBatchSize,
+    /// The input makes clients and servers drop messages, but in this store only the network can lose them.
     #[error("only the network loses messages in this store: see the options for links")]
     NoPacketLoss,
     /// The store does not support subscriptions.
     #[error("clients can't subscribe to changes in this store")]
     NoNotifications,
-    /// The store keeps one object, which has no such operation.
+    /// The store keeps a single object, such as a set, and the operation is not one that this object offers.
     #[error("this store keeps one object, such as a set: use its own requests, such as `add` and `read`")]
     NoKeys,
-    /// The servers don't take compare-and-set.
+    /// The store does not support compare-and-set.
     #[error("this store has no compare-and-set")]
     NoCas,
-}
-
-/// The maximum for [`Input::Fill`].
-pub(crate) const FILL_MAX: u32 = 1_000;
-
-impl Input {
-    /// Whether clients make requests because of this input, now or later.
-    pub fn makes_requests(&self) -> bool {
-        matches!(self, Self::Call { .. } | Self::Traffic(_) | Self::OpenTraffic(_) | Self::Fill(_))
-    }
 }

@@ -1,3 +1,9 @@
+//! Records runs and plays them back.
+//!
+//! The simulation is deterministic, so a [`Recording`] needs no events: the configuration, the seed and the timed
+//! inputs determine all of them. A [`Replay`] is a position in such a run. It doesn't own the recording, so that many
+//! replays can share one.
+
 use alloc::vec::Vec;
 
 use kvs_process::store::ClusterConfig;
@@ -17,9 +23,13 @@ pub struct Recording {
 }
 
 impl Recording {
-    /// A recording without inputs.
+    /// Creates a recording without inputs.
     pub fn new(config: ClusterConfig, seed: u64) -> Self {
-        Self { config, seed, inputs: Vec::new() }
+        Self {
+            config,
+            seed,
+            inputs: Vec::new(),
+        }
     }
 
     /// Returns the inputs with their moments, in order.
@@ -27,13 +37,15 @@ impl Recording {
         &self.inputs
     }
 
-    /// Whether random traffic is turned on by an instant.
+    /// Whether an input at or before `until` turns on random traffic.
     pub(crate) fn has_traffic(&self, until: Time) -> bool {
-        let mut inputs = self.inputs.iter().take_while(|(at, _)| at.time <= until);
-        inputs.any(|(_, input)| matches!(input, Input::Traffic(Some(_)) | Input::OpenTraffic(Some(_))))
+        self.inputs
+            .iter()
+            .take_while(|(at, _)| at.time <= until)
+            .any(|(_, input)| matches!(input, Input::Traffic(Some(_)) | Input::OpenTraffic(Some(_))))
     }
 
-    /// Adds an input at a moment. Removes all later ones, because the run differs from here on.
+    /// Adds `input` at `moment`, and removes all later inputs, because the run takes a different course from there on.
     pub fn record(&mut self, moment: Moment, input: Input) {
         self.truncate(moment);
         self.inputs.push((moment, input));
@@ -48,11 +60,12 @@ impl Recording {
 
     /// Removes all inputs after a moment.
     pub fn truncate(&mut self, moment: Moment) {
-        self.inputs.truncate(self.inputs.partition_point(|(at, _)| *at <= moment));
+        self.inputs
+            .truncate(self.inputs.partition_point(|(at, _)| *at <= moment));
     }
 }
 
-/// A run that follows a recording. Cloning is cheap, so clones serve as keyframes.
+/// A simulation that follows a recording. Cloning is cheap, so clones can serve as snapshots to go back to.
 #[derive(Clone)]
 pub struct Replay {
     sim: Sim,
@@ -62,7 +75,10 @@ pub struct Replay {
 impl Replay {
     /// Starts the run from its beginning.
     pub fn new(recording: &Recording, observer: &mut dyn Observer) -> Self {
-        Self { sim: Sim::new(&recording.config, recording.seed, observer), inputs_done: 0 }
+        Self {
+            sim: Sim::new(&recording.config, recording.seed, observer),
+            inputs_done: 0,
+        }
     }
 
     /// Returns the simulation at the current moment.
@@ -82,14 +98,18 @@ impl Replay {
     /// Applies an input now and records it. Removes all inputs recorded for later. On an error, nothing changes.
     pub fn act(&mut self, recording: &mut Recording, input: Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
         self.sim.apply(&input, observer)?;
-        // Truncates by index, not by moment: other inputs at the same moment that this replay has not reached must also
-        // go.
+
+        // Truncate by index and not by moment, to also remove inputs at the current moment that were not applied yet.
         recording.inputs.truncate(self.inputs_done);
-        // In a changed run, an input can name more events than its instant has. It must not seem later than this one.
+
+        // In an edited run, an input may be recorded after, say, the fifth event of an instant that now has only three.
+        // Move such inputs back to the current moment, so that the recording stays sorted.
         let now = self.moment();
-        for (moment, _) in recording.inputs.iter_mut().rev().take_while(|(moment, _)| *moment > now) {
+        let latest_first = recording.inputs.iter_mut().rev();
+        for (moment, _) in latest_first.take_while(|(moment, _)| *moment > now) {
             *moment = now;
         }
+
         recording.inputs.push((now, input));
         self.inputs_done = recording.inputs.len();
         Ok(())
@@ -116,14 +136,17 @@ impl Replay {
     /// Returns the next input with its moment, if it comes before the next event.
     pub fn next_input<'a>(&mut self, recording: &'a Recording) -> Option<&'a (Moment, Input)> {
         let input = recording.inputs.get(self.inputs_done)?;
-        self.sim.next_moment().is_none_or(|event| input.0 < event).then_some(input)
+        self.sim
+            .next_moment()
+            .is_none_or(|event| input.0 < event)
+            .then_some(input)
     }
 
     /// Executes the next input or event, whichever comes first. Returns false if there is none.
     pub fn step(&mut self, recording: &Recording, observer: &mut dyn Observer) -> bool {
         match self.next_input(recording) {
             Some((at, input)) => {
-                self.do_input(*at, input, observer);
+                self.apply_recorded(*at, input, observer);
                 true
             }
             None => self.sim.step(observer),
@@ -132,8 +155,10 @@ impl Replay {
 
     /// Executes all inputs and events up to and including a moment.
     pub fn advance_to_moment(&mut self, until: Moment, recording: &Recording, observer: &mut dyn Observer) {
-        while let Some((at, input)) = recording.inputs.get(self.inputs_done).filter(|(at, _)| *at <= until) {
-            self.do_input(*at, input, observer);
+        while let Some((at, input)) = recording.inputs.get(self.inputs_done)
+            && *at <= until
+        {
+            self.apply_recorded(*at, input, observer);
         }
         self.sim.advance_to_moment(until, observer);
     }
@@ -143,10 +168,10 @@ impl Replay {
         self.advance_to_moment(until.into(), recording, observer);
     }
 
-    fn do_input(&mut self, at: Moment, input: &Input, observer: &mut dyn Observer) {
+    fn apply_recorded(&mut self, at: Moment, input: &Input, observer: &mut dyn Observer) {
         self.sim.advance_to_moment(at, observer);
-        // Refused inputs are never recorded. A refusal during a replay means that the recording comes from another
-        // build. Then the closest run is the one without this input.
+        // Refused inputs are never recorded, so a refusal here means that the recording was edited or comes from
+        // another build. Skipping the input stays closest to the original run.
         let _refused = self.sim.apply(input, observer);
         self.inputs_done += 1;
     }

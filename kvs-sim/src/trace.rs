@@ -1,10 +1,13 @@
-//! Traces: the events of a run.
+//! Observers that record the events of a run.
+//!
+//! A [`Trace`] keeps every event, so that the run can be shown or analyzed later. A [`TraceHash`] keeps only a hash,
+//! which is enough to check that two runs are equal.
 
 use alloc::vec::Vec;
 
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Mark, NodeId, SourceLine};
-use kvs_process::store::invariant::{Loss, Sequence, WorldEvent};
+use kvs_process::store::invariant::{LossReason, Sequence, WorldEvent};
 use kvs_process::time::Time;
 use xxhash_rust::xxh64::Xxh64;
 
@@ -17,27 +20,31 @@ pub struct TraceEntry {
     /// The time.
     pub time: Time,
     /// The event.
-    pub what: TraceEvent,
-    /// Its line in the source code: see [`Observer::saw_line`].
+    pub event: TraceEvent,
+    /// The line of source code behind the event. See [`Observer::on_source_line`].
     pub line: SourceLine,
 }
 
 impl TraceEntry {
-    /// Creates an entry without a line.
-    pub const fn new(time: Time, what: TraceEvent) -> Self {
-        Self { time, what, line: SourceLine::Unknown }
+    /// Creates an entry whose source line is unknown.
+    pub const fn new(time: Time, event: TraceEvent) -> Self {
+        Self {
+            time,
+            event,
+            line: SourceLine::Unknown,
+        }
     }
 
-    /// Whether a short account of the run tells this entry: an operation of a client, an input, a fault or a mark. A
-    /// cut or crash has its own entry, so the messages that are lost because of it are left out.
+    /// Whether this entry belongs in a summary of the run: a client's operation, an input, a fault or a mark. Messages
+    /// that are lost to a cut link or a crash are left out, because the cut or crash has its own entry.
     pub fn is_key_event(&self) -> bool {
-        match self.what {
-            TraceEvent::Lost { why, .. } => !matches!(why, Loss::Cut | Loss::Down),
-            TraceEvent::Told { .. }
+        match self.event {
+            TraceEvent::Lost { why, .. } => !matches!(why, LossReason::Cut | LossReason::Down),
+            TraceEvent::ToOutside { .. }
             | TraceEvent::Crashed { .. }
             | TraceEvent::Booted { .. }
             | TraceEvent::Marked { .. }
-            | TraceEvent::Did(_) => true,
+            | TraceEvent::Input(_) => true,
             _ => false,
         }
     }
@@ -48,15 +55,32 @@ impl TraceEntry {
 #[expect(missing_docs, reason = "the fields are those of `WorldEvent`")]
 pub enum TraceEvent {
     /// A message was sent.
-    Sent { id: Sequence, from: NodeId, to: NodeId, due: Time, message: Message },
+    Sent {
+        id: Sequence,
+        from: NodeId,
+        to: NodeId,
+        due: Time,
+        message: Message,
+    },
     /// A message was lost.
-    Lost { id: Sequence, from: NodeId, to: NodeId, message: Message, why: Loss },
+    Lost {
+        id: Sequence,
+        from: NodeId,
+        to: NodeId,
+        message: Message,
+        why: LossReason,
+    },
     /// A message arrived.
-    Delivered { id: Sequence, from: NodeId, to: NodeId, message: Message },
+    Delivered {
+        id: Sequence,
+        from: NodeId,
+        to: NodeId,
+        message: Message,
+    },
     /// A node received a message from outside the world.
-    Asked { node: NodeId, message: Message },
+    FromOutside { node: NodeId, message: Message },
     /// A node sent a message to the outside of the world.
-    Told { node: NodeId, message: Message },
+    ToOutside { node: NodeId, message: Message },
     /// A timer fired.
     Fired { node: NodeId, timer: Timer },
     /// A node booted.
@@ -65,27 +89,59 @@ pub enum TraceEvent {
     Crashed { node: NodeId },
     /// Writes of a node became durable.
     Synced { node: NodeId },
-    /// A node reported a fact about its protocol.
+    /// A node attached a note to its step, such as "ignored a stale vote".
     Marked { node: NodeId, mark: Mark, subject: u64 },
     /// The user applied an input.
-    Did(Input),
+    Input(Input),
 }
 
 impl From<WorldEvent<'_>> for TraceEvent {
     fn from(event: WorldEvent<'_>) -> Self {
         match event {
-            WorldEvent::Sent { id, from, to, due, message } => {
-                Self::Sent { id, from, to, due, message: message.clone() }
-            }
-            WorldEvent::Lost { id, from, to, message, why } => {
-                Self::Lost { id, from, to, message: message.clone(), why }
-            }
-            WorldEvent::Delivered { id, from, to, message } => {
-                Self::Delivered { id, from, to, message: message.clone() }
-            }
-            WorldEvent::Asked { node, message } => Self::Asked { node, message: message.clone() },
-            WorldEvent::Told { node, message } => Self::Told { node, message: message.clone() },
-            WorldEvent::Fired { node, timer } => Self::Fired { node, timer: timer.clone() },
+            WorldEvent::Sent {
+                id,
+                from,
+                to,
+                due,
+                message,
+            } => Self::Sent {
+                id,
+                from,
+                to,
+                due,
+                message: message.clone(),
+            },
+            WorldEvent::Lost {
+                id,
+                from,
+                to,
+                message,
+                why,
+            } => Self::Lost {
+                id,
+                from,
+                to,
+                message: message.clone(),
+                why,
+            },
+            WorldEvent::Delivered { id, from, to, message } => Self::Delivered {
+                id,
+                from,
+                to,
+                message: message.clone(),
+            },
+            WorldEvent::FromOutside { node, message } => Self::FromOutside {
+                node,
+                message: message.clone(),
+            },
+            WorldEvent::ToOutside { node, message } => Self::ToOutside {
+                node,
+                message: message.clone(),
+            },
+            WorldEvent::Fired { node, timer } => Self::Fired {
+                node,
+                timer: timer.clone(),
+            },
             WorldEvent::Booted { node } => Self::Booted { node },
             WorldEvent::Crashed { node } => Self::Crashed { node },
             WorldEvent::Synced { node } => Self::Synced { node },
@@ -101,14 +157,14 @@ pub struct Trace {
 }
 
 impl Trace {
-    /// The entries.
+    /// Returns the entries, oldest first.
     pub fn entries(&self) -> &[TraceEntry] {
         &self.entries
     }
 
-    /// Adds an input of the user.
-    pub fn did(&mut self, time: Time, input: Input) {
-        self.entries.push(TraceEntry::new(time, TraceEvent::Did(input)));
+    /// Records an input of the user. The world doesn't report inputs to its observers, so the caller has to add them.
+    pub fn record_input(&mut self, time: Time, input: Input) {
+        self.entries.push(TraceEntry::new(time, TraceEvent::Input(input)));
     }
 
     /// Keeps only the first `length` entries.
@@ -116,18 +172,18 @@ impl Trace {
         self.entries.truncate(length);
     }
 
-    /// Removes the first entries.
-    pub fn forget(&mut self, entries: usize) {
-        self.entries.drain(..entries.min(self.entries.len()));
+    /// Removes the oldest `count` entries, or all of them if there are fewer.
+    pub fn forget(&mut self, count: usize) {
+        self.entries.drain(..count.min(self.entries.len()));
     }
 }
 
 impl Observer for Trace {
-    fn saw(&mut self, time: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, time: Time, event: WorldEvent<'_>) {
         self.entries.push(TraceEntry::new(time, event.into()));
     }
 
-    fn saw_line(&mut self, line: SourceLine) {
+    fn on_source_line(&mut self, line: SourceLine) {
         if let Some(last) = self.entries.last_mut() {
             last.line = line;
         }
@@ -157,14 +213,27 @@ impl TraceHash {
 }
 
 impl Observer for TraceHash {
-    fn saw(&mut self, now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         self.add(&now);
+        // The leading number distinguishes kinds of events that have the same fields.
         match event {
-            WorldEvent::Sent { id, from, to, due, message } => self.add(&(0, id, from, to, due, message)),
-            WorldEvent::Lost { id, from, to, message, why } => self.add(&(1, id, from, to, message, why)),
+            WorldEvent::Sent {
+                id,
+                from,
+                to,
+                due,
+                message,
+            } => self.add(&(0, id, from, to, due, message)),
+            WorldEvent::Lost {
+                id,
+                from,
+                to,
+                message,
+                why,
+            } => self.add(&(1, id, from, to, message, why)),
             WorldEvent::Delivered { id, from, to, message } => self.add(&(2, id, from, to, message)),
-            WorldEvent::Asked { node, message } => self.add(&(3, node, message)),
-            WorldEvent::Told { node, message } => self.add(&(4, node, message)),
+            WorldEvent::FromOutside { node, message } => self.add(&(3, node, message)),
+            WorldEvent::ToOutside { node, message } => self.add(&(4, node, message)),
             WorldEvent::Fired { node, timer } => self.add(&(5, node, timer)),
             WorldEvent::Booted { node } => self.add(&(6, node)),
             WorldEvent::Crashed { node } => self.add(&(7, node)),

@@ -12,7 +12,7 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{Fault, Faults, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::check::play;
-use kvs_sim::explore::{Hunt, first_violation, verify};
+use kvs_sim::explore::{RandomRuns, first_violation, verify};
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Runner};
@@ -33,7 +33,7 @@ fn parse(text: &str) -> Schedule {
 struct Marks(BTreeSet<Mark>);
 
 impl Observer for Marks {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
         if let WorldEvent::Marked { mark, .. } = event {
             self.0.insert(mark);
         }
@@ -113,7 +113,10 @@ fn flips_in_the_last_record_and_its_seal_are_not_taken_for_a_torn_write() {
         let disk = runner.world().disk(NodeId(1));
         let bytes: usize = disk.files().filter_map(|file| disk.read(file)).map(<[u8]>::len).sum();
         for byte in (0..bytes - 1).step_by(11) {
-            let text = format!("{before}\ncrash S2\nflip-bit S2 {byte}\nflip-bit S2 {}\n{after}", bytes - 1);
+            let text = format!(
+                "{before}\ncrash S2\nflip-bit S2 {byte}\nflip-bit S2 {}\n{after}",
+                bytes - 1
+            );
             assert_eq!(verify(&parse(&text), &mut ()).failure, None, "{text}");
         }
     }
@@ -136,10 +139,10 @@ fn a_raft_server_that_ignores_damage_forgets_confirmed_writes() {
 
 #[test]
 fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
-    let hunt = Hunt {
-        faults: Faults::of(&[Fault::DamagedFile, Fault::Roaming]),
+    let hunt = RandomRuns {
+        faults: Faults::new(&[Fault::DamagedFile, Fault::Roaming]),
         target: Some(Guarantee::Linearizability).into(),
-        ..Hunt::new(parse("zoo local journal=on find-damage=off").config)
+        ..RandomRuns::new(parse("zoo local journal=on find-damage=off").config)
     };
     let mut missing = BTreeSet::from(["zero-file", "cut-file", "remove-file"]);
     for counterexample in (0..3_000).filter_map(|seed| hunt.run(seed)) {
@@ -157,6 +160,6 @@ fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
 
 #[test]
 fn the_usual_search_damages_disks_if_servers_ignore_damage() {
-    let hunt = Hunt::new(parse("zoo raft find-damage=off").config);
+    let hunt = RandomRuns::new(parse("zoo raft find-damage=off").config);
     assert!((0..1_000).any(|seed| hunt.run(seed).is_some()));
 }

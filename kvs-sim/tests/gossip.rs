@@ -4,7 +4,7 @@
 use kvs_check::{Budget, Verdict};
 use kvs_process::store::Guarantee;
 use kvs_sim::Replay;
-use kvs_sim::check::{Judge, Run, play};
+use kvs_sim::check::{CheckedRun, Judge, play};
 use kvs_sim::schedule::ScheduleOutcome;
 
 use crate::support::parse_schedule;
@@ -199,10 +199,19 @@ fn delete_without_effect_breaks_guarantees() {
         let mut replay = Replay::new(recording, &mut ());
         replay.advance_to(outcome.end, recording, &mut ());
         let (history, inputs) = (&outcome.history, recording.inputs());
-        let run = Run::new(&recording.config, replay.sim().world(), history, history.events().len(), inputs);
-        let judgements = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
-        let judgement = judgements.into_iter().find(|judgement| judgement.guarantee == guarantee).expect("judged");
-        match judgement.verdict {
+        let run = CheckedRun::new(
+            &recording.config,
+            replay.sim().world(),
+            history,
+            history.events().len(),
+            inputs,
+        );
+        let judgments = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
+        let judgment = judgments
+            .into_iter()
+            .find(|judgment| judgment.guarantee == guarantee)
+            .expect("judged");
+        match judgment.verdict {
             Verdict::Broken(proof) => Some(proof.operations),
             _ => None,
         }
@@ -253,8 +262,8 @@ fn hybrid_clocks_lose_no_write_to_clock_skew() {
     // A delete stamped by a fast clock must not remove a value that the same client wrote later.
     for (timestamps, left) in [("wall-clock", "none"), ("hybrid", "new")] {
         run(&format!(
-            "zoo replicated values=lww timestamps={timestamps} certificates=limited certificate-age=1s retention-sites=1 \
-             gossip-interval=100ms anti-entropy-interval=200ms
+            "zoo replicated values=lww timestamps={timestamps} certificates=limited certificate-age=1s \
+             retention-sites=1 gossip-interval=100ms anti-entropy-interval=200ms
              clock R1 +20s
              C1: put k=old -> R1 expect ok
              C1: delete k -> R1 expect ok

@@ -1,19 +1,27 @@
 //! Plays small scenes as a reader does, frame by frame.
 
-use kvs_lesson::author::{FRAME_MS, Reader, Review};
-use kvs_lesson::reading::{Pane, Phase, SceneStep, Success, heads};
+use kvs_lesson::author::{FRAME_MS, Review, SimulatedReader};
+use kvs_lesson::playthrough::{Pane, PassageState, SceneAction, Success, reserved_texts_above};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_sim::{Input, Links};
-use kvs_web::model::embed::Start;
+use kvs_web::model::start::Start;
 
-fn open(text: &str) -> Reader {
-    Reader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
+fn open(text: &str) -> SimulatedReader {
+    SimulatedReader::new(
+        Start::parse([("schedule", text)], crate::library())
+            .unwrap()
+            .scene
+            .unwrap(),
+    )
+    .unwrap()
 }
 
 fn check_scene(text: &str) -> Result<(), String> {
-    Review::new(text, crate::library()).and_then(|review| review.play()).map_err(|mistake| mistake.to_string())
+    Review::new(text, crate::library())
+        .and_then(|review| review.play())
+        .map_err(|mistake| mistake.to_string())
 }
 
 const QUORUMS: &str = r#"title "Quorums"
@@ -60,14 +68,20 @@ run 1s
 #[test]
 fn the_stage_is_in_front_until_its_task_is_done_unless_the_reader_chooses() {
     let (mut reader, figure) = (open(QUORUMS), Pane::Figure(Figure::Time));
-    let front = |reader: &Reader, chosen| {
-        let reading = reader.reading();
+    let front = |reader: &SimulatedReader, chosen| {
+        let reading = reader.playthrough();
         reading.front_pane(&reading.panes(Some(Figure::Time), false), chosen)
     };
-    assert_eq!([front(&reader, None), front(&reader, Some(figure))], [Pane::Stage, figure]);
-    reader.step(SceneStep::ShowMe).unwrap();
-    reader.step(SceneStep::Next).unwrap();
-    assert_eq!([front(&reader, None), front(&reader, Some(Pane::Stage))], [figure, Pane::Stage]);
+    assert_eq!(
+        [front(&reader, None), front(&reader, Some(figure))],
+        [Pane::Stage, figure]
+    );
+    reader.perform(SceneAction::ShowMe).unwrap();
+    reader.perform(SceneAction::Next).unwrap();
+    assert_eq!(
+        [front(&reader, None), front(&reader, Some(Pane::Stage))],
+        [figure, Pane::Stage]
+    );
 }
 
 #[test]
@@ -77,10 +91,22 @@ fn the_check_finds_races_and_tasks_that_need_no_reader() {
 button put x=1 -> R1\nbutton C2: get x -> R2\ntask \"Miss it.\"\ngoal C2 none
 put x=1 -> R1\nC2: get x -> R2 expect none";
     for (text, words) in [
-        (race.to_owned(), "is a race: with two seconds between the clicks, `goal C2 none` doesn't hold"),
-        (QUORUMS.replace("button C2: get x -> R3\n", ""), "line 14 of the schedule: a reader can't click"),
-        (QUORUMS.replace("goal linearizable broken", "goal C1 ok"), "doing nothing wins"),
-        (QUORUMS.replace("goal linearizable broken", "goal C2 7"), "never meets all goals"),
+        (
+            race.to_owned(),
+            "is a race: with two seconds between the clicks, `goal C2 none` doesn't hold",
+        ),
+        (
+            QUORUMS.replace("button C2: get x -> R3\n", ""),
+            "line 14 of the schedule: a reader can't click",
+        ),
+        (
+            QUORUMS.replace("goal linearizable broken", "goal C1 ok"),
+            "doing nothing wins",
+        ),
+        (
+            QUORUMS.replace("goal linearizable broken", "goal C2 7"),
+            "never meets all goals",
+        ),
     ] {
         let problem = check_scene(&text).expect_err(words);
         assert!(problem.contains(words), "{problem}");
@@ -92,48 +118,82 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
     let mut reader = open(STORY);
     assert!(reader.player.now() > Time::ZERO, "the set-up is over");
     reader.act(Input::Crash(NodeId(0))).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.player.inputs_done()), (Phase::Waiting, 2));
-    reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.player.recording().inputs().len()), (Phase::Asking, 4));
-    let head = reader.reading().head();
-    assert_eq!((head.caption, head.question), (Some("Two."), Some("What does C2 read?")));
-    reader.step(SceneStep::Next).unwrap();
-    reader.step(SceneStep::Answer(0)).unwrap();
-    reader.step(SceneStep::Answer(1)).unwrap();
-    assert!(!reader.reading().foot().has_reasons, "the outcome plays first");
-    assert_eq!(reader.watch_passages().unwrap(), Phase::End);
-    let foot = reader.reading().foot();
-    assert_eq!((foot.chosen, foot.has_reasons, foot.rule), (Some(0), true, None));
-    assert!(heads(&reader.scene()).contains(&reader.reading().head()));
+    assert_eq!(
+        (reader.watch_passages().unwrap(), reader.player.inputs_done()),
+        (PassageState::Waiting, 2)
+    );
+    reader.perform(SceneAction::Next).unwrap();
+    assert_eq!(
+        (
+            reader.watch_passages().unwrap(),
+            reader.player.recording().inputs().len()
+        ),
+        (PassageState::Asking, 4)
+    );
+    let head = reader.playthrough().text_above();
+    assert_eq!(
+        (head.caption, head.question),
+        (Some("Two."), Some("What does C2 read?"))
+    );
+    reader.perform(SceneAction::Next).unwrap();
+    reader.perform(SceneAction::Answer(0)).unwrap();
+    reader.perform(SceneAction::Answer(1)).unwrap();
+    assert!(
+        !reader.playthrough().text_below().shows_explanations,
+        "the outcome plays first"
+    );
+    assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
+    let foot = reader.playthrough().text_below();
+    assert_eq!(
+        (foot.chosen, foot.shows_explanations, foot.conclusion),
+        (Some(0), true, None)
+    );
+    assert!(reserved_texts_above(&reader.scene()).contains(&reader.playthrough().text_above()));
     reader.act(Input::HealAll).unwrap();
     assert!(reader.player.is_playing(), "an action starts the clock");
-    reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.player.config().servers), (Phase::End, 4));
-    assert!(reader.reading().is_finished() && reader.reading().foot().rule.is_some());
+    reader.perform(SceneAction::Next).unwrap();
+    assert_eq!(
+        (reader.watch_passages().unwrap(), reader.player.config().servers),
+        (PassageState::End, 4)
+    );
+    assert!(reader.playthrough().is_finished() && reader.playthrough().text_below().conclusion.is_some());
 }
 
 #[test]
 fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
     let mut reader = open(QUORUMS);
-    assert!(reader.player.is_playing() && reader.reading().direction(&reader.player).notes.len() == 1);
-    reader.act(Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]))).unwrap();
+    assert!(reader.player.is_playing() && reader.playthrough().stage_options(&reader.player).notes.len() == 1);
+    reader
+        .act(Input::Cut(Links::Between(vec![
+            vec![NodeId(0), NodeId(1)],
+            vec![NodeId(2)],
+        ])))
+        .unwrap();
     for button in [0, 1] {
-        reader.step(SceneStep::Press(button)).unwrap();
+        reader.perform(SceneAction::Press(button)).unwrap();
         reader.wait(5_000).unwrap();
     }
-    assert!(reader.has_won() && reader.player.is_playing() && reader.reading().foot().question.is_some());
+    assert!(reader.has_won() && reader.player.is_playing() && reader.playthrough().text_below().question.is_some());
     for (position, has_won) in [(1, false), (0, true), (1, false)] {
-        reader.step(SceneStep::Move { control: 0, position }).unwrap();
+        reader
+            .perform(SceneAction::SetControl { control: 0, position })
+            .unwrap();
         reader.wait(FRAME_MS).unwrap();
         assert_eq!(reader.has_won(), has_won);
     }
-    reader.step(SceneStep::Again).unwrap();
-    assert_eq!((reader.reading().position(0, &reader.player), reader.player.inputs_done()), (Some(1), 1));
-    reader.step(SceneStep::ShowMe).unwrap();
+    reader.perform(SceneAction::Again).unwrap();
+    assert_eq!(
+        (
+            reader.playthrough().control_position(0, &reader.player),
+            reader.player.inputs_done()
+        ),
+        (Some(1), 1)
+    );
+    reader.perform(SceneAction::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     reader.wait(1_000).unwrap();
-    assert_eq!(reader.reading().success(), Some(Success::Author));
-    assert_eq!(reader.reading().position(0, &reader.player), Some(0));
+    assert_eq!(reader.playthrough().success(), Some(Success::Author));
+    assert_eq!(reader.playthrough().control_position(0, &reader.player), Some(0));
 }
 
 #[test]
@@ -156,34 +216,37 @@ set read-quorum=2
 expect C2 1"#;
     assert_eq!(check_scene(text), Ok(()));
     let mut reader = open(text);
-    assert_eq!(reader.reading().position(1, &reader.player), Some(0));
-    reader.step(SceneStep::ShowMe).unwrap();
+    assert_eq!(reader.playthrough().control_position(1, &reader.player), Some(0));
+    reader.perform(SceneAction::ShowMe).unwrap();
     reader.watch_passages().unwrap();
-    assert_eq!([0, 1].map(|control| reader.reading().position(control, &reader.player)), [Some(1), Some(1)]);
+    assert_eq!(
+        [0, 1].map(|control| reader.playthrough().control_position(control, &reader.player)),
+        [Some(1), Some(1)]
+    );
 }
 
 #[test]
 fn in_the_dare_time_stands_still_and_only_the_cut_wins() {
     for (other, wins) in [(1, true), (2, false)] {
-        let mut reader = Reader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
+        let mut reader = SimulatedReader::new(kvs_web::model::front::puzzle(crate::library()).scene.unwrap()).unwrap();
         reader.watch_passages().unwrap();
         reader.wait(5_000).unwrap();
-        assert!(reader.reading().waits_for_action(&reader.player));
+        assert!(reader.playthrough().waits_for_action(&reader.player));
         reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(other)))).unwrap();
-        reader.step(SceneStep::Press(0)).unwrap();
-        assert_eq!(reader.watch(10_000, &mut Reader::has_won).unwrap(), wins);
+        reader.perform(SceneAction::Press(0)).unwrap();
+        assert_eq!(reader.watch(10_000, &mut SimulatedReader::has_won).unwrap(), wins);
     }
 }
 
 #[test]
 fn with_reduced_motion_each_action_takes_one_frame() {
-    let mut reader = Reader::new(kvs_web::model::front::dare(crate::library()).scene.unwrap()).unwrap();
+    let mut reader = SimulatedReader::new(kvs_web::model::front::puzzle(crate::library()).scene.unwrap()).unwrap();
     reader.wants_reduced_motion = true;
     reader.wait(FRAME_MS).unwrap();
-    assert_eq!(reader.reading().phase(), Phase::Turn);
+    assert_eq!(reader.playthrough().state(), PassageState::ReadersTurn);
     reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(1)))).unwrap();
     reader.wait(FRAME_MS).unwrap();
-    reader.step(SceneStep::Press(0)).unwrap();
+    reader.perform(SceneAction::Press(0)).unwrap();
     reader.wait(FRAME_MS).unwrap();
     assert!(reader.has_won() && !reader.player.is_playing());
 }
@@ -191,8 +254,11 @@ fn with_reduced_motion_each_action_takes_one_frame() {
 #[test]
 fn a_schedule_without_texts_plays_once_from_its_first_input() {
     let mut reader = open("zoo raft\nrun 2s\nput x=1 expect ok");
-    assert_eq!((reader.reading().phase(), reader.player.now()), (Phase::Playing, Time::from_us(2_000_000)));
-    assert_eq!(reader.watch_passages().unwrap(), Phase::End);
+    assert_eq!(
+        (reader.playthrough().state(), reader.player.now()),
+        (PassageState::Playing, Time::from_us(2_000_000))
+    );
+    assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
     assert!(!reader.player.is_playing() && !reader.scene().has_stops());
 }
 
@@ -203,30 +269,53 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
         ("C2 none", "C2 got “1”, but the goal is a read that returns no value."),
         ("R2 down", "R2 is still running."),
         ("R1 x = 2", "R1 has `x = 1`, but the goal is `x = 2`."),
-        ("C2 ok", "C2's last request was a read, but the goal is to end with a confirmed write."),
+        (
+            "C2 ok",
+            "C2's last request was a read, but the goal is to end with a confirmed write.",
+        ),
         ("durable broken", "No confirmed write has been lost so far."),
     ] {
         let mut reader = open(&QUORUMS.replace("goal linearizable broken", &format!("goal R1 up\ngoal {goal}")));
         reader.wait(1_000).unwrap();
-        assert_eq!(reader.reading().foot().miss, None, "the reader hasn't tried yet");
-        reader.step(SceneStep::Press(1)).unwrap();
+        assert_eq!(
+            reader.playthrough().text_below().miss,
+            None,
+            "the reader hasn't tried yet"
+        );
+        reader.perform(SceneAction::Press(1)).unwrap();
         reader.wait(5_000).unwrap();
-        assert_eq!(reader.reading().foot().miss, Some(words));
-        reader.step(SceneStep::ShowMe).unwrap();
-        assert_eq!(reader.reading().foot().miss, None);
+        assert_eq!(reader.playthrough().text_below().miss, Some(words));
+        reader.perform(SceneAction::ShowMe).unwrap();
+        assert_eq!(reader.playthrough().text_below().miss, None);
     }
 }
 
 #[test]
 fn a_setting_that_undoes_a_win_is_not_told_as_a_failure() {
     let mut reader = open(&QUORUMS.replace("goal linearizable broken", "goal C2 1"));
-    reader.act(Input::Cut(Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]))).unwrap();
-    reader.step(SceneStep::Press(1)).unwrap();
-    assert!(reader.watch(5_000, &mut Reader::has_won).unwrap());
-    reader.step(SceneStep::Move { control: 0, position: 1 }).unwrap();
-    let has_given_up = &mut |reader: &Reader| reader.reading().foot().miss.is_some_and(|miss| miss.contains("got"));
+    reader
+        .act(Input::Cut(Links::Between(vec![
+            vec![NodeId(0), NodeId(1)],
+            vec![NodeId(2)],
+        ])))
+        .unwrap();
+    reader.perform(SceneAction::Press(1)).unwrap();
+    assert!(reader.watch(5_000, &mut SimulatedReader::has_won).unwrap());
+    reader
+        .perform(SceneAction::SetControl {
+            control: 0,
+            position: 1,
+        })
+        .unwrap();
+    let has_given_up = &mut |reader: &SimulatedReader| {
+        reader
+            .playthrough()
+            .text_below()
+            .miss
+            .is_some_and(|miss| miss.contains("got"))
+    };
     reader.watch(60_000, has_given_up).unwrap();
-    let foot = reader.reading().foot();
+    let foot = reader.playthrough().text_below();
     assert!(foot.was_won);
     assert_eq!(foot.miss, Some("C2 got no answer."));
 }
@@ -236,14 +325,22 @@ fn the_caption_fits_only_the_first_run_of_the_author() {
     let mut reader =
         open("zoo replicated\ntask \"Crash it.\"\ngoal R1 down\ncrash R1\nfix replicas=4\nsay \"More.\"\nrun 1s");
     reader.act(Input::Crash(NodeId(0))).unwrap();
-    assert!(reader.watch(1_000, &mut Reader::has_won).unwrap() && !reader.reading().fits_caption());
-    reader.step(SceneStep::ShowMe).unwrap();
+    assert!(
+        reader.watch(1_000, &mut SimulatedReader::has_won).unwrap() && !reader.playthrough().may_show_book_caption()
+    );
+    reader.perform(SceneAction::ShowMe).unwrap();
     reader.watch_passages().unwrap();
-    assert!(reader.reading().fits_caption());
+    assert!(reader.playthrough().may_show_book_caption());
     reader.act(Input::Restart(NodeId(0))).unwrap();
-    assert!(!reader.reading().fits_caption());
-    reader.step(SceneStep::Next).unwrap();
-    assert_eq!((reader.watch_passages().unwrap(), reader.reading().fits_caption()), (Phase::End, false));
+    assert!(!reader.playthrough().may_show_book_caption());
+    reader.perform(SceneAction::Next).unwrap();
+    assert_eq!(
+        (
+            reader.watch_passages().unwrap(),
+            reader.playthrough().may_show_book_caption()
+        ),
+        (PassageState::End, false)
+    );
 }
 
 #[test]
@@ -251,16 +348,21 @@ fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
     let dial = "dial \"Behind\" 0 to 3 by 1: clock R2 -{}s\nsetting";
     let mut reader = open(&QUORUMS.replace("setting", dial));
     for (offset_us, position) in [(-1_000_000, 1), (-1_800_000, 2), (500_000, 0)] {
-        reader.act(Input::Clock { node: NodeId(1), offset_us }).unwrap();
-        assert_eq!(reader.reading().position(0, &reader.player), Some(position));
+        reader
+            .act(Input::Clock {
+                node: NodeId(1),
+                offset_us,
+            })
+            .unwrap();
+        assert_eq!(reader.playthrough().control_position(0, &reader.player), Some(position));
     }
 }
 
 #[test]
 fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
-    use kvs_draw::order::Move::{Deny, Show};
+    use kvs_draw::order::OrderMove::{ClaimNoOrder, ShowSolution};
 
-    use self::SceneStep::{Answer, Next, Order, ShowMe};
+    use self::SceneAction::{Answer, Next, Order, ShowMe};
 
     let question = "ask \"Well?\"\nwrong \"No\": \"No.\"\nright \"Yes\": \"Yes.\"\nput x=1 expect ok\n";
     let questions: &str = &question.repeat(2);
@@ -270,18 +372,26 @@ fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
         (QUORUMS, vec![ShowMe], Success::Author),
         (questions, vec![Answer(1), Next, Answer(1)], Success::Reader),
         (questions, vec![Answer(1), Next, Answer(0)], Success::Author),
-        (games, vec![Order(Deny), Next, Order(Deny)], Success::Reader),
-        (games, vec![Order(Deny), Next, Order(Show)], Success::Author),
+        (
+            games,
+            vec![Order(ClaimNoOrder), Next, Order(ClaimNoOrder)],
+            Success::Reader,
+        ),
+        (
+            games,
+            vec![Order(ClaimNoOrder), Next, Order(ShowSolution)],
+            Success::Author,
+        ),
     ] {
         let mut reader = open(text);
         for step in steps {
-            assert_eq!(reader.reading().solved_by(), None, "before {step:?} in {text}");
-            reader.step(step).unwrap();
-            if reader.reading().game().is_none() {
+            assert_eq!(reader.playthrough().solved_by(), None, "before {step:?} in {text}");
+            reader.perform(step).unwrap();
+            if reader.playthrough().game().is_none() {
                 reader.watch_passages().unwrap();
             }
         }
-        assert_eq!(reader.reading().solved_by(), Some(solver), "{text}");
+        assert_eq!(reader.playthrough().solved_by(), Some(solver), "{text}");
     }
 }
 
@@ -292,11 +402,11 @@ fn show_path_follows_the_authors_request_and_not_that_of_the_setup() {
     let positions_in_solution = |text: &str| {
         let mut reader = open(text);
         assert!(reader.player.followed().is_none());
-        reader.step(SceneStep::ShowMe).unwrap();
+        reader.perform(SceneAction::ShowMe).unwrap();
         let mut positions = Vec::new();
-        while reader.reading().phase() == Phase::Playing {
+        while reader.playthrough().state() == PassageState::Playing {
             reader.wait(FRAME_MS).unwrap();
-            positions.extend(reader.player.followed().map(|followed| followed.position));
+            positions.extend(reader.player.followed().map(|followed| followed.step_index));
         }
         positions.dedup();
         positions

@@ -5,29 +5,35 @@ use std::fmt::Write;
 use std::sync::LazyLock;
 
 use kvs_draw::command::Command;
-use kvs_draw::figure::{self, View};
+use kvs_draw::figure::{self, FigureOptions};
 use kvs_draw::keyspace::Keyspace;
 use kvs_draw::player::Player;
 use kvs_draw::stage::{Point, Segment, Stage, to_bare_svg};
 use kvs_lesson::library::Library;
-use kvs_lesson::work::Report;
+use kvs_lesson::work::JobReport;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::check::Judge;
-use kvs_sim::search::{Search, Verdict};
-use kvs_web::model::embed::Start;
-use kvs_web::model::guide::{GuideStep, GuidedPlayer};
-use kvs_web::model::route::Route;
-use kvs_web::model::work::Checked;
-use kvs_web::model::zoo::cost::{Cost, RequestKind};
+use kvs_sim::search::{Search, SearchVerdict};
+use kvs_web::model::guide::{GuideEvent, GuidedPlayer};
+use kvs_web::model::route::PageRoute;
+use kvs_web::model::start::Start;
+use kvs_web::model::work::CheckResults;
+use kvs_web::model::zoo::cost::{RequestCost, RequestKind};
 use kvs_web::model::zoo::examples::written_example;
 use kvs_web::model::zoo::guarantees::{lacking, search_against};
-use kvs_web::model::zoo::numbers::Numbers;
-use kvs_web::model::zoo::parts::{Slot, StoreType};
+use kvs_web::model::zoo::parts::{StoreType, TypeSlot};
+use kvs_web::model::zoo::stats::RequestStats;
 use kvs_web::model::zoo::{PRESETS, agreement};
 
-const SLOTS: [Slot; 5] = [Slot::Values, Slot::Shards, Slot::Storage, Slot::Router, Slot::Replicas];
+const SLOTS: [TypeSlot; 5] = [
+    TypeSlot::Values,
+    TypeSlot::Shards,
+    TypeSlot::Storage,
+    TypeSlot::Router,
+    TypeSlot::Replicas,
+];
 /// The stores of the seeds.
 const SEEDS: [&str; 9] = [
     "local",
@@ -56,14 +62,16 @@ struct Page(GuidedPlayer);
 
 impl Page {
     fn open(fragment: &str) -> Self {
-        let Ok(Route::Run(start)) = Route::parse(fragment, library()) else { panic!("{fragment} is no run") };
+        let Ok(PageRoute::Run(start)) = PageRoute::parse(fragment, library()) else {
+            panic!("{fragment} is no run")
+        };
         Self::visit(&start)
     }
 
     fn visit(start: &Start) -> Self {
         let mut run = GuidedPlayer::new(Player::new(start.recording.clone()), library().catalog());
-        run.stops = true;
-        let _changes = run.visit(start).unwrap();
+        run.stops_at_anomalies = true;
+        let _changes = run.open(start).unwrap();
         Self(run)
     }
 
@@ -74,26 +82,28 @@ impl Page {
 
     fn choose(&mut self, part: &str) {
         let store = offered(self.0.player.config(), part).unwrap();
-        self.apply(Command::Compose(Box::new(store)));
+        self.apply(Command::Reconfigure(Box::new(store)));
     }
 
     /// Applies an input, and lets five seconds pass, unless the run pauses.
     fn act(&mut self, input: Input) {
         self.apply(Command::Input(input));
-        let _changes = self.0.player.pass_while(Span::from_secs(5), || true);
+        let _changes = self.0.player.advance_by(Span::from_secs(5), || true);
     }
 
     /// Presses a button, and returns the reply.
     fn press(&mut self, index: usize) -> String {
-        let button = &self.0.direction().buttons[index];
+        let button = &self.0.stage_options().buttons[index];
         self.act(button.input(&self.0.player));
         let ended = &self.0.player.last_operation_of(button.client).unwrap().ended;
-        ended.as_ref().map_or_else(|| "waits".into(), |ended| ended.outcome.to_string())
+        ended
+            .as_ref()
+            .map_or_else(|| "waits".into(), |ended| ended.outcome.to_string())
     }
 
     /// Presses a button, and watches its request as a reader does. Returns each line that is shown above the stage.
     fn follow(&mut self, index: usize) -> Vec<String> {
-        let input = self.0.direction().buttons[index].input(&self.0.player);
+        let input = self.0.stage_options().buttons[index].input(&self.0.player);
         self.apply(Command::Input(input));
         let mut lines = vec![self.0.headline()];
         while self.0.player.followed().unwrap().step().is_some() {
@@ -105,19 +115,29 @@ impl Page {
         lines
     }
 
-    fn numbers(&self) -> Numbers {
-        Numbers::of(&self.0.player).unwrap()
+    fn numbers(&self) -> RequestStats {
+        RequestStats::from_player(&self.0.player).unwrap()
     }
 
     fn holds(&self, guarantee: Guarantee) -> Option<bool> {
         let player = &self.0.player;
-        Checked::at_once(player, &mut Judge::new(player.config())).unwrap().of(guarantee).unwrap().holds
+        CheckResults::check_if_short(player, &mut Judge::new(player.config()))
+            .unwrap()
+            .get(guarantee)
+            .unwrap()
+            .holds
     }
 }
 
 fn offered(config: &ClusterConfig, part: &str) -> Result<ClusterConfig, String> {
-    let own = StoreType::of(config, library().catalog()).unwrap();
-    SLOTS.into_iter().flat_map(|slot| own.choices(slot)).find(|choice| choice.name == part).unwrap().store
+    let own = StoreType::from_config(config, library().catalog()).unwrap();
+    SLOTS
+        .into_iter()
+        .flat_map(|slot| own.choices(slot))
+        .find(|choice| choice.name == part)
+        .unwrap()
+        .store
+        .map_err(|why| why.to_string())
 }
 
 /// Returns a store of each type that the menus lead to, by name. Other sizes don't count as other types.
@@ -125,21 +145,21 @@ fn all_types() -> BTreeMap<String, ClusterConfig> {
     let mut found = BTreeMap::new();
     let mut open = vec![library().catalog().default_store().config()];
     while let Some(store) = open.pop() {
-        let own = StoreType::of(&store, library().catalog()).unwrap();
+        let own = StoreType::from_config(&store, library().catalog()).unwrap();
         for slot in SLOTS {
             for choice in own.choices(slot) {
                 let other = match choice.store {
                     Ok(other) => other,
                     Err(why) => {
                         assert!(
-                            !why.contains("This playground doesn't include"),
+                            !why.to_string().contains("This playground doesn't include"),
                             "Rust can compose {store:?} with {}",
                             choice.name
                         );
                         continue;
                     }
                 };
-                let its = StoreType::of(&other, library().catalog()).unwrap();
+                let its = StoreType::from_config(&other, library().catalog()).unwrap();
                 assert_eq!(its.name(slot), choice.name);
                 let name = SLOTS.map(|slot| its.name(slot))[..4].join(", ");
                 if its.parts.shards.is_none_or(|shards| shards == 2) && !found.contains_key(&name) {
@@ -155,22 +175,38 @@ fn all_types() -> BTreeMap<String, ClusterConfig> {
 #[test]
 fn each_type_takes_over_the_story_answers_its_buttons_and_has_a_link() {
     let all = all_types();
-    assert!(all.len() > 50 && all.contains_key("Causal, 2 shards, Gossip, Proxy"), "{:?}", all.keys());
+    assert!(
+        all.len() > 50 && all.contains_key("Causal, 2 shards, Gossip, Proxy"),
+        "{:?}",
+        all.keys()
+    );
     for (name, store) in all {
         let mut page = Page::open("zoo");
-        page.apply(Command::Compose(Box::new(store)));
+        page.apply(Command::Reconfigure(Box::new(store)));
         assert_eq!(page.numbers().requests, 2, "{name}");
-        assert!(page.0.player.world().cuts().next().is_some(), "{name}: the wall is gone");
+        assert!(
+            page.0.player.world().cuts().next().is_some(),
+            "{name}: the wall is gone"
+        );
         page.act(Input::HealAll);
         let before = page.numbers().answered;
         let replies = [0, 1, 2, 3].map(|button| page.press(button));
         assert_eq!(page.numbers().answered, before + 4, "{name}: {replies:?}");
-        assert!(["tea", "rice", "6"].iter().any(|cart| replies[BOB_READS].contains(cart)), "{name}: {replies:?}");
+        assert!(
+            ["tea", "rice", "6"]
+                .iter()
+                .any(|cart| replies[BOB_READS].contains(cart)),
+            "{name}: {replies:?}"
+        );
         assert_eq!(page.0.player.anomaly(), None, "{name}");
 
         let linked = Page::open(&page.0.link());
-        assert!(linked.0.player.recording() == page.0.player.recording(), "{name}: {}", page.0.link());
-        assert_eq!(linked.0.direction(), page.0.direction(), "{name}");
+        assert!(
+            linked.0.player.recording() == page.0.player.recording(),
+            "{name}: {}",
+            page.0.link()
+        );
+        assert_eq!(linked.0.stage_options(), page.0.stage_options(), "{name}");
     }
 }
 
@@ -178,11 +214,15 @@ fn each_type_takes_over_the_story_answers_its_buttons_and_has_a_link() {
 #[ignore = "slow: the second tier runs it"]
 fn each_type_keeps_its_own_guarantees_in_a_short_search() {
     for (name, store) in all_types() {
-        let search = Search { runs: 4, shrinks: false, ..Search::new(store, None.into(), &[]) };
+        let search = Search {
+            runs: 4,
+            shrinks: false,
+            ..Search::new(store, None.into(), &[])
+        };
         match search.run(&mut |_| true) {
-            Verdict::Passed(_) => {}
-            Verdict::Failed { counterexample, .. } => panic!("{name}: {}", counterexample.describe()),
-            Verdict::Invalid(why) => panic!("{name}: {why}"),
+            SearchVerdict::Passed(_) => {}
+            SearchVerdict::Failed { counterexample, .. } => panic!("{name}: {}", counterexample.describe()),
+            SearchVerdict::Invalid(why) => panic!("{name}: {why}"),
         }
     }
 }
@@ -191,7 +231,13 @@ fn each_type_keeps_its_own_guarantees_in_a_short_search() {
 fn the_presets_have_the_types_of_the_original_zoo() {
     let types = PRESETS.map(|(name, _)| {
         let page = Page::open(name);
-        SLOTS.map(|slot| StoreType::of(page.0.player.config(), library().catalog()).unwrap().name(slot)).join(", ")
+        SLOTS
+            .map(|slot| {
+                StoreType::from_config(page.0.player.config(), library().catalog())
+                    .unwrap()
+                    .name(slot)
+            })
+            .join(", ")
     });
     let expected = [
         "KeyValue, no shards, Local, Sticky, 1",
@@ -222,19 +268,35 @@ fn a_part_that_does_not_fit_says_why() {
 #[test]
 fn healing_merges_the_cart_as_its_values_say() {
     for (parts, merged) in [
-        (&[][..], "`cart` is eggs and milk. They keep concurrent writes as **siblings**."),
+        (
+            &[][..],
+            "`cart` is eggs and milk. They keep concurrent writes as **siblings**.",
+        ),
         (&["LastWriteWins"], "`cart` is eggs."),
         (&["SetUnion<Value>"], "`set` is eggs and milk."),
         (&["UpDownCounter"], "`counter` is 3."),
-        (&["UpDownCounter", "Local", "Gossip", "5", "3 shards", "LastWriteWins"], "`cart` is eggs."),
+        (
+            &["UpDownCounter", "Local", "Gossip", "5", "3 shards", "LastWriteWins"],
+            "`cart` is eggs.",
+        ),
     ] {
         let mut page = Page::open("zoo");
         parts.iter().for_each(|part| page.choose(part));
-        assert!(agreement(&page.0.player).unwrap().starts_with("The replicas differ"), "{parts:?}");
+        assert!(
+            agreement(&page.0.player).unwrap().starts_with("The replicas differ"),
+            "{parts:?}"
+        );
         page.act(Input::HealAll);
         page.press(BOB_READS);
-        assert_eq!(agreement(&page.0.player).unwrap(), format!("The replicas agree that {merged}"));
-        assert_eq!((page.0.player.anomaly(), page.numbers().stale_reads), (None, 0), "{parts:?}");
+        assert_eq!(
+            agreement(&page.0.player).unwrap(),
+            format!("The replicas agree that {merged}")
+        );
+        assert_eq!(
+            (page.0.player.anomaly(), page.numbers().stale_reads),
+            (None, 0),
+            "{parts:?}"
+        );
     }
 }
 
@@ -243,12 +305,27 @@ fn the_gray_numbers_are_those_of_the_same_clicks_in_the_store_before() {
     let (mut gossip, mut raft) = (Page::open("zoo"), Page::open("zoo"));
     raft.choose("Raft");
     assert_eq!([gossip.press(ALICE_READS), raft.press(ALICE_READS)], ["milk", "milk"]);
-    assert_eq!(raft.0.before.as_mut().unwrap().numbers(&raft.0.player), Some(gossip.numbers()));
+    assert_eq!(
+        raft.0.previous_store.as_mut().unwrap().stats(&raft.0.player),
+        Some(gossip.numbers())
+    );
     for (page, answered, stale_reads) in [(&gossip, 3, 1), (&raft, 2, 0)] {
-        assert_eq!(page.numbers(), Numbers { requests: 3, answered, reads: 1, stale_reads, ..page.numbers() });
+        assert_eq!(
+            page.numbers(),
+            RequestStats {
+                requests: 3,
+                answered,
+                reads: 1,
+                stale_reads,
+                ..page.numbers()
+            }
+        );
         assert_eq!(page.holds(Guarantee::Linearizability), Some(stale_reads == 0));
     }
-    assert!((40..=120).contains(&gossip.numbers().write_ms.unwrap()), "two messages of 20 to 60 ms each");
+    assert!(
+        (40..=120).contains(&gossip.numbers().write_ms.unwrap()),
+        "two messages of 20 to 60 ms each"
+    );
 }
 
 #[test]
@@ -262,12 +339,21 @@ fn only_a_broken_guarantee_of_the_store_is_red_and_pauses_the_run() {
         ("replicated values=causal wait-for-causes=off", roaming, true),
     ] {
         let start = Start::parse([("schedule", &*format!("zoo {store}\n{story}"))], library()).unwrap();
-        let mut page = Page::visit(&Start { autoplay: true, at: Time::ZERO, scene: None, ..start });
+        let mut page = Page::visit(&Start {
+            autoplay: true,
+            at: Time::ZERO,
+            scene: None,
+            ..start
+        });
         let player = &mut page.0.player;
-        let has_paused = player.pass_while(Span::from_secs(5), || true).broken;
-        assert_eq!((has_paused, player.anomaly().is_some()), (is_wrong, is_wrong), "{store}: {story}");
-        let _changes = page.0.step(GuideStep::Why).unwrap();
-        assert!(page.0.explained.is_some(), "{store}: {story}");
+        let has_paused = player.advance_by(Span::from_secs(5), || true).violation;
+        assert_eq!(
+            (has_paused, player.anomaly().is_some()),
+            (is_wrong, is_wrong),
+            "{store}: {story}"
+        );
+        let _changes = page.0.handle_event(GuideEvent::ReturnToAnomaly).unwrap();
+        assert!(page.0.explanation.is_some(), "{store}: {story}");
     }
 }
 
@@ -276,24 +362,43 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
     let mut page = Page::open("zoo");
     let own = page.0.player.recording().clone();
     let lacks = lacking(&own.config);
-    assert_eq!(lacks, [Guarantee::Linearizability, Guarantee::CausalConsistency, Guarantee::Durability]);
+    assert_eq!(
+        lacks,
+        [
+            Guarantee::Linearizability,
+            Guarantee::CausalConsistency,
+            Guarantee::Durability
+        ]
+    );
     for guarantee in lacks {
         let mut last = None;
         search_against(guarantee, &own.config).execute(library(), &mut |report| last = Some(report));
-        let Some(Report::Found(found)) = last else { panic!("{guarantee:?}: {last:?}") };
-        let _changes = page.0.step(GuideStep::Show(found)).unwrap();
+        let Some(JobReport::Found(found)) = last else {
+            panic!("{guarantee:?}: {last:?}")
+        };
+        let _changes = page.0.handle_event(GuideEvent::ShowExample(found)).unwrap();
         assert!(page.0.player.config().servers > 1, "{guarantee:?}");
         assert_ne!(page.holds(guarantee), Some(false));
         while page.0.player.is_playing() {
             let _changes = page.0.advance(250.0, || true).unwrap();
         }
-        assert_eq!((page.holds(guarantee), page.0.player.anomaly()), (Some(false), None), "{guarantee:?}");
-        let crashes = page.0.player.recording().inputs().iter().any(|(_, input)| matches!(input, Input::Crash(_)));
+        assert_eq!(
+            (page.holds(guarantee), page.0.player.anomaly()),
+            (Some(false), None),
+            "{guarantee:?}"
+        );
+        let crashes = page
+            .0
+            .player
+            .recording()
+            .inputs()
+            .iter()
+            .any(|(_, input)| matches!(input, Input::Crash(_)));
         assert_eq!(crashes, guarantee == Guarantee::Durability);
         assert!(page.0.caption().unwrap().contains(guarantee.title()));
     }
     page.apply(Command::RestoreReplaced);
-    assert!(*page.0.player.recording() == own && page.0.before.is_none());
+    assert!(*page.0.player.recording() == own && page.0.previous_store.is_none());
 }
 
 #[test]
@@ -309,7 +414,7 @@ fn each_lack_of_a_preset_has_a_written_run_in_the_same_store() {
             };
             let speaks_of_replicas = found.steps.iter().any(|step| step.text.contains("replica"));
             assert_eq!(speaks_of_replicas, config.sites() > 1, "{store}: {guarantee:?}");
-            let _changes = page.0.step(GuideStep::Show(found)).unwrap();
+            let _changes = page.0.handle_event(GuideEvent::ShowExample(found)).unwrap();
             while page.0.player.is_playing() {
                 let _changes = page.0.advance(250.0, || true).unwrap();
             }
@@ -323,7 +428,11 @@ fn each_lack_of_a_preset_has_a_written_run_in_the_same_store() {
 #[test]
 fn a_store_that_keeps_a_guarantee_has_no_written_run_against_it() {
     let raft = library().catalog().get("raft").config();
-    for guarantee in [Guarantee::Linearizability, Guarantee::CausalConsistency, Guarantee::Durability] {
+    for guarantee in [
+        Guarantee::Linearizability,
+        Guarantee::CausalConsistency,
+        Guarantee::Durability,
+    ] {
         assert_eq!(written_example(guarantee, &raft, library()), None);
     }
 }
@@ -335,7 +444,11 @@ fn a_put_in_each_store_of_the_seeds_is_told_step_by_step() {
         let mut page = Page::open(store);
         page.act(Input::HealAll);
         let lines = page.follow(ALICE_PUTS);
-        assert_eq!(lines.len(), page.0.player.followed().unwrap().path.steps.len() + 1, "{store}: {lines:?}");
+        assert_eq!(
+            lines.len(),
+            page.0.player.followed().unwrap().path.steps.len() + 1,
+            "{store}: {lines:?}"
+        );
         let reason = &page.0.player.followed().unwrap().path.reason;
         writeln!(told, "{store}\n  {}\n  {reason}", lines.join("\n  ")).unwrap();
     }
@@ -349,7 +462,11 @@ fn a_put_is_followed_through_a_file_of_an_author() {
     let mut page = Page::visit(&start);
     page.follow(ALICE_PUTS);
     let path = page.0.player.followed().unwrap().path;
-    let receivers: Vec<&str> = path.steps.iter().map(|step| page.0.player.names().name(step.to)).collect();
+    let receivers: Vec<&str> = path
+        .steps
+        .iter()
+        .map(|step| page.0.player.names().name(step.to))
+        .collect();
     // The tail has sent her last reply, so Alice asks it first, and is redirected to the head.
     assert_eq!(receivers, ["Tokyo", "Alice", "Berlin", "Tokyo", "Alice"]);
 }
@@ -364,10 +481,15 @@ fn next_and_back_go_one_hop_and_pause_at_its_end() {
         }
         let followed = page.0.player.followed().unwrap();
         assert_eq!(page.0.player.now(), followed.step().unwrap().end);
-        followed.position
+        followed.step_index
     };
-    let commands =
-        [Command::StepForward, Command::StepForward, Command::StepBack, Command::StepBack, Command::StepBack];
+    let commands = [
+        Command::StepForward,
+        Command::StepForward,
+        Command::StepBack,
+        Command::StepBack,
+        Command::StepBack,
+    ];
     assert_eq!(commands.map(&mut go), [1, 2, 1, 0, 0]);
 }
 
@@ -387,18 +509,27 @@ fn a_swap_says_what_has_come_out_differently() {
     page.act(Input::HealAll);
     page.choose("LastWriteWins");
     let lost = "**Alice's confirmed milk lost to Bob's eggs.** With `Siblings`, it was kept.";
-    assert_eq!(page.0.headline(), format!("{lost} In a new cluster, a put still waits for 2 messages."));
+    assert_eq!(
+        page.0.headline(),
+        format!("{lost} In a new cluster, a put still waits for 2 messages.")
+    );
 
     let mut page = Page::open("zoo");
     page.choose("LastWriteWins");
-    assert!(!page.0.headline().contains("lost"), "the wall still keeps the milk alive");
+    assert!(
+        !page.0.headline().contains("lost"),
+        "the wall still keeps the milk alive"
+    );
     page.act(Input::HealAll);
     assert_eq!(page.0.headline(), lost);
 
     let mut page = Page::open("zoo");
     page.choose("Raft");
     let headline = page.0.headline();
-    assert!(headline.starts_with("Bob's `put cart=eggs` now gets no reply. With `Gossip`, it got"), "{headline}");
+    assert!(
+        headline.starts_with("Bob's `put cart=eggs` now gets no reply. With `Gossip`, it got"),
+        "{headline}"
+    );
 
     // Only in Paxos does Bob's put go through after the wall is gone. It replaces the milk, as it should.
     page.act(Input::HealAll);
@@ -408,8 +539,13 @@ fn a_swap_says_what_has_come_out_differently() {
 
 #[test]
 fn the_price_of_coordination_is_that_of_the_textbooks() {
-    let costs = Cost::of_well_known(RequestKind::Put, library().catalog());
-    let of = |title| costs.iter().find(|(each, _)| *each == title).map(|(_, cost)| (cost.messages, cost.spreads_later));
+    let costs = RequestCost::measure_well_known(RequestKind::Put, library().catalog());
+    let of = |title| {
+        costs
+            .iter()
+            .find(|(each, _)| *each == title)
+            .map(|(_, cost)| (cost.messages, cost.spreads_later))
+    };
     assert_eq!(of("Local"), Some((2, false)));
     assert_eq!(of("Replicated"), Some((2, true)));
     assert_eq!(of("Sharded, proxy"), Some((4, false)));
@@ -420,7 +556,12 @@ fn the_price_of_coordination_is_that_of_the_textbooks() {
 #[test]
 fn a_new_shard_takes_some_keys_and_later_ones_have_not_moved() {
     let mut page = Page::open("sharded");
-    let join = page.0.player.sim().change_of_members(&[page.0.player.names().node("Oslo").unwrap()], true).unwrap();
+    let join = page
+        .0
+        .player
+        .sim()
+        .membership_change(&[page.0.player.names().node("Oslo").unwrap()], true)
+        .unwrap();
     page.act(join);
     let told =
         "The store now has 4 shards. That moves **2 of 5 keys**: `name` and `pin`. The others stay where they are.";
@@ -428,7 +569,7 @@ fn a_new_shard_takes_some_keys_and_later_ones_have_not_moved() {
     let oslo = page.0.player.world().node(page.0.player.names().node("Oslo").unwrap());
     assert_eq!(oslo.as_server().unwrap().lines(), ["name = Ada", "pin = 1234"]);
     page.act(Input::Fill(20));
-    assert_eq!(Keyspace::new(&page.0.player).unwrap().moves(), None);
+    assert_eq!(Keyspace::new(&page.0.player).unwrap().describe_moves(), None);
 }
 
 #[test]
@@ -442,9 +583,11 @@ fn paxos_in_three_shards_has_nine_servers() {
 #[test]
 fn a_run_without_messages_rests() {
     let mut page = Page::open("local");
-    assert!(page.0.rest_ms().is_some_and(|ms| ms > 1_000.0));
-    page.apply(Command::Input(page.0.direction().buttons[ALICE_PUTS].input(&page.0.player)));
-    assert_eq!(page.0.rest_ms(), None);
+    assert!(page.0.idle_ms().is_some_and(|ms| ms > 1_000.0));
+    page.apply(Command::Input(
+        page.0.stage_options().buttons[ALICE_PUTS].input(&page.0.player),
+    ));
+    assert_eq!(page.0.idle_ms(), None);
 }
 
 #[test]
@@ -452,13 +595,24 @@ fn one_stroke_cuts_off_a_site_of_all_shards() {
     for parts in [&[][..], &["4 shards", "Raft"], &["MultiPaxos"], &["Chain"], &["5"]] {
         let mut page = Page::open("sharded-replicated");
         parts.iter().for_each(|part| page.choose(part));
-        let (player, direction) = (&page.0.player, page.0.direction());
-        let wall = player.recording().inputs().iter().map(|(_, input)| input).find(|it| matches!(it, Input::Cut(_)));
+        let (player, direction) = (&page.0.player, page.0.stage_options());
+        let wall = player
+            .recording()
+            .inputs()
+            .iter()
+            .map(|(_, input)| input)
+            .find(|it| matches!(it, Input::Cut(_)));
         for (width, height) in [(940.0, 440.0), (370.0, 420.0)] {
             let stage = Stage::new(player, &direction, width, height);
-            let upwards = |x| Segment { from: Point { x, y: height }, to: Point { x, y: 0.0 } };
+            let upwards = |x| Segment {
+                from: Point { x, y: height },
+                to: Point { x, y: 0.0 },
+            };
             let mut strokes = (50..100).map(|percent| upwards(width * f64::from(percent) / 100.0));
-            assert!(strokes.any(|stroke| stage.partition_by(stroke).last() == wall), "{parts:?} at {width}");
+            assert!(
+                strokes.any(|stroke| stage.partition_by(stroke).last() == wall),
+                "{parts:?} at {width}"
+            );
         }
     }
 }
@@ -467,7 +621,7 @@ fn one_stroke_cuts_off_a_site_of_all_shards() {
 fn rumors_go_cold_and_values_stay() {
     let mut page = Page::open("zoo");
     let shown = |page: &Page| {
-        let picture = to_bare_svg(&page.0.player, &page.0.direction(), 940.0, 440.0);
+        let picture = to_bare_svg(&page.0.player, &page.0.stage_options(), 940.0, 440.0);
         (picture.contains("hot rumor"), picture.contains("token solid"))
     };
     assert_eq!(shown(&page), (true, true));
@@ -482,13 +636,16 @@ fn no_value_reaches_a_replica_without_words_on_its_message() {
     page.apply(Command::Input(Input::HealAll));
     let values = |page: &Page| -> Vec<Vec<String>> {
         let world = page.0.player.world();
-        world.node_ids().filter_map(|node| Some(world.node(node).as_server()?.lines())).collect()
+        world
+            .node_ids()
+            .filter_map(|node| Some(world.node(node).as_server()?.lines()))
+            .collect()
     };
     let mut arrivals = 0;
     for _ in 0..200 {
         let next = page.0.player.next_instant().unwrap();
         page.apply(Command::Seek(Time::from_us(next.as_us() - 1)));
-        let picture = to_bare_svg(&page.0.player, &page.0.direction(), 940.0, 440.0);
+        let picture = to_bare_svg(&page.0.player, &page.0.stage_options(), 940.0, 440.0);
         let before = values(&page);
         page.apply(Command::Seek(next));
         if values(&page) != before {
@@ -507,7 +664,13 @@ fn no_value_reaches_a_replica_without_words_on_its_message() {
 #[test]
 fn the_figure_says_who_has_sent_a_write_and_who_holds_it_back() {
     let page = Page::open("sharded-causal");
-    let figure = figure::draw(page.0.shown_figure(), &page.0.player, &View::new(600.0, 400.0)).into_svg();
-    assert!(figure.contains(">from BerlinB<") && figure.contains(">holds it back<"), "{figure}");
-    assert!(!figure.contains("from BerlinA") && !figure.contains("from LimaA"), "{figure}");
+    let figure = figure::draw(page.0.shown_figure(), &page.0.player, &FigureOptions::new(600.0, 400.0)).into_svg();
+    assert!(
+        figure.contains(">from BerlinB<") && figure.contains(">holds it back<"),
+        "{figure}"
+    );
+    assert!(
+        !figure.contains("from BerlinA") && !figure.contains("from LimaA"),
+        "{figure}"
+    );
 }

@@ -1,38 +1,43 @@
-//! Runs a store step by step.
+//! Runs a store step by step, under the control of a test.
+//!
+//! A [`Cluster`] turns each call into an input for the simulator, and checks the store's invariants after every step.
+//! It lends out two handles: a [`Client`] sends requests, and [`Messages`] interferes with the network. `built_in` adds
+//! the methods that exist only for particular value types, and `simulation` has the private ones that drive the
+//! simulator.
 
 #[cfg(feature = "stores")]
 mod built_in;
 mod client;
 mod messages;
+mod simulation;
 
 use std::marker::PhantomData;
 use std::time::Duration;
 
-use kvs_process::message::{Call, Message, Notice};
-use kvs_process::model::{KVSResponse as Answer, Outcome};
+use kvs_process::message::{Message, Notice};
 use kvs_process::status::ServerStatus;
+use kvs_process::store::guard::watch;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{Names, Node};
 use kvs_process::time::{Span, Time};
-use kvs_sim::check::{RECOVERY, Run, Violation, catching_up_time, have_caught_up, states};
-use kvs_sim::explore::{Counterexample, RunCheck, Target, first_found};
-use kvs_sim::search::{Search, check_determinism};
+use kvs_sim::check::{CheckedRun, RECOVERY_TIME, Violation, catching_up_time, count_distinct_states, have_caught_up};
+use kvs_sim::explore::{CheckTarget, RunCheck};
 use kvs_sim::story::contents;
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Links, Recording, Runner};
 
 pub use self::client::Client;
 pub use self::messages::Messages;
-use crate::blueprint::Blueprint;
-use crate::guard::watch;
-use crate::{Error, Failure, Guarantee, NodeId, Process, Seed, StateMachine, Testable};
+use crate::erased_store::ErasedStore;
+use crate::{Error, Guarantee, NodeId, Process, Seed, StateMachine, Testable};
 
+/// The number of client nodes. All are created at the start, and [`Cluster::client`] assigns them to names.
 const CLIENTS_MAX: u32 = 8;
 
 /// A simulated cluster of a store with values `V`, which you drive step by step. `P` is your [`Process`], if the store
 /// has one.
 ///
-/// Time passes only while a call waits, and is simulated: a minute takes milliseconds.
+/// Time is simulated, and only passes inside methods that wait for something. A simulated minute takes milliseconds.
 ///
 /// The servers are `NodeId(0)`, `NodeId(1)`, …. Reports call them `S1`, `S2`, …, or by their roles and shards, and
 /// [`node`](Self::node) finds a server by such a name.
@@ -56,16 +61,17 @@ const CLIENTS_MAX: u32 = 8;
 ///
 /// # Errors
 ///
-/// Any call returns [`Error::Invalid`] for an ID of no server, or for a step that isn't possible now, such as a
+/// Any call returns [`Error::Invalid`] for an unknown server ID, or for a step that isn't possible now, such as a
 /// restart of a server that is up. It returns [`Error::Failed`] if the store panics or breaks its laws or invariants.
 pub struct Cluster<V, P = ()> {
-    blueprint: Blueprint,
+    store: ErasedStore,
     runner: Runner,
     checks: RunCheck,
+    /// The names that reports use for the nodes, such as `S1`.
     names: Names,
     /// The names of the clients so far, in the order of their nodes.
     clients: Vec<String>,
-    notices: Notices,
+    notices: NoticeLog,
     types: PhantomData<fn() -> (V, P)>,
 }
 
@@ -77,47 +83,73 @@ impl<V, P> Cluster<V, P> {
     /// Returns [`Error::Invalid`] if an option is unknown or the settings don't fit together, and [`Error::Failed`] if
     /// a server panics or breaks an invariant as it boots.
     pub fn new(store: &impl Testable<Values = V, Server = P>, seed: Seed) -> Result<Self, Error> {
-        let blueprint = store.blueprint();
-        let config = blueprint.config(CLIENTS_MAX)?;
+        let store = store.erase();
+        let config = store.config(CLIENTS_MAX)?;
         let names = Names::new(&config);
         let mut checks = RunCheck::for_invariants(&config);
-        let runner = watched(seed.0, || Runner::new(Recording::new(config, seed.0), &mut checks));
-        let notices = Notices::default();
-        let mut cluster = Self { blueprint, runner, checks, names, clients: Vec::new(), notices, types: PhantomData };
-        watched(seed.0, || cluster.check_step())?;
+        let runner = with_watchdog(seed.0, || Runner::new(Recording::new(config, seed.0), &mut checks));
+
+        let notices = NoticeLog::default();
+        let mut cluster = Self {
+            store,
+            runner,
+            checks,
+            names,
+            clients: Vec::new(),
+            notices,
+            types: PhantomData,
+        };
+        with_watchdog(seed.0, || cluster.check_step())?;
         Ok(cluster)
     }
 
-    /// Stops checking laws and invariants, so that a run can go on until a mistake reaches a client.
+    /// Stops checking the servers' internal state: invariants, and laws such as those of a CRDT's merge. The run can
+    /// then go on until a mistake reaches a client.
     #[must_use]
     pub fn without_invariants(self) -> Self {
-        Self { checks: RunCheck::of(Target::Assertions, self.runner.config(), false), ..self }
+        Self {
+            checks: RunCheck::new(CheckTarget::Assertions, self.runner.config()),
+            ..self
+        }
     }
 
-    /// Returns the client with this name. Choose any names, up to eight. Reports call the clients `C1`, `C2`, … in the
-    /// order of their first use.
+    /// Returns the client called `name`, creating it on first use. You can choose any names, but a cluster has at most
+    /// eight clients. Reports call them `C1`, `C2`, … in the order of their first use.
     pub fn client(&mut self, name: &str) -> Client<'_, V, P> {
-        let index = self.clients.iter().position(|known| known == name).unwrap_or_else(|| {
-            self.clients.push(name.into());
-            self.clients.len() - 1
-        });
-        let node = self.runner.config().client_ids().nth(index);
-        let too_many = || Error::Invalid(format!("{name} is one client too many: a cluster has {CLIENTS_MAX}"));
-        Client::new(self, node.ok_or_else(too_many))
+        let index = match self.clients.iter().position(|known| known == name) {
+            Some(index) => index,
+            None => {
+                self.clients.push(name.into());
+                self.clients.len() - 1
+            }
+        };
+        let node = self
+            .runner
+            .config()
+            .client_ids()
+            .nth(index)
+            .ok_or_else(|| Error::Invalid(format!("{name} is one client too many: a cluster has {CLIENTS_MAX}")));
+        Client::new(self, node)
     }
 
     /// Cuts all links between two groups of servers. Clients still reach both.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Invalid`] if a group is empty, or has an ID of no server.
+    /// Returns [`Error::Invalid`] if a group is empty, or has an unknown server ID.
     pub fn cut(
         &mut self,
         some: impl IntoIterator<Item = NodeId>,
         others: impl IntoIterator<Item = NodeId>,
     ) -> Result<(), Error> {
-        let some = some.into_iter().map(|server| self.checked(server)).collect::<Result<_, _>>()?;
-        let others = others.into_iter().map(|server| self.checked(server)).collect::<Result<_, _>>()?;
+        let some = some
+            .into_iter()
+            .map(|server| self.check_server_id(server))
+            .collect::<Result<_, _>>()?;
+        let others = others
+            .into_iter()
+            .map(|server| self.check_server_id(server))
+            .collect::<Result<_, _>>()?;
         self.act(Input::Cut(Links::Between(vec![some, others])))
     }
 
@@ -130,17 +162,20 @@ impl<V, P> Cluster<V, P> {
         self.act(Input::HealAll)
     }
 
-    /// Selects all messages, to hold, drop or repeat some: `cluster.messages().from(NodeId(0)).kind("Vote").hold()`.
+    /// Returns a selection of all messages. Narrow it down, and then hold, drop or repeat the messages in it, as in
+    /// `cluster.messages().from(NodeId(0)).kind("Vote").hold()`.
     pub fn messages(&mut self) -> Messages<'_, V, P> {
         Messages::new(self)
     }
 
-    /// Returns the server that leads according to its [status](crate::Process::status). If several do, it is the one
-    /// with the highest term.
+    /// Returns the server whose [status](crate::Process::status) says that it is the leader. If several servers say so,
+    /// returns the one with the highest term.
     pub fn leader(&self) -> Option<NodeId> {
-        let status = |server| self.status_of(server);
-        let leaders = self.runner.config().server_ids().filter(|server| status(*server).leads);
-        leaders.max_by_key(|server| status(*server).term)
+        self.runner
+            .config()
+            .server_ids()
+            .filter(|&server| self.status_of(server).leads)
+            .max_by_key(|&server| self.status_of(server).term)
     }
 
     /// Returns the [status](crate::Process::status) of a server. It is empty while the server is down.
@@ -149,18 +184,21 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
     pub fn status(&self, server: NodeId) -> Result<ServerStatus<'_>, Error> {
-        Ok(self.status_of(self.checked(server)?))
+        Ok(self.status_of(self.check_server_id(server)?))
     }
 
-    /// Fires a server's running timer of this [kind](crate::Process::describe_timer) now, or takes such an
-    /// [action](crate::Process::actions).
+    /// Immediately fires the server's pending timer whose [kind](crate::Process::describe_timer) is `timer`. `timer`
+    /// can also name one of the server's [actions](crate::Process::actions), which is then triggered.
     ///
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it has no such timer or action now. Returns
     /// [`Error::Failed`] if your code panics or breaks its laws or invariants.
     pub fn fire(&mut self, server: NodeId, timer: &str) -> Result<(), Error> {
-        self.act(Input::Fire { node: self.checked(server)?, timer: timer.into() })
+        self.act(Input::Fire {
+            node: self.check_server_id(server)?,
+            timer: timer.into(),
+        })
     }
 
     /// Crashes a server. It loses its memory, and the writes that are not on its disk yet.
@@ -169,7 +207,7 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it is already down.
     pub fn crash(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(Input::Crash(self.checked(server)?))
+        self.act(Input::Crash(self.check_server_id(server)?))
     }
 
     /// Starts a server that has crashed.
@@ -179,7 +217,7 @@ impl<V, P> Cluster<V, P> {
     /// Returns [`Error::Invalid`] if there is no such server, or if it is up. Returns [`Error::Failed`] if it panics or
     /// breaks an invariant as it boots.
     pub fn restart(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(Input::Restart(self.checked(server)?))
+        self.act(Input::Restart(self.check_server_id(server)?))
     }
 
     /// Stops a server for a while. Its messages and timers wait.
@@ -188,7 +226,7 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it is down or already paused.
     pub fn pause(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(Input::Pause(self.checked(server)?))
+        self.act(Input::Pause(self.check_server_id(server)?))
     }
 
     /// Lets a paused server continue.
@@ -197,26 +235,39 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it isn't paused.
     pub fn resume(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(Input::Resume(self.checked(server)?))
+        self.act(Input::Resume(self.check_server_id(server)?))
     }
 
-    /// Lets the spare shard of this server join a [`Sharded`](crate::backend::Sharded) store. Keys begin to move to it.
+    /// Makes the spare shard that contains `server` join a [`Sharded`](crate::backend::Sharded) store. Keys then begin
+    /// to move to the new shard.
     ///
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if the store has fixed shards or members.
     pub fn join(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(self.runner.sim().change_of_members(&[self.checked(server)?], true).map_err(Error::invalid)?)
+        let server = self.check_server_id(server)?;
+        let input = self
+            .runner
+            .sim()
+            .membership_change(&[server], true)
+            .map_err(Error::invalid)?;
+        self.act(input)
     }
 
-    /// Lets a server leave its shard, which hands its keys over when its last server has left. If the servers of a
-    /// shard agree on an order, they all leave together.
+    /// Removes a server from its shard. When a shard's last server has left, its keys move to the other shards. If the
+    /// servers of a shard replicate a state machine, they all leave together.
     ///
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if the store has fixed shards or members, or if no server would be left.
     pub fn leave(&mut self, server: NodeId) -> Result<(), Error> {
-        self.act(self.runner.sim().change_of_members(&[self.checked(server)?], false).map_err(Error::invalid)?)
+        let server = self.check_server_id(server)?;
+        let input = self
+            .runner
+            .sim()
+            .membership_change(&[server], false)
+            .map_err(Error::invalid)?;
+        self.act(input)
     }
 
     /// Lets simulated time pass.
@@ -230,68 +281,58 @@ impl<V, P> Cluster<V, P> {
 
     /// Lets time pass until all replicas that are up have equal data.
     ///
-    /// If the servers' states need not become equal, as with a [`Process`](crate::Process), five seconds pass.
+    /// Some stores don't promise that their servers become equal, such as those with a [`Process`](crate::Process) of
+    /// your own. For them, this simply lets five seconds pass.
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Diverged`] if the replicas still differ after the time that they should need, and
+    /// Returns [`Error::Diverged`] if the replicas still differ after enough time to converge, and
     /// [`Error::Failed`] if your code panics or breaks its laws or invariants.
     pub fn settle(&mut self) -> Result<(), Error> {
-        const PAUSE: Span = Span::from_ms(500);
+        const POLL_INTERVAL: Span = Span::from_ms(500);
+
         let config = self.runner.config();
-        if !config.has_comparable_replicas() && !config.is_one_copy() && !config.has_views() {
-            return self.run_until(self.runner.now() + RECOVERY);
+        let should_converge = config.has_comparable_replicas() || config.acts_as_one_copy() || config.has_views();
+        if !should_converge {
+            return self.run_until(self.runner.now() + RECOVERY_TIME);
         }
-        let deadline = self.runner.now() + catching_up_time(self.runner.config());
+
+        let deadline = self.runner.now() + catching_up_time(config);
         loop {
-            self.run_until(self.runner.now() + PAUSE)?;
-            if have_caught_up(&Run::so_far(&self.runner)) || self.runner.now() > deadline {
+            self.run_until(self.runner.now() + POLL_INTERVAL)?;
+            if have_caught_up(&CheckedRun::so_far(&self.runner)) || self.runner.now() > deadline {
                 break;
             }
         }
-        self.checks.judge(&self.runner).map_err(|violation| self.failure(violation))?;
-        if states(self.runner.world()) <= 1 { Ok(()) } else { Err(Error::Diverged) }
+
+        self.checks
+            .judge(&self.runner)
+            .map_err(|violation| self.failure(violation))?;
+        let distinct_states = count_distinct_states(self.runner.world());
+        if distinct_states <= 1 {
+            Ok(())
+        } else {
+            Err(Error::Diverged)
+        }
     }
 
     /// Checks a guarantee on all that has happened so far. [`Hunt::check`](crate::Hunt::check) lists the guarantees.
     ///
     /// # Errors
     ///
-    /// - [`Error::Failed`] tells the run if it breaks the guarantee.
+    /// - [`Error::Failed`] describes the run if it breaks the guarantee.
     /// - [`Error::Invalid`] says that the guarantee doesn't apply to the store or can't be decided, or that no request
     ///   was answered.
     pub fn check(&self, guarantee: Guarantee) -> Result<(), Error> {
-        watched(self.seed(), || self.check_replay(guarantee))
+        with_watchdog(self.seed(), || self.check_replay(guarantee))
     }
 
-    fn check_replay(&self, guarantee: Guarantee) -> Result<(), Error> {
-        let search = Search::new(self.runner.config().clone(), Target::Goal(guarantee), &["clients"]);
-        search.start().map_err(Error::Invalid)?;
-        let mut checks = RunCheck::of(Target::Goal(guarantee), self.runner.config(), false);
-        if let Err(why) = check_determinism(self.runner.recording(), self.runner.now()) {
-            // Only the run itself can be judged then, and no replay of it.
-            return Err(checks
-                .judge(&self.runner)
-                .map_or_else(|violation| self.failure(violation), |()| Error::Invalid(why)));
-        }
-        match first_found(&mut checks, self.runner.recording(), self.runner.now()) {
-            Some(mut counterexample) => {
-                counterexample.recording.truncate(counterexample.at.into());
-                Err(Failure::happened(&counterexample, &self.blueprint))
-            }
-            None if !self.runner.history().operations().iter().any(kvs_sim::Operation::is_answered) => {
-                Err(Error::invalid("no request was answered, so there is nothing to check: send some first"))
-            }
-            None if checks.is_undecided() => Err(Error::Invalid(format!(
-                "{guarantee:?} can't be decided: settle the cluster first, and write each value only once"
-            ))),
-            None => Ok(()),
-        }
-    }
-
-    /// Returns an [`Error::Failed`] that tells the run so far, for a check of your own that has failed.
+    /// Creates an [`Error::Failed`] with `reason` and a description of the run so far. Use this when one of your own
+    /// checks fails.
     pub fn fail(&self, reason: impl Into<String>) -> Error {
-        watched(self.seed(), || self.failure(Violation::in_users_words("expectation", reason.into())))
+        with_watchdog(self.seed(), || {
+            self.failure(Violation::user_written("expectation", reason.into()))
+        })
     }
 
     /// Returns the simulated time since the start.
@@ -310,7 +351,10 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
     pub fn node(&self, name: &str) -> Result<NodeId, Error> {
-        let node = self.names.node(name).filter(|node| self.runner.config().is_server(*node));
+        let node = self
+            .names
+            .node(name)
+            .filter(|node| self.runner.config().is_server(*node));
         node.ok_or_else(|| {
             let names: Vec<_> = self.servers().into_iter().map(|server| self.name(server)).collect();
             Error::Invalid(format!("there is no server {name}, only {}", names.join(", ")))
@@ -329,67 +373,30 @@ impl<V, P> Cluster<V, P> {
     ///
     /// Returns [`Error::Invalid`] if there is no such server.
     pub fn contents(&self, server: NodeId) -> Result<Vec<String>, Error> {
-        watched(self.seed(), || Ok(contents(self.runner.world(), self.checked(server)?)))
+        with_watchdog(self.seed(), || {
+            Ok(contents(self.runner.world(), self.check_server_id(server)?))
+        })
     }
 
-    /// Returns the ID if it is that of a server.
-    fn checked(&self, server: NodeId) -> Result<NodeId, Error> {
+    /// Returns the ID unchanged, or an error if there is no such server.
+    fn check_server_id(&self, server: NodeId) -> Result<NodeId, Error> {
         let servers = self.runner.config().servers;
         if server.0 >= servers {
             let last = servers - 1;
-            return Err(Error::Invalid(format!("there is no server NodeId({}): the last is NodeId({last})", server.0)));
+            return Err(Error::Invalid(format!(
+                "there is no server NodeId({}): the last is NodeId({last})",
+                server.0
+            )));
         }
         Ok(server)
     }
 
     /// Returns the node of a server that is up.
-    fn running(&self, server: NodeId) -> Result<&Node, Error> {
-        if !self.runner.world().is_up(self.checked(server)?) {
+    fn running_node(&self, server: NodeId) -> Result<&Node, Error> {
+        if !self.runner.world().is_up(self.check_server_id(server)?) {
             return Err(Error::Invalid(format!("{} is down", self.name(server))));
         }
         Ok(self.runner.world().node(server))
-    }
-
-    /// Lets a client call an operation, and waits for its end. The client's timeout ends it at the latest.
-    pub(crate) fn call(&mut self, client: NodeId, call: Call) -> Result<Answer, Error> {
-        let index = self.runner.history().operations().len();
-        self.act(Input::Call { client, call: call.into() })?;
-        watched(self.seed(), || self.run_until_answer(index))
-    }
-
-    /// Runs until the operation with this index in the history has ended.
-    fn run_until_answer(&mut self, index: usize) -> Result<Answer, Error> {
-        loop {
-            let ended = self.runner.history().operations().get(index).and_then(|it| it.ended.as_ref());
-            match ended.map(|ended| ended.outcome.clone()) {
-                Some(Outcome::Ok(answer)) => return answer.refusal().map_or(Ok(answer), |it| Err(Error::Refused(it))),
-                Some(Outcome::Unavailable) => return Err(Error::Unavailable),
-                Some(Outcome::Maybe | Outcome::MaybeClosed) => return Err(Error::Unknown),
-                None => {}
-            }
-            if !self.runner.step(&mut (&mut self.checks, &mut self.notices)) {
-                return Err(Error::Unknown);
-            }
-            self.check_step()?;
-        }
-    }
-
-    pub(crate) fn act(&mut self, input: Input) -> Result<(), Error> {
-        watched(self.seed(), || {
-            self.runner.act(input, &mut (&mut self.checks, &mut self.notices)).map_err(Error::invalid)?;
-            self.check_step()
-        })
-    }
-
-    fn run_until(&mut self, time: Time) -> Result<(), Error> {
-        watched(self.seed(), || {
-            while self.runner.has_step_by(time) {
-                self.runner.step(&mut (&mut self.checks, &mut self.notices));
-                self.check_step()?;
-            }
-            self.runner.advance_to(time, &mut ());
-            Ok(())
-        })
     }
 
     fn seed(&self) -> u64 {
@@ -397,46 +404,40 @@ impl<V, P> Cluster<V, P> {
     }
 
     fn status_of(&self, server: NodeId) -> ServerStatus<'_> {
-        watched(self.seed(), || self.runner.world().node(server).status())
-    }
-
-    fn check_step(&mut self) -> Result<(), Error> {
-        self.checks.after_step(&self.runner).map_err(|violation| self.failure(violation))
-    }
-
-    fn failure(&self, violation: Violation) -> Error {
-        let found = Counterexample::new(violation, &self.runner);
-        match check_determinism(&found.recording, found.at) {
-            Ok(()) => Failure::happened(&found, &self.blueprint),
-            Err(why) => Failure::unrepeatable(&found, Seed(found.recording.seed), &why),
-        }
+        with_watchdog(self.seed(), || self.runner.world().node(server).status())
     }
 }
 
 impl<M: StateMachine, P: Process<M>> Cluster<M, P> {
-    /// Returns the state of a server, which is your own type.
+    /// Returns the instance of your `Process` that runs on `server`.
     ///
     /// # Errors
     ///
     /// Returns [`Error::Invalid`] if there is no such server, or if it is down.
     pub fn server(&self, server: NodeId) -> Result<&P, Error> {
-        let process = self.running(server)?.get();
+        let process = self.running_node(server)?.get();
         process.ok_or_else(|| Error::Invalid(format!("{} doesn't run your process", self.name(server))))
     }
 }
 
+/// The change notifications that the test hasn't fetched yet, each with the client that received it.
 #[derive(Default)]
-struct Notices(Vec<(NodeId, Notice)>);
+struct NoticeLog(Vec<(NodeId, Notice)>);
 
-impl Observer for Notices {
-    fn saw(&mut self, _now: Time, event: WorldEvent<'_>) {
-        if let WorldEvent::Told { node, message: Message::Noticed(noticed) } = event {
+impl Observer for NoticeLog {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
+        if let WorldEvent::ToOutside {
+            node,
+            message: Message::Noticed(noticed),
+        } = event
+        {
             self.0.push((node, noticed.notice.clone()));
         }
     }
 }
 
-/// Runs code that may call a user's, and names the cluster if that hangs.
-fn watched<T>(seed: u64, code: impl FnOnce() -> T) -> T {
+/// Runs `code` under the [watchdog](watch), which reports if the user's code hangs. The report identifies the cluster
+/// by `seed`. Use this around anything that may call the user's code.
+fn with_watchdog<T>(seed: u64, code: impl FnOnce() -> T) -> T {
     watch(format!("the cluster with seed {seed}"), code)
 }

@@ -1,21 +1,36 @@
 //! Searches random runs with faults for one that fails.
+//!
+//! [`Hunt`] is a builder around the simulator's [`Search`]. When a run fails, [`report`] describes it and writes its
+//! files. One of these is a [`saved_run`], which [`replay`] can check again as a regression test.
 
 mod replay;
-mod report;
+pub(crate) mod report;
+mod saved_run;
 
 use std::num::NonZeroUsize;
 use std::time::{Duration, Instant};
 
+use kvs_process::store::guard::{warn, watch};
 use kvs_process::store::{Fault, Faults};
-use kvs_sim::explore::Target;
-use kvs_sim::search::{CLIENTS, Limits, Progress, Search, Verdict};
+use kvs_sim::explore::CheckTarget;
+use kvs_sim::search::{CLIENTS_MIN, Limits, Search, SearchProgress, SearchVerdict};
 
-use crate::blueprint::Blueprint;
-use crate::guard::{warn, watch};
-use crate::{Error, Failure, Guarantee, Seed, Summary, Testable};
+use crate::erased_store::ErasedStore;
+use crate::{Error, Guarantee, Seed, Summary, Testable};
 
-/// After shrinking for this long, a hunt tells the reason for the wait.
-const SILENCE_MAX: Duration = Duration::from_secs(5);
+/// If shrinking takes this long, the hunt prints the failure that it has found, so that it doesn't seem to hang.
+const SHRINKING_NOTICE_DELAY: Duration = Duration::from_secs(5);
+
+/// About how many requests a run has, unless [`Hunt::requests`] is called.
+const DEFAULT_REQUESTS: u32 = 20;
+
+/// The number of workload steps to generate for each request that the user asks for. The simulator measures a workload
+/// in steps, and only some steps send a request.
+const STEPS_PER_REQUEST: u32 = 2;
+
+/// If a replayed run has no answered request, this many random runs are tried to check that the store can answer at
+/// all.
+const RUNS_AFTER_UNANSWERED_REPLAY: u32 = 20;
 
 /// Prepares a search for a run in which a store fails. [`Hunt::check`] or [`Hunt::check_all`] starts it.
 ///
@@ -33,9 +48,9 @@ const SILENCE_MAX: Duration = Duration::from_secs(5);
 /// ```
 pub fn hunt(store: &impl Testable) -> Hunt {
     Hunt {
-        store: store.blueprint(),
+        store: store.erase(),
         limits: Limits::default(),
-        requests: 20,
+        requests: DEFAULT_REQUESTS,
         faults: Vec::new(),
         checks_progress: true,
         checks_invariants: true,
@@ -46,26 +61,32 @@ pub fn hunt(store: &impl Testable) -> Hunt {
 
 /// A search through random runs of a store; see [`hunt`].
 ///
-/// In each run, three clients send random requests while faults happen. Then all faults end, and the store gets time
-/// to recover. If servers have a leader, about half of the runs aim at it. Otherwise, many runs aim at broadcasts, and
-/// let them reach only some servers. In a few, a fault outlasts the store's timers. Some runs are followed by a batch
-/// of tiny ones, with a few requests and very late messages, which the [`Summary`] doesn't count. One run in 250 has
-/// some hundred writes.
+/// In each run, three clients send random requests while faults happen. Then all faults end, and the store gets time to
+/// recover.
 ///
-/// In every second hundred of seeds, the search also varies some options that you haven't set, such as `crash-fate`.
+/// If the store has a leader, about half of the runs aim their faults at the leader. If it has none, many runs make
+/// broadcasts reach only some servers. In a few runs, a fault lasts longer than the store's timers, and one run in 250
+/// has several hundred writes. The search also mixes in batches of tiny runs, with a few requests and very late
+/// messages. The [`Summary`] doesn't count those.
 ///
-/// If the store says what it [survives](crate::Servers::surviving), each run also gets a second ending. That many
-/// servers stay down or cut off, mostly with the leader among them. The others must serve each kind of request, for
-/// which a client tries for a minute, and the messages that it causes must come to an end. What must
-/// [eventually](crate::Servers::eventually) hold is checked there, too.
-/// After a stall, the search tries 100 more runs, because a wrong reply would say more.
+/// In half of the runs (alternating blocks of 100 seeds), the search also varies some options that you haven't set,
+/// such as `crash-fate`.
 ///
-/// A search is deterministic: it finds the same run with any number of threads, and the same as `kvs hunt` and the
-/// page. Only if shrinking takes more than two minutes does it stop early, and say so.
+/// If the store declares how many failed servers it [survives](crate::Servers::surviving), the search also checks that
+/// it makes progress. Each run gets an alternative ending in which that many servers stay down or cut off, usually
+/// including the leader. In that ending, the remaining servers must answer each kind of request within a minute of
+/// retries, and the messages that a request causes must die down. Conditions that must
+/// [eventually](crate::Servers::eventually) hold are checked there, too.
+///
+/// Before it reports a stall, the search tries 100 more runs, because a wrong reply would be a more informative
+/// failure.
+///
+/// A search is deterministic: it finds the same run with any number of threads, and the same run as `kvs hunt` and the
+/// playground. The one exception is that shrinking is cut short after two minutes, in which case the report says so.
 ///
 /// # Environment
 ///
-/// These variables replace what the code says, so that one test serves a commit and a night:
+/// These variables override the code, so that the same test can run briefly for each commit and at length every night:
 ///
 /// | variable | example | replaces |
 /// |---|---|---|
@@ -76,39 +97,44 @@ pub fn hunt(store: &impl Testable) -> Hunt {
 #[derive(Clone, Debug)]
 #[must_use = "`check` starts the search"]
 pub struct Hunt {
-    store: Blueprint,
+    store: ErasedStore,
     limits: Limits,
     requests: u32,
-    /// The kinds of fault that were switched on or off, in order.
+    /// The faults that the user has turned on with [`with`](Self::with) (`true`) or off with [`without`](Self::without)
+    /// (`false`). Later entries take precedence.
     faults: Vec<(Fault, bool)>,
     checks_invariants: bool,
     checks_progress: bool,
     varies_options: bool,
-    /// The text of the only run to check.
+    /// The text of a saved run to check instead of random runs.
     saved: Option<String>,
 }
 
 impl Hunt {
     /// Sets the number of runs. The default is 500, which finds most mistakes. A rare race can take thousands, so try
     /// 10,000 once before you trust a protocol.
-    pub fn runs(self, runs: u32) -> Self {
-        Self { limits: Limits { runs: Some(runs), ..self.limits }, ..self }
+    pub fn runs(mut self, runs: u32) -> Self {
+        self.limits.runs = Some(runs);
+        self
     }
 
     /// Searches for this much real time. With [`runs`](Self::runs), the search ends at the first of the two limits.
-    pub fn time(self, time: Duration) -> Self {
-        Self { limits: Limits { time: Some(time), ..self.limits }, ..self }
+    pub fn time(mut self, time: Duration) -> Self {
+        self.limits.time = Some(time);
+        self
     }
 
     /// Sets the number of threads. The default, or 0, is one for each core. With 1, all runs are on the calling thread,
     /// which a library with global state may need.
-    pub fn threads(self, threads: usize) -> Self {
-        Self { limits: Limits { threads: NonZeroUsize::new(threads), ..self.limits }, ..self }
+    pub fn threads(mut self, threads: usize) -> Self {
+        self.limits.threads = NonZeroUsize::new(threads);
+        self
     }
 
-    /// Sets the seed of the first run. The others count on from it. The default is 1.
-    pub fn seed(self, seed: Seed) -> Self {
-        Self { limits: Limits { seed: Some(seed.0), ..self.limits }, ..self }
+    /// Sets the seed of the first run. Later runs use the following numbers. The default is 1.
+    pub fn seed(mut self, seed: Seed) -> Self {
+        self.limits.seed = Some(seed.0);
+        self
     }
 
     /// Sets about how many requests a run has. The default is 20. Runs with few faults have up to three times as many.
@@ -118,13 +144,13 @@ impl Hunt {
 
     /// Adds a kind of fault. Each run has a random subset of the kinds that are on.
     ///
-    /// By default, all that a search can inject are on, except for these. Even without faults, messages overtake each
-    /// other.
+    /// Messages overtake each other even without faults. By default, every fault that a search can inject is on,
+    /// except:
     ///
     /// - `FlippedBit` and `DamagedFile`.
-    /// - `Wipe`, unless a store that gossips is checked for its own guarantees.
-    /// - `EarlyTimer`, unless the store [tolerates it](crate::Servers::with_early_timers).
-    /// - `Roaming`, with a [`Router`](crate::routing::Router) of yours, or if you name a guarantee about sessions.
+    /// - `Wipe`, which is only on when a gossip store is checked against the guarantees that it claims.
+    /// - `EarlyTimer`, which is only on if the store [tolerates it](crate::Servers::with_early_timers).
+    /// - `Roaming`, which is off if you use your own [`Router`](crate::routing::Router) or check a session guarantee.
     pub fn with(mut self, fault: Fault) -> Self {
         self.faults.push((fault, true));
         self
@@ -141,43 +167,59 @@ impl Hunt {
         Fault::ALL.into_iter().fold(self, Self::without)
     }
 
-    /// Leaves out the check of progress, for example because the store's timeouts are shorter than its latency.
+    /// Skips the check that the store keeps answering requests. This is useful if, for example, the store's timeouts
+    /// are shorter than its network latency.
     pub fn without_progress(self) -> Self {
-        Self { checks_progress: false, ..self }
+        Self {
+            checks_progress: false,
+            ..self
+        }
     }
 
-    /// Leaves out laws and invariants, to see how a mistake reaches a client.
+    /// Skips the checks of the servers' internal state: invariants, and laws such as those of a CRDT's merge. A run
+    /// then goes on after a mistake, which shows how the mistake reaches a client.
     pub fn without_invariants(self) -> Self {
-        Self { checks_invariants: false, ..self }
+        Self {
+            checks_invariants: false,
+            ..self
+        }
     }
 
-    /// Gives all runs the store's own options, also those that are [marked](kvs_process::options::OptionSpec::varied)
-    /// to be varied. To keep a single one, set it.
+    /// Uses the store's own option values in all runs, even for options that are
+    /// [marked](kvs_process::options::OptionSpec::varied) to be varied. To keep just one option fixed, set it
+    /// explicitly.
     pub fn without_varied_options(self) -> Self {
-        Self { varies_options: false, ..self }
+        Self {
+            varies_options: false,
+            ..self
+        }
     }
 
-    /// Checks the run that a [`Failure`] has saved, in place of random ones. That makes a regression test: copy
-    /// the file next to the test, and write `hunt(&store).replay(include_str!("lost_write.run")).check(…)?`.
+    /// Checks the run that a [`Failure`](crate::Failure) has saved, in place of random ones. That makes a regression
+    /// test: copy the file next to the test, and write `hunt(&store).replay(include_str!("lost_write.run")).check(…)?`.
     ///
-    /// The run has the same seed, requests and faults, at the same moments. So it fails in the same way until the code
-    /// changes, whatever the search does in later releases.
+    /// The replay uses the saved seed, requests and faults, at the same moments. So it keeps failing in the same way
+    /// until your code changes, even if a later release of this crate searches differently.
     ///
-    /// Even a harmless change, such as one more message, gives another run, which may miss the bug by luck. So if any
-    /// event differs from the saved ones, the same requests and faults are also tried with 300 seeds. The
-    /// [`Summary`] says which of the two it was.
+    /// Even a harmless change to your code, such as sending one more message, changes the run, which may then miss the
+    /// bug by chance. So if the events differ from the saved ones, the same requests and faults are also tried with 300
+    /// seeds. The [`Summary`] says whether the run was replayed exactly.
     pub fn replay(self, saved: &str) -> Self {
-        Self { saved: Some(saved.into()), ..self }
+        Self {
+            saved: Some(saved.into()),
+            ..self
+        }
     }
 
-    /// Runs the search, and checks all that the store states: its [guarantees](crate::Servers::claiming), its laws and
-    /// invariants, and its progress. `kvs hunt` and the page do the same.
+    /// Runs the search, and checks everything that the store claims: its [guarantees](crate::Servers::claiming), its
+    /// laws and invariants, and that it makes progress. `kvs hunt` and the playground run the same checks.
     ///
     /// # Errors
     ///
-    /// As for [`check`](Self::check). It is also [`Error::Invalid`] if the store states nothing.
+    /// Returns the same errors as [`check`](Self::check). Also returns [`Error::Invalid`] if the store claims nothing
+    /// that could be checked.
     pub fn check_all(&self) -> Result<Summary, Error> {
-        self.run(Target::Claims)
+        self.run(CheckTarget::Claims)
     }
 
     /// Like [`check_all`](Self::check_all), with this guarantee in place of the store's own. It must hold under all
@@ -195,97 +237,137 @@ impl Hunt {
     ///
     /// - [`Error::Failed`] has a run that fails, shrunk as far as the search can by leaving out requests and faults. A
     ///   panic in your code is such a failure.
-    /// - [`Error::Invalid`] says that the store or the guarantee makes no sense. It also says if nothing was tested:
-    ///   if there was no run, if no run could be decided, if no write or no read was ever answered, or if no read ever
-    ///   returned a value.
+    /// - [`Error::Invalid`] means that the store is misconfigured, or that the guarantee doesn't apply to it. It is
+    ///   also returned if nothing was tested: if there was no run, if no run could be decided, if no write or no read
+    ///   was ever answered, or if no read ever returned a value.
     pub fn check(&self, guarantee: Guarantee) -> Result<Summary, Error> {
-        self.run(Target::Goal(guarantee))
+        self.run(CheckTarget::Goal(guarantee))
     }
 
     /// Runs the search without a guarantee. It checks laws, invariants and progress, and that no code panics.
     ///
     /// # Errors
     ///
-    /// As for [`check`](Self::check). It is also [`Error::Invalid`] if there is nothing to check, because a
-    /// [`Process`](crate::Process) has no invariant, and shows neither a term nor a log in its status, or because
-    /// no server has ever led or committed.
+    /// Returns the same errors as [`check`](Self::check). Also returns [`Error::Invalid`] if there is nothing to check.
+    /// That happens if a [`Process`](crate::Process) has no invariant and its status has neither a term nor a log, or
+    /// if no server ever became leader or committed anything.
     pub fn check_invariants(&self) -> Result<Summary, Error> {
-        self.run(Target::Invariants)
+        self.run(CheckTarget::Invariants)
     }
 
-    /// Like [`check_invariants`](Self::check_invariants), for code whose only checks may be its own assertions.
+    /// Like [`check_invariants`](Self::check_invariants), but doesn't require the store to have invariants. Use this
+    /// for code that is only checked by its own assertions.
     ///
     /// # Errors
     ///
     /// As for [`check`](Self::check).
     pub fn check_assertions(&self) -> Result<Summary, Error> {
-        self.run(Target::Assertions)
+        self.run(CheckTarget::Assertions)
     }
 
-    fn run(&self, target: Target) -> Result<Summary, Error> {
-        let search = self.search(target)?;
-        watch("a hunt", || self.search_or_replay(&search))
+    fn run(&self, target: CheckTarget) -> Result<Summary, Error> {
+        let search = self.build_search(target)?;
+        watch("a hunt", || match &self.saved {
+            Some(saved) => self.check_saved_run(saved, &search),
+            None => self.check_random_runs(&search, self.effective_limits()?),
+        })
     }
 
-    fn search_or_replay(&self, search: &Search) -> Result<Summary, Error> {
-        let Some(saved) = &self.saved else {
-            let limits = Limits::from_environment().map_err(Error::Invalid)?.or(self.limits);
-            // Code that asks for one thread may not work on several.
-            return self.verdict(search, Limits { threads: self.limits.threads.or(limits.threads), ..limits });
-        };
-        search.start().map_err(Error::Invalid)?;
-        let summary = replay::check(saved, search, &self.store)?;
-        if !summary.guarantees.is_empty() && summary.answered == 0 {
-            // A correct store may have to stay silent under these faults. Random runs show whether it always is.
-            self.verdict(search, Limits { runs: Some(20), ..self.limits })?;
-        }
-        Ok(summary)
+    /// Returns the limits of the search, with the environment variables applied.
+    fn effective_limits(&self) -> Result<Limits, Error> {
+        let limits = Limits::from_environment().map_err(Error::invalid)?.or(self.limits);
+        // A thread count that is set in code takes precedence over the environment, because code that asks for one
+        // thread may not work on several.
+        Ok(Limits {
+            threads: self.limits.threads.or(limits.threads),
+            ..limits
+        })
     }
 
-    fn search(&self, target: Target) -> Result<Search, Error> {
+    fn build_search(&self, target: CheckTarget) -> Result<Search, Error> {
         if self.requests == 0 {
             return Err(Error::invalid(
                 "`requests(0)` tests nothing: ask for 1 or more, or use `Servers::without_clients`",
             ));
         }
+
         let set_by_user: Vec<&str> = self.store.options.iter().map(|(name, _)| name.as_str()).collect();
-        let mut search = Search::new(self.store.config(CLIENTS)?, target, &set_by_user);
-        let hunt = &mut search.hunt;
+        let mut search = Search::new(self.store.config(CLIENTS_MIN)?, target, &set_by_user);
+
+        let settings = &mut search.settings;
         for &(fault, is_on) in &self.faults {
-            hunt.faults = if is_on { hunt.faults.with(&[fault]) } else { hunt.faults.without(&[fault]) };
+            settings.faults = if is_on {
+                settings.faults.with(&[fault])
+            } else {
+                settings.faults.without(&[fault])
+            };
         }
-        if let Some(fault) = hunt.faults.iter().find(|fault| !Faults::INJECTABLE.contains(*fault)) {
-            return Err(Error::Invalid(format!("a search can't inject `Fault::{fault:?}`: leave it out")));
+        if let Some(fault) = settings
+            .faults
+            .iter()
+            .find(|fault| !Faults::INJECTABLE.contains(*fault))
+        {
+            return Err(Error::Invalid(format!(
+                "a search can't inject `Fault::{fault:?}`: leave it out"
+            )));
         }
-        hunt.workload.moves = self.requests.saturating_mul(2);
-        (hunt.checks_progress, hunt.watches_inside) = (self.checks_progress, self.checks_invariants);
+
+        settings.workload.moves = self.requests.saturating_mul(STEPS_PER_REQUEST);
+        settings.checks_progress = self.checks_progress;
+        settings.checks_invariants = self.checks_invariants;
         if !self.varies_options {
-            hunt.varied.clear();
+            settings.varied_options.clear();
         }
         Ok(search)
     }
 
-    fn verdict(&self, search: &Search, limits: Limits) -> Result<Summary, Error> {
-        let (mut found_at, mut has_told) = (None, false);
+    fn check_saved_run(&self, saved: &str, search: &Search) -> Result<Summary, Error> {
+        // This runs nothing. It only verifies that the requested checks apply to the store.
+        search.start().map_err(Error::invalid)?;
+
+        let summary = replay::check(saved, search, &self.store)?;
+        if !summary.guarantees.is_empty() && summary.answered == 0 {
+            // No request was answered in the replay. The saved faults may be to blame, or the store may never answer at
+            // all, in which case it must not pass. A few random runs tell the two cases apart.
+            let limits = Limits {
+                runs: Some(RUNS_AFTER_UNANSWERED_REPLAY),
+                ..self.limits
+            };
+            self.check_random_runs(search, limits)?;
+        }
+        Ok(summary)
+    }
+
+    fn check_random_runs(&self, search: &Search, limits: Limits) -> Result<Summary, Error> {
+        let mut shrinking_since = None;
+        let mut has_warned = false;
         let verdict = search.run_on_threads(limits, &mut |progress| {
-            if let Progress::Shrinking(seed, found, _) = progress
-                && !has_told
-                && found_at.get_or_insert_with(Instant::now).elapsed() >= SILENCE_MAX
-            {
-                has_told = true;
-                let (name, what) = (found.violation.name(), found.what());
-                warn(&format!("The run with seed {seed} fails ({name}): {what}\nLooking for a smaller run…"));
+            let SearchProgress::Shrinking { seed, found, .. } = progress else {
+                return;
+            };
+            let started = shrinking_since.get_or_insert_with(Instant::now);
+            if !has_warned && started.elapsed() >= SHRINKING_NOTICE_DELAY {
+                has_warned = true;
+                let name = found.violation.name();
+                let reason = found.summary();
+                warn(&format!(
+                    "The run with seed {seed} fails ({name}): {reason}\nLooking for a smaller run…"
+                ));
             }
         });
+
         match verdict {
-            Verdict::Passed(summary) => Ok(*summary),
-            Verdict::Failed { counterexample, seed, nondeterminism: Some(why), .. } => {
-                Err(Failure::unrepeatable(&counterexample, Seed(seed), &why))
-            }
-            Verdict::Failed { counterexample, seed, .. } => {
-                Err(Failure::found(&counterexample, Seed(seed), search, &self.store))
-            }
-            Verdict::Invalid(why) => Err(Error::Invalid(why)),
+            SearchVerdict::Passed(summary) => Ok(*summary),
+            SearchVerdict::Failed {
+                counterexample,
+                seed,
+                nondeterminism: Some(why),
+                ..
+            } => Err(report::unrepeatable_run(&counterexample, Seed(seed), &why)),
+            SearchVerdict::Failed {
+                counterexample, seed, ..
+            } => Err(report::shrunk_run(&counterexample, Seed(seed), search, &self.store)),
+            SearchVerdict::Invalid(why) => Err(Error::Invalid(why)),
         }
     }
 }

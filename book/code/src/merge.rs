@@ -2,6 +2,9 @@
 //!
 //! Each key is an item, and its value says how many are wanted. The gossip follows Demers et al., *Epidemic Algorithms
 //! for Replicated Database Maintenance*, 1987.
+//!
+//! The code is explained in `book/src/merge.md`. `cx.rule(rule, condition)` returns the condition, or `false` if that
+//! rule is turned off to show what breaks without it.
 
 // ANCHOR: all
 use std::collections::BTreeSet;
@@ -36,7 +39,7 @@ pub enum Message {
     Cart(BTreeMap<Key, Line>),
 }
 
-/// A replica runs both timers.
+/// The two things that a replica does periodically.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Timer {
     /// It is time to tell the rumors.

@@ -2,6 +2,9 @@
 //!
 //! Each slot is an instance of the algorithm in section 2 of Lamport, *Paxos Made Simple*, 2001. Every server is a
 //! proposer, an acceptor and a learner. There is no leader and no snapshot, and clients don't retry.
+//!
+//! The code is explained in `book/src/paxos.md` and its subchapters.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -15,7 +18,7 @@ mod show;
 pub use self::rules::{Options, Rule};
 pub use self::show::{server, store};
 
-/// A proposer that was refused waits at most this long.
+/// After a refusal, a proposer waits for a random time below this limit before it tries again.
 const BACKOFF_MS: u32 = 200;
 
 // ANCHOR: state
@@ -26,7 +29,7 @@ pub struct SmallPaxos {
     /// The requests of this server's clients. It proposes the first one.
     waiting: VecDeque<Entry>,
     attempt: Option<Attempt>,
-    /// The first slots of the log, as far as this server has learned them. They are executed on `data`.
+    /// The first slots of the log, as far as this server has learned them. `data` is their result.
     chosen: Vec<Entry>,
     data: KeyValue,
 }
@@ -275,7 +278,8 @@ impl SmallPaxos {
             reports.extend(report);
         }
         if voters.len() >= majority(cx) {
-            let (ballot, entry) = (*ballot, value_to_propose(reports, self.waiting[0].clone(), cx));
+            let ballot = *ballot;
+            let entry = value_to_propose(reports, self.waiting[0].clone(), cx);
             self.start_phase(ballot, Phase::Proposing { entry }, cx);
         }
     }

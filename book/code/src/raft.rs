@@ -2,6 +2,9 @@
 //!
 //! It follows figure 2 of Ongaro and Ousterhout, *In Search of an Understandable Consensus Algorithm*, 2014. It has no
 //! snapshots and no changes of members, and its clients don't retry.
+//!
+//! The code is explained in `book/src/raft.md` and its subchapters.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use std::collections::BTreeSet;
 use std::iter::zip;
@@ -255,7 +258,7 @@ impl SmallRaft {
     // ANCHOR_END: on_vote
 }
 
-/// The log.
+/// Replication of the log.
 impl SmallRaft {
     // ANCHOR: replicate
     /// Sends each follower the entries that it may lack.
@@ -289,7 +292,8 @@ impl SmallRaft {
     // ANCHOR: merge
     /// Puts the leader's entries after the first `start` of this log. Returns where they end.
     fn merge(&mut self, start: usize, entries: &[Entry], cx: &mut Cx<'_>) -> usize {
-        let (log, end) = (&mut self.saved.log, start + entries.len());
+        let log = &mut self.saved.log;
+        let end = start + entries.len();
 
         let agreed = start + zip(&log[start..], entries).take_while(|(mine, theirs)| mine.term == theirs.term).count();
         let is_conflict = agreed < end && agreed < log.len();

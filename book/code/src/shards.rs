@@ -1,6 +1,9 @@
 //! Chapter "Shards": servers divide the keys by a ring, and move shards while clients write.
 //!
 //! Each shard has one copy. An operator decides when it moves, and it always goes to the next server.
+//!
+//! The code is explained in `book/src/shards.md`.
+//! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::routing::{Route, Router};
@@ -14,7 +17,7 @@ pub use self::ring::Ring;
 pub use self::rules::Rule;
 pub use self::show::{server, store};
 
-/// The number of places that each server has on the ring.
+/// The number of places (virtual nodes) that each server has on the hash ring. Each place is one shard.
 const PLACES: u32 = 3;
 /// How long a server waits for a receipt.
 const TIMEOUT: Span = Span::from_ms(400);
@@ -69,7 +72,7 @@ pub enum Timer {
     Timeout,
 }
 
-/// Sends each request to the server that the ring names. It never hears of a move.
+/// Sends each request to the key's original owner on the ring, even if the shard has moved since.
 #[derive(Clone, Copy, Debug)]
 pub struct ByRing;
 
@@ -136,7 +139,7 @@ impl Process for SmallShards {
         }
     }
 
-    /// The operator, and so the search, can move each shard that this server serves and that has data.
+    /// Returns the moves that an operator, or the search for bugs, can start: one for each nonempty shard served here.
     fn actions(&self) -> Vec<Timer> {
         let can_move = |shard: &Shard| self.serves(shard) && shard.contents.data.iter().next().is_some();
         (0..self.shards.len()).filter(|&number| can_move(&self.shards[number])).map(Timer::Move).collect()

@@ -3,8 +3,8 @@
 
 use std::fs;
 
-use kvs_lesson::reading::{Outcome, SceneStep, TrialStep};
-use kvs_lesson::work::RUNS;
+use kvs_lesson::playthrough::{ExperimentAction, SceneAction, SearchState};
+use kvs_lesson::work::SCENE_SEARCH_RUNS;
 
 use crate::scenes::{ROOT, open, search, text_of};
 
@@ -21,11 +21,11 @@ pub(crate) fn assert_says(page: &str, words: &str) {
 pub(crate) fn failing_run(scene: &str, rules_off: &[&'static str]) -> Option<u32> {
     let mut reader = open(&text_of(scene));
     for rule in rules_off {
-        reader.step(SceneStep::Trial(TrialStep::Switch(rule, false))).unwrap();
+        reader.perform(SceneAction::Experiment(ExperimentAction::Switch(rule, false))).unwrap();
     }
-    match search(&mut reader, RUNS) {
-        Outcome::Found(run) => Some(run),
-        Outcome::Nothing(..) => None,
+    match search(&mut reader, SCENE_SEARCH_RUNS) {
+        SearchState::Found(run) => Some(run),
+        SearchState::NoViolation { .. } => None,
         other => panic!("the search of {scene} ends with {other:?}"),
     }
 }

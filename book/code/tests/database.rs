@@ -1,15 +1,15 @@
 //! Each rule of the database gives the isolation level that the chapter says, and no more. So do locks.
 
 use kvs_book::database::{Database, Rule, server};
-use kvs_draw::figure::{View, draw};
+use kvs_draw::figure::{FigureOptions, draw};
 use kvs_draw::player::Player;
 use kvs_process::options::SafetyRule;
 use kvs_process::store::Figure;
 use kvs_sim::explore;
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::story::Report;
-use kvs_web::model::embed::Start;
 use kvs_web::model::guide::GuidedPlayer;
+use kvs_web::model::start::Start;
 use kvs_zoo::Guarantee::{ReadCommitted, SnapshotIsolation, StrictSerializability};
 use kvs_zoo::prelude::*;
 
@@ -129,14 +129,14 @@ fn the_anomaly_of_each_scene_has_its_arrows_and_its_explanation() {
         let outcome = play(scene);
         let mut player = Player::at(outcome.recording.clone(), outcome.end);
         player.finish_seek();
-        let drawing = draw(Figure::Lanes, &player, &View::new(780.0, 290.0));
+        let drawing = draw(Figure::Lanes, &player, &FigureOptions::new(780.0, 290.0));
         let texts = drawing.root.children.iter().flat_map(|layer| &layer.children).map(|part| part.text.as_str());
         let found: Vec<&str> = texts.filter(|text| ["misses", "sees", "overwritten by"].contains(text)).collect();
         assert_eq!(found, arrows, "{name}");
         let mut parts = drawing.root.children.iter().flat_map(|layer| &layer.children);
         assert!(parts.any(|part| part.text == format!("Not isolated: {name}")), "{name}");
 
-        let sentences = Report::of_anomaly(&outcome.recording, player.anomaly().unwrap()).to_string();
+        let sentences = Report::from_anomaly(&outcome.recording, player.anomaly().unwrap()).to_string();
         println!("{sentences}");
         assert!(sentences.to_lowercase().contains(name), "{sentences}");
     }
@@ -168,8 +168,10 @@ fn writing_the_other_key_back_stops_write_skew_under_snapshot_isolation() {
 
 #[test]
 fn its_page_opens_with_a_committed_value() {
-    let mut run =
-        GuidedPlayer::of(&Start::parse([("store", "database")], crate::library()).unwrap(), crate::library().catalog());
+    let mut run = GuidedPlayer::from_start(
+        &Start::parse([("store", "database")], crate::library()).unwrap(),
+        crate::library().catalog(),
+    );
     let _changes = run.warm_up().unwrap();
     run.player.finish_seek();
     assert_eq!(run.player.world().node(NodeId(0)).as_server().unwrap().lines(), ["x = 1"]);

@@ -18,7 +18,7 @@ fn scene(name: &str) -> String {
 /// Returns the description of a scene's last picture.
 fn picture(text: &str) -> String {
     let scene = Scene::new(&parse(text), crate::library()).unwrap();
-    let svg = Still::new(&[scene.main_picture()]).of_scene(&scene, &scene.parts[0], Moments::End);
+    let svg = Still::new(&[scene.main_picture()]).draw_scene(&scene, &scene.parts[0], Moments::End);
     svg.split("aria-label=\"").nth(1).unwrap().split('"').next().unwrap().into()
 }
 
@@ -35,8 +35,8 @@ fn it_is_linearizable_whatever_a_crash_does_to_unsynced_writes() {
 fn the_search_finds_each_missing_rule() {
     for rule in Rule::OPTIONS {
         let text = format!("zoo small-lsm crash-fate=reordered sync-latency=200ms {}=off", rule.name);
-        let search = explore::Hunt::new(parse(&text).config);
-        assert!((1..=1_000).any(|seed| search.run_seen_by(seed, &mut ()).is_some()), "{}", rule.name);
+        let search = explore::RandomRuns::new(parse(&text).config);
+        assert!((1..=1_000).any(|seed| search.run_with_observer(seed, &mut ()).is_some()), "{}", rule.name);
     }
 }
 

@@ -1,7 +1,7 @@
 //! Scenes with the line `show path`. Their sentences are generated, so read a changed one against the store's code.
 
-use kvs_lesson::author::Reader;
-use kvs_lesson::reading::SceneStep;
+use kvs_lesson::author::SimulatedReader;
+use kvs_lesson::playthrough::SceneAction;
 
 use crate::scenes::{open, scenes_with};
 
@@ -11,9 +11,9 @@ fn scenes() -> impl Iterator<Item = (String, String)> {
     scenes.into_iter().filter(|(_, text)| text.contains("\nshow path\n"))
 }
 
-fn after_show_me(text: &str) -> Reader {
+fn after_show_me(text: &str) -> SimulatedReader {
     let mut reader = open(text);
-    reader.step(SceneStep::ShowMe).unwrap();
+    reader.perform(SceneAction::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     reader
 }
@@ -30,7 +30,7 @@ fn steps_and_conclusions() {
             lines.push(format!("  {number}. {}", step.sentence));
         }
         lines.push(format!("  {}", followed.path.conclusion));
-        let (_, done) = reader.reading().foot().done.unwrap();
+        let (_, done) = reader.playthrough().text_below().done.unwrap();
         lines.push(format!("  Done: {done}"));
     }
     insta::assert_snapshot!(lines.join("\n"));
@@ -40,7 +40,7 @@ fn steps_and_conclusions() {
 fn stepping_to_the_conclusion_completes_the_task() {
     for (name, text) in scenes() {
         let mut reader = open(&text);
-        reader.step(SceneStep::Press(0)).unwrap();
+        reader.perform(SceneAction::Press(0)).unwrap();
         assert!(!reader.has_won(), "{name}");
         let steps = reader.player.followed().unwrap().path.steps.len();
         for position in 1..=steps {

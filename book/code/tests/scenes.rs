@@ -10,13 +10,13 @@
 use std::path::Path;
 use std::{env, fs};
 
-use kvs_lesson::author::{Effort, Reader, Review, link};
+use kvs_lesson::author::{Review, SearchEffort, SimulatedReader, link};
+use kvs_lesson::playthrough::{ExperimentAction, RuleExperiment, SceneAction, SearchState};
 use kvs_lesson::puzzle::Turn;
-use kvs_lesson::reading::{Outcome, SceneStep, Trial, TrialStep};
-use kvs_lesson::scene::{Moments, Picture, Scene, Still};
-use kvs_lesson::work::{RUNS, Search};
+use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
+use kvs_lesson::work::{SCENE_SEARCH_RUNS, SearchJob};
 use kvs_sim::schedule::Schedule;
-use kvs_web::model::embed::Start;
+use kvs_web::model::start::Start;
 
 use crate::effort::effort;
 
@@ -64,8 +64,8 @@ fn comment<'a>(text: &'a str, start: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix(start)).map(str::trim)
 }
 
-pub(crate) fn open(text: &str) -> Reader {
-    Reader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
+pub(crate) fn open(text: &str) -> SimulatedReader {
+    SimulatedReader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
 }
 
 pub(crate) fn text_of(name: &str) -> String {
@@ -74,7 +74,7 @@ pub(crate) fn text_of(name: &str) -> String {
 
 /// Reads a scene, and loads the files that it names.
 fn linked(path: &Path) -> String {
-    let read = |file: &str| fs::read_to_string(path.with_file_name(file)).map_err(|why| why.to_string());
+    let read = |file: &str| fs::read_to_string(path.with_file_name(file)).map_err(Into::into);
     link(&fs::read_to_string(path).unwrap(), &read, crate::library())
         .unwrap_or_else(|why| panic!("{}: {why}", path.display()))
 }
@@ -92,7 +92,7 @@ fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
     ] {
         let scene = Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library())
             .unwrap();
-        let svg = Still::new(&[Picture::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
+        let svg = Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End);
         assert_eq!(svg.matches(&format!(">{words}<")).count(), servers, "{name}");
     }
 }
@@ -120,7 +120,7 @@ pub(crate) fn server_scenes_with(word: &str) -> Vec<(String, String)> {
 
 /// Returns a scene whose listing has switches in place of its hole.
 fn without_hole(text: &str) -> String {
-    let words = ["hole ", "fold ", "idea ", "also ", "carry ", "servers ", "|"];
+    let words = ["hole ", "fold ", "suggestion ", "also ", "carry ", "servers ", "|"];
     let is_of_hole = |line: &&str| words.iter().any(|word| line.starts_with(word));
     text.split_inclusive('\n').filter(|line| !is_of_hole(line)).collect()
 }
@@ -132,28 +132,28 @@ fn without_structs(text: &str) -> String {
     text.replace(listing, &words.join(" "))
 }
 
-pub(crate) fn trial_of(reader: &Reader) -> &Trial {
-    reader.reading().trial().expect("a listing")
+pub(crate) fn trial_of(reader: &SimulatedReader) -> &RuleExperiment {
+    reader.playthrough().experiment().expect("a listing")
 }
 
 /// Returns the outcome of a search with at most this many runs.
-pub(crate) fn search(reader: &mut Reader, runs: u32) -> Outcome {
-    reader.step(SceneStep::Trial(TrialStep::Search)).unwrap();
-    let job = Search { runs, ..Search::clone(trial_of(reader).job().expect("a search")) };
+pub(crate) fn search(reader: &mut SimulatedReader, runs: u32) -> SearchState {
+    reader.perform(SceneAction::Experiment(ExperimentAction::Search)).unwrap();
+    let job = SearchJob { runs, ..SearchJob::clone(trial_of(reader).job().expect("a search")) };
     job.execute(crate::library(), &mut |report| reader.report(report));
-    trial_of(reader).outcome().expect("a search").clone()
+    trial_of(reader).search_state().expect("a search").clone()
 }
 
 /// Checks that the search has passed the store, or that it shows a run which breaks it.
-fn check_verdict(reader: &Reader, what: &str, should_pass: bool) -> Checked {
+fn check_verdict(reader: &SimulatedReader, what: &str, should_pass: bool) -> Checked {
     let trial = trial_of(reader);
-    match (trial.outcome(), trial.failure()) {
-        (Some(Outcome::Nothing(..)), None) if should_pass => Ok(()),
-        (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.what)),
-        (outcome, Some((failure, sheet))) => {
-            println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.what);
-            sheet.captions().0.iter().for_each(|caption| println!("    {caption}"));
-            if sheet.attempt().is_some_and(|attempt| !attempt.is_won()) {
+    match (trial.search_state(), trial.failure()) {
+        (Some(SearchState::NoViolation { .. }), None) if should_pass => Ok(()),
+        (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.headline)),
+        (outcome, Some((failure, diagram))) => {
+            println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.headline);
+            diagram.captions().iter().for_each(|caption| println!("    {caption}"));
+            if diagram.attempt().is_some_and(|attempt| !attempt.is_won()) {
                 return Err(format!("the moves of the failure of {what} break nothing"));
             }
             Ok(())
@@ -165,7 +165,7 @@ fn check_verdict(reader: &Reader, what: &str, should_pass: bool) -> Checked {
 /// Checks the functions of a listing, and the verdict on the store with which its scene begins.
 fn check_listing(name: &str, text: &str) -> Checked {
     let mut reader = open(&without_structs(&without_hole(text)));
-    let listing = reader.scene().front.listing.clone().expect("a listing");
+    let listing = reader.scene().header.listing.clone().expect("a listing");
     // `kvs scenes` has only the texts that a reader can edit.
     let code = fs::read_to_string(Path::new(ROOT).join(&listing.file));
     let code = code.map_err(|error| format!("{}: {error}", listing.file))?;
@@ -173,7 +173,7 @@ fn check_listing(name: &str, text: &str) -> Checked {
         return Err(format!("{} has no function `{function}`", listing.file));
     }
     let should_pass = comment(text, "# passes").is_some();
-    search(&mut reader, if should_pass { effort(30, RUNS) } else { RUNS_TO_FAIL });
+    search(&mut reader, if should_pass { effort(30, SCENE_SEARCH_RUNS) } else { RUNS_TO_FAIL });
     check_verdict(&reader, name, should_pass)?;
     match (comment(text, "# breaks:"), trial_of(&reader).failure()) {
         (Some(expected), Some((found, _))) if expected != found.name => {
@@ -194,11 +194,11 @@ fn every_scene_plays_to_its_end_and_is_no_race() {
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
-fn each_idea_gets_its_verdict() {
+fn each_suggestion_gets_its_verdict() {
     check_all(&scenes_with("hole"), &|name, text| {
         let mistakes = Review::new(text, crate::library())
             .unwrap()
-            .try_ideas(Effort { runs: effort(4, 100), scenes: &attacks_on(name) });
+            .try_suggestions(SearchEffort { runs: effort(4, 100), scenes: &attacks_on(name) });
         if mistakes.is_empty() { Ok(()) } else { Err(format!("{mistakes:#?}")) }
     });
 }
@@ -242,7 +242,8 @@ fn workers_get_the_same_scene() {
         };
         let scene = parse(text);
         let copy = parse(scene.text.as_ref().unwrap());
-        let is_same = copy.front == scene.front && copy.puzzle == scene.puzzle && copy.first_run() == scene.first_run();
+        let is_same =
+            copy.header == scene.header && copy.puzzle == scene.puzzle && copy.first_run() == scene.first_run();
         if is_same { Ok(()) } else { Err("its printed schedule differs".into()) }
     });
 }
@@ -254,36 +255,36 @@ fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
     let mut reader = open(&text_of("raft/who_may_lead").replace("\ncard ", listing));
     search(&mut reader, RUNS_TO_FAIL);
     let (_, failure) = trial_of(&reader).failure().expect("a failure");
-    let (captions, _) = failure.captions();
+    let captions = failure.captions();
     assert!((8..=16).contains(&captions.len()), "{captions:#?}");
     assert!(captions.iter().all(|caption| !caption.contains("x=")), "it is in the chapter's words: {captions:#?}");
     assert!(captions[captions.len() - 1].contains("`get seat` finds nothing"), "it ends with the harm: {captions:#?}");
     assert!(failure.status().contains("voted for a candidate whose log was behind"), "{}", failure.status());
     assert!(failure.missing_rule().is_some_and(|line| line.contains("raft.rs:")));
 
-    reader.step(SceneStep::Trial(TrialStep::Switch("compare-logs", true))).unwrap();
-    reader.step(SceneStep::Trial(TrialStep::Switch("vote-once", false))).unwrap();
-    assert_eq!(trial_of(&reader).outcome(), None);
+    reader.perform(SceneAction::Experiment(ExperimentAction::Switch("compare-logs", true))).unwrap();
+    reader.perform(SceneAction::Experiment(ExperimentAction::Switch("vote-once", false))).unwrap();
+    assert_eq!(trial_of(&reader).search_state(), None);
     assert_eq!(reader.attempt().unwrap().play().runner().config().option("vote-once").unwrap().to_string(), "off");
-    assert!(matches!(search(&mut reader, RUNS_TO_FAIL), Outcome::Found(_)));
+    assert!(matches!(search(&mut reader, RUNS_TO_FAIL), SearchState::Found(_)));
 }
 
 #[test]
 fn the_vote_that_elects_the_old_log_is_blamed_and_no_vote_of_the_set_up() {
     let mut reader = open(&text_of("raft/long_log"));
-    reader.step(SceneStep::Turn(Turn::ShowMe)).unwrap();
+    reader.perform(SceneAction::Turn(Turn::ShowMe)).unwrap();
     let attempt = reader.attempt().unwrap();
     // Berlin times out, and then Lima gets its request.
-    assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.set_up() + 1, 1)));
+    assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.setup_len() + 1, 1)));
 }
 
 #[test]
 fn the_write_that_drops_the_milk_is_blamed_and_not_the_one_that_adds_it() {
     let mut reader = open(&text_of("time/who_has_seen"));
-    reader.step(SceneStep::Turn(Turn::ShowMe)).unwrap();
+    reader.perform(SceneAction::Turn(Turn::ShowMe)).unwrap();
     let attempt = reader.attempt().unwrap();
     // Alice adds the milk, it reaches Tokyo, and then Bob writes there.
-    assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.set_up() + 2, 1)));
+    assert_eq!(attempt.culprit().map(|culprit| (culprit.step, culprit.node.0)), Some((attempt.setup_len() + 2, 1)));
 }
 
 #[test]
@@ -293,7 +294,7 @@ fn each_server_shows_both_siblings() {
         crate::library(),
     )
     .unwrap();
-    let stage = Still::new(&[Picture::Stage]).of_scene(&scene, &scene.parts[0], Moments::End);
+    let stage = Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End);
     for cart in [">tea+milk<", ">tea+eggs<"] {
         assert_eq!(stage.matches(cart).count(), 2, "{cart}");
     }
@@ -304,7 +305,7 @@ fn only_the_second_value_that_is_chosen_in_a_slot_is_red() {
     let text = "zoo small-paxos ask-first=off clients=2\nfigure votes\nC1: put seat=Alice -> S1 expect ok\ncrash S1\n\
                 C2: put seat=Bob -> S2 expect ok";
     let scene = Scene::new(&Schedule::parse(text, crate::library().catalog()).unwrap(), crate::library()).unwrap();
-    let votes = Still::new(&[scene.main_picture()]).of_scene(&scene, &scene.parts[0], Moments::End);
+    let votes = Still::new(&[scene.main_picture()]).draw_scene(&scene, &scene.parts[0], Moments::End);
     let tag_of = |words: &str| votes.split("<text").find(|tag| tag.contains(&format!(">{words}<"))).unwrap();
     assert!(tag_of("Alice chosen").contains("f-good"));
     assert!(tag_of("Bob chosen").contains("f-bad"));

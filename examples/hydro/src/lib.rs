@@ -1,4 +1,7 @@
-//! The [Hydro](https://hydro.run) program of the crate `store`, as a [`Process`].
+//! Runs the [Hydro](https://hydro.run) program of the crate `store` in the simulator.
+//!
+//! [`Hydro`] wraps the program as a [`Process`]. It turns requests, messages and timers into items of the program's
+//! input streams, and turns the program's outputs into replies and messages.
 
 mod dataflow;
 
@@ -14,7 +17,11 @@ use crate::dataflow::{Dataflow, Input, Output};
 /// The time between two items of the program's stream `ticks`.
 const TICK: Span = Span::from_ms(500);
 
-const KINDS: &[MessageKind] = &[MessageKind::new("Gossip", Color::Data, "the sender's newest write to a key")];
+const KINDS: &[MessageKind] = &[MessageKind::new(
+    "Gossip",
+    Color::Data,
+    "the sender's newest write to a key",
+)];
 
 /// Returns a store of three servers that run the program.
 pub fn store() -> Servers<Hydro> {
@@ -29,7 +36,7 @@ pub struct Hydro {
     /// A process must be `Send` and `Sync`, and a dataflow is neither. A search keeps each run on one thread, and the
     /// wrapper panics if another thread uses or drops the dataflow.
     dataflow: SendWrapper<Dataflow>,
-    /// The requests without a reply, by their IDs in the program.
+    /// Maps the program's ID of each unanswered request to the simulator's ID.
     pending: BTreeMap<u64, RequestId>,
     next_id: u64,
     /// The last item of the program's stream `contents`.
@@ -44,7 +51,12 @@ impl Process for Hydro {
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         cx.set_timer((), TICK);
         let dataflow = SendWrapper::new(Dataflow::new(cx.me(), cx.servers()));
-        Self { dataflow, pending: BTreeMap::new(), next_id: 0, data: BTreeMap::new() }
+        Self {
+            dataflow,
+            pending: BTreeMap::new(),
+            next_id: 0,
+            data: BTreeMap::new(),
+        }
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
@@ -53,10 +65,19 @@ impl Process for Hydro {
             KVSOperation::Put(key, value) => (key.to_string(), Some(value.to_string())),
             _ => return cx.refuse(request.id),
         };
+
         let id = self.next_id;
         self.next_id += 1;
         self.pending.insert(id, request.id);
-        self.step(Input::Request(store::Request { id, time: cx.wall_clock().as_us(), key, value }), cx);
+        self.step(
+            Input::Request(store::Request {
+                id,
+                time: cx.wall_clock().as_us(),
+                key,
+                value,
+            }),
+            cx,
+        );
     }
 
     fn on_message(&mut self, from: NodeId, entry: Entry, cx: &mut Context<'_, Self>) {
@@ -74,22 +95,27 @@ impl Process for Hydro {
 
     fn describe((key, (_, value)): &Entry) -> Label<'_> {
         let label = Label::new("Gossip", format!("{key} = {value}"));
-        label.among(KINDS).carrying(&Key::abridged(key), &Value::abridged(value))
+        label
+            .among(KINDS)
+            .carrying(&Key::abridged(key), &Value::abridged(value))
     }
 
     fn describe_timer((): &()) -> Label<'_> {
-        Label::deed("Tick", "sends its data to the other servers")
+        Label::action("Tick", "sends its data to the other servers")
     }
 }
 
 impl Hydro {
-    /// Gives the program an input, and carries out its outputs. Keys and values come from clients, so none is too
-    /// long, and `abridged` only converts them.
+    /// Feeds one input to the program, and acts on its outputs.
+    ///
+    /// All keys and values came from clients and are within the length limit, so `abridged` never shortens them.
     fn step(&mut self, input: Input, cx: &mut Context<'_, Self>) {
         for output in self.dataflow.run(input) {
             match output {
                 Output::Reply(request, value) => {
-                    let Some(id) = self.pending.remove(&request.id) else { continue };
+                    let Some(id) = self.pending.remove(&request.id) else {
+                        continue;
+                    };
                     match request.value {
                         Some(_) => cx.reply(id, KVSResponse::PutOk),
                         None => cx.reply(id, KVSResponse::found(value.as_deref().map(Value::abridged))),
@@ -97,14 +123,17 @@ impl Hydro {
                 }
                 Output::Gossip(to, entry) => cx.send(to, entry),
                 Output::Contents(data) => {
-                    self.data = data.iter().map(|(key, value)| (Key::abridged(key), Value::abridged(value))).collect();
+                    self.data = data
+                        .iter()
+                        .map(|(key, value)| (Key::abridged(key), Value::abridged(value)))
+                        .collect();
                 }
             }
         }
     }
 }
 
-/// Reports and the page's inspector show only the data.
+/// Prints only the data, for failure reports and the playground's inspector.
 impl fmt::Debug for Hydro {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Hydro").field("data", &self.data).finish()

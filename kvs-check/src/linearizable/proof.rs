@@ -1,198 +1,273 @@
 //! Finds a minimal set of operations that contradict each other, as a proof that a history has no order.
 //!
-//! An operation outside the proof may have happened at any time or never. So the proof holds whatever the others did.
-//! It is minimal if all of its operations are needed.
+//! The prover makes many *attempts*. Each keeps a subset of the operations, and searches for an order of them. Writes
+//! outside the subset act as *helpers*: they may happen at any time or never. If there still is no order, the subset is
+//! a proof regardless of what the other operations did. A proof is minimal if no operation can be dropped from it.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 use core::hash::Hash;
 
+use super::events::EventKind;
 use super::memo::fingerprint;
-use super::search::{Completion, OrderSearch, SearchStatus};
-use crate::Budget;
+use super::search::{OrderSearch, ReturnStatus, SearchStatus};
 use crate::model::Model;
+use crate::{Budget, Undecided};
 
-const ATTEMPT: Budget = Budget { steps: 30_000, configurations: 30_000 };
-/// The budget of all attempts together, in comparisons of two operations and steps of the model.
-const ATTEMPTS: u64 = 200_000_000;
+/// The budget for checking whether one subset of the operations is contradictory.
+const ATTEMPT_BUDGET: Budget = Budget {
+    steps: 30_000,
+    configurations: 30_000,
+};
+/// The total budget for shrinking a proof. Comparing two operations costs one unit, and so does each step of the model.
+const TOTAL_BUDGET: u64 = 200_000_000;
 
 /// Operations that contradict each other, by number and in order of their calls.
-pub(super) struct Core {
+pub(super) struct ShrunkProof {
     pub(super) operations: Vec<u32>,
-    /// Whether each of them is known to be needed. If false, the budget ran out before that was known.
+    /// Whether each operation is known to be needed for the contradiction. False if the budget ran out before that
+    /// could be checked.
     pub(super) is_minimal: bool,
 }
 
-/// Finds a minimal proof for a history that has no order up to this return.
-pub(super) fn core<M: Model>(model: &M, search: &OrderSearch<M>, last: u32) -> Core {
-    let mut prover = Prover { model, operations: operations_up_to(search, last), budget: ATTEMPTS, is_sure: true };
+/// Finds a minimal set of operations that contradict each other, given that the history up to the return event `last`
+/// is not linearizable.
+pub(super) fn find<M: Model>(model: &M, search: &OrderSearch<M>, last: u32) -> ShrunkProof {
+    let mut prover = Prover {
+        model,
+        operations: operations_up_to(search, last),
+        budget: TOTAL_BUDGET,
+        has_undecided_attempt: false,
+    };
     let suspects = prover.find_contradiction();
-    let mut kept = prover.needed(&mut Vec::new(), false, &suspects);
+    let mut base = Vec::new();
+    let mut kept = prover.minimize(&mut base, &suspects);
     kept.sort_unstable();
-    let is_minimal = prover.is_sure || prover.drop_single_operations(&mut kept);
-    Core { operations: kept.into_iter().map(|at| prover.operations[at].number).collect(), is_minimal }
+    if prover.has_undecided_attempt {
+        return prover.drop_single_operations(kept);
+    }
+    ShrunkProof {
+        operations: prover.numbers(&kept),
+        is_minimal: true,
+    }
 }
 
 /// An operation and its fingerprint. Equal operations have equal fingerprints.
-type Fingerprinted<'a, Op> = (&'a Op, u128);
+#[derive(Clone)]
+struct Fingerprinted<'a, Op> {
+    op: &'a Op,
+    fingerprint: u128,
+}
+
+impl<'a, Op: Hash> Fingerprinted<'a, Op> {
+    fn new(op: &'a Op) -> Self {
+        Self {
+            op,
+            fingerprint: fingerprint(op),
+        }
+    }
+}
 
 struct ProofOperation<'a, Op> {
     number: u32,
-    /// The operation with its outcome.
-    known: Fingerprinted<'a, Op>,
-    /// The operation as it was called: outside the proof, it may have had this effect at any time, or never.
-    possible: Fingerprinted<'a, Op>,
-    end: Completion,
+    with_outcome: Fingerprinted<'a, Op>,
+    /// The operation as it looked before its outcome was known. This form is used when the operation is left out of a
+    /// candidate proof, and so may happen at any time or never.
+    as_called: Fingerprinted<'a, Op>,
+    status: ReturnStatus,
     /// The indices of its call and its return among the events.
     call: usize,
     returned: Option<usize>,
 }
 
-fn with_fingerprint<Op: Hash>(op: &Op) -> Fingerprinted<'_, Op> {
-    (op, fingerprint(op))
-}
-
+/// Collects the operations of the history as they were known at the event `last`.
 fn operations_up_to<M: Model>(search: &OrderSearch<M>, last: u32) -> Vec<ProofOperation<'_, M::Op>> {
     let mut operations: Vec<ProofOperation<'_, M::Op>> = Vec::new();
     let mut indices = BTreeMap::new();
-    for (index, (number, is_call)) in search.events_up_to(last).enumerate() {
-        if is_call {
+    for (event, (number, kind)) in search.events_up_to(last).enumerate() {
+        if kind == EventKind::Call {
             indices.insert(number, operations.len());
-            let possible = with_fingerprint(search.op_until_return(number));
+            let as_called = Fingerprinted::new(search.op_as_called(number));
             operations.push(ProofOperation {
                 number,
-                known: possible,
-                possible,
-                end: Completion::Open,
-                call: index,
+                with_outcome: as_called.clone(),
+                as_called,
+                status: ReturnStatus::Open,
+                call: event,
                 returned: None,
             });
         } else {
             let operation = &mut operations[indices[&number]];
-            if !core::ptr::eq(search.op(number), operation.possible.0) {
-                operation.known = with_fingerprint(search.op(number));
+            // `with_outcome` differs from `as_called` only for a refused write, such as a failed compare-and-set. For
+            // any other operation, both are the same reference, so there is no need to hash it again.
+            if !core::ptr::eq(search.op(number), operation.as_called.op) {
+                operation.with_outcome = Fingerprinted::new(search.op(number));
             }
-            operation.end = search.end(number);
-            operation.returned = Some(index);
+            operation.status = search.status(number);
+            operation.returned = Some(event);
         }
     }
     operations
 }
 
+/// Shrinks a history to a proof. Its methods refer to operations by their indices in `operations`.
 struct Prover<'a, M: Model> {
     model: &'a M,
     operations: Vec<ProofOperation<'a, M::Op>>,
+    /// What remains of [`TOTAL_BUDGET`].
     budget: u64,
-    /// False once an attempt has run out of budget.
-    is_sure: bool,
+    /// Whether checking some subset of the operations ran out of budget, which may have left unnecessary operations in
+    /// the proof.
+    has_undecided_attempt: bool,
 }
 
 impl<M: Model> Prover<'_, M> {
-    /// Returns operations that contradict each other, the latest first. Returns few if few suffice.
+    /// Returns a small, but not yet minimal, set of operations that contradict each other, the latest first.
     ///
-    /// The history breaks at its end, so this tries the last operation, then the last two, the last four, and so on.
-    /// Each set is also tried together with all operations that could explain what it saw.
+    /// The violation shows up at the end of the history, so this tries the last operation, then the last two, the last
+    /// four, and so on. Each set is also tried together with the earlier operations that could explain its answers.
     fn find_contradiction(&mut self) -> Vec<usize> {
         let mut latest: Vec<usize> = (0..self.operations.len()).collect();
-        latest.sort_by_key(|at| {
-            let ProofOperation { returned, call, .. } = self.operations[*at];
+        latest.sort_by_key(|index| {
+            let ProofOperation { returned, call, .. } = self.operations[*index];
             core::cmp::Reverse(returned.unwrap_or(call))
         });
+
         let mut size = 1;
         while size < latest.len() && self.budget > 0 {
             let (window, earlier) = latest.split_at(size);
-            if self.contradict(window) {
+            if self.try_refute(window) {
                 return window.to_vec();
             }
+
             self.budget = self.budget.saturating_sub((size * earlier.len()) as u64);
-            let explains = |at: &&usize| {
-                let helper = self.operations[**at].possible.0;
-                window.iter().any(|by| self.model.helps(helper, self.operations[*by].known.0))
-            };
-            let with_help: Vec<usize> = window.iter().chain(earlier.iter().filter(explains)).copied().collect();
-            if with_help.len() > size && self.contradict(&with_help) {
-                return with_help;
+            let helpers = earlier.iter().filter(|index| {
+                let helper = self.operations[**index].as_called.op;
+                window
+                    .iter()
+                    .any(|suspect| self.model.helps(helper, self.operations[*suspect].with_outcome.op))
+            });
+            let with_helpers: Vec<usize> = window.iter().chain(helpers).copied().collect();
+            if with_helpers.len() > size && self.try_refute(&with_helpers) {
+                return with_helpers;
             }
             size *= 2;
         }
         latest
     }
 
-    /// Returns a minimal subset of `among` that contradicts itself together with `base`, given that all of `among`
-    /// does. This is QuickXplain (Junker, "QuickXplain: preferred explanations and relaxations for over-constrained
-    /// problems", 2004). Prefers the first operations.
-    fn needed(&mut self, base: &mut Vec<usize>, has_grown: bool, among: &[usize]) -> Vec<usize> {
-        if has_grown && self.contradict(base) {
-            return Vec::new();
+    /// Returns a minimal subset of `candidates` that is contradictory together with `base`, preferring candidates near
+    /// the front. Assumes that `base` is contradictory with all candidates, but not by itself.
+    ///
+    /// This is QuickXplain (Junker, "QuickXplain: preferred explanations and relaxations for over-constrained
+    /// problems", 2004).
+    fn minimize(&mut self, base: &mut Vec<usize>, candidates: &[usize]) -> Vec<usize> {
+        if candidates.len() < 2 || self.budget == 0 {
+            return candidates.to_vec();
         }
-        if among.len() < 2 || self.budget == 0 {
-            return among.to_vec();
-        }
-        let (first, second) = among.split_at(among.len() / 2);
-        let length = base.len();
-        base.extend(first);
-        let mut needed = self.needed(base, true, second);
-        base.truncate(length);
-        base.extend(&needed);
-        let of_first = self.needed(base, !needed.is_empty(), first);
-        base.truncate(length);
-        needed.extend(of_first);
+
+        let (front, back) = candidates.split_at(candidates.len() / 2);
+        let mut needed = self.minimize_with(base, front, back);
+        let needed_from_front = self.minimize_with(base, &needed, front);
+        needed.extend(needed_from_front);
         needed
     }
 
-    /// Drops single operations that an earlier attempt could not decide on. Returns whether all that remain are needed.
-    fn drop_single_operations(&mut self, kept: &mut Vec<usize>) -> bool {
-        let mut is_minimal = true;
-        let mut at = 0;
-        while self.budget > 0 && at < kept.len() {
-            let spared = kept.remove(at);
-            self.is_sure = true;
-            if self.contradict(kept) {
-                continue;
-            }
-            is_minimal &= self.is_sure;
-            kept.insert(at, spared);
-            at += 1;
-        }
-        is_minimal && at == kept.len()
+    /// Like [`minimize`](Self::minimize), but temporarily adds `extra` to `base`, which may make all candidates
+    /// unnecessary.
+    fn minimize_with(&mut self, base: &mut Vec<usize>, extra: &[usize], candidates: &[usize]) -> Vec<usize> {
+        let length = base.len();
+        base.extend(extra);
+        let is_enough = !extra.is_empty() && self.try_refute(base);
+        let needed = if is_enough {
+            Vec::new()
+        } else {
+            self.minimize(base, candidates)
+        };
+        base.truncate(length);
+        needed
     }
 
-    /// Whether these operations contradict each other, whenever the others happened, if at all. Also returns false if
-    /// the budget runs out.
-    fn contradict(&mut self, kept: &[usize]) -> bool {
-        let mut kept = kept.to_vec();
-        kept.sort_unstable();
-        let Some(helpers) = self.helpers(&kept) else {
-            (self.budget, self.is_sure) = (0, false);
-            return false;
-        };
-        let steps = ATTEMPT.steps.min(self.budget);
-        let mut left = Budget { steps, ..ATTEMPT };
-        let status = self.search(&kept, &helpers).run(&mut left);
-        self.budget -= steps - left.steps;
-        self.is_sure &= !matches!(status, SearchStatus::Undecided(_));
+    /// Tries removing each operation from the proof `kept`, one at a time. This catches unnecessary operations that
+    /// stayed in because an earlier check ran out of budget.
+    fn drop_single_operations(&mut self, mut kept: Vec<usize>) -> ShrunkProof {
+        let mut are_all_decided = true;
+        let mut index = 0;
+        while self.budget > 0 && index < kept.len() {
+            let dropped = kept.remove(index);
+            match self.attempt(&kept) {
+                SearchStatus::Broken(_) => continue,
+                SearchStatus::Holds => {}
+                SearchStatus::Undecided(_) => are_all_decided = false,
+            }
+            kept.insert(index, dropped);
+            index += 1;
+        }
+        ShrunkProof {
+            operations: self.numbers(&kept),
+            is_minimal: are_all_decided && index == kept.len(),
+        }
+    }
+
+    fn numbers(&self, indices: &[usize]) -> Vec<u32> {
+        indices.iter().map(|index| self.operations[*index].number).collect()
+    }
+
+    /// Tries to show that the `kept` operations contradict each other. If the budget runs out, records that and returns
+    /// false.
+    fn try_refute(&mut self, kept: &[usize]) -> bool {
+        let status = self.attempt(kept);
+        self.has_undecided_attempt |= matches!(status, SearchStatus::Undecided(_));
         matches!(status, SearchStatus::Broken(_))
     }
 
-    /// Returns the other operations that matter: writes that a kept operation or another helper could see. None if the
-    /// budget runs out.
+    /// Searches for an order of the `kept` operations, in which all others may happen at any time or never.
+    fn attempt(&mut self, kept: &[usize]) -> SearchStatus {
+        let mut kept = kept.to_vec();
+        kept.sort_unstable();
+        let Some(helpers) = self.helpers(&kept) else {
+            self.budget = 0;
+            return SearchStatus::Undecided(Undecided::OutOfSteps);
+        };
+
+        let steps = ATTEMPT_BUDGET.steps.min(self.budget);
+        let mut left = Budget {
+            steps,
+            ..ATTEMPT_BUDGET
+        };
+        let status = self.build_search(&kept, &helpers).run(&mut left);
+        self.budget -= steps - left.steps;
+        status
+    }
+
+    /// Returns the writes outside `kept` that could explain the outcome of a kept operation, either directly or by
+    /// enabling another such write. Returns None if the budget runs out.
     fn helpers(&mut self, kept: &[usize]) -> Option<Vec<usize>> {
-        let Self { model, operations, budget, .. } = self;
-        let mut is_known = vec![false; operations.len()];
-        kept.iter().for_each(|at| is_known[*at] = true);
+        let Self {
+            model,
+            operations,
+            budget,
+            ..
+        } = self;
+        let mut is_included = vec![false; operations.len()];
+        for &index in kept {
+            is_included[index] = true;
+        }
         let mut helpers = Vec::new();
-        let mut to_help: Vec<_> = kept.iter().map(|at| operations[*at].known).collect();
+        let mut to_help: Vec<_> = kept.iter().map(|index| &operations[*index].with_outcome).collect();
         let mut helped = BTreeSet::new();
-        while let Some((by, fingerprint)) = to_help.pop() {
-            if !helped.insert(fingerprint) {
+
+        while let Some(&Fingerprinted { op, fingerprint }) = to_help.pop() {
+            let is_new = helped.insert(fingerprint);
+            if !is_new {
                 continue;
             }
             *budget = budget.checked_sub(operations.len() as u64)?;
-            for (at, ProofOperation { possible, .. }) in operations.iter().enumerate() {
-                if !is_known[at] && !model.is_read(possible.0) && model.helps(possible.0, by) {
-                    is_known[at] = true;
-                    to_help.push(*possible);
-                    helpers.push(at);
+            for (index, ProofOperation { as_called, .. }) in operations.iter().enumerate() {
+                if !is_included[index] && !model.is_read(as_called.op) && model.helps(as_called.op, op) {
+                    is_included[index] = true;
+                    to_help.push(as_called);
+                    helpers.push(index);
                 }
             }
         }
@@ -200,36 +275,56 @@ impl<M: Model> Prover<'_, M> {
         Some(helpers)
     }
 
-    /// Builds a history of the kept operations in which the helpers may happen at any time or never.
-    fn search(&self, kept: &[usize], helpers: &[usize]) -> OrderSearch<M> {
+    /// Builds a search over the `kept` operations. The writes in `helpers` are added as calls that never return, so
+    /// they may take effect at any time or never.
+    fn build_search(&self, kept: &[usize], helpers: &[usize]) -> OrderSearch<M> {
         let Self { model, operations, .. } = self;
         let mut search = OrderSearch::new((*model).clone());
-        // The number of equal helpers by fingerprint, and the last one.
-        let mut equal: BTreeMap<u128, (usize, Option<u32>)> = BTreeMap::new();
-        for at in helpers {
-            let (op, fingerprint) = operations[*at].possible;
-            let (count, last) = equal.entry(fingerprint).or_default();
-            // If the operation leads to the same state from anywhere, one copy per kept operation is enough.
-            if *count < kept.len() || !model.settles(op) {
-                *last = Some(search.call_like(op.clone(), *last));
+
+        let mut copies: BTreeMap<u128, HelperCopies> = BTreeMap::new();
+        for index in helpers {
+            let Fingerprinted { op, fingerprint } = operations[*index].as_called;
+            let HelperCopies { count, latest } = copies.entry(fingerprint).or_default();
+            // A helper that overwrites the whole state is needed at most once before each kept operation, so further
+            // copies of it would only slow down the search.
+            if *count < kept.len() || !model.determines_state(op) {
+                *latest = Some(search.call_after(op.clone(), *latest));
                 *count += 1;
             }
         }
-        let mut events: Vec<(usize, usize, bool)> = Vec::new();
-        for &at in kept {
-            events.push((operations[at].call, at, true));
-            events.extend(operations[at].returned.map(|index| (index, at, false)));
+
+        // Replay the calls and returns of the kept operations in their original order.
+        let mut events = Vec::new();
+        for &index in kept {
+            events.push((operations[index].call, index));
+            if let Some(returned) = operations[index].returned {
+                events.push((returned, index));
+            }
         }
         events.sort_unstable();
+
         let mut numbers = BTreeMap::new();
-        for (_, at, is_call) in events {
-            let ProofOperation { known: (op, _), end, .. } = &operations[at];
-            if is_call {
-                numbers.insert(at, search.call((*op).clone()));
+        for (event, index) in events {
+            let ProofOperation {
+                with_outcome,
+                status,
+                call,
+                ..
+            } = &operations[index];
+            if event == *call {
+                numbers.insert(index, search.call(with_outcome.op.clone()));
             } else {
-                search.returned(numbers[&at], (*op).clone(), *end);
+                search.returned(numbers[&index], with_outcome.op.clone(), *status);
             }
         }
         search
     }
+}
+
+/// Tracks how many copies of the same helper (a write from outside the candidate proof) have been added to a search.
+#[derive(Default)]
+struct HelperCopies {
+    count: usize,
+    /// The operation number of the most recently added copy.
+    latest: Option<u32>,
 }

@@ -1,13 +1,24 @@
+//! The sequential model of a key-value store with conditional writes, versions, expiry and batches.
+//!
+//! Every operation on a single key is expressed as an [`Access`]: a condition on the key's entry ([`Observed`]) and a
+//! change to it ([`Modification`]). For example, a successful compare-and-set observes the old value and puts the new
+//! one. An access is possible in exactly the states that meet its condition.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::hash::{Hash, Hasher};
 
 use super::{Id, Model, Version};
 
+/// A placeholder for the version of an entry whose put didn't report one. It matches version 1 of any
+/// [generation](Version::generation). `ABSENT` can serve as the placeholder because no existing key has that version.
+const UNREPORTED_VERSION: Version = Version::ABSENT;
+
 /// A key-value store. Its keys are independent of each other as long as no operation uses several of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StoreModel {
-    /// Whether all operations use the same key. Knowing that makes proofs faster.
+    /// Whether all operations use the same key. Any write then determines the whole state, which speeds up the search
+    /// for a minimal proof.
     pub has_one_key: bool,
 }
 
@@ -40,7 +51,7 @@ pub struct Access {
 /// What an operation found under a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Observed {
-    /// Unknown: fits every state.
+    /// The operation reveals nothing about the key, so any state is possible.
     Anything,
     /// No value.
     Nothing,
@@ -48,15 +59,16 @@ pub enum Observed {
     Something,
     /// This value.
     Value(Id),
-    /// Another value than this, or none.
+    /// A value other than the given one, or no value.
     NotValue(Id),
     /// This value, with this version.
     ValueAt(Id, Version),
     /// A value with this version.
     Version(Version),
-    /// A value with another version than this.
+    /// A value whose version differs from the given one.
     NotVersion(Version),
-    /// This value, which may expire.
+    /// The given value, written by a [`Modification::PutExpiring`]. An expiry uses this as its condition, so that it
+    /// can only remove a value that is allowed to expire.
     Expiring(Id),
     /// An answer that no store can give, such as two values at once.
     Impossible,
@@ -72,9 +84,9 @@ pub enum Modification {
     /// The key got this value.
     Put(Id),
     /// The key got this value, which may expire.
-    PutFor(Id),
-    /// The key got this value with this version. [`Version::ABSENT`] stands for the first version of an unknown
-    /// generation.
+    PutExpiring(Id),
+    /// The key got this value with this version. For a put that created the key without reporting the version, use
+    /// [`Version::ABSENT`], which then matches version 1 of any [generation](Version::generation).
     PutAt(Id, Version),
 }
 
@@ -87,10 +99,21 @@ pub struct ModelEntry {
     may_expire: bool,
 }
 
-/// Searches hash states all the time, so this writes few words. A generation follows only if there is one.
+impl ModelEntry {
+    fn may_have_version(&self, version: Version) -> bool {
+        self.version == version || (self.version == UNREPORTED_VERSION && version.number == 1)
+    }
+}
+
+/// Hashing states is on the hot path of the search, so this packs an entry into as few words as possible.
 impl Hash for ModelEntry {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let Self { key, value, version, may_expire } = self;
+        let Self {
+            key,
+            value,
+            version,
+            may_expire,
+        } = self;
         let has_generation = version.generation != 0;
         state.write_u64(*key);
         state.write_u64(*value);
@@ -119,7 +142,11 @@ impl StoreOp {
 
     /// Returns a read of a key that found this value, or none.
     pub fn read(key: Id, value: Option<Id>) -> Self {
-        Self::One(Access { key, found: value.map_or(Observed::Nothing, Observed::Value), change: Modification::None })
+        Self::One(Access {
+            key,
+            found: value.map_or(Observed::Nothing, Observed::Value),
+            change: Modification::None,
+        })
     }
 
     /// Returns a write of this value to a key. None deletes it.
@@ -131,83 +158,123 @@ impl StoreOp {
         })
     }
 
-    /// Returns a put that expected a version, and replaced it by `made`. If the answer doesn't say which version it
-    /// made, `made` is None.
-    pub fn put_at(key: Id, value: Id, expected: Version, made: Option<Version>) -> Self {
-        let (found, next) = match expected.number {
-            0 => (Observed::Nothing, Version::ABSENT),
-            _ => (Observed::Version(expected), expected.next()),
+    /// Returns a conditional put that found the `expected` version and replaced it with the `created` one. `created` is
+    /// None if the answer doesn't include the new version.
+    pub fn put_at(key: Id, value: Id, expected: Version, created: Option<Version>) -> Self {
+        let is_new_key = expected.number == 0;
+        let next = if is_new_key {
+            UNREPORTED_VERSION
+        } else {
+            expected.next()
         };
-        let follows = |made: Version| if expected.number == 0 { made.number == 1 } else { made == next };
-        let found = if made.is_none_or(follows) { found } else { Observed::Impossible };
-        Self::One(Access { key, found, change: Modification::PutAt(value, made.unwrap_or(next)) })
+        // A new key starts at version 1, but may do so in any generation.
+        let is_plausible = created.is_none_or(|created| {
+            if is_new_key {
+                created.number == 1
+            } else {
+                created == next
+            }
+        });
+
+        let found = if !is_plausible {
+            Observed::Impossible
+        } else if is_new_key {
+            Observed::Nothing
+        } else {
+            Observed::Version(expected)
+        };
+        Self::One(Access {
+            key,
+            found,
+            change: Modification::PutAt(value, created.unwrap_or(next)),
+        })
     }
 
-    /// Returns what the operation does to one key. Of a batch, only the last change counts, or else the last read.
-    pub fn on(&self, key: Id) -> Access {
-        let access = |found, change| Access { key, found, change };
+    /// Returns what the operation does to `key`. For a batch, this is its last change of the key, or its last read if
+    /// it doesn't change the key.
+    pub fn access_to(&self, key: Id) -> Access {
+        let untouched = Access {
+            key,
+            found: Observed::Anything,
+            change: Modification::None,
+        };
         match self {
             Self::One(access) if access.key == key => *access,
-            Self::Clear => access(Observed::Anything, Modification::Delete),
+            Self::Clear => Access {
+                change: Modification::Delete,
+                ..untouched
+            },
             Self::Batch(ops) => {
-                ops.iter().map(|op| op.on(key)).fold(access(Observed::Anything, Modification::None), |last, next| {
-                    let is_read = last.change == Modification::None && next.found != Observed::Anything;
-                    if is_read || next.change != Modification::None { next } else { last }
-                })
+                let mut last = untouched;
+                for access in ops.iter().map(|op| op.access_to(key)) {
+                    let is_change = access.change != Modification::None;
+                    let is_read = access.found != Observed::Anything;
+                    if is_change || (is_read && last.change == Modification::None) {
+                        last = access;
+                    }
+                }
+                last
             }
-            Self::One(_) | Self::Size(_) | Self::List(_) => access(Observed::Anything, Modification::None),
+            Self::One(_) | Self::Size(_) | Self::List(_) => untouched,
         }
     }
 }
 
 impl Access {
-    /// Returns the read that finds what this access has written. None if it has written nothing.
+    /// Returns a read of the same key that observes the result of this access. Returns None if this access changes
+    /// nothing.
     pub fn read_after(self) -> Option<Self> {
         let found = match self.change {
             Modification::None => return None,
             Modification::Delete => Observed::Nothing,
-            Modification::Put(value) | Modification::PutFor(value) => Observed::Value(value),
+            Modification::Put(value) | Modification::PutExpiring(value) => Observed::Value(value),
             Modification::PutAt(value, version) => Observed::ValueAt(value, version),
         };
-        Some(Self { found, change: Modification::None, ..self })
+        Some(Self {
+            found,
+            change: Modification::None,
+            ..self
+        })
     }
 }
 
 impl Observed {
+    /// Whether an operation could have made this observation if the key had `entry`.
     fn fits(self, entry: Option<&ModelEntry>) -> bool {
-        // A read of the first version of any generation fits a key whose generation is unknown.
-        let is_at =
-            |kept: Version, version: Version| kept == version || (kept == Version::ABSENT && version.number == 1);
         match (self, entry) {
             (Self::Anything, _) | (Self::Something, Some(_)) => true,
             (Self::Nothing, entry) => entry.is_none(),
-            (Self::NotValue(value), entry) => entry.is_none_or(|kept| kept.value != value),
-            (Self::Value(value), Some(kept)) => kept.value == value,
-            (Self::ValueAt(value, version), Some(kept)) => kept.value == value && is_at(kept.version, version),
-            (Self::Version(version), Some(kept)) => is_at(kept.version, version),
-            (Self::NotVersion(version), Some(kept)) => kept.version != version,
-            (Self::Expiring(value), Some(kept)) => kept.value == value && kept.may_expire,
+            (Self::NotValue(value), entry) => entry.is_none_or(|stored| stored.value != value),
+            (Self::Value(value), Some(stored)) => stored.value == value,
+            (Self::ValueAt(value, version), Some(stored)) => stored.value == value && stored.may_have_version(version),
+            (Self::Version(version), Some(stored)) => stored.may_have_version(version),
+            (Self::NotVersion(version), Some(stored)) => stored.version != version,
+            (Self::Expiring(value), Some(stored)) => stored.value == value && stored.may_expire,
             (_, None) | (Self::Impossible, _) => false,
         }
     }
 }
 
 impl Modification {
-    /// Returns the entry after the change.
+    /// Returns the entry that `key` has after the change, or None after a delete. Must not be called on [`Self::None`].
     fn entry(self, key: Id) -> Option<ModelEntry> {
         debug_assert_ne!(self, Self::None, "without a change, the entry stays");
-        let entry = |value, version, may_expire| Some(ModelEntry { key, value, version, may_expire });
-        match self {
-            Self::None | Self::Delete => None,
-            Self::Put(value) => entry(value, Version::ABSENT, false),
-            Self::PutFor(value) => entry(value, Version::ABSENT, true),
-            Self::PutAt(value, version) => entry(value, version, false),
-        }
+        let (value, version) = match self {
+            Self::None | Self::Delete => return None,
+            Self::Put(value) | Self::PutExpiring(value) => (value, UNREPORTED_VERSION),
+            Self::PutAt(value, version) => (value, version),
+        };
+        Some(ModelEntry {
+            key,
+            value,
+            version,
+            may_expire: matches!(self, Self::PutExpiring(_)),
+        })
     }
 }
 
 impl ModelState {
-    fn all(&self) -> &[ModelEntry] {
+    fn entries(&self) -> &[ModelEntry] {
         match self {
             Self::Few(entry) => entry.as_slice(),
             Self::Many(entries) => entries,
@@ -217,23 +284,31 @@ impl ModelState {
     fn get(&self, key: Id) -> Option<&ModelEntry> {
         match self {
             Self::Few(entry) => entry.as_ref().filter(|entry| entry.key == key),
-            Self::Many(all) => all.binary_search_by_key(&key, |entry| entry.key).ok().map(|index| &all[index]),
+            Self::Many(entries) => entries
+                .binary_search_by_key(&key, |entry| entry.key)
+                .ok()
+                .map(|index| &entries[index]),
         }
     }
 
-    /// Replaces the entry of a key.
-    fn with(&self, key: Id, entry: Option<ModelEntry>) -> Self {
-        if let Self::Few(kept) = self
-            && kept.is_none_or(|kept| kept.key == key)
+    /// Returns a copy of the state in which the entry of `key` is replaced, or removed if `entry` is None.
+    fn with_entry(&self, key: Id, entry: Option<ModelEntry>) -> Self {
+        if let Self::Few(stored) = self
+            && stored.is_none_or(|stored| stored.key == key)
         {
             return Self::Few(entry);
         }
-        let others = self.all().iter().filter(|other| other.key != key);
-        let mut all: Vec<ModelEntry> = others.copied().collect();
+
+        let others = self.entries().iter().filter(|other| other.key != key);
+        let mut entries: Vec<ModelEntry> = others.copied().collect();
         if let Some(entry) = entry {
-            all.insert(all.partition_point(|other| other.key < key), entry);
+            entries.insert(entries.partition_point(|other| other.key < key), entry);
         }
-        if let [one] = all[..] { Self::Few(Some(one)) } else { Self::Many(all.into()) }
+        if let [one] = entries[..] {
+            Self::Few(Some(one))
+        } else {
+            Self::Many(entries.into())
+        }
     }
 }
 
@@ -246,17 +321,22 @@ impl Model for StoreModel {
     }
 
     fn step(&self, state: &ModelState, op: &StoreOp) -> Option<ModelState> {
-        let fits = |fits: bool| fits.then(|| state.clone());
         match op {
-            StoreOp::One(Access { key, found, change }) => match change {
-                _ if !found.fits(state.get(*key)) => None,
-                Modification::None => Some(state.clone()),
-                change => Some(state.with(*key, change.entry(*key))),
-            },
+            StoreOp::One(Access { key, found, change }) => {
+                if !found.fits(state.get(*key)) {
+                    return None;
+                }
+                match change {
+                    Modification::None => Some(state.clone()),
+                    change => Some(state.with_entry(*key, change.entry(*key))),
+                }
+            }
             StoreOp::Batch(ops) => ops.iter().try_fold(state.clone(), |state, op| self.step(&state, op)),
-            StoreOp::Size(seen) => fits(state.all().len() as u64 == *seen),
-            StoreOp::List(seen) => {
-                fits(seen.as_ref().is_none_or(|seen| state.all().iter().map(|entry| &entry.key).eq(seen.iter())))
+            StoreOp::Size(size) => (state.entries().len() as u64 == *size).then(|| state.clone()),
+            StoreOp::List(None) => Some(state.clone()),
+            StoreOp::List(Some(listed)) => {
+                let keys = state.entries().iter().map(|entry| &entry.key);
+                keys.eq(listed.iter()).then(|| state.clone())
             }
             StoreOp::Clear => Some(self.initial()),
         }
@@ -266,7 +346,10 @@ impl Model for StoreModel {
         match op {
             // Deleting a missing key changes nothing.
             StoreOp::One(Access { found, change, .. }) => {
-                matches!((found, change), (_, Modification::None) | (Observed::Nothing, Modification::Delete))
+                matches!(
+                    (found, change),
+                    (_, Modification::None) | (Observed::Nothing, Modification::Delete)
+                )
             }
             StoreOp::Batch(ops) => ops.iter().all(|op| self.is_read(op)),
             StoreOp::Size(_) | StoreOp::List(_) => true,
@@ -284,7 +367,7 @@ impl Model for StoreModel {
         }
     }
 
-    fn settles(&self, op: &StoreOp) -> bool {
+    fn determines_state(&self, op: &StoreOp) -> bool {
         self.has_one_key && matches!(op, StoreOp::One(access) if access.change != Modification::None)
     }
 
@@ -292,8 +375,11 @@ impl Model for StoreModel {
         match (helper, op) {
             (StoreOp::Batch(helpers), _) => helpers.iter().any(|helper| self.helps(helper, op)),
             (_, StoreOp::Batch(ops)) => ops.iter().any(|op| self.helps(helper, op)),
-            (StoreOp::One(Access { change: Modification::None, .. }) | StoreOp::Size(_) | StoreOp::List(_), _)
-            | (_, StoreOp::One(Access { found: Observed::Anything, .. }) | StoreOp::Clear) => false,
+            // A read changes nothing, so it can't explain another operation's outcome. And an outcome that is possible
+            // in every state needs no explanation.
+            (StoreOp::Size(_) | StoreOp::List(_), _) | (_, StoreOp::Clear) => false,
+            (StoreOp::One(helper), _) if helper.change == Modification::None => false,
+            (_, StoreOp::One(op)) if op.found == Observed::Anything => false,
             (StoreOp::One(helper), StoreOp::One(op)) => {
                 helper.key == op.key && op.found.fits(helper.change.entry(op.key).as_ref())
             }

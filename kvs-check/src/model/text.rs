@@ -1,21 +1,26 @@
+//! The sequential model of a text that clients get, put and append to.
+//!
+//! The search creates and compares many states, and appends make texts long. So the model works on fingerprints of a
+//! fixed size instead of on the texts themselves.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::{FutureEvent, Model, Outlook};
+use super::{FutureEvent, Lookahead, Model};
 
 /// One key of a store of texts: get, put, append, delete. A missing key reads as the empty text.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Text;
+pub struct TextModel;
 
 /// An operation on a text.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum TextOp {
     /// A read that returned this text.
-    Get(TextSeen),
+    Get(ObservedText),
     /// A write of this text.
-    Put(TextState),
+    Put(TextFingerprint),
     /// An append of this text.
-    Append(TextState),
+    Append(TextFingerprint),
 }
 
 /// The fingerprint of a text. Appending takes the same time for long and short texts.
@@ -23,125 +28,150 @@ pub enum TextOp {
 /// Consists of the length and of two polynomial hashes modulo 2⁶¹ − 1, which have different bases. In a history of n
 /// texts of length l, the probability that two different texts have equal fingerprints is below n²·l²/2¹²².
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct TextState {
+pub struct TextFingerprint {
     length: u32,
     digests: [u64; 2],
-    /// The bases to the power of the length.
+    /// Each of the two hash bases raised to the power of `length`, for computing the fingerprint of a concatenation.
     powers: [u64; 2],
 }
 
 const PRIME: u64 = (1 << 61) - 1;
-/// Nothing-up-my-sleeve numbers: the fractional parts of √2 and √3.
+/// The bases of the two polynomial hashes. They are arbitrary constants, taken from the fractional parts of √2 and √3.
 const BASES: [u64; 2] = [0x6a09_e667_f3bc_c908 % PRIME, 0xbb67_ae85_84ca_a73b % PRIME];
 
-fn times(a: u64, b: u64) -> u64 {
+#[expect(
+    clippy::cast_possible_truncation,
+    reason = "the product has at most 122 bits, so both halves have 61"
+)]
+fn multiply_mod_prime(a: u64, b: u64) -> u64 {
+    // 2⁶¹ is 1 modulo the prime, so the high bits can simply be added to the low 61 bits.
     let product = u128::from(a) * u128::from(b);
-    #[expect(
-        clippy::cast_possible_truncation,
-        reason = "the product has at most 122 bits, so that both halves have 61"
-    )]
-    let (low, high) = ((product & u128::from(PRIME)) as u64, (product >> 61) as u64);
-    reduced(low + high)
+    let low = (product & u128::from(PRIME)) as u64;
+    let high = (product >> 61) as u64;
+    reduce(low + high)
 }
 
-fn reduced(sum: u64) -> u64 {
+/// Returns `sum` modulo the prime. `sum` must be less than twice the prime.
+fn reduce(sum: u64) -> u64 {
     if sum >= PRIME { sum - PRIME } else { sum }
 }
 
-fn digested(digests: [u64; 2], byte: u8) -> [u64; 2] {
-    // Add 1 to the byte, so that zero bytes count.
-    let lane = |i: usize| reduced(times(digests[i], BASES[i]) + u64::from(byte) + 1);
+fn extend_digests(digests: [u64; 2], byte: u8) -> [u64; 2] {
+    // Add 1 to the byte, so that leading zero bytes change the digest, too.
+    let lane = |i: usize| reduce(multiply_mod_prime(digests[i], BASES[i]) + u64::from(byte) + 1);
     [lane(0), lane(1)]
 }
 
-impl TextState {
-    pub(crate) const EMPTY: Self = Self { length: 0, digests: [0; 2], powers: [1; 2] };
+impl TextFingerprint {
+    pub(crate) const EMPTY: Self = Self {
+        length: 0,
+        digests: [0; 2],
+        powers: [1; 2],
+    };
 
-    /// Stands for any text that no operation reads. It differs from the fingerprint of every text.
-    const ERASED: Self = Self { length: u32::MAX, digests: [0; 2], powers: [0; 2] };
+    /// A placeholder for any text that is overwritten before an operation reads it. No real text has this fingerprint.
+    const UNSEEN: Self = Self {
+        length: u32::MAX,
+        digests: [0; 2],
+        powers: [0; 2],
+    };
 
     /// Returns the fingerprint of a text.
     pub fn new(text: &str) -> Self {
-        let mut state = Self::EMPTY;
+        let mut fingerprint = Self::EMPTY;
         for byte in text.bytes() {
-            state.push(byte);
+            fingerprint.push(byte);
         }
-        state
+        fingerprint
     }
 
     fn push(&mut self, byte: u8) {
         self.length = self.length.wrapping_add(1);
-        self.digests = digested(self.digests, byte);
+        self.digests = extend_digests(self.digests, byte);
         for (power, base) in self.powers.iter_mut().zip(BASES) {
-            *power = times(*power, base);
+            *power = multiply_mod_prime(*power, base);
         }
     }
 
+    /// Returns the fingerprint of the concatenation of both texts.
     #[must_use]
     fn followed_by(&self, other: &Self) -> Self {
-        if *self == Self::ERASED {
+        if *self == Self::UNSEEN {
             return *self;
         }
-        let lane = |i: usize| reduced(times(self.digests[i], other.powers[i]) + other.digests[i]);
+        let lane = |i: usize| reduce(multiply_mod_prime(self.digests[i], other.powers[i]) + other.digests[i]);
         Self {
             length: self.length.wrapping_add(other.length),
             digests: [lane(0), lane(1)],
-            powers: [times(self.powers[0], other.powers[0]), times(self.powers[1], other.powers[1])],
+            powers: [
+                multiply_mod_prime(self.powers[0], other.powers[0]),
+                multiply_mod_prime(self.powers[1], other.powers[1]),
+            ],
         }
     }
 }
 
 /// A text that was read: its fingerprint, and those of its prefixes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub struct TextSeen(Arc<ReadText>);
+pub struct ObservedText(Arc<IndexedText>);
 
 #[derive(Debug, PartialEq, Eq, Hash)]
-struct ReadText {
+struct IndexedText {
     text: Arc<str>,
-    state: TextState,
-    /// The digests of its first `STRIDE`, 2 `STRIDE`, … bytes.
-    beginnings: Vec<[u64; 2]>,
+    fingerprint: TextFingerprint,
+    /// The digests of the prefixes whose lengths are positive multiples of [`STRIDE`].
+    prefix_digests: Vec<[u64; 2]>,
 }
 
+/// An `ObservedText` stores the digest of its prefix every this many bytes. The digest of any other prefix is computed
+/// from the nearest shorter one.
 const STRIDE: usize = 16;
 
-impl TextSeen {
+impl ObservedText {
     /// Computes the fingerprints of a text.
     pub fn new(text: &str) -> Self {
-        let mut state = TextState::EMPTY;
-        let mut beginnings = Vec::new();
-        for (index, byte) in (1..).zip(text.bytes()) {
-            state.push(byte);
-            if index % STRIDE == 0 {
-                beginnings.push(state.digests);
+        let mut fingerprint = TextFingerprint::EMPTY;
+        let mut prefix_digests = Vec::new();
+        for (length, byte) in (1..).zip(text.bytes()) {
+            fingerprint.push(byte);
+            if length % STRIDE == 0 {
+                prefix_digests.push(fingerprint.digests);
             }
         }
-        Self(Arc::new(ReadText { text: text.into(), state, beginnings }))
+        Self(Arc::new(IndexedText {
+            text: text.into(),
+            fingerprint,
+            prefix_digests,
+        }))
     }
 
-    fn begins_with(&self, state: &TextState) -> bool {
-        let length = state.length as usize;
-        let Some(bytes) = self.0.text.as_bytes().get(..length) else { return false };
+    fn begins_with(&self, prefix: &TextFingerprint) -> bool {
+        let length = prefix.length as usize;
+        let Some(bytes) = self.0.text.as_bytes().get(..length) else {
+            return false;
+        };
         let strides = length / STRIDE;
-        let mut digests = strides.checked_sub(1).map_or([0; 2], |last| self.0.beginnings[last]);
+        let mut digests = strides
+            .checked_sub(1)
+            .map_or([0; 2], |last| self.0.prefix_digests[last]);
         for byte in &bytes[strides * STRIDE..] {
-            digests = digested(digests, *byte);
+            digests = extend_digests(digests, *byte);
         }
-        digests == state.digests
+        digests == prefix.digests
     }
 }
 
-impl Model for Text {
-    type State = TextState;
+impl Model for TextModel {
+    type State = TextFingerprint;
     type Op = TextOp;
 
-    fn initial(&self) -> TextState {
-        TextState::EMPTY
+    fn initial(&self) -> TextFingerprint {
+        TextFingerprint::EMPTY
     }
 
-    fn step(&self, state: &TextState, op: &TextOp) -> Option<TextState> {
+    fn step(&self, state: &TextFingerprint, op: &TextOp) -> Option<TextFingerprint> {
         match op {
-            TextOp::Get(seen) => (*state == seen.0.state).then_some(*state),
+            TextOp::Get(observed) => (*state == observed.0.fingerprint).then_some(*state),
             TextOp::Put(text) => Some(*text),
             TextOp::Append(text) => Some(state.followed_by(text)),
         }
@@ -155,44 +185,59 @@ impl Model for Text {
         matches!(op, TextOp::Put(_))
     }
 
-    /// A text that must be read begins with the present one, unless a put replaces the present one first. In that case
-    /// the present text doesn't matter, unless it is read before.
-    fn outlook<'a>(&self, state: TextState, left: impl Iterator<Item = FutureEvent<'a, TextOp>>) -> Outlook<TextState> {
-        /// The number of reads to look at. Those that matter come soon.
-        const GLANCE: usize = 16;
-        let mut put: Vec<&TextState> = Vec::new();
-        let mut is_read = false;
+    /// Checks the current text against the upcoming reads. Appends only extend the text, so the result of every later
+    /// read must begin with either the current text or the text of a put that was called before the read returned.
+    fn look_ahead<'a>(
+        &self,
+        state: TextFingerprint,
+        remaining: impl Iterator<Item = FutureEvent<'a, TextOp>>,
+    ) -> Lookahead<TextFingerprint> {
+        /// The number of upcoming reads to examine. A wrong state is usually exposed by one of the first few.
+        const READS_MAX: usize = 16;
+
+        let mut puts: Vec<&TextFingerprint> = Vec::new();
+        // Whether any read that has been called so far could have seen the current text.
+        let mut may_be_seen = false;
         let mut reads = 0;
-        for piece in left {
-            match piece {
-                FutureEvent::Returned(TextOp::Get(_)) if reads == GLANCE => break,
-                FutureEvent::Called(TextOp::Put(text)) | FutureEvent::Open(TextOp::Put(text)) => put.push(text),
-                FutureEvent::Called(TextOp::Get(seen)) => is_read |= seen.begins_with(&state),
-                FutureEvent::Returned(TextOp::Get(seen)) if !seen.begins_with(&state) => {
-                    reads += 1;
-                    if !put.iter().any(|text| seen.begins_with(text)) {
-                        return Outlook::Doomed;
+        for event in remaining {
+            match event {
+                FutureEvent::Called(TextOp::Put(text)) | FutureEvent::Open(TextOp::Put(text)) => puts.push(text),
+                FutureEvent::Called(TextOp::Get(observed)) => may_be_seen |= observed.begins_with(&state),
+                FutureEvent::Returned(TextOp::Get(observed)) => {
+                    if reads == READS_MAX {
+                        break;
                     }
-                    if !is_read {
-                        return Outlook::Unseen(TextState::ERASED);
+                    reads += 1;
+                    if observed.begins_with(&state) {
+                        continue;
+                    }
+
+                    // The read's result doesn't begin with the current text, which is only possible if a put replaced
+                    // that text first.
+                    if !puts.iter().any(|text| observed.begins_with(text)) {
+                        return Lookahead::DeadEnd;
+                    }
+                    if !may_be_seen {
+                        return Lookahead::Unseen(TextFingerprint::UNSEEN);
                     }
                 }
-                FutureEvent::Returned(TextOp::Get(_)) => reads += 1,
                 FutureEvent::Called(_) | FutureEvent::Open(_) | FutureEvent::Returned(_) => {}
             }
         }
-        Outlook::Open(state)
+        Lookahead::Possible(state)
     }
 
-    fn settles(&self, op: &TextOp) -> bool {
+    fn determines_state(&self, op: &TextOp) -> bool {
         matches!(op, TextOp::Put(_))
     }
 
     fn helps(&self, helper: &TextOp, op: &TextOp) -> bool {
         match (helper, op) {
             (TextOp::Get(_), _) | (_, TextOp::Put(_) | TextOp::Append(_)) => false,
-            // A read returns at least as many bytes as each put or append that it includes.
-            (TextOp::Put(text) | TextOp::Append(text), TextOp::Get(seen)) => text.length <= seen.0.state.length,
+            // A put or append can only be part of a read's result if its text is no longer than that result.
+            (TextOp::Put(text) | TextOp::Append(text), TextOp::Get(observed)) => {
+                text.length <= observed.0.fingerprint.length
+            }
         }
     }
 }
@@ -203,23 +248,27 @@ mod tests {
 
     #[test]
     fn concatenated_parts_equal_the_whole_text() {
-        let whole = TextState::new("x 0 0 yx 1 0 y\0");
+        let whole = TextFingerprint::new("x 0 0 yx 1 0 y\0");
         for cut in 0..15 {
             let (left, right) = "x 0 0 yx 1 0 y\0".split_at(cut);
-            assert_eq!(TextState::new(left).followed_by(&TextState::new(right)), whole);
+            assert_eq!(
+                TextFingerprint::new(left).followed_by(&TextFingerprint::new(right)),
+                whole
+            );
         }
-        assert_ne!(TextState::new("\0"), TextState::new("\0\0"));
-        assert_ne!(TextState::new("ab"), TextState::new("ba"));
-        assert_eq!(TextState::new(""), TextState::EMPTY);
+        assert_ne!(TextFingerprint::new("\0"), TextFingerprint::new("\0\0"));
+        assert_ne!(TextFingerprint::new("ab"), TextFingerprint::new("ba"));
+        assert_eq!(TextFingerprint::new(""), TextFingerprint::EMPTY);
     }
 
     #[test]
     fn text_begins_with_each_of_its_prefixes() {
         let text: alloc::string::String = (b'a'..=b'z').cycle().take(1_000).map(char::from).collect();
-        let seen = TextSeen::new(&text);
+        let observed = ObservedText::new(&text);
         for end in [0, 1, STRIDE - 1, STRIDE, STRIDE + 1, 2 * STRIDE, 999, 1_000] {
-            assert!(seen.begins_with(&TextState::new(&text[..end])), "{end}");
+            assert!(observed.begins_with(&TextFingerprint::new(&text[..end])), "{end}");
         }
-        assert!(!seen.begins_with(&TextState::new("b")) && !seen.begins_with(&TextState::new(&(text + "m"))));
+        assert!(!observed.begins_with(&TextFingerprint::new("b")));
+        assert!(!observed.begins_with(&TextFingerprint::new(&(text + "m"))));
     }
 }

@@ -3,8 +3,8 @@
 /// The version of a key in a store with conditional puts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Version {
-    /// The generation in which the key was created; 0 is the first. A store that may have lost track of its versions
-    /// starts another one.
+    /// The generation in which the key was created, starting at 0. A store starts a new generation whenever it may have
+    /// lost track of its version numbers.
     pub generation: u64,
     /// The number of puts since the key was created, from 1; 0 means that the key does not exist.
     pub number: u64,
@@ -19,16 +19,23 @@ impl Version {
         Self { generation: 0, number }
     }
 
-    /// Moves the version to the generation that starts after this many crashes and deletions.
+    /// Returns the same version number in another generation. A generation is identified by how many crashes and
+    /// deletions the store has had before it.
     #[must_use]
     pub const fn after(self, crashes: u32, deletions: u32) -> Self {
-        Self { generation: (crashes as u64) << 32 | deletions as u64, ..self }
+        Self {
+            generation: (crashes as u64) << 32 | deletions as u64,
+            ..self
+        }
     }
 
     /// Returns the version after one more put.
     #[must_use]
     pub const fn next(self) -> Self {
-        Self { number: self.number.saturating_add(1), ..self }
+        Self {
+            number: self.number.saturating_add(1),
+            ..self
+        }
     }
 
     /// Parses `3`, or `3/1.0` for version 3 after one crash and no deletion.

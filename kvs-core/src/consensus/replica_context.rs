@@ -1,3 +1,9 @@
+//! The context through which a consensus protocol executes requests and answers clients.
+//!
+//! The protocol doesn't send replies itself. The context collects them during a step, and the hosting server then
+//! decides where each [`Reply`] goes. A reply records the source line that created it, so that the playground can show
+//! that line of the protocol.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::{Deref, DerefMut};
@@ -10,13 +16,13 @@ use kvs_process::time::Time;
 
 use crate::storage::{Machine, MachineSnapshot};
 
-/// A snapshot from another server or from the disk is that of another type of machine.
+/// Logged when a snapshot, from another server or from disk, belongs to a different type of state machine.
 pub const FOREIGN_SNAPSHOT: Mark = Mark("can't decode a snapshot");
 
 /// The context of a replica: everything that a [`Context`] offers, and the machine that executes the requests.
 pub struct ReplicaContext<'a, R: Protocol> {
     node: Context<'a, R>,
-    /// The machine: the stored values and the client table.
+    /// The state machine, which holds the stored values and the last response to each client.
     pub machine: &'a mut Machine,
     replies: Vec<Reply>,
 }
@@ -36,20 +42,27 @@ impl<'a, R: Protocol> DerefMut for ReplicaContext<'a, R> {
 }
 
 impl<'a, R: Protocol> ReplicaContext<'a, R> {
-    /// Lets a replica act. Returns its replies to clients.
+    /// Calls `act` with a new context, and returns the replies to clients that it has produced.
     pub fn run(node: Context<'a, R>, machine: &'a mut Machine, act: impl FnOnce(&mut Self)) -> Vec<Reply> {
-        let mut cx = Self { node, machine, replies: Vec::new() };
+        let mut cx = Self {
+            node,
+            machine,
+            replies: Vec::new(),
+        };
         act(&mut cx);
         cx.replies
     }
 
-    /// Lets the replica act that is one of this node's roles. Returns the IDs of the requests that it has answered.
+    /// Calls `act` with a context for the role `Q`. This is for nodes that combine several roles, such as proposer and
+    /// replica. Returns the IDs of the requests that were answered during the call.
     pub(crate) fn as_role<Q: Protocol<Message = R::Message, Timer = R::Timer>>(
         &mut self,
         act: impl FnOnce(&mut ReplicaContext<'_, Q>),
     ) -> impl Iterator<Item = RequestId> {
         let before = self.replies.len();
-        self.replies.extend(ReplicaContext::run(self.node.role(), self.machine, act));
+        let replies = ReplicaContext::run(self.node.role(), self.machine, act);
+        self.replies.extend(replies);
+
         self.replies[before..].iter().filter_map(|reply| match reply {
             Reply::Answer(response, _) => Some(response.id),
             Reply::Redirect { .. } => None,
@@ -68,14 +81,19 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
         }
     }
 
-    /// Begins the machine's next slot, for these requests. Its time is that of the newest one.
+    /// Begins the machine's next log slot, which contains `requests`. The slot gets the timestamp of its newest
+    /// request, so all replicas agree on it.
     pub fn begin_slot(&mut self, requests: &[Arc<Request>]) {
-        let logged = requests.iter().map(|request| request.called).max().unwrap_or(Time::ZERO);
-        self.machine.begin_slot(logged, self.node.wall_clock());
+        let slot_time = requests
+            .iter()
+            .map(|request| request.called)
+            .max()
+            .unwrap_or(Time::ZERO);
+        self.machine.begin_slot(slot_time, self.node.wall_clock());
     }
 
-    /// Installs a snapshot from another server. Returns false if the machine can't decode it. The replica must then
-    /// ignore the message.
+    /// Installs a snapshot from another server. Returns false if the state machine can't decode the snapshot, in which
+    /// case the caller must ignore the message that carried it.
     #[must_use]
     #[track_caller]
     pub fn install(&mut self, snapshot: &MachineSnapshot) -> bool {
@@ -86,15 +104,18 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
         is_installed
     }
 
-    /// Installs the snapshot from the replica's own disk. Refuses to start, and returns false, if the machine can't
-    /// decode it. The replica must then leave its disk as it is.
+    /// Installs a snapshot from the replica's own disk. If the state machine can't decode the snapshot, the node
+    /// refuses to start and this returns false. The caller must then leave the disk untouched.
     #[must_use]
     #[track_caller]
     pub fn restore(&mut self, snapshot: &MachineSnapshot) -> bool {
         let is_installed = self.install(snapshot);
         if !is_installed {
             let why = "the snapshot is from a different type of state machine".into();
-            self.refuse_to_start(StorageFault::Io { file: "journal-*".into(), why });
+            self.refuse_to_start(StorageFault::Io {
+                file: "journal-*".into(),
+                why,
+            });
         }
         is_installed
     }
@@ -112,17 +133,21 @@ impl<'a, R: Protocol> ReplicaContext<'a, R> {
         self.replies.push(Reply::Answer(response, SourceLine::caller()));
     }
 
-    /// Redirects a client to another server, if one is known.
+    /// Tells a client to send its request elsewhere. `to` is the server to try, if one is known.
     #[track_caller]
     pub fn redirect(&mut self, id: RequestId, to: Option<NodeId>) {
-        self.replies.push(Reply::Redirect { id, to, line: SourceLine::caller() });
+        self.replies.push(Reply::Redirect {
+            id,
+            to,
+            line: SourceLine::caller(),
+        });
     }
 }
 
 /// A protocol's answer to a client, sent by the host process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// The response to an executed request, and the line that answers.
+    /// The response to an executed request, and the source line that produced it.
     Answer(Arc<Response>, SourceLine),
     /// This server does not take requests now; another one may.
     Redirect {
@@ -130,7 +155,7 @@ pub enum Reply {
         id: RequestId,
         /// The server to try next, if known.
         to: Option<NodeId>,
-        /// The line that redirects.
+        /// The source line that produced the redirect.
         line: SourceLine,
     },
 }

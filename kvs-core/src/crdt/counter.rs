@@ -1,4 +1,4 @@
-//! A counter that goes up and down.
+//! Makes [`UpDownCounter`] usable as the value of a store: clients add positive or negative amounts, and read the sum.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -10,13 +10,18 @@ use kvs_process::random::Random;
 
 use crate::lattice::UpDownCounter;
 
+/// The counter's operations, and the model against which its reads are checked.
 pub(super) const OBJECT: ObjectType = ObjectType {
     name: "counter",
-    updates: &[UpdateType { verb: "add", argument: random_amount }],
+    updates: &[UpdateType {
+        verb: "add",
+        argument: random_amount,
+    }],
     model: Some(ObjectModel::Counter),
 };
 
-/// Returns 1 to 7, and subtracts that in every third request.
+/// Returns the amount that a generated `add` request adds, derived from the request's unique `number`. The amount is
+/// between 1 and 7, and is negated if `number` is a multiple of 3.
 fn random_amount(number: u32) -> Value {
     let amount = i64::from(number % 7) + 1;
     let signed = if number.is_multiple_of(3) { -amount } else { amount };
@@ -37,13 +42,24 @@ impl Crdt for UpDownCounter {
 
     fn check_updates(&self, amounts: &[i64]) -> Result<(), String> {
         let sum: i128 = amounts.iter().copied().map(i128::from).sum();
-        if self.sum() == sum { Ok(()) } else { Err(format!("the sum is {sum}")) }
+        if self.sum() == sum {
+            Ok(())
+        } else {
+            Err(format!("the sum is {sum}"))
+        }
     }
 
     fn update_for(&self, op: &KVSOperation, replica: ReplicaId) -> Result<i64, KVStoreError> {
-        let Some(("add", amount)) = op.as_update() else { return Err(KVStoreError::Unsupported) };
+        let Some(("add", amount)) = op.as_update() else {
+            return Err(KVStoreError::Unsupported);
+        };
         let amount = amount.as_str().parse().map_err(|_| KVStoreError::Unsupported)?;
-        if self.clone().add(replica, amount) { Ok(amount) } else { Err(KVStoreError::CounterFull) }
+        // Try the addition on a copy, so that an overflow is refused here and `update` never panics on it.
+        if self.clone().add(replica, amount) {
+            Ok(amount)
+        } else {
+            Err(KVStoreError::CounterFull)
+        }
     }
 
     fn strings(&self) -> Option<Vec<Value>> {

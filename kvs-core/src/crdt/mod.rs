@@ -1,11 +1,18 @@
-//! The values of replicas that gossip: the types that the option `values` chooses among.
+//! The built-in CRDTs: the value types that gossiping replicas can store. The option `values` selects one of them.
 //!
-//! To add one, implement [`Crdt`] in a file here, and give it an entry in [`CRDTS`]. The option, the zoo's menu, the
-//! page's buttons, schedules and the search all follow from that entry. `set.rs` is an example with an operation of its
-//! own, and `registers.rs` has those that take puts and deletes. For Rust programs, export the type in `src/values.rs`.
+//! A store keeps either a *register* under each key, which takes puts and deletes (`registers.rs`), or a single
+//! *object* with operations of its own (`set.rs`, `counter.rs`).
 //!
-//! An object's verbs are for the page and for schedules. A `KVSServer` keeps one value of the type under each key, and
-//! takes its [`Crdt::Update`], so export that, too. Of the verbs, `kvs` can send only `add` to real processes.
+//! # Adding a type
+//!
+//! Implement [`Crdt`] in a file here, and add an entry to [`CRDTS`]. The option, the playground's menu and buttons,
+//! schedules and the search for bugs all use that entry.
+//!
+//! To make the type available to Rust programs, export it and its [`Crdt::Update`] in `src/values.rs`.
+//!
+//! An object's updates have names, called *verbs*, such as `add`. These are for the playground and for schedules. A
+//! `KVSServer` doesn't use them: it keeps one value of the type under each key and takes typed updates. The only verb
+//! that the `kvs` command can send to real processes is `add`.
 
 mod counter;
 mod registers;
@@ -13,7 +20,7 @@ mod set;
 
 use alloc::vec::Vec;
 
-use kvs_process::model::{Crdt, Stored, Value, VectorClock, Workload};
+use kvs_process::model::{Crdt, StoredCrdt, Value, VectorClock, Workload};
 use kvs_process::options::{CLUSTER, OptionSpec, OptionValue, Options};
 use kvs_process::store::{
     CausalityTracking, ClusterConfig, ConflictResolution, InitialState, MenuEntry, Merging, OptionError, ValueType,
@@ -23,55 +30,79 @@ use kvs_process::store::{
 pub use self::registers::{Causal, DeathCertificate, LastWriteWins, LwwContent, Siblings, certificate_of};
 use crate::lattice::{DomPair, JoinedClock, LwwWrapper, SetUnion, UpDownCounter};
 
-/// The built-in types, in the order of the option's values and of the zoo's menu.
+/// The built-in CRDTs, in the order in which the option `values` and the playground's menu list them.
 pub const CRDTS: &[CrdtType] = &[
     CrdtType {
         name: "mv-register",
         label: "Conflicting versions (siblings)",
-        menu: MenuEntry { type_name: "Siblings", about: "Keeps all concurrent writes." },
+        menu: MenuEntry {
+            type_name: "Siblings",
+            description: "Keeps all concurrent writes.",
+        },
         module: "values",
         is_lattice: true,
-        initial: || Stored::new(Siblings::default()),
-        merging: Merging { resolution: Some(ConflictResolution::Siblings), causality: Some(CausalityTracking::Dots) },
+        initial: || StoredCrdt::new(Siblings::default()),
+        merging: Merging {
+            resolution: Some(ConflictResolution::Siblings),
+            causality: Some(CausalityTracking::Dots),
+        },
         workload: Workload::Map,
     },
     CrdtType {
         name: "lww",
         label: "Last write wins",
-        menu: MenuEntry { type_name: "LastWriteWins", about: "Keeps the write with the latest timestamp." },
+        menu: MenuEntry {
+            type_name: "LastWriteWins",
+            description: "Keeps the write with the latest timestamp.",
+        },
         module: "values",
         is_lattice: true,
-        initial: || Stored::new(LastWriteWins::default()),
-        merging: Merging { resolution: Some(ConflictResolution::Timestamp), causality: None },
+        initial: || StoredCrdt::new(LastWriteWins::default()),
+        merging: Merging {
+            resolution: Some(ConflictResolution::Timestamp),
+            causality: None,
+        },
         workload: Workload::Map,
     },
     CrdtType {
         name: "lww-wrapper",
         label: "Last arrival wins",
-        menu: MenuEntry { type_name: "LwwWrapper", about: "Keeps the write that arrives last." },
+        menu: MenuEntry {
+            type_name: "LwwWrapper",
+            description: "Keeps the write that arrives last.",
+        },
         module: "lattice",
         is_lattice: false,
-        initial: || Stored::new(LwwWrapper::<Option<Value>>::default()),
+        initial: || StoredCrdt::new(LwwWrapper::<Option<Value>>::default()),
         merging: Merging::UNSTATED,
         workload: Workload::Map,
     },
     CrdtType {
         name: "dom-pair",
         label: "Broken merge: clock and value",
-        menu: MenuEntry { type_name: "DomPair", about: "Keeps the values with the greater clock." },
+        menu: MenuEntry {
+            type_name: "DomPair",
+            description: "Keeps the values with the greater clock.",
+        },
         module: "lattice",
         is_lattice: false,
-        initial: || Stored::new(DomPair::<VectorClock, SetUnion<Value>>::default()),
-        merging: Merging { resolution: Some(ConflictResolution::Siblings), causality: None },
+        initial: || StoredCrdt::new(DomPair::<VectorClock, SetUnion<Value>>::default()),
+        merging: Merging {
+            resolution: Some(ConflictResolution::Siblings),
+            causality: None,
+        },
         workload: Workload::Map,
     },
     CrdtType {
         name: "causal",
         label: "Versions with dependencies",
-        menu: MenuEntry { type_name: "Causal", about: "A value names the writes that it depends on." },
+        menu: MenuEntry {
+            type_name: "Causal",
+            description: "A value names the writes that it depends on.",
+        },
         module: "values",
         is_lattice: true,
-        initial: || Stored::new(Causal::default()),
+        initial: || StoredCrdt::new(Causal::default()),
         merging: Merging {
             resolution: Some(ConflictResolution::LogicalOrder),
             causality: Some(CausalityTracking::Dependencies),
@@ -81,70 +112,88 @@ pub const CRDTS: &[CrdtType] = &[
     CrdtType {
         name: "joined-clock",
         label: "Broken merge: joined clocks",
-        menu: MenuEntry { type_name: "JoinedClock", about: "Keeps one value, and joins the clocks." },
+        menu: MenuEntry {
+            type_name: "JoinedClock",
+            description: "Keeps one value, and joins the clocks.",
+        },
         module: "lattice",
         is_lattice: false,
-        initial: || Stored::new(JoinedClock::<Option<Value>>::default()),
-        merging: Merging { resolution: Some(ConflictResolution::LogicalOrder), causality: None },
+        initial: || StoredCrdt::new(JoinedClock::<Option<Value>>::default()),
+        merging: Merging {
+            resolution: Some(ConflictResolution::LogicalOrder),
+            causality: None,
+        },
         workload: Workload::Map,
     },
     CrdtType {
         name: "set",
         label: "A set that merges",
-        menu: MenuEntry { type_name: "SetUnion<Value>", about: "A set that only grows." },
+        menu: MenuEntry {
+            type_name: "SetUnion<Value>",
+            description: "A set that only grows.",
+        },
         module: "lattice",
         is_lattice: true,
-        initial: || Stored::new(SetUnion::<Value>::default()),
+        initial: || StoredCrdt::new(SetUnion::<Value>::default()),
         merging: Merging::UNSTATED,
         workload: Workload::Object(&set::OBJECT),
     },
     CrdtType {
         name: "counter",
         label: "A counter that merges",
-        menu: MenuEntry { type_name: "UpDownCounter", about: "A sum of what each replica has added." },
+        menu: MenuEntry {
+            type_name: "UpDownCounter",
+            description: "A sum of what each replica has added.",
+        },
         module: "lattice",
         is_lattice: true,
-        initial: || Stored::new(UpDownCounter::default()),
+        initial: || StoredCrdt::new(UpDownCounter::default()),
         merging: Merging::UNSTATED,
         workload: Workload::Object(&counter::OBJECT),
     },
 ];
 
-/// A built-in type of values that merge.
+/// Describes one of the built-in CRDTs, the value types that replicas can merge.
 #[derive(Clone, Copy, Debug)]
 pub struct CrdtType {
-    /// Its value of the option `values`.
+    /// The name that selects this type, as in `values=lww`.
     pub name: &'static str,
-    /// The label of that value on the page.
+    /// The label that the playground shows for this type in the option `values`.
     pub label: &'static str,
-    /// Its name in Rust, and a sentence about it.
+    /// The name of the Rust type, and a one-sentence description.
     pub menu: MenuEntry,
-    /// The module of `kvs_zoo` that exports it, from which "Copy as Rust" imports it.
+    /// The module of `kvs_zoo` that exports the type. The playground needs it to generate Rust code.
     pub module: &'static str,
-    /// Whether its merge obeys the laws of lattices. The zoo's menu offers only such types.
+    /// Whether its merge obeys the laws of lattices. The playground's menu offers only such types.
     pub is_lattice: bool,
     /// Returns the value before the first write.
-    pub initial: fn() -> Stored,
-    /// The properties of its merge on which the checks may rely.
+    pub initial: fn() -> StoredCrdt,
+    /// How its merge resolves conflicts and tracks causality. The consistency checks rely on this description.
     pub merging: Merging,
-    /// A map if there is a value under each key, which takes puts and deletes. Otherwise the one object of the store.
+    /// Whether the store is a map with a register under each key, or a single object.
     pub workload: Workload,
 }
 
 impl CrdtType {
-    /// Returns the type that keeps a `V` under each key, if there is one.
-    pub fn of<V: Crdt>() -> Option<Self> {
-        CRDTS.iter().copied().find(|crdt| crdt.workload.has_keys() && (crdt.initial)().get::<V>().is_some())
+    /// Returns the entry of `CRDTS` that stores a `V` under each key, if there is one.
+    pub fn for_register<V: Crdt>() -> Option<Self> {
+        CRDTS
+            .iter()
+            .copied()
+            .find(|crdt| crdt.workload.has_keys() && (crdt.initial)().get::<V>().is_some())
     }
 
-    /// Returns the type with this value of the option `values`.
+    /// Returns the type with this [`name`](Self::name).
     ///
     /// # Panics
     ///
     /// Panics if there is none.
-    #[expect(clippy::expect_used, reason = "it is for names that stand in the source code")]
+    #[expect(clippy::expect_used, reason = "callers pass literals or validated option values")]
     pub fn named(name: &str) -> Self {
-        *CRDTS.iter().find(|crdt| crdt.name == name).expect("the name is in `CRDTS`")
+        *CRDTS
+            .iter()
+            .find(|crdt| crdt.name == name)
+            .expect("the name is in `CRDTS`")
     }
 }
 
@@ -154,7 +203,7 @@ impl PartialEq for CrdtType {
     }
 }
 
-/// The names and labels of all types.
+/// The name and label of each built-in CRDT, as choices for the option `values`.
 const CHOICES: [(&str, &str); CRDTS.len()] = {
     let mut choices = [("", ""); CRDTS.len()];
     // A constant can't use an iterator.
@@ -204,7 +253,10 @@ impl ValueType for CrdtType {
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         check(config.sharding.is_none() || self.workload.has_keys(), || {
-            format!("values={} needs all data on every server: its requests name no keys", self.name)
+            format!(
+                "values={} needs all data on every server: its requests name no keys",
+                self.name
+            )
         })
     }
 }

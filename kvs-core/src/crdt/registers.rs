@@ -1,12 +1,16 @@
-//! The CRDTs that keep strings under each key, and take puts and deletes.
+//! Registers: the CRDTs that keep a string under each key, and take puts and deletes.
+//!
+//! The merges are defined in [`lattice`](crate::lattice). This module adds how a write changes each register, and what
+//! a read returns. [`Siblings`], [`LastWriteWins`] and [`Causal`] converge. The other three break the lattice laws on
+//! purpose, to show how replicas then diverge.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
 use kvs_process::model::{
-    CausalVersion, Crdt, Dependencies, HybridTimestamp, KVSOperation, KVStoreError, Merge, Replica, ReplicaId, Stored,
-    Value, VectorClock,
+    CausalVersion, Crdt, Dependencies, HybridTimestamp, KVSOperation, KVStoreError, Merge, Replica, ReplicaId,
+    StoredCrdt, Value, VectorClock,
 };
 use kvs_process::process::NodeId;
 use kvs_process::random::Random;
@@ -15,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::lattice::{CausalWrapper, DomPair, JoinedClock, Lww, LwwWrapper, MvRegister, SetUnion};
 
-/// Declares that the updates of a register are puts and deletes (`None`).
+/// Implements the part of [`Crdt`] that all registers share: an update is a put (`Some`) or a delete (`None`).
 macro_rules! puts_and_deletes {
     () => {
         type Update = Option<Value>;
@@ -34,13 +38,14 @@ macro_rules! puts_and_deletes {
     };
 }
 
+/// Returns a value such as `v7` that no other random update of the run writes.
 pub(super) fn unique_value(random: &Random<'_>) -> Value {
     Value::abridged(&format!("v{}", random.unique()))
 }
 
 /// Strings that replicas merge by keeping all concurrent writes: a multi-value register, as in Dynamo.
 ///
-/// A read returns all siblings. A write replaces those that its client has read.
+/// A read returns all siblings. A write replaces the siblings that its client has read.
 pub type Siblings = MvRegister<Value>;
 
 impl Crdt for Siblings {
@@ -78,10 +83,11 @@ pub enum LwwContent {
 /// The tombstone of a deleted key, so that older values do not reappear. Demers et al. 1987, section 2.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct DeathCertificate {
-    /// When the certificate was last activated. Reactivating it does not change the timestamp of the deletion.
+    /// When the certificate was created or last awakened. Its expiry is counted from this time, which is separate from
+    /// the timestamp of the deletion.
     pub activated: Time,
-    /// The replicas that keep a dormant copy after all others have dropped the certificate. None: all replicas keep it
-    /// forever.
+    /// The replicas that keep a dormant copy after all others have dropped the certificate. If this is None, the
+    /// certificate never expires.
     pub retained_by: Option<Arc<[NodeId]>>,
 }
 
@@ -92,7 +98,7 @@ impl Default for LwwContent {
 }
 
 /// Returns the death certificate of a key, if it was deleted and its values are [`LastWriteWins`].
-pub fn certificate_of(stored: &Stored) -> Option<&DeathCertificate> {
+pub fn certificate_of(stored: &StoredCrdt) -> Option<&DeathCertificate> {
     stored.get::<LastWriteWins>()?.certificate()
 }
 
@@ -117,7 +123,11 @@ impl Crdt for LastWriteWins {
                 retained_by: replica.retained_by.map(Arc::from),
             }),
         };
-        *self = Self { time: replica.timestamp(), replica: replica.id, value };
+        *self = Self {
+            time: replica.timestamp(),
+            replica: replica.id,
+            value,
+        };
     }
 
     fn strings(&self) -> Option<Vec<Value>> {
@@ -132,8 +142,9 @@ impl Crdt for LastWriteWins {
     }
 }
 
-/// Strings that carry the versions on which they depend. A replica shows a write only when its site has those, in
-/// whichever shard. A read waits for what its client has seen at other sites.
+/// Strings that carry the versions on which they depend. A replica shows a write only when all of these versions have
+/// reached its site, even if they belong to other shards. A read waits for the versions that its client has seen at
+/// other sites.
 ///
 /// Lloyd et al., *Don't Settle for Eventual*, SOSP 2011.
 pub type Causal = CausalWrapper<Option<Value>>;
@@ -142,7 +153,11 @@ impl Crdt for Causal {
     puts_and_deletes!();
 
     fn update(&mut self, value: &Option<Value>, replica: Replica<'_>) {
-        *self = Self { version: replica.version(), value: value.clone(), dependencies: replica.dependencies() };
+        *self = Self {
+            version: replica.version(),
+            value: value.clone(),
+            dependencies: replica.dependencies(),
+        };
     }
 
     fn strings(&self) -> Option<Vec<Value>> {

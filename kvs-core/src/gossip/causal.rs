@@ -1,10 +1,11 @@
 //! Causal delivery: a replica applies an update only after the updates it depends on.
 //!
-//! Each write is an *update* with an ID (a [`Dot`]: the replica that took the write, and a number that it counts up)
-//! and its *dependencies*: all updates that this replica had applied before. A replica applies an update when it is the
-//! next one of its origin and all dependencies are applied; until then the update waits. Rumors and mail can deliver
-//! updates out of order. Anti-entropy exchanges logs and fills the gaps. After Ladin et al., *Providing high
-//! availability using lazy replication*, 1992.
+//! Each write is an *update*. Its ID is a [`Dot`], made of its *origin* (the replica that accepted the write) and a
+//! sequence number. Its *dependencies* are all updates that the origin had applied before. A replica holds an update
+//! back until it has applied the update's dependencies and all earlier updates from the same origin.
+//!
+//! Rumors and mail can deliver updates out of order. Anti-entropy exchanges logs and fills the gaps. After Ladin et
+//! al., *Providing high availability using lazy replication*, 1992.
 //!
 //! **Guarantee**: a replica that has applied an update has also applied its dependencies. For causal consistency with
 //! convergence, clients also send the updates they have seen, and servers delay a request until they have applied
@@ -15,38 +16,30 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::model::{Dot, Key, Merge, ReplicaId, Stored, VectorClock};
-use kvs_process::options::choices;
+use kvs_process::model::{Dot, Key, Merge, ReplicaId, StoredCrdt, VectorClock};
 use kvs_process::process::{Context, Protocol};
 use serde::Serialize;
 
-use super::{Item, Rule, RumorId};
+use super::message::{Item, RumorId};
+use super::options::Rule;
 use crate::storage::LatticeKVSCore;
 
-choices! {
-    /// When a replica applies updates from others.
-    pub enum Delivery {
-        /// At once.
-        Eventual = ("eventual", "Eventual"),
-        /// After all updates that they depend on.
-        Causal = ("causal", "Causal"),
-    }
-}
-
-/// The updates of a replica.
+/// The updates that a replica has applied, and the ones that still wait for their dependencies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Updates {
-    /// How many updates of each origin are applied.
+    /// For each replica, how many of the updates that originated there have been applied here.
     applied: VectorClock,
+    /// All applied updates, kept so that they can be sent to replicas that lack them.
     log: SortedMap<Dot, Item>,
-    /// The updates that this replica spreads as rumors, with the number of contacts that count against each.
+    /// The updates that this replica spreads as rumors, each with its number of *misses*: how often it was sent to a
+    /// peer that, as far as this replica can tell, had no need for it. Too many misses end the [rumor](super::rumor).
     hot: SortedMap<Dot, u32>,
     /// The updates whose dependencies have not all arrived.
     waiting: SortedMap<Dot, Item>,
 }
 
 impl Updates {
-    /// Returns how many updates of each origin are applied.
+    /// Returns, for each replica, how many of the updates that originated there have been applied here.
     pub fn applied(&self) -> &VectorClock {
         &self.applied
     }
@@ -61,15 +54,17 @@ impl Updates {
         self.waiting.len()
     }
 
-    pub(crate) fn hot(&self) -> usize {
+    /// Returns how many updates this replica spreads as rumors.
+    pub(crate) fn hot_count(&self) -> usize {
         self.hot.len()
     }
 
-    /// Returns the causal context of a key for a session that has seen these updates.
+    /// Returns the versions of `key` that a client knows of if it has seen the updates in `seen`. The client's next
+    /// write to the key replaces these versions.
     pub fn context_of(&self, key: &Key, seen: &VectorClock) -> VectorClock {
         let mut context = VectorClock::default();
-        for (dot, item) in self.log.iter().filter(|(_, item)| item.id.key == *key) {
-            if seen.covers(*dot) {
+        for (dot, item) in &self.log {
+            if item.id.key == *key && seen.covers(*dot) {
                 context.merge(&item.value.context());
             }
         }
@@ -77,10 +72,19 @@ impl Updates {
     }
 
     /// Records a write of this replica as an update.
-    pub(super) fn record(&mut self, me: ReplicaId, key: &Key, value: Stored) -> Item {
+    pub(super) fn record(&mut self, me: ReplicaId, key: &Key, value: StoredCrdt) -> Item {
         let deps = Arc::new(self.applied.clone());
-        let dot = Dot { replica: me, count: self.applied.bump(me) };
-        let item = Item { id: RumorId { key: key.clone(), dot: Some(dot), version: 0 }, value, deps: Some(deps) };
+        let count = self.applied.bump(me);
+        let dot = Dot { replica: me, count };
+        let item = Item {
+            id: RumorId {
+                key: key.clone(),
+                dot: Some(dot),
+                version: 0,
+            },
+            value,
+            deps: Some(deps),
+        };
         self.log.insert(dot, item.clone());
         item
     }
@@ -93,21 +97,23 @@ impl Updates {
         self.hot.keys().filter_map(|dot| self.log.get(dot)).cloned().collect()
     }
 
-    /// Changes the number of contacts that count against an update; if `next` returns None, the replica stops spreading
-    /// it. Returns true in that case.
-    pub(super) fn update(&mut self, dot: Dot, next: impl FnOnce(u32) -> Option<u32>) -> bool {
-        let Some(misses) = self.hot.get_mut(&dot) else { return false };
+    /// Updates a rumor's miss count (how often it was sent needlessly) by applying `next` to it. If `next` returns
+    /// None, stops spreading the rumor and returns true.
+    pub(super) fn update_misses(&mut self, dot: Dot, next: impl FnOnce(u32) -> Option<u32>) -> bool {
+        let Some(misses) = self.hot.get_mut(&dot) else {
+            return false;
+        };
         match next(*misses) {
-            Some(more) => {
-                *misses = more;
+            Some(count) => {
+                *misses = count;
                 false
             }
             None => self.hot.remove(&dot).is_some(),
         }
     }
 
-    /// Adds an update to the waiting ones, until it is [delivered](Self::deliver). Returns true if it is new here.
-    pub(super) fn take_in(&mut self, item: &Item) -> bool {
+    /// Queues an update until it can be [delivered](Self::deliver). Returns true if it is new to this replica.
+    pub(super) fn enqueue(&mut self, item: &Item) -> bool {
         let Some(dot) = item.id.dot else { return false };
         let is_known = self.applied.covers(dot) || self.waiting.contains_key(&dot);
         if !is_known {
@@ -116,13 +122,16 @@ impl Updates {
         !is_known
     }
 
-    /// Removes a waiting update that is the next one of its origin, and whose dependencies are applied.
+    /// Removes and returns a waiting update that can be applied now: its dependencies and all earlier updates from the
+    /// same replica have been applied.
     fn take_ready<R: Protocol>(&mut self, cx: &mut Context<'_, R>) -> Option<(Dot, Item)> {
         for (dot, item) in &self.waiting {
             if dot.count != self.applied.get(dot.replica) + 1 {
                 continue;
             }
-            if !cx.rule(Rule::HeedCauses, item.deps.as_ref().is_some_and(|causes| !self.applied.has_seen(causes))) {
+            let lacks_dependencies = item.deps.as_ref().is_some_and(|deps| !self.applied.has_seen(deps));
+            let must_wait = cx.rule(Rule::HeedCauses, lacks_dependencies);
+            if !must_wait {
                 let dot = *dot;
                 return Some((dot, self.waiting.remove(&dot)?));
             }
@@ -130,6 +139,7 @@ impl Updates {
         None
     }
 
+    /// Applies waiting updates to the store until none is ready. Returns their IDs in the order of application.
     pub(super) fn deliver<R: Protocol>(&mut self, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> Vec<Dot> {
         let mut delivered = Vec::new();
         while let Some((dot, item)) = self.take_ready(cx) {
@@ -142,8 +152,12 @@ impl Updates {
         delivered
     }
 
+    /// Returns the updates that a replica with the clock `applied` lacks.
     pub(super) fn not_covered_by(&self, applied: &VectorClock) -> Arc<[Item]> {
-        let is_lacked = |(dot, _): &(&Dot, &Item)| !applied.covers(**dot);
-        self.log.iter().filter(is_lacked).map(|(_, item)| item.clone()).collect()
+        self.log
+            .iter()
+            .filter(|(dot, _)| !applied.covers(**dot))
+            .map(|(_, item)| item.clone())
+            .collect()
     }
 }

@@ -1,42 +1,52 @@
-//! The other replicas.
+//! The replicas with which a replica gossips, indexed so that it can pick one at random.
 
 use alloc::sync::Arc;
 
 use kvs_process::process::NodeId;
 
-/// All replicas except this one. They share one list, because ten thousand lists of ten thousand replicas would not fit
-/// in memory.
+/// All replicas except this one.
+///
+/// The replicas share one list, and each skips its own entry. With a list per replica, memory would grow quadratically,
+/// which is too much for a simulation of ten thousand replicas.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Peers {
     replicas: Arc<[NodeId]>,
-    /// This replica's index in the list.
-    me: u32,
+    /// This replica's index in `replicas`, or the length of the list if it isn't in there.
+    own_index: u32,
 }
 
 impl Peers {
     #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
     pub(super) fn new(replicas: Arc<[NodeId]>, me: NodeId) -> Self {
-        let index = replicas.iter().position(|replica| *replica == me).unwrap_or(replicas.len());
-        Self { replicas, me: index as u32 }
+        let index = replicas
+            .iter()
+            .position(|replica| *replica == me)
+            .unwrap_or(replicas.len());
+        Self {
+            replicas,
+            own_index: index as u32,
+        }
     }
 
-    /// Returns all replicas, with this one.
+    /// Returns all replicas, including this one.
     pub(super) fn replicas(&self) -> &[NodeId] {
         &self.replicas
     }
 
+    /// Whether `node` is among the [`replicas`](Self::replicas).
     pub(super) fn includes(&self, node: NodeId) -> bool {
         self.replicas.contains(&node)
     }
 
     pub(super) fn count(&self) -> u32 {
         let all = u32::try_from(self.replicas.len()).unwrap_or(u32::MAX);
-        if self.me < all { all - 1 } else { all }
+        if self.own_index < all { all - 1 } else { all }
     }
 
     /// Returns the peer at an index below [`count`](Self::count).
     pub(super) fn at(&self, index: u32) -> NodeId {
-        self.replicas[(if index < self.me { index } else { index + 1 }) as usize]
+        let position = if index < self.own_index { index } else { index + 1 };
+        self.replicas[position as usize]
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = NodeId> {

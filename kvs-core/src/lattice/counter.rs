@@ -1,3 +1,7 @@
+//! Counters that replicas can update without coordination.
+//!
+//! Both are from Shapiro et al., *A comprehensive study of Convergent and Commutative Replicated Data Types*, 2011.
+
 use serde::{Deserialize, Serialize};
 
 use super::{Merge, ReplicaId, VectorClock};
@@ -12,7 +16,9 @@ impl GrowOnlyCounter {
     /// Adds an amount to a replica's count. Returns false, and changes nothing, if the count would exceed 64 bits.
     #[must_use]
     pub fn add(&mut self, replica: ReplicaId, amount: u64) -> bool {
-        let Some(count) = self.0.get(replica).checked_add(amount) else { return false };
+        let Some(count) = self.0.get(replica).checked_add(amount) else {
+            return false;
+        };
         self.0.raise(replica, count);
         true
     }
@@ -48,14 +54,16 @@ impl UpDownCounter {
 
     /// Returns the additions minus the subtractions.
     pub fn sum(&self) -> i128 {
-        let of = |side: &GrowOnlyCounter| i128::try_from(side.sum()).unwrap_or(i128::MAX);
-        of(&self.up) - of(&self.down)
+        let added = i128::try_from(self.up.sum()).unwrap_or(i128::MAX);
+        let subtracted = i128::try_from(self.down.sum()).unwrap_or(i128::MAX);
+        added - subtracted
     }
 }
 
 impl Merge for UpDownCounter {
     fn merge(&mut self, other: &Self) -> bool {
         let went_up = self.up.merge(&other.up);
-        self.down.merge(&other.down) || went_up
+        let went_down = self.down.merge(&other.down);
+        went_up || went_down
     }
 }

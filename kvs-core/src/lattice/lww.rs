@@ -1,3 +1,5 @@
+//! Two meanings of "last write wins": last by timestamp ([`Lww`]), and last to arrive ([`LwwWrapper`]).
+
 use core::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
@@ -14,9 +16,9 @@ use super::{HybridTimestamp, Merge, ReplicaId};
 pub struct Lww<T> {
     /// The timestamp of the write.
     pub time: HybridTimestamp,
-    /// The replica that wrote it.
+    /// The replica that made the write, which breaks ties between equal timestamps.
     pub replica: ReplicaId,
-    /// The value.
+    /// The value that was written.
     pub value: T,
 }
 
@@ -29,29 +31,33 @@ impl<T> Lww<T> {
 
 impl<T: Ord + Clone> Merge for Lww<T> {
     fn merge(&mut self, other: &Self) -> bool {
-        let order = self.rank().cmp(&other.rank()).then_with(|| self.value.cmp(&other.value));
-        if order == Ordering::Less {
+        let order = self
+            .rank()
+            .cmp(&other.rank())
+            .then_with(|| self.value.cmp(&other.value));
+        let other_wins = order == Ordering::Less;
+        if other_wins {
             self.clone_from(other);
         }
-        order == Ordering::Less
+        other_wins
     }
 }
 
 /// Last arrival wins: each merge overwrites the value. **Not a lattice**: the result depends on the order of arrival,
 /// so replicas can diverge permanently.
 ///
-/// This is correct for a single copy, which has only one order. Included among the replicated values to show this
-/// mistake.
+/// This is correct if there is only one copy, because there is then only one order of arrival. It is offered as a
+/// replicated value type to show what goes wrong with several copies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct LwwWrapper<T>(pub T);
 
 impl<T: Clone + PartialEq> Merge for LwwWrapper<T> {
     fn merge(&mut self, other: &Self) -> bool {
-        let changes = self != other;
-        if changes {
+        let is_different = self != other;
+        if is_different {
             self.clone_from(other);
         }
-        changes
+        is_different
     }
 }

@@ -1,3 +1,5 @@
+//! Maps whose values are lattices, with and without removal of keys.
+
 use kvs_process::data::{SortedMap, SortedSet};
 use serde::{Deserialize, Serialize};
 
@@ -20,7 +22,10 @@ impl<K: Ord + Clone, V: Merge + Clone> Merge for MapUnion<K, V> {
         for (key, value) in &other.0 {
             changed |= match self.0.get_mut(key) {
                 Some(mine) => mine.merge(value),
-                None => self.0.insert(key.clone(), value.clone()).is_none(),
+                None => {
+                    self.0.insert(key.clone(), value.clone());
+                    true
+                }
             };
         }
         changed
@@ -30,7 +35,8 @@ impl<K: Ord + Clone, V: Merge + Clone> Merge for MapUnion<K, V> {
 /// A map of lattices from which keys can be removed **permanently**: a key that was removed on any replica never comes
 /// back.
 ///
-/// To write a key again after it was deleted, each write needs its own ID, as in [`MvRegister`](super::MvRegister).
+/// If a key has to be writable again after a delete, give each write its own ID instead, as
+/// [`MvRegister`](super::MvRegister) does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MapUnionWithTombstones<K: Ord, V> {
     map: MapUnion<K, V>,
@@ -39,7 +45,10 @@ pub struct MapUnionWithTombstones<K: Ord, V> {
 
 impl<K: Ord, V> Default for MapUnionWithTombstones<K, V> {
     fn default() -> Self {
-        Self { map: MapUnion::default(), tombstones: SortedSet::new() }
+        Self {
+            map: MapUnion::default(),
+            tombstones: SortedSet::new(),
+        }
     }
 }
 
@@ -51,7 +60,10 @@ impl<K: Ord + Clone, V: Merge + Clone> MapUnionWithTombstones<K, V> {
         }
         match self.map.0.get_mut(&key) {
             Some(mine) => mine.merge(&value),
-            None => self.map.0.insert(key, value).is_none(),
+            None => {
+                self.map.0.insert(key, value);
+                true
+            }
         }
     }
 
@@ -61,7 +73,8 @@ impl<K: Ord + Clone, V: Merge + Clone> MapUnionWithTombstones<K, V> {
         self.tombstones.insert(key)
     }
 
-    /// Drops a key or its tombstone, to free memory. That is safe only if no later merge or insert has the key.
+    /// Drops a key or its tombstone, to free memory. This is only safe if the key never appears in a later merge or
+    /// insert.
     pub fn forget(&mut self, key: &K) {
         self.map.0.remove(key);
         self.tombstones.remove(key);
@@ -99,9 +112,16 @@ mod tests {
     #[test]
     fn removed_keys_never_reappear() {
         let mut map = MapUnionWithTombstones::default();
-        assert!(map.insert('k', Max(1)) && map.insert('k', Max(2)) && !map.insert('k', Max(1)));
+        assert!(map.insert('k', Max(1)));
+        assert!(map.insert('k', Max(2)));
+        assert!(!map.insert('k', Max(1)));
+
         let before = map.clone();
-        assert!(map.remove('k') && !map.remove('k') && !map.insert('k', Max(9)));
-        assert!(!map.merge(&before) && map.map().is_empty());
+        assert!(map.remove('k'));
+        assert!(!map.remove('k'));
+
+        assert!(!map.insert('k', Max(9)));
+        assert!(!map.merge(&before));
+        assert!(map.map().is_empty());
     }
 }

@@ -1,3 +1,11 @@
+//! The store of a replica that merges values instead of ordering writes.
+//!
+//! Each key has a mergeable state ([`StoredCrdt`]). A client's write produces a new state, which is then merged in just
+//! like a state from another replica. The store also maintains the logical clocks that new writes are stamped with.
+//!
+//! Most stores are maps. Some hold a single *object*, such as a counter or a set, whose requests name no key. The
+//! object is then stored under a fixed key.
+
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::sync::atomic::AtomicU64;
@@ -5,7 +13,7 @@ use core::sync::atomic::Ordering::Relaxed;
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::{
-    Clocks, HybridTimestamp, KVSOperation, KVStoreError, Key, Merge, ObjectType, Replica, Stored, Value, Workload,
+    Clocks, HybridTimestamp, KVSOperation, KVStoreError, Key, Merge, ObjectType, Replica, StoredCrdt, Value, Workload,
 };
 use kvs_process::status::MergedValues;
 use kvs_process::store::component::server::Timestamps;
@@ -13,57 +21,15 @@ use serde::Serialize;
 
 use crate::crdt;
 
-/// The state of a key with its digest, which is computed when it is first needed. In a store at rest, replicas compare
-/// digests far more often than a state changes; under load, states change more often.
-#[derive(Debug, Serialize)]
-#[serde(transparent)]
-struct Digested {
-    stored: Stored,
-    /// 0 if it has not been needed.
-    #[serde(skip)]
-    digest: AtomicU64,
-}
-
-impl Digested {
-    fn new(stored: Stored) -> Self {
-        Self { stored, digest: AtomicU64::new(0) }
-    }
-
-    fn digest(&self) -> u64 {
-        match self.digest.load(Relaxed) {
-            0 => {
-                let digest = self.stored.digest();
-                self.digest.store(digest, Relaxed);
-                digest
-            }
-            known => known,
-        }
-    }
-}
-
-impl Clone for Digested {
-    fn clone(&self) -> Self {
-        Self { stored: self.stored.clone(), digest: AtomicU64::new(self.digest.load(Relaxed)) }
-    }
-}
-
-impl PartialEq for Digested {
-    fn eq(&self, other: &Self) -> bool {
-        self.stored == other.stored
-    }
-}
-
-impl Eq for Digested {}
-
 /// A store for operations that arrive in any order: states are merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LatticeKVSCore {
-    /// The key of the object, if requests are about one and name no key.
+    /// The fixed key of the store's single object. None if the store is a map.
     #[serde(skip)]
     only_key: Option<Key>,
-    /// The value of a key before its first write. All values have its type.
+    /// The value of a key before its first write. It also determines the type of all values in the store.
     #[serde(skip)]
-    initial: Stored,
+    initial: StoredCrdt,
     entries: SortedMap<Key, Digested>,
     #[serde(skip)]
     timestamps: Timestamps,
@@ -76,21 +42,30 @@ pub struct LatticeKVSCore {
 
 impl LatticeKVSCore {
     /// Creates an empty store, in which each key has the `initial` value before its first write.
-    pub fn new(initial: Stored, workload: Workload, timestamps: Timestamps) -> Self {
+    pub fn new(initial: StoredCrdt, workload: Workload, timestamps: Timestamps) -> Self {
         let only_key = workload.object().map(ObjectType::key);
-        Self { only_key, initial, entries: SortedMap::new(), timestamps, clocks: Clocks::default(), changed: None }
+        Self {
+            only_key,
+            initial,
+            entries: SortedMap::new(),
+            timestamps,
+            clocks: Clocks::default(),
+            changed: None,
+        }
     }
 
-    pub(crate) fn remembering_changes(mut self) -> Self {
+    /// Makes the store record which keys change, for [`take_changes`](Self::take_changes).
+    pub(crate) fn with_change_tracking(mut self) -> Self {
         self.changed = Some(SortedSet::new());
         self
     }
 
+    /// Returns the keys that have changed since the last call.
     pub(crate) fn take_changes(&mut self) -> SortedSet<Key> {
         self.changed.as_mut().map(core::mem::take).unwrap_or_default()
     }
 
-    fn note(&mut self, key: &Key) {
+    fn record_change(&mut self, key: &Key) {
         if let Some(changed) = &mut self.changed {
             changed.insert(key.clone());
         }
@@ -100,32 +75,35 @@ impl LatticeKVSCore {
     pub(super) fn write(&mut self, op: &KVSOperation, replica: Replica<'_>) -> Result<bool, KVStoreError> {
         let key = self.key_of(op).ok_or(KVStoreError::Unsupported)?;
         let old = self.get(&key).unwrap_or(&self.initial);
-        let new = old.updated(op, Replica { clocks: self.clocks, ..replica })?;
+        let clocks = self.clocks;
+        let new = old.updated(op, Replica { clocks, ..replica })?;
         self.observe(&new);
         Ok(self.merge(&key, &new))
     }
 
+    /// Returns the key that an operation writes, or else the key of the store's single object.
     pub(crate) fn key_of(&self, op: &KVSOperation) -> Option<Key> {
         op.written().cloned().or_else(|| self.only_key())
     }
 
-    /// Returns the key of the object, if the store keeps one.
+    /// Returns the key of the store's single object. None if the store is a map.
     pub fn only_key(&self) -> Option<Key> {
         self.only_key.clone()
     }
 
-    /// Returns the values of the object, such as the elements of a set. None if the store keeps a map.
-    pub fn total(&self) -> Option<Vec<Value>> {
+    /// Returns the values of the store's single object, such as the elements of a set. None if the store is a map.
+    pub fn object_values(&self) -> Option<Vec<Value>> {
         Some(self.get(&self.only_key()?).unwrap_or(&self.initial).values())
     }
 
-    /// Returns a state from a disk or a real network with the type of this store's values. None if it has another one.
-    pub(crate) fn decoded(&self, stored: &Stored) -> Option<Stored> {
+    /// Converts a state to this store's value type. States from a disk or a real network arrive as bytes, and are
+    /// decoded here. Returns None if the state has a different type.
+    pub(crate) fn decoded(&self, stored: &StoredCrdt) -> Option<StoredCrdt> {
         self.initial.decoded(stored)
     }
 
     /// Advances the clock, so that later writes get a later timestamp than this value.
-    pub(crate) fn observe(&mut self, other: &Stored) {
+    pub(crate) fn observe(&mut self, other: &StoredCrdt) {
         if let Some(timestamp) = other.timestamp() {
             self.advance_clock(timestamp);
         }
@@ -136,14 +114,15 @@ impl LatticeKVSCore {
         self.clocks.latest
     }
 
-    /// Advances the clock after a crash, so that new writes get later timestamps than those that replicas have
-    /// forgotten since.
+    /// Advances the clock to at least `to`, so that new writes get later timestamps. Recovery uses this to restore the
+    /// clock, which can be ahead of all values that are still stored.
     pub(crate) fn advance_clock(&mut self, to: HybridTimestamp) {
         self.clocks.latest = self.clocks.latest.max(to);
     }
 
-    /// Returns the timestamp that clients carry to the next replica. It is zero if timestamps come from wall clocks.
-    pub fn latest(&self) -> HybridTimestamp {
+    /// Returns the timestamp to put into a response, or zero if timestamps come from wall clocks. The client includes
+    /// it in later requests, so that any replica gives the client's writes a later timestamp.
+    pub fn client_timestamp(&self) -> HybridTimestamp {
         match self.timestamps {
             Timestamps::Hybrid => self.clocks.latest,
             Timestamps::WallClock => HybridTimestamp::default(),
@@ -151,47 +130,51 @@ impl LatticeKVSCore {
     }
 
     /// Merges a state from another replica. Returns whether the stored state changed.
-    pub fn merge(&mut self, key: &Key, other: &Stored) -> bool {
+    pub fn merge(&mut self, key: &Key, other: &StoredCrdt) -> bool {
         let mine = self.get(key);
         if mine.is_some_and(|mine| mine.is_same(other)) {
             return false;
         }
         let Some(other) = self.decoded(other) else { return false };
         let mine = mine.cloned();
+
         if let Some(version) = other.version() {
             self.clocks.lamport = self.clocks.lamport.max(version.lamport);
         }
         if self.timestamps == Timestamps::Hybrid {
             self.observe(&other);
         }
-        // Replicas with equal states share one allocation from now on, so the next rumor about the key costs one
-        // pointer comparison.
-        let (merged, has_changed) = match mine {
-            None => (other, true),
-            Some(mine) if mine == other => (other, false),
+
+        // If the merged state equals `other`, store `other` itself. Both replicas then share one allocation, so merging
+        // this state again only takes the pointer comparison in `is_same`.
+        let merged = match mine {
+            None => other,
+            Some(mine) if mine == other => {
+                self.entries.insert(key.clone(), Digested::new(other));
+                return false;
+            }
             Some(mut mine) => {
-                if !mine.merge(&other) {
+                let has_changed = mine.merge(&other);
+                if !has_changed {
                     return false;
                 }
-                (if mine == other { other } else { mine }, true)
+                if mine == other { other } else { mine }
             }
         };
         self.entries.insert(key.clone(), Digested::new(merged));
-        if has_changed {
-            self.note(key);
-        }
-        has_changed
+        self.record_change(key);
+        true
     }
 
     /// Removes a key without leaving a tombstone.
-    pub(crate) fn forget(&mut self, key: &Key) -> Option<Stored> {
-        self.note(key);
-        self.entries.remove(key).map(|kept| kept.stored)
+    pub(crate) fn forget(&mut self, key: &Key) -> Option<StoredCrdt> {
+        self.record_change(key);
+        self.entries.remove(key).map(|entry| entry.stored)
     }
 
     /// Returns the state of a key.
-    pub fn get(&self, key: &Key) -> Option<&Stored> {
-        self.entries.get(key).map(|kept| &kept.stored)
+    pub fn get(&self, key: &Key) -> Option<&StoredCrdt> {
+        self.entries.get(key).map(|entry| &entry.stored)
     }
 
     /// Returns the digest of a key's state.
@@ -200,26 +183,78 @@ impl LatticeKVSCore {
     }
 
     pub(crate) fn digests(&self) -> impl Iterator<Item = (&Key, u64)> {
-        self.entries.iter().map(|(key, kept)| (key, kept.digest()))
+        self.entries.iter().map(|(key, entry)| (key, entry.digest()))
     }
 
     /// Iterates over all entries in key order, deleted keys included.
-    pub fn iter(&self) -> impl Iterator<Item = (&Key, &Stored)> {
-        self.entries.iter().map(|(key, kept)| (key, &kept.stored))
+    pub fn iter(&self) -> impl Iterator<Item = (&Key, &StoredCrdt)> {
+        self.entries.iter().map(|(key, entry)| (key, &entry.stored))
     }
 }
 
 impl MergedValues for LatticeKVSCore {
-    fn get(&self, key: &Key) -> Option<&Stored> {
+    fn get(&self, key: &Key) -> Option<&StoredCrdt> {
         self.get(key)
     }
 
-    fn iter(&self) -> Box<dyn Iterator<Item = (&Key, &Stored)> + '_> {
+    fn iter(&self) -> Box<dyn Iterator<Item = (&Key, &StoredCrdt)> + '_> {
         Box::new(self.iter())
     }
 
-    fn visible(&self) -> Box<dyn Iterator<Item = (&Key, &Stored)> + '_> {
+    fn visible(&self) -> Box<dyn Iterator<Item = (&Key, &StoredCrdt)> + '_> {
         let expires = |stored| crdt::certificate_of(stored).is_some_and(|deleted| deleted.retained_by.is_some());
         Box::new(self.iter().filter(move |(_, stored)| !expires(stored)))
     }
 }
+
+/// The state of a key, with a cache for its digest.
+///
+/// The digest is cached because idle replicas compare the same digests again and again. It is computed lazily because
+/// under load, a state often changes before its digest is needed.
+#[derive(Debug, Serialize)]
+#[serde(transparent)]
+struct Digested {
+    stored: StoredCrdt,
+    /// The cached digest of `stored`, or [`Self::NOT_COMPUTED`] if it hasn't been needed yet.
+    #[serde(skip)]
+    digest: AtomicU64,
+}
+
+impl Digested {
+    const NOT_COMPUTED: u64 = 0;
+
+    fn new(stored: StoredCrdt) -> Self {
+        Self {
+            stored,
+            digest: AtomicU64::new(Self::NOT_COMPUTED),
+        }
+    }
+
+    fn digest(&self) -> u64 {
+        match self.digest.load(Relaxed) {
+            Self::NOT_COMPUTED => {
+                let digest = self.stored.digest();
+                self.digest.store(digest, Relaxed);
+                digest
+            }
+            cached => cached,
+        }
+    }
+}
+
+impl Clone for Digested {
+    fn clone(&self) -> Self {
+        Self {
+            stored: self.stored.clone(),
+            digest: AtomicU64::new(self.digest.load(Relaxed)),
+        }
+    }
+}
+
+impl PartialEq for Digested {
+    fn eq(&self, other: &Self) -> bool {
+        self.stored == other.stored
+    }
+}
+
+impl Eq for Digested {}

@@ -1,200 +1,285 @@
-//! Follows one request: keeps its path up to date, and plays it step by step.
+//! The methods of [`Player`] that follow one request through the cluster, and play it step by step.
 //!
-//! The path is computed ahead, for a run without further inputs. So each change of the recording computes it anew. The
-//! step that is shown follows from the present time alone, which keeps it right after any seek.
+//! A request's *path* is the chain of messages that leads from its call to its reply. Each *step* of the path is one
+//! message with a caption, and a conclusion follows the last step. The path is found by simulating ahead, so it must be
+//! recomputed whenever the recording changes. Which step is shown depends only on the current time, so it stays correct
+//! after any seek.
 
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
-use kvs_sim::path::{Ending, PathStep, RequestPath};
+use kvs_sim::path::{PathEnd, PathStep, RequestPath};
 
-use super::timeline::Goal;
+use super::timeline::SeekTarget;
 use super::{Changes, LOSS_SHOWN, Player};
 use crate::command::Speed;
 
-/// How long the parts of a step play at the usual speed, in real milliseconds, whatever their simulated time is.
-const WAIT_MS: f64 = 900.0;
-const DISK_MS: f64 = 400.0;
-const FLIGHT_MS: f64 = 1_000.0;
-/// How long a step stays after its message has arrived, so that its sentence can be read.
-const READING_MS: f64 = 1_500.0;
-/// The shortest time that can pass. It takes the run from the end of a step into the next one.
-const INSTANT: Span = Span::from_us(1);
+// Each message of a followed request is played in three phases: the sender waits, its disk syncs, and the message
+// flies. At the default speed, each phase takes a fixed real time, however much simulated time it covers.
 
-pub(super) struct Following {
-    /// The index of the call among the inputs.
+/// The real time until the sender creates the message.
+const WAIT_MS: f64 = 900.0;
+/// The real time for which the message waits for the sender's disk.
+const DISK_MS: f64 = 400.0;
+/// The real time for which the message is in flight.
+const FLIGHT_MS: f64 = 1_000.0;
+/// The real time for which playback waits after a message has arrived, so that its caption can be read.
+const READING_MS: f64 = 1_500.0;
+/// The smallest unit of simulated time. It separates the end of one step from the beginning of the next.
+const TICK: Span = Span::from_us(1);
+
+/// The request that the player follows, and the state of its playback.
+pub(super) struct FollowState {
+    /// The index of the request's call among the recording's inputs.
     input: usize,
     path: RequestPath,
-    /// The step that the reader has asked for. The run pauses at its end.
-    chosen: Option<usize>,
-    /// The real time for which the run has stood at the end of a step, in milliseconds.
+    /// The index of the step that the reader has chosen to play on its own, if any. The run pauses at the end of that
+    /// step.
+    chosen_step: Option<usize>,
+    /// How long playback has been waiting at the end of a step for its caption to be read, in real milliseconds.
     reading_ms: f64,
 }
 
-/// A request that is followed, at the present of its run.
-#[derive(Clone, Copy)]
-pub struct Followed<'a> {
-    /// Its whole path, also the steps that are still to come.
-    pub path: &'a RequestPath,
-    /// The index of the step that is shown. After the last step, it is the number of steps.
-    pub position: usize,
+impl FollowState {
+    /// Adds `elapsed_ms` to the time that the reader has had for a caption, and returns how far the run should advance:
+    /// not at all until [`READING_MS`] have passed, and then just enough to enter the next step.
+    fn wait_for_reader(&mut self, elapsed_ms: f64) -> Span {
+        self.reading_ms += elapsed_ms;
+        if self.reading_ms < READING_MS {
+            return Span::ZERO;
+        }
+        self.reading_ms = 0.0;
+        TICK
+    }
 }
 
-impl<'a> Followed<'a> {
+/// The request that the player follows, as of the current moment.
+#[derive(Clone, Copy)]
+pub struct FollowedRequest<'a> {
+    /// The whole chain of messages from the request's call to its reply, including those that are still to come.
+    pub path: &'a RequestPath,
+    /// The index of the current step in `path.steps`. After the last step, it equals `path.steps.len()`, and the path's
+    /// conclusion is shown.
+    pub step_index: usize,
+}
+
+impl<'a> FollowedRequest<'a> {
     /// Returns the step that is shown. None after the last one.
     pub fn step(self) -> Option<&'a PathStep> {
-        self.path.steps.get(self.position)
+        self.path.steps.get(self.step_index)
     }
 
-    /// Returns the sentence of the step with its number, or else the conclusion.
+    /// Returns the caption of the current step as Markdown, or the conclusion after the last step.
     pub fn caption(self) -> String {
         match self.step() {
-            Some(step) => format!("**Step {} of {}.** {}", self.position + 1, self.path.steps.len(), step.sentence),
+            Some(step) => format!(
+                "**Step {} of {}.** {}",
+                self.step_index + 1,
+                self.path.steps.len(),
+                step.sentence
+            ),
             None => self.path.conclusion.clone(),
         }
     }
-
-    /// Returns the last instant at which a step is shown.
-    pub(crate) fn end_of(self, index: usize) -> Time {
-        end_of(self.path, index)
-    }
 }
 
-/// Returns the last instant at which a step is shown. A message that is lost or held as it leaves its sender takes no
-/// time, so its step borrows some from the wait that follows.
+/// Returns the last instant at which a step is shown.
 fn end_of(path: &RequestPath, index: usize) -> Time {
     let step = &path.steps[index];
     if step.end > step.sent {
         return step.end;
     }
-    let borrowed = step.end + LOSS_SHOWN;
-    path.steps.get(index + 1).map_or(borrowed, |next| borrowed.min(next.ready))
+
+    // A message that is lost or held as it leaves its sender has no flight time, so its step would be over before
+    // anyone saw it. Show the step a little longer, but only until the next step's message is created.
+    let extended = step.end + LOSS_SHOWN;
+    path.steps
+        .get(index + 1)
+        .map_or(extended, |next| extended.min(next.ready))
 }
 
-/// Returns the first instant at which a step, or else the conclusion, is shown.
+/// Returns the first instant at which the step with index `position` is shown. If `position` equals the number of
+/// steps, returns the instant right after the last step.
 fn beginning_of(path: &RequestPath, position: usize) -> Time {
-    position.checked_sub(1).map_or(path.called, |previous| end_of(path, previous) + INSTANT)
+    position
+        .checked_sub(1)
+        .map_or(path.called, |previous| end_of(path, previous) + TICK)
 }
 
 impl Player {
-    /// Sets whether the player follows the request of each call that it gets as an input. At first, it doesn't.
-    pub fn set_follows(&mut self, follows: bool) {
-        self.follows = follows;
+    /// Sets whether the player follows each new request, which means playing it one message at a time. By default, it
+    /// doesn't.
+    pub fn set_follows_requests(&mut self, follows: bool) {
+        self.settings.follows_requests = follows;
         if !follows {
             self.following = None;
         }
     }
 
-    /// Whether the player [follows](Self::set_follows) each new request.
-    pub fn follows(&self) -> bool {
-        self.follows
+    /// Whether the player plays each new request one message at a time.
+    pub fn follows_requests(&self) -> bool {
+        self.settings.follows_requests
     }
 
-    /// Returns the request that is followed. None before its call, and after its client has given up.
-    pub fn followed(&self) -> Option<Followed<'_>> {
-        let Following { input, path, .. } = self.following.as_ref()?;
+    /// Returns the request that is being played one message at a time. Returns `None` if there is none, if it hasn't
+    /// been called yet, or if its client has given up.
+    pub fn followed(&self) -> Option<FollowedRequest<'_>> {
+        let FollowState { input, path, .. } = self.following.as_ref()?;
         let now = self.now();
-        if self.inputs_done() <= *input || matches!(path.ending, Ending::Timeout(at) if at <= now) {
+        let is_called = self.inputs_done() > *input;
+        let has_timed_out = matches!(path.ending, PathEnd::Timeout(at) if at <= now);
+        if !is_called || has_timed_out {
             return None;
         }
-        let position = (0..path.steps.len()).take_while(|index| end_of(path, *index) < now).count();
-        Some(Followed { path, position })
+        let position = (0..path.steps.len())
+            .take_while(|index| end_of(path, *index) < now)
+            .count();
+        Some(FollowedRequest {
+            path,
+            step_index: position,
+        })
     }
 
-    /// Follows the last call up to an instant, if the player [follows](Self::set_follows) requests. Returns its path.
+    /// Starts following the last request that was called at or before `until`, and returns its chain of messages.
+    /// Returns `None` if there is no such request, or if `follows_requests` is off.
     pub fn follow_last_call(&mut self, until: Time) -> Option<&RequestPath> {
-        let mut inputs = self.recording().inputs().iter();
-        let last = inputs.rposition(|(at, input)| at.time <= until && matches!(input, Input::Call { .. }));
+        let last_call = self
+            .recording()
+            .inputs()
+            .iter()
+            .rposition(|(at, input)| at.time <= until && matches!(input, Input::Call { .. }));
         self.following = None;
-        if self.follows {
-            self.follow(last?);
+        if self.settings.follows_requests {
+            self.follow(last_call?);
         }
         self.following.as_ref().map(|following| &following.path)
     }
 
-    /// Stops following the present request.
+    /// Stops following the current request.
     pub fn stop_following(&mut self) {
         self.following = None;
     }
 
+    /// Starts following the request whose call is the input with this index.
     pub(super) fn follow(&mut self, input: usize) {
         let replay = self.timeline.replay_before_input(input);
         let path = replay.and_then(|replay| RequestPath::find(replay, self.recording()));
-        self.following = path.map(|path| Following { input, path, chosen: None, reading_ms: 0.0 });
+        self.following = path.map(|path| FollowState {
+            input,
+            path,
+            chosen_step: None,
+            reading_ms: 0.0,
+        });
     }
 
-    /// Updates the path after the inputs from an index on have changed. Stops following a request that has got its
-    /// reply and has no steps left, because the reader has turned to something else.
-    pub(super) fn follow_anew(&mut self, first_changed: usize) {
-        let Some(Following { input, .. }) = self.following.take() else { return };
+    /// Recomputes the followed request's chain of messages after the recording has changed. `first_changed` is the
+    /// index of the first input that differs.
+    pub(super) fn update_followed_path(&mut self, first_changed: usize) {
+        let Some(FollowState { input, .. }) = self.following.take() else {
+            return;
+        };
         if input >= first_changed {
+            // The input that made the request was replaced, so there is nothing left to follow.
             return;
         }
         self.follow(input);
+
+        // Stop following a request that is already answered and fully played, because the reader has moved on to
+        // something else.
         let now = self.destination().unwrap_or(self.now());
-        self.following
-            .take_if(|Following { path, .. }| path.latency().is_some() && beginning_of(path, path.steps.len()) <= now);
-    }
-
-    /// Plays one step from its beginning, and pauses at its end. After the last step comes the conclusion.
-    pub(super) fn show_step(&mut self, position: usize) -> Changes {
-        let Some(following) = &mut self.following else { return Changes::default() };
-        let position = position.min(following.path.steps.len());
-        following.chosen = (position < following.path.steps.len()).then_some(position);
-        following.reading_ms = 0.0;
-        self.playing = following.chosen.is_some();
-        let beginning = beginning_of(&following.path, position);
-        self.go(Goal::Time(beginning));
-        Changes { playback: true, ..Changes::TIME }
-    }
-
-    /// Lets the run play on after the step that the reader has asked for.
-    pub(super) fn forget_chosen_step(&mut self) {
-        if let Some(following) = &mut self.following {
-            following.chosen = None;
+        if let Some(FollowState { path, .. }) = &self.following
+            && is_answered(path)
+            && beginning_of(path, path.steps.len()) <= now
+        {
+            self.following = None;
         }
     }
 
-    /// Returns the instant up to which the path would play. None if the present is not on it.
-    pub(super) fn end_of_playback(&self) -> Option<Time> {
-        self.followed()?.step()?;
-        let Following { path, chosen, .. } = self.following.as_ref()?;
-        Some(chosen.map_or_else(|| beginning_of(path, path.steps.len()), |index| end_of(path, index)))
+    /// Plays the step of the followed request that has the index `position`, and pauses at its end. If `position` is
+    /// past the last step, shows the request's closing caption instead.
+    pub(super) fn show_step(&mut self, position: usize) -> Changes {
+        let Some(following) = &mut self.following else {
+            return Changes::default();
+        };
+        let position = position.min(following.path.steps.len());
+        following.chosen_step = (position < following.path.steps.len()).then_some(position);
+        following.reading_ms = 0.0;
+        self.is_playing = following.chosen_step.is_some();
+
+        let beginning = beginning_of(&following.path, position);
+        self.seek(SeekTarget::Time(beginning));
+        Changes::TIME_AND_PLAYBACK
     }
 
-    /// Whether the run pauses at the [end of its playback](Self::end_of_playback). A request that is stuck waits for
-    /// the reader's help.
-    pub(super) fn pauses_on_path(&self) -> bool {
-        self.following.as_ref().is_some_and(|Following { path, chosen, .. }| {
-            chosen.is_some() || (path.latency().is_none() && self.speed < Speed::REAL)
+    /// Cancels the pause at the end of the step that the reader has chosen, so that the run keeps playing.
+    pub(super) fn forget_chosen_step(&mut self) {
+        if let Some(following) = &mut self.following {
+            following.chosen_step = None;
+        }
+    }
+
+    /// Returns when playback of the followed request ends: after the step that the reader has chosen, or else after the
+    /// last step. Returns `None` if no step is being shown.
+    pub(super) fn end_of_path_playback(&self) -> Option<Time> {
+        self.followed()?.step()?;
+        let FollowState { path, chosen_step, .. } = self.following.as_ref()?;
+        Some(match *chosen_step {
+            Some(index) => end_of(path, index),
+            None => beginning_of(path, path.steps.len()),
         })
     }
 
-    /// Returns the simulated time that passes in `elapsed_ms` of real time. None if the present is not on the path, or
-    /// if the reader has chosen real time or more.
-    pub(super) fn passes_on_path(&mut self, elapsed_ms: f64) -> Option<Span> {
+    /// Whether the run should pause at [`end_of_path_playback`](Self::end_of_path_playback).
+    pub(super) fn pauses_on_path(&self) -> bool {
+        let Some(following) = &self.following else { return false };
+        // If the followed request never gets a reply, pause after its last message, so that the reader can intervene,
+        // for example by healing a link.
+        let gets_stuck = !is_answered(&following.path);
+        following.chosen_step.is_some() || (gets_stuck && self.speed() < Speed::REAL_TIME)
+    }
+
+    /// Returns the simulated time that should pass in `elapsed_ms` of real time while a request is played step by step.
+    /// Returns `None` if no step is being shown, or if the run is paused or plays at real time or faster.
+    ///
+    /// Call this once per frame, because it also counts how long the current caption has been shown.
+    pub(super) fn simulated_time_on_path(&mut self, elapsed_ms: f64) -> Option<Span> {
         let followed = self.followed()?;
         let step = followed.step()?;
-        if self.speed >= Speed::REAL || !self.playing {
+        if self.speed() >= Speed::REAL_TIME || !self.is_playing {
             return None;
         }
-        let now = self.now();
-        let usual_ms = self.speed.passes(elapsed_ms).as_us() as f64 / 1_000.0 / Speed::default().factor();
-        let parts = [
-            (step.start, step.ready, WAIT_MS),
-            (step.ready, step.sent, DISK_MS),
-            (step.sent, followed.end_of(followed.position), FLIGHT_MS),
-        ];
-        if let Some((from, to, lasts_ms)) = parts.into_iter().find(|(_, to, _)| now < *to) {
-            #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a few minutes at most")]
-            let span = Span::from_us((to.since(from).as_us() as f64 * usual_ms / lasts_ms).ceil() as u64);
-            return Some(span.min(to.since(now)));
+
+        // The durations of a step's phases are meant for the default speed, so convert the elapsed time to that speed.
+        let simulated_ms = self.speed().simulated_time(elapsed_ms).as_us() as f64 / 1_000.0;
+        let scaled_ms = simulated_ms / Speed::default().factor();
+
+        let end = end_of(followed.path, followed.step_index);
+        match advance_within_step(step, end, self.now(), scaled_ms) {
+            Some(span) => Some(span),
+            None => Some(self.following.as_mut()?.wait_for_reader(scaled_ms)),
         }
-        let following = self.following.as_mut()?;
-        following.reading_ms += usual_ms;
-        if following.reading_ms < READING_MS {
-            return Some(Span::ZERO);
-        }
-        following.reading_ms = 0.0;
-        Some(INSTANT)
     }
+}
+
+/// Returns how far the run should advance in `elapsed_ms` of real time, without going past the end of the step's
+/// current phase (waiting, syncing the disk, or flying). The flight lasts until `end`, and from then on this returns
+/// `None`.
+fn advance_within_step(step: &PathStep, end: Time, now: Time, elapsed_ms: f64) -> Option<Span> {
+    let phases = [
+        (step.start..step.ready, WAIT_MS),
+        (step.ready..step.sent, DISK_MS),
+        (step.sent..end, FLIGHT_MS),
+    ];
+    let (phase, duration_ms) = phases.into_iter().find(|(phase, _)| now < phase.end)?;
+    let advance_us = phase.end.since(phase.start).as_us() as f64 * elapsed_ms / duration_ms;
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "a few minutes at most"
+    )]
+    let advance = Span::from_us(advance_us.ceil() as u64);
+    Some(advance.min(phase.end.since(now)))
+}
+
+fn is_answered(path: &RequestPath) -> bool {
+    path.latency().is_some()
 }

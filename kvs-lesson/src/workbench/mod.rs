@@ -1,17 +1,39 @@
-//! The workbench, in which a reader writes a rule, and sees the step at which it goes wrong.
+//! The workbench, in which a reader writes code, and sees the step at which it goes wrong.
 //!
-//! **The reader's text is neither checked nor run on the main thread.** [`Bench`] is the page's state. It hands out
-//! [`Task`]s, a [`Tester`] executes them in a worker, and all that comes back is plain data.
+//! The code either fills a *hole*, a few lines that a scene cuts out of a store's source (see [`Exercise`]), or is a
+//! standalone file from the [Workshop](crate::workshop). It implements a server or a [`lattice`].
+//!
+//! **The reader's code is never checked or run on the main thread,** so the module has two halves:
+//!
+//! - On the main thread, a [`Bench`] holds the text and its test results, and hands out [`WorkerTask`]s. For a hole, a
+//!   [`Workbench`] wraps the bench, and adds the exercise.
+//! - In a worker, `tester` loads the code, and `hole` or `file` tests it. If a run fails, `shrinking` makes it small,
+//!   `blame` finds the faulty step, and `replay` and `picture` prepare it for the debugger. The results go back to
+//!   the main thread as plain data, in [`TaskReply`]s. A worker also runs the interactive cluster of [`live`].
+//!
+//! In a [`Chapter`], the reader builds up one program over several scenes, each of which has a hole for one [`Rule`].
+//! The rule in the editor is the *open* rule. It is usually the current scene's, but the reader can *revisit* another.
 
 mod bench;
+mod blame;
+mod budget;
 mod chapter;
+mod error;
+mod excerpt;
 mod exercise;
+mod failure;
 mod file;
+mod hole;
 pub mod lattice;
 mod link;
 pub mod live;
 mod picture;
 mod replay;
+mod scaffold;
+mod scene_run;
+mod shrinking;
+mod source;
+mod steps;
 mod task;
 mod tester;
 mod variations;
@@ -21,90 +43,112 @@ use std::ops::{Deref, DerefMut};
 
 use kvs_interpreter::Error;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::schedule::Idea;
+use kvs_sim::schedule::Suggestion;
 
-pub use self::bench::{Bench, Test};
+pub use self::bench::{Bench, TestState};
 pub use self::chapter::{Chapter, Rule, schedules_of};
+pub use self::error::{ExerciseError, TaskError};
 pub use self::exercise::{Answer, Draft, Exercise};
-pub(crate) use self::exercise::{Source, SourceKind};
 pub use self::file::LabTest;
-pub use self::link::{Shared, name_of};
-pub use self::picture::{Picture, Run};
-pub use self::replay::{Replay, Step};
-pub use self::task::{Reply, Stage, Submission, Task, Verdict};
-pub use self::tester::Tester;
+pub use self::link::{AnswerLink, InvalidAnswerLink, scene_slug};
+pub use self::picture::{DebuggedRun, Picture};
+pub use self::replay::{TracedRun, TracedStep};
+pub(crate) use self::source::{SourceFile, SourceKind};
+pub use self::task::{Submission, TaskReply, TestPhase, TestVerdict, WorkerTask};
+pub(crate) use self::tester::Tester;
 use crate::library::Library;
 use crate::scene::Scene;
 
-/// Returns a store whose three servers and people have the same names as those of a whole file.
-pub fn cast() -> ClusterConfig {
-    ClusterConfig { servers: 3, clients: 3, ..kvs_core::stores::replicated::store().with_plain_names().config() }
+/// Returns a configuration whose three servers and three clients have the same names as when a standalone file runs.
+/// This lets callers look up those names without loading the reader's code.
+pub fn naming_config() -> ClusterConfig {
+    ClusterConfig {
+        servers: 3,
+        clients: 3,
+        ..kvs_core::stores::replicated::store().with_plain_names().config()
+    }
 }
 
 /// Where the text in the editor comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Origin {
-    /// The scene begins with it.
+pub enum TextOrigin {
+    /// The scene's starting code.
     Start,
-    /// The idea with this index.
-    Idea(usize),
+    /// The suggestion with this index.
+    Suggestion(usize),
     /// The reader has asked for the book's answer.
     Book,
-    /// The book's answer stands in for a rule that the reader has skipped. It isn't shown.
+    /// The reader has skipped this rule, so the book's answer is used without being shown.
     Skipped,
-    /// A link has brought it.
+    /// A shared link.
     Link,
     /// The reader has typed it.
     Reader,
 }
 
-impl Origin {
-    /// Whether the text is the book's answer, and no choice of the reader.
+impl TextOrigin {
+    /// Whether the text is the book's answer, rather than something that the reader typed or chose.
     pub fn is_books_answer(self) -> bool {
         matches!(self, Self::Book | Self::Skipped)
     }
 }
 
-/// A reader's work on a hole: a [`Bench`] with its exercise.
+/// A reader's work on a hole. It dereferences to the [`Bench`] that holds the text, and adds what a standalone file
+/// doesn't have: the exercise, its suggestions, and the chapter's other rules.
 pub struct Workbench {
     library: Library,
     exercise: Exercise,
-    origin: Origin,
+    origin: TextOrigin,
     bench: Bench,
 }
 
 impl Workbench {
-    /// Opens the hole of a scene. The error tells the author what is missing.
-    pub fn new(scene: &Scene) -> Result<Self, String> {
+    /// Opens the hole of a scene, with its starting code.
+    pub fn new(scene: &Scene) -> Result<Self, ExerciseError> {
         Self::in_chapter(scene, Chapter::default())
     }
 
-    /// Opens a rule of a chapter, with its answer. The runs are those of the scene, whichever rule that is.
-    pub fn in_chapter(scene: &Scene, chapter: Chapter) -> Result<Self, String> {
+    /// Opens the exercise for the rule `chapter.open`, with the reader's saved answer if there is one. Tests use the
+    /// runs of `scene`, even if another scene teaches that rule.
+    pub fn in_chapter(scene: &Scene, chapter: Chapter) -> Result<Self, ExerciseError> {
         let exercise = Exercise::in_chapter(scene, &chapter)?;
-        let text = scene.text.clone().unwrap_or_default();
+        let schedule = scene.text.clone().unwrap_or_default();
         let (draft, origin) = match chapter.open_rule().and_then(|rule| rule.answer.as_ref()) {
             Some(answer) => (exercise.with_answer(answer), origin_of(answer, &exercise)),
-            None if chapter.is_revisiting() => (exercise.with_solution(), Origin::Skipped),
-            None => (exercise.start.clone(), Origin::Start),
+            None if chapter.is_revisiting() => (exercise.with_solution(), TextOrigin::Skipped),
+            None => (exercise.start.clone(), TextOrigin::Start),
         };
-        let mut bench = Bench::new(Some(text), draft, scene.front.lattice.is_some());
+
+        let is_lattice = scene.header.lattice.is_some();
+        let mut bench = Bench::new(Some(schedule), draft, is_lattice);
         bench.chapter = chapter;
-        Ok(Self { library: scene.library.clone(), exercise, origin, bench })
+        Ok(Self {
+            library: scene.library.clone(),
+            exercise,
+            origin,
+            bench,
+        })
     }
 
-    /// Takes over the test of another bench, if that has tested the same program.
+    /// Takes over the test results of `other` if they are for the same program text. Otherwise, clears the results.
     pub fn adopt_test(&mut self, other: Self) {
-        let same = other.bench.test.filter(|test| test.code.draft.text() == self.draft().text());
-        self.bench.test = same.map(|test| Test { code: self.submission(), ..test });
+        let matching = other
+            .bench
+            .test
+            .filter(|test| test.code.draft.text() == self.draft().text());
+        self.bench.test = matching.map(|test| TestState {
+            code: self.submission(),
+            ..test
+        });
     }
 
-    /// The stores and files that its scene can name.
+    /// The stores and files that the scene can refer to.
     pub fn library(&self) -> &Library {
         &self.library
     }
 
-    /// The rules of the program.
+    /// The protocol rules that the reader writes in this file over several scenes, with the saved answers. Empty if the
+    /// exercise isn't part of such a series.
     pub fn chapter(&self) -> &Chapter {
         &self.bench.chapter
     }
@@ -114,52 +158,69 @@ impl Workbench {
         self.exercise.answer(self.draft())
     }
 
-    /// Returns the answer that the open rule is to have if the text in the editor passes.
+    /// Returns the answer to save for the rule in the editor, once the code has passed its test. `None` stands for the
+    /// book's answer.
     ///
-    /// In the rule's own scene, a reader who looks at ideas, or at the book's answer, keeps what she has typed.
+    /// Code that the reader has typed is always saved. A suggestion or the book's answer only replaces typed code if
+    /// the reader is revisiting the rule from another scene.
     pub fn answer_to_keep(&self) -> Option<Answer> {
-        let (kept, is_revisiting) = (&self.chapter().open_rule()?.answer, self.chapter().is_revisiting());
-        let is_typed = kept.as_ref().is_some_and(|kept| origin_of(kept, &self.exercise) == Origin::Reader);
+        let saved = &self.chapter().open_rule()?.answer;
+        let is_revisiting = self.chapter().is_revisiting();
+        let saved_was_typed = saved
+            .as_ref()
+            .is_some_and(|saved| origin_of(saved, &self.exercise) == TextOrigin::Reader);
         match self.origin {
-            Origin::Reader => Some(self.answer()),
-            Origin::Idea(_) if is_revisiting || !is_typed => Some(self.answer()),
-            Origin::Book if is_revisiting => None,
-            Origin::Idea(_) | Origin::Book | Origin::Skipped | Origin::Start | Origin::Link => kept.clone(),
+            TextOrigin::Reader => Some(self.answer()),
+            TextOrigin::Suggestion(_) if is_revisiting || !saved_was_typed => Some(self.answer()),
+            TextOrigin::Book if is_revisiting => None,
+            TextOrigin::Suggestion(_)
+            | TextOrigin::Book
+            | TextOrigin::Skipped
+            | TextOrigin::Start
+            | TextOrigin::Link => saved.clone(),
         }
     }
 
-    /// Whether the text in the editor is the answer that the open rule has.
+    /// Whether the text in the editor matches the answer that was saved for this rule.
     pub fn is_kept(&self) -> bool {
-        self.chapter().open_rule().is_some_and(|rule| rule.answer == Some(self.answer()))
+        self.chapter()
+            .open_rule()
+            .is_some_and(|rule| rule.answer == Some(self.answer()))
     }
 
-    /// Gives the open rule an answer, and returns the one that it had.
+    /// Saves an answer for the rule in the editor, and returns the previous answer.
     pub fn keep(&mut self, answer: Option<Answer>) -> Option<Answer> {
         let Chapter { rules, open, .. } = &mut self.bench.chapter;
         mem::replace(&mut rules.get_mut(*open)?.answer, answer)
     }
 
-    /// Returns the index of the rule that has the mistake, if that is one of the reader's, and isn't open.
-    pub fn culprit(&self) -> Option<usize> {
+    /// If the last test blames a rule that the reader has written, other than the one in the editor, returns that
+    /// rule's index.
+    pub fn blamed_rule(&self) -> Option<usize> {
         let test = self.test()?;
         let index = match test.verdict.as_ref()? {
-            Verdict::Fails(replay) => replay.rule,
-            Verdict::Error(error) => self.exercise.rule_at(error.line, &test.code.draft)?,
+            TestVerdict::Fails(run) => run.rule,
+            TestVerdict::Error(error) => self.exercise.rule_at(error.line, &test.code.draft)?,
             _ => return None,
         };
-        (index != self.chapter().open && self.chapter().rules.get(index)?.answer.is_some()).then_some(index)
+        let is_by_reader = self.chapter().rules.get(index)?.answer.is_some();
+        (is_by_reader && index != self.chapter().open).then_some(index)
     }
 
-    /// Returns the path of the file, and its text, in which the headings say which rules are the reader's.
+    /// Returns the path and the text of the file. Each rule's heading says whether the reader or the book wrote it.
     pub fn program(&self) -> (&'static str, String) {
         let mut text = self.draft().text();
         for (index, rule) in self.chapter().rules.iter().enumerate() {
             let is_open = index == self.chapter().open;
-            let is_readers = if is_open { !self.origin.is_books_answer() } else { rule.answer.is_some() };
-            let author = if is_readers { "yours" } else { "the book's" };
+            let is_by_reader = if is_open {
+                !self.origin.is_books_answer()
+            } else {
+                rule.answer.is_some()
+            };
+            let author = if is_by_reader { "yours" } else { "the book's" };
             text = text.replacen(&rule.heading(), &format!("{} ({author})", rule.heading()), 1);
         }
-        (self.exercise.source.path_and_text().0, text)
+        (self.exercise.source.path(), text)
     }
 
     /// The file with its hole.
@@ -167,29 +228,36 @@ impl Workbench {
         &self.exercise
     }
 
-    /// Where that text comes from.
-    pub fn origin(&self) -> Origin {
+    /// Where the text in the editor comes from.
+    pub fn origin(&self) -> TextOrigin {
         self.origin
     }
 
-    /// Returns the idea that is in the editor.
-    pub fn idea(&self) -> Option<&Idea> {
+    /// Returns the suggestion that is in the editor.
+    pub fn suggestion(&self) -> Option<&Suggestion> {
         match self.origin {
-            Origin::Idea(index) => self.exercise.hole.ideas.get(index),
-            Origin::Book => self.exercise.hole.ideas.get(self.exercise.solution),
-            Origin::Start | Origin::Skipped | Origin::Link | Origin::Reader => None,
+            TextOrigin::Suggestion(index) => self.exercise.hole.suggestions.get(index),
+            TextOrigin::Book => self.exercise.hole.suggestions.get(self.exercise.solution),
+            TextOrigin::Start | TextOrigin::Skipped | TextOrigin::Link | TextOrigin::Reader => None,
         }
     }
 
-    /// Returns the [error](Bench::error) of the text, at a line that the reader can see.
+    /// Returns the [error](Bench::error) of the text. If the reader has only edited the hole, an error that is
+    /// misleadingly located in the book's code is moved to the start of the hole.
     pub fn error(&self) -> Option<Error> {
-        let (error, first) = (self.bench.error()?, self.draft().hole().start);
-        // The parser can blame the book's brace for one that the reader has left open.
-        let is_early = error.line < first && self.bench.error.is_some() && self.culprit().is_none();
-        // A type of the reader that doesn't fit is found where the hidden lines use it.
-        let is_hidden = self.is_lattice() && !self.draft().hole().contains(&error.line);
-        let is_misplaced = (is_early || is_hidden) && !self.has_changes_outside();
-        Some(if is_misplaced { Error { line: first, column: 1, ..error } } else { error })
+        let mut error = self.bench.error()?;
+        let hole = self.draft().hole();
+
+        // If the reader leaves a brace open, the parser may blame an earlier brace in the book's code.
+        let is_before_hole =
+            error.line < hole.start && self.bench.check_error.is_some() && self.blamed_rule().is_none();
+        // A mistake in a lattice's type may only be noticed in the hidden lines that use the type.
+        let is_hidden = self.is_lattice() && !hole.contains(&error.line);
+        if (is_before_hole || is_hidden) && !self.has_changes_outside() {
+            error.line = hole.start;
+            error.column = 1;
+        }
+        Some(error)
     }
 
     /// Whether the text differs from the book's outside of the hole.
@@ -197,22 +265,29 @@ impl Workbench {
         self.draft().before != self.exercise.start.before || self.draft().after != self.exercise.start.after
     }
 
-    /// Takes an edit of the reader.
+    /// Applies an edit that the reader has typed.
     pub fn edit(&mut self, draft: Draft) {
         self.bench.edit(draft);
-        self.origin = Origin::Reader;
+        self.origin = TextOrigin::Reader;
     }
 
-    /// Puts another text into the editor.
-    pub fn replace(&mut self, draft: Draft, origin: Origin) {
+    /// Replaces the text in the editor, and discards the test results.
+    pub fn replace(&mut self, draft: Draft, origin: TextOrigin) {
         self.bench.edit(draft);
-        (self.origin, self.bench.test) = (origin, None);
+        self.bench.test = None;
+        self.origin = origin;
     }
 }
 
-fn origin_of(answer: &Answer, exercise: &Exercise) -> Origin {
+/// Works out whether a saved answer is one of the suggestions, or was typed by the reader.
+fn origin_of(answer: &Answer, exercise: &Exercise) -> TextOrigin {
     let draft = exercise.with_answer(answer);
-    exercise.hole.ideas.iter().position(|idea| exercise.with_idea(idea) == draft).map_or(Origin::Reader, Origin::Idea)
+    exercise
+        .hole
+        .suggestions
+        .iter()
+        .position(|suggestion| exercise.with_suggestion(suggestion) == draft)
+        .map_or(TextOrigin::Reader, TextOrigin::Suggestion)
 }
 
 impl Deref for Workbench {

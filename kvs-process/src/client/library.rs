@@ -6,32 +6,32 @@ use alloc::vec::Vec;
 
 use serde::{Serialize, Serializer};
 
-use super::{Client, Connection};
+use super::{ClientNode, Connection};
 use crate::data::{Boxable, Boxed};
 use crate::message::{Call, Message, Traffic};
 use crate::model::{KVSOperation, Request, Response};
 use crate::process::{Context, Inspect, NodeId};
 
-/// A store's own client library: what a client does with its user's operations.
+/// A store's own client library, which decides how a client carries out its user's operations.
 ///
-/// Each method has a default, and together these are the plain client: it sends an operation as one request, retries
-/// that until a response arrives or it gives up, and tells its user the outcome. A library overrides what it does
-/// differently, with the steps that its [`Connection`] offers. A protocol [gives it to its
-/// clients](crate::store::StoreProtocol::client).
+/// The default methods implement the plain client: it sends an operation as one request, retries until a response
+/// arrives or the retries are used up, and reports the outcome. A library overrides the methods in which it differs,
+/// using the building blocks of [`Connection`]. A store installs its library in
+/// [`StoreProtocol::client`](crate::store::StoreProtocol::client).
 ///
 /// Like a server, a library is plain state, which needs `#[derive(Clone, Debug, PartialEq, Serialize)]`.
 pub trait ClientLibrary: Boxable + Inspect {
-    /// Starts the user's next operation. It is called when one waits, and no request is pending.
-    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
-        if let Some(call) = connection.waiting().pop_front() {
+    /// Starts the user's next operation. Called when an operation is waiting and no request is pending.
+    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
+        if let Some(call) = connection.waiting_calls_mut().pop_front() {
             let request = connection.announce(call.op.clone(), cx);
             connection.send(request, call.to, call, self, cx);
         }
     }
 
-    /// Puts one attempt of a request on the network.
+    /// Sends a request to `server`. This is called for the first attempt, and for each retry after a timeout.
     #[track_caller]
-    fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, Client>) {
+    fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, ClientNode>) {
         cx.send(server, Message::Request(request.clone()));
     }
 
@@ -41,15 +41,15 @@ pub trait ClientLibrary: Boxable + Inspect {
         from: NodeId,
         response: &Response,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         if let Some(result) = connection.collect(from, response, cx) {
             connection.succeed(result, cx);
         }
     }
 
-    /// Handles the retry timer: the pending request has got no response in time.
-    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    /// Handles the retry timer, which fires if the pending request gets no response in time.
+    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         if let Some(pending) = connection.retry(self, cx) {
             let may_take_effect = pending.request.op.is_write();
             connection.give_up(&pending, may_take_effect, cx);
@@ -62,45 +62,51 @@ pub trait ClientLibrary: Boxable + Inspect {
         from: NodeId,
         message: &Message,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         let _ = (from, message, connection, cx);
     }
 
     /// Handles one of the library's [own timers](super::ClientTimer::Library).
-    fn on_timer(&mut self, name: &str, connection: &mut Connection, cx: &mut Context<'_, Client>) {
+    fn on_timer(&mut self, name: &str, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
         let _ = (name, connection, cx);
     }
 
-    /// Returns the next operations of random traffic.
+    /// Generates the next operations to run when the client is set to produce random `traffic`.
     fn random_operations(
         &mut self,
         traffic: Traffic,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) -> Vec<KVSOperation> {
         let key = cx.random_below(traffic.keys) + 1;
         let is_read = cx.random_below(100) < traffic.reads_percent;
-        connection.invent_operation(key, is_read, cx.me()).into_iter().collect()
+        connection
+            .generate_operation(key, is_read, cx.me())
+            .into_iter()
+            .collect()
     }
 
-    /// Returns the user's call that the pending request belongs to. None if the library works on its own.
+    /// Returns the user's call that caused the pending request. None if no request is pending, or if the library sent
+    /// it on its own initiative.
     fn call(&self, connection: &Connection) -> Option<Call> {
         connection.call()
     }
 
-    /// Returns calls that would repeat the random operations with which it has just announced these requests.
+    /// Converts the randomly generated requests that the client has just started into explicit calls, so that an edited
+    /// run can repeat the same operations.
     fn calls_of_traffic(&self, announced: &[Arc<Request>], connection: &Connection) -> Vec<Call> {
         let _ = announced;
         self.call(connection).into_iter().collect()
     }
 
-    /// Whether its user has begun a transaction that has not ended.
+    /// Whether the user has begun a transaction that has not ended.
     fn is_in_transaction(&self) -> bool {
         false
     }
 }
 
+/// A client library with its type erased.
 pub(super) type AnyLibrary = Boxed<dyn ClientLibrary>;
 
 impl AnyLibrary {

@@ -1,8 +1,13 @@
-//! The client: it runs one operation at a time, and retries it with the same request ID until a response arrives or it
-//! gives up.
+//! The client, which runs one operation at a time and retries it with the same request ID until a response arrives or
+//! the retries are used up.
 //!
-//! A [`Client`] is the node. Its [`Connection`] has the steps that all clients take, and its [`ClientLibrary`] decides
-//! which of them come next. A store whose clients do more than send requests brings its own library.
+//! [`ClientNode`] receives the events. Its [`Connection`] provides the building blocks that all clients share, such as
+//! sending and retrying, and its [`ClientLibrary`] decides how to combine them. A store whose clients do more than send
+//! requests brings its own library.
+//!
+//! Operations come from the user (the person or test that drives the client), or the client generates them. Random
+//! [`Traffic`] waits for each operation to end, whereas [open traffic](crate::message::open_traffic) starts requests
+//! regardless of how many are in flight.
 
 mod connection;
 mod library;
@@ -24,26 +29,26 @@ pub use self::options::{ClientOptions, ReadContext};
 pub(crate) use self::server_transactions::ServerTransactions;
 use crate::message::{Call, Fill, Label, Message, Timer, Traffic, sharding};
 use crate::model::{KVSOperation, Request, Value, Workload, numbered_key};
-use crate::process::{Context, Detached, Event, Host, NodeId, Protocol};
-use crate::routing::Router;
+use crate::process::{Context, DetachedNode, Event, Host, NodeId, Protocol};
+use crate::routing::ClientRouter;
 use crate::time::Span;
 
 /// The timers of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClientTimer {
-    /// The request has got no reply in time.
+    /// The pending request has timed out.
     Retry,
-    /// The next request of random traffic is due.
+    /// It is time to generate the next random request for `Traffic`.
     NextRequest,
-    /// The next request of open traffic arrives.
+    /// It is time to start the next request of open-loop traffic, which doesn't wait for earlier requests to end.
     Arrival,
-    /// One of the requests of open traffic has got no reply in time.
+    /// A request of open-loop traffic has timed out.
     OpenRetry,
     /// A timer of the client's library.
     Library {
-        /// Its name in schedules.
+        /// The name by which schedules refer to the timer.
         name: &'static str,
-        /// Says what the client does when the timer fires.
+        /// Describes what the client does when the timer fires, as in "renews its subscription".
         words: &'static str,
     },
 }
@@ -65,46 +70,57 @@ impl ClientTimer {
 
 type ClientEvent = Event<Message, ClientTimer>;
 
-impl Protocol for Client {
+impl Protocol for ClientNode {
     type Message = Message;
     type Timer = ClientTimer;
 }
 
-/// A client.
+/// A node that sends its user's operations to the servers and reports their outcomes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Client {
+pub struct ClientNode {
     connection: Connection,
     #[serde(skip_serializing_if = "AnyLibrary::is_plain")]
     library: AnyLibrary,
-    /// The library before its first step. Each session of open traffic gets a copy.
+    /// The library in its initial state. To run many requests at once for open-loop traffic, the client creates nested
+    /// clients, and gives each a copy of this.
     #[serde(skip)]
-    unused_library: Arc<AnyLibrary>,
+    initial_library: Arc<AnyLibrary>,
+    /// The random traffic that the client generates, if any.
     traffic: Option<Traffic>,
-    /// The requests of open traffic.
+    /// The state of open-loop traffic, in which the client starts new requests without waiting for earlier ones to end.
     #[serde(skip_serializing_if = "Option::is_none")]
     open: Option<Box<OpenRequests>>,
 }
 
-impl Client {
+impl ClientNode {
     /// Creates a plain client that has not started.
-    pub(crate) fn new(options: ClientOptions, router: Router, workload: Workload) -> Self {
-        Self::of(Connection::new(options, router, workload), AnyLibrary::new(Plain).into())
+    pub(crate) fn new(options: ClientOptions, router: ClientRouter, workload: Workload) -> Self {
+        Self::from_parts(
+            Connection::new(options, router, workload),
+            AnyLibrary::new(Plain).into(),
+        )
     }
 
-    fn of(connection: Connection, unused_library: Arc<AnyLibrary>) -> Self {
-        Self { connection, library: AnyLibrary::clone(&unused_library), unused_library, traffic: None, open: None }
+    fn from_parts(connection: Connection, initial_library: Arc<AnyLibrary>) -> Self {
+        Self {
+            connection,
+            library: AnyLibrary::clone(&initial_library),
+            initial_library,
+            traffic: None,
+            open: None,
+        }
     }
 
-    /// Gives the client a library, in place of any other.
+    /// Replaces the client's library.
     #[must_use]
     pub fn with_library(self, library: impl ClientLibrary) -> Self {
-        Self::of(self.connection, AnyLibrary::new(library).into())
+        Self::from_parts(self.connection, AnyLibrary::new(library).into())
     }
 
-    /// Tells the client that a reply can come from another server than the one that took the request.
+    /// Tells the client that a reply can come from a different server than the one it sent the request to.
     #[must_use]
     pub fn answered_by_others(mut self) -> Self {
-        self.connection.router = self.connection.router.answered_by_others();
+        self.connection.router = self.connection.router.ignoring_responder();
         self
     }
 
@@ -116,10 +132,11 @@ impl Client {
         self
     }
 
-    /// Makes the client ask only these servers, unless a shard has none of them. It asks `first` before the others.
+    /// Makes the client contact only the servers that are up, starting with `first`. If all servers of a shard are
+    /// down, the client keeps all of them.
     #[must_use]
-    pub fn asking(mut self, first: NodeId, is_up: impl Fn(NodeId) -> bool) -> Self {
-        self.connection.router = self.connection.router.among(first, is_up);
+    pub fn restricted_to(mut self, first: NodeId, is_up: impl Fn(NodeId) -> bool) -> Self {
+        self.connection.router = self.connection.router.restricted_to(first, is_up);
         self
     }
 
@@ -128,7 +145,7 @@ impl Client {
         self.library.downcast_ref()
     }
 
-    /// Returns the request in progress and the server contacted; if there are several servers, the first.
+    /// Returns the request in progress and the server it was sent to, or the first server if there are several.
     pub fn pending(&self) -> Option<(&Request, NodeId)> {
         let pending = self.connection.pending.as_ref()?;
         let (_, server) = pending.sent()?;
@@ -136,7 +153,7 @@ impl Client {
     }
 
     /// Whether the user has begun a transaction that has not ended.
-    pub fn has_begun(&self) -> bool {
+    pub fn is_in_transaction(&self) -> bool {
         self.library.is_in_transaction()
     }
 
@@ -145,30 +162,34 @@ impl Client {
         self.library.call(&self.connection)
     }
 
-    /// Returns calls that would repeat the random operations with which the client has just announced these requests.
+    /// Converts the randomly generated requests that the client has just started into explicit calls, so that an edited
+    /// run can repeat the same operations.
     pub fn calls_of_traffic(&self, announced: &[Arc<Request>]) -> Vec<Call> {
         self.library.calls_of_traffic(announced, &self.connection)
     }
 
     /// Returns the router with the client's shard map.
-    pub fn router(&self) -> &Router {
+    pub fn router(&self) -> &ClientRouter {
         &self.connection.router
     }
 
     /// Whether all requests of this client have ended.
     pub fn is_idle(&self) -> bool {
-        !self.is_busy() && self.connection.waiting.is_empty() && self.open.as_ref().is_none_or(|open| open.are_done())
+        !self.is_busy()
+            && self.connection.waiting_calls.is_empty()
+            && self.open.as_ref().is_none_or(|open| open.is_idle())
     }
 
     /// Returns the number of operations that wait for the current one to end.
-    pub fn waiting(&self) -> usize {
-        self.connection.waiting.len()
+    pub fn waiting_count(&self) -> usize {
+        self.connection.waiting_calls.len()
     }
 
     fn is_busy(&self) -> bool {
         self.connection.pending.is_some()
     }
 
+    /// Handles one event from the simulator or a real process, by creating a [`Context`] for [`Self::step`].
     pub(crate) fn run(&mut self, event: Event, mut host: Host<'_>) {
         let event = match event {
             Event::Boot => Event::Boot,
@@ -178,30 +199,49 @@ impl Client {
                 None => return debug_assert!(false, "{timer:?} is no timer of a client"),
             },
         };
-        let erase_timer = |timer| Timer::new(timer, ClientTimer::label);
-        self.step(event, &mut Detached::new(Vec::new()).context(host.reborrow(), |message, _| message, erase_timer));
+
+        let rules_off = Vec::new();
+        let mut detached = DetachedNode::new(rules_off);
+        let mut cx = detached.context(
+            host.reborrow(),
+            |message, _| message,
+            |timer| Timer::new(timer, ClientTimer::label),
+        );
+        self.step(event, &mut cx);
     }
 
-    fn step(&mut self, event: ClientEvent, cx: &mut Context<'_, Client>) {
-        match self.take_open(event, cx) {
-            Some(Event::Receive { from, message }) => self.on_message(from, message, cx),
-            Some(Event::Timer(timer)) => self.on_timer(timer, cx),
-            Some(Event::Boot) | None => {}
+    fn step(&mut self, event: ClientEvent, cx: &mut Context<'_, ClientNode>) {
+        if let Some(open) = &mut self.open
+            && let Some(session) = open_requests::addressed_session(&event)
+        {
+            open.step(session, event, cx);
+        } else {
+            match event {
+                Event::Receive { from, message } => self.on_message(from, message, cx),
+                Event::Timer(timer) => self.on_timer(timer, cx),
+                Event::Boot => {}
+            }
         }
-        // A library may end an operation without any request, so that the next one can start in the same step.
-        while !self.is_busy() && self.waiting() > 0 {
-            let waiting = self.waiting();
+        self.start_waiting_calls(cx);
+    }
+
+    /// Starts waiting calls until a request is pending. Several calls can start in one step, because a library may
+    /// complete an operation without sending a request.
+    fn start_waiting_calls(&mut self, cx: &mut Context<'_, ClientNode>) {
+        while !self.is_busy() && self.waiting_count() > 0 {
+            let waiting_before = self.waiting_count();
             self.library.start(&mut self.connection, cx);
-            if self.waiting() >= waiting {
+            // Don't loop forever if the library leaves the call in the queue.
+            if self.waiting_count() >= waiting_before {
                 break;
             }
         }
     }
 
-    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Client>) {
+    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, ClientNode>) {
         let connection = &mut self.connection;
         match message {
-            Message::Invoke(call) => connection.waiting.push_back(call),
+            Message::Invoke(call) => connection.waiting_calls.push_back(call),
             Message::Response(response) => self.library.on_response(from, &response, connection, cx),
             Message::Redirect { id, to } => connection.on_redirect(from, id, to, cx),
             Message::Sharding(sharding::Message::WrongShard { id, epoch, hint }) => {
@@ -219,7 +259,7 @@ impl Client {
         }
     }
 
-    fn on_timer(&mut self, timer: ClientTimer, cx: &mut Context<'_, Client>) {
+    fn on_timer(&mut self, timer: ClientTimer, cx: &mut Context<'_, ClientNode>) {
         match timer {
             ClientTimer::Retry => self.library.on_timeout(&mut self.connection, cx),
             ClientTimer::NextRequest => self.on_next_request(cx),
@@ -233,7 +273,7 @@ impl Client {
         }
     }
 
-    fn on_traffic(&mut self, traffic: Option<Traffic>, cx: &mut Context<'_, Client>) {
+    fn on_traffic(&mut self, traffic: Option<Traffic>, cx: &mut Context<'_, ClientNode>) {
         self.traffic = traffic;
         match traffic {
             // Start at a random time, so that clients don't all send at once.
@@ -246,7 +286,7 @@ impl Client {
         }
     }
 
-    fn on_next_request(&mut self, cx: &mut Context<'_, Client>) {
+    fn on_next_request(&mut self, cx: &mut Context<'_, ClientNode>) {
         let Some(traffic) = self.traffic else { return };
         cx.set_timer(ClientTimer::NextRequest, traffic.every);
         // Skip this request if the last operation is still in progress.
@@ -254,15 +294,17 @@ impl Client {
             return;
         }
         for op in self.library.random_operations(traffic, &mut self.connection, cx) {
-            self.connection.waiting.push_back(Arc::new(Call { op, to: None }));
+            self.connection.waiting_calls.push_back(Arc::new(Call { op, to: None }));
         }
     }
 
+    /// Queues this client's share of the puts that fill the store with `keys` keys. The keys are divided among the
+    /// clients round-robin.
     fn on_fill(&mut self, Fill { keys, clients, index }: Fill, me: NodeId) {
         for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == index) {
             let value = Value::abridged(&format!("{}.{number}", me.0));
             let op = KVSOperation::Put(numbered_key(number), value);
-            self.connection.waiting.push_back(Arc::new(Call { op, to: None }));
+            self.connection.waiting_calls.push_back(Arc::new(Call { op, to: None }));
         }
     }
 }

@@ -6,6 +6,9 @@
 //! A sync does not block and is not a write. It only orders writes: those before it reach the medium before those after
 //! it. [`Disk::sync`] does so for the content of one file, [`Disk::sync_directory`] for all file names. A
 //! [reordering](CrashFate::Reordered) crash respects that order and no other.
+//!
+//! A disk can also lose data that was already durable: see [`Disk::rot`] and [`Disk::damage`]. The modules [`frame`]
+//! and [`journal`] provide checksummed records and a write-ahead log, which detect such damage.
 
 #[cfg(feature = "std")]
 mod cache;
@@ -93,44 +96,52 @@ pub enum DiskWrite {
 
 /// What a sync covers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-enum Sync {
+enum SyncScope {
     File(String),
     Directory,
 }
+
+/// The contents of files, by name.
+type FileContents = SortedMap<String, Vec<u8>>;
 
 /// The files of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Disk {
     /// The files as the node reads them.
-    page_cache: SortedMap<String, Vec<u8>>,
+    page_cache: FileContents,
     /// The files as they survive a crash.
-    medium: SortedMap<String, Vec<u8>>,
-    /// Writes that have not reached the medium, oldest first; the last one has number `last_write`.
+    medium: FileContents,
+    /// Writes that aren't durable yet, oldest first. The last one has the number `last_write`.
     pending: VecDeque<DiskWrite>,
     last_write: WriteNumber,
-    /// Syncs with pending writes. Each has the number of the last write before it.
-    syncs: VecDeque<(WriteNumber, Sync)>,
-    /// The newest write that a sync has covered.
-    asked: WriteNumber,
+    /// The syncs that still wait for pending writes, each with the number of the last write before it.
+    syncs: VecDeque<(WriteNumber, SyncScope)>,
+    /// The newest write that the node has asked to sync. It may not be durable yet.
+    sync_target: WriteNumber,
     honesty: Honesty,
+    /// Whether recovery [overlooks damage](Self::ignoring_damage).
     ignores_damage: bool,
     /// Whether a bit has flipped, or a file was damaged.
     has_rotted: bool,
+    /// For each file that has lost synced data, its length and last bytes before the loss.
     #[serde(skip)]
     losses: SortedMap<String, SyncedEnd>,
-    /// The ends that files with flipped bits had, or have got since.
+    /// For each file with flipped bits, its length and the last bytes that it would have if no bit had flipped.
     #[serde(skip)]
-    rotted: SortedMap<String, SyncedEnd>,
+    ends_before_rot: SortedMap<String, SyncedEnd>,
 }
 
 impl Disk {
     /// An empty disk.
     pub fn new(honesty: Honesty) -> Self {
-        Self { honesty, ..Self::default() }
+        Self {
+            honesty,
+            ..Self::default()
+        }
     }
 
-    /// The same disk, for servers that take damaged records for the end of a file. Not safe: they forget what they have
-    /// confirmed.
+    /// Sets whether recovery treats a damaged record as the end of its file. Doing so is unsafe, because a server then
+    /// forgets writes that it has acknowledged.
     #[must_use]
     pub fn ignoring_damage(self, ignores_damage: bool) -> Self {
         Self { ignores_damage, ..self }
@@ -150,19 +161,19 @@ impl Disk {
         self.last_write
     }
 
-    /// Returns the number of the newest write that is on the medium.
+    /// Returns the number of the newest write that has reached durable storage.
     pub fn durable(&self) -> WriteNumber {
         WriteNumber(self.last_write.0 - self.pending.len() as u64)
     }
 
-    /// Returns the newest write that a sync has covered. Later writes become durable only when the disk writes back its
-    /// page cache.
-    pub fn asked(&self) -> WriteNumber {
-        self.asked
+    /// Returns the newest write that the node has asked to sync. Later writes become durable only when the disk writes
+    /// back its page cache.
+    pub fn sync_target(&self) -> WriteNumber {
+        self.sync_target
     }
 
     /// Whether a message that waits for `write` can be sent: the write is durable, or the disk falsely claims so.
-    pub fn admits(&self, write: WriteNumber) -> bool {
+    pub fn reports_durable(&self, write: WriteNumber) -> bool {
         self.honesty == Honesty::Lying || write <= self.durable()
     }
 
@@ -186,34 +197,46 @@ impl Disk {
         self.medium.keys().map(String::as_str)
     }
 
-    /// Returns the writes that are not on the medium, oldest first.
+    /// Returns the writes that aren't durable yet, oldest first.
     pub fn pending(&self) -> impl DoubleEndedIterator<Item = &DiskWrite> + ExactSizeIterator {
         self.pending.iter()
     }
 
-    /// Returns the writes that are not on the medium, oldest first, and whether a sync comes between each of them and
-    /// the next.
+    /// Returns the writes that aren't durable yet, oldest first. Each comes with a flag that says whether a sync was
+    /// requested right after it.
     pub fn pending_with_syncs(&self) -> impl Iterator<Item = (&DiskWrite, bool)> {
         let mut syncs = self.syncs.iter().map(|(after, _)| *after).peekable();
-        (self.durable().0 + 1..).zip(&self.pending).map(move |(number, write)| {
+        self.numbered_pending().map(move |(number, write)| {
             let mut is_synced = false;
-            while syncs.next_if(|after| after.0 <= number).is_some() {
+            while syncs.next_if(|after| *after <= number).is_some() {
                 is_synced = true;
             }
             (write, is_synced)
         })
     }
 
-    /// Returns the number of appended bytes that are not on the medium.
+    /// Returns the writes that aren't durable yet, with their numbers, oldest first.
+    fn numbered_pending(&self) -> impl Iterator<Item = (WriteNumber, &DiskWrite)> {
+        (self.durable().0 + 1..).map(WriteNumber).zip(&self.pending)
+    }
+
+    /// Returns the number of appended bytes that aren't durable yet.
     pub fn pending_bytes(&self) -> usize {
-        let bytes =
-            self.pending.iter().map(|write| if let DiskWrite::Append { bytes, .. } = write { bytes.len() } else { 0 });
-        bytes.sum()
+        self.pending
+            .iter()
+            .map(|write| match write {
+                DiskWrite::Append { bytes, .. } => bytes.len(),
+                _ => 0,
+            })
+            .sum()
     }
 
     /// Appends bytes to a file. Creates the file if necessary.
     pub fn append(&mut self, file: &str, bytes: &[u8]) {
-        self.write(DiskWrite::Append { file: file.to_owned(), bytes: bytes.to_vec() });
+        self.write(DiskWrite::Append {
+            file: file.to_owned(),
+            bytes: bytes.to_vec(),
+        });
     }
 
     /// Removes a file.
@@ -229,39 +252,45 @@ impl Disk {
     /// Renames a file. Replaces any file that has the new name. Does nothing if there is no file `from`.
     pub fn rename(&mut self, from: &str, to: &str) {
         if self.page_cache.contains_key(from) {
-            self.write(DiskWrite::Rename { from: from.to_owned(), to: to.to_owned() });
+            self.write(DiskWrite::Rename {
+                from: from.to_owned(),
+                to: to.to_owned(),
+            });
         }
     }
 
-    /// Syncs a file: its current content reaches the medium before any later write.
+    /// Syncs a file, so that its current content becomes durable before any later write does.
     pub fn sync(&mut self, file: &str) {
-        self.record_sync(Sync::File(file.to_owned()));
+        self.record_sync(SyncScope::File(file.to_owned()));
     }
 
-    /// Syncs the directory: the current file names, including those of new files, reach the medium before any later
-    /// write.
+    /// Syncs the directory, so that the current file names, including those of new files, become durable before any
+    /// later write does.
     pub fn sync_directory(&mut self) {
-        self.record_sync(Sync::Directory);
+        self.record_sync(SyncScope::Directory);
     }
 
-    fn record_sync(&mut self, sync: Sync) {
-        if !self.pending.is_empty() {
-            let newest = match &sync {
-                Sync::File(file) => self.newest_of_content(file),
-                Sync::Directory => self.newest_of_names(),
-            };
-            self.asked = self.asked.max(newest);
-            self.syncs.push_back((self.last_write, sync));
+    fn record_sync(&mut self, scope: SyncScope) {
+        // If all writes are durable already, the sync has nothing to wait for.
+        if self.pending.is_empty() {
+            return;
         }
+        let newest = match &scope {
+            SyncScope::File(file) => self.newest_content_write(file),
+            SyncScope::Directory => self.newest_directory_write(),
+        };
+        self.sync_target = self.sync_target.max(newest);
+        self.syncs.push_back((self.last_write, scope));
     }
 
-    /// Returns the newest pending write to the content of this file; 0 if all of it is on the medium.
-    fn newest_of_content(&self, file: &str) -> WriteNumber {
+    /// Returns the number of the newest pending write to this file's content, or 0 if there is none.
+    fn newest_content_write(&self, file: &str) -> WriteNumber {
+        // Search backward, following the file through renames.
         let mut name = file;
-        for (back, write) in self.pending.iter().rev().enumerate() {
+        for (later_writes, write) in self.pending.iter().rev().enumerate() {
             match write {
                 DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } if file == name => {
-                    return WriteNumber(self.last_write.0 - back as u64);
+                    return WriteNumber(self.last_write.0 - later_writes as u64);
                 }
                 DiskWrite::Rename { from, to } if to == name => name = from,
                 // Earlier writes under this name went to another file.
@@ -274,10 +303,10 @@ impl Disk {
     }
 
     /// Returns the newest pending write that created, renamed or removed a file; 0 if there is none.
-    fn newest_of_names(&self) -> WriteNumber {
+    fn newest_directory_write(&self) -> WriteNumber {
         let mut names: SortedSet<&str> = self.medium.keys().map(String::as_str).collect();
         let mut newest = WriteNumber::default();
-        for (number, write) in (self.durable().0 + 1..).zip(&self.pending) {
+        for (number, write) in self.numbered_pending() {
             let has_changed = match write {
                 DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } => names.insert(file),
                 DiskWrite::Remove { file } => names.remove(file.as_str()),
@@ -288,14 +317,14 @@ impl Disk {
                 }
             };
             if has_changed {
-                newest = WriteNumber(number);
+                newest = number;
             }
         }
         newest
     }
 
     fn write(&mut self, write: DiskWrite) {
-        apply(&mut self.page_cache, &write, usize::MAX);
+        apply(&mut self.page_cache, &write);
         self.pending.push_back(write);
         self.last_write.0 += 1;
     }
@@ -304,81 +333,52 @@ impl Disk {
     pub fn reach_medium(&mut self, write: WriteNumber) {
         while self.durable() < write {
             let Some(next) = self.pending.pop_front() else { return };
-            apply(&mut self.medium, &next, usize::MAX);
+            apply(&mut self.medium, &next);
             if let DiskWrite::Remove { file } = &next {
                 self.losses.remove(file);
             }
-            self.follow_rotted(&next);
+            self.update_rotted_ends(&next);
         }
+
         let durable = self.durable();
+        // Drop the syncs that have now completed.
         while self.syncs.pop_front_if(|(after, _)| *after <= durable).is_some() {}
     }
 
-    /// Simulates a power failure: the page cache is lost, and `fate` decides about pending writes.
+    /// Simulates a power failure. The page cache is lost, and `fate` determines which pending writes survive.
     pub fn crash(&mut self, fate: CrashFate, choices: &mut dyn Choose) {
         match fate {
             CrashFate::Dropped => {}
             CrashFate::Kept => self.reach_medium(self.last_write),
-            CrashFate::Torn => {
-                let pending = u32::try_from(self.pending.len()).unwrap_or(u32::MAX);
-                let whole = choices.choose(pending.saturating_add(1));
-                self.reach_medium(WriteNumber(self.durable().0 + u64::from(whole)));
-                if let Some(torn @ DiskWrite::Append { bytes, .. }) = self.pending.front() {
-                    let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
-                    apply(&mut self.medium, torn, choices.choose(length) as usize);
-                }
-            }
+            CrashFate::Torn => self.tear_pending(choices),
             CrashFate::Reordered => {
-                self.medium = self.reordered(choices);
+                self.medium = self.medium_after_reordering(choices);
                 for write in &self.pending {
-                    loss::forget_replaced(&mut self.rotted, write);
+                    loss::forget_replaced(&mut self.ends_before_rot, write);
                 }
             }
         }
+
         let durable = self.durable();
         self.pending.clear();
         self.syncs.clear();
         self.last_write = durable;
-        self.asked = self.asked.min(durable);
+        self.sync_target = self.sync_target.min(durable);
         self.page_cache.clone_from(&self.medium);
     }
 
-    /// Flips a bit of the byte at `position` in a file, in the page cache and on the medium (bit rot). Returns false if
-    /// there is no such byte.
-    pub fn rot(&mut self, file: &str, position: u64) -> bool {
-        if let Some(content) = self.medium.get(file).filter(|content| position < content.len() as u64) {
-            self.rotted.entry(file.to_owned()).or_insert(SyncedEnd::of(content));
-        }
-        let mut has_rotted = false;
-        for files in [&mut self.page_cache, &mut self.medium] {
-            let content = files.get_mut(file);
-            let byte = content.zip(usize::try_from(position).ok()).and_then(|(content, index)| content.get_mut(index));
-            if let Some(byte) = byte {
-                *byte ^= 1;
-                has_rotted = true;
-            }
-        }
-        self.has_rotted |= has_rotted;
-        has_rotted
-    }
+    /// Makes a random number of the oldest pending writes durable. If the next write is an append, a random prefix of
+    /// its bytes also reaches the medium.
+    fn tear_pending(&mut self, choices: &mut dyn Choose) {
+        let pending = u32::try_from(self.pending.len()).unwrap_or(u32::MAX);
+        let whole_writes = choices.choose(pending.saturating_add(1));
+        self.reach_medium(WriteNumber(self.durable().0 + u64::from(whole_writes)));
 
-    /// Flips a bit of the byte with this number, counted over all durable files in order of their names. Counts on from
-    /// the first one after the last. Returns false if the disk is empty.
-    pub fn rot_anywhere(&mut self, byte: u32) -> bool {
-        self.locate(byte).is_some_and(|(file, position)| self.rot(&file, position as u64))
-    }
-
-    /// Returns the file of the byte with this number, and its position there.
-    fn locate(&self, byte: u32) -> Option<(String, usize)> {
-        let total: usize = self.medium.values().map(Vec::len).sum();
-        let mut index = (byte as usize).checked_rem(total)?;
-        for (file, content) in &self.medium {
-            if index < content.len() {
-                return Some((file.clone(), index));
-            }
-            index -= content.len();
+        if let Some(DiskWrite::Append { file, bytes }) = self.pending.front() {
+            let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
+            let kept = choices.choose(length).min(length) as usize;
+            append_to(&mut self.medium, file, &bytes[..kept]);
         }
-        None
     }
 
     /// Erases all files, as if the disk had been replaced.
@@ -387,17 +387,10 @@ impl Disk {
     }
 }
 
-fn apply(files: &mut SortedMap<String, Vec<u8>>, write: &DiskWrite, bytes_max: usize) {
+/// Applies a write to the page cache or the medium.
+fn apply(files: &mut FileContents, write: &DiskWrite) {
     match write {
-        DiskWrite::Append { file, bytes } => {
-            let kept = &bytes[..bytes.len().min(bytes_max)];
-            match files.get_mut(file) {
-                Some(content) => content.extend_from_slice(kept),
-                None => {
-                    files.insert(file.clone(), kept.to_vec());
-                }
-            }
-        }
+        DiskWrite::Append { file, bytes } => append_to(files, file, bytes),
         DiskWrite::Remove { file } => {
             files.remove(file);
         }
@@ -408,6 +401,15 @@ fn apply(files: &mut SortedMap<String, Vec<u8>>, write: &DiskWrite, bytes_max: u
             if let Some(content) = files.remove(from) {
                 files.insert(to.clone(), content);
             }
+        }
+    }
+}
+
+fn append_to(files: &mut FileContents, file: &str, bytes: &[u8]) {
+    match files.get_mut(file) {
+        Some(content) => content.extend_from_slice(bytes),
+        None => {
+            files.insert(file.to_owned(), bytes.to_vec());
         }
     }
 }

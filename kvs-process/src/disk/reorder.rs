@@ -1,153 +1,301 @@
-//! The result of a crash if writes reach the medium in any order that syncs allow.
+//! What a crash leaves on a [`Disk`] if writes reach the medium (durable storage) in any order that syncs allow.
 //!
 //! Like an inode, a file's content is separate from its name, and the two are written independently. Appended bytes
 //! keep their position, so a lost write before a surviving one leaves a gap of zeros.
+//!
+//! A crash splits the pending writes into [`WritePart`]s, and chooses how many syncs had completed. The parts that
+//! those syncs cover survive. Every other part that the node had issued survives or is lost at random.
 
 use alloc::borrow::ToOwned;
-use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::{Disk, DiskWrite, Honesty, Sync};
+use super::{Disk, DiskWrite, FileContents, Honesty, SyncScope};
 use crate::data::SortedMap;
 use crate::random::Choose;
 
-/// Identifies a file content, numbered in order of creation.
+/// Identifies a file's content independently of its name, like an inode number. IDs are assigned in order of creation.
 type ContentId = usize;
 
-/// A part of a write. Each part reaches the medium or is lost.
+/// A piece of a write that survives a crash, or is lost, independently of the other pieces. For example, appending to a
+/// new file consists of creating its name and writing its bytes.
+#[derive(Clone, Copy)]
 enum WritePart<'a> {
-    /// Bytes are written at a position of a content.
-    Bytes { content: ContentId, position: usize, bytes: &'a [u8] },
-    /// A content is truncated to zero bytes.
+    /// Writes `bytes` at `position` in a file's content.
+    Bytes {
+        content: ContentId,
+        position: usize,
+        bytes: &'a [u8],
+    },
+    /// Truncates a file's content to zero bytes.
     Truncated { content: ContentId },
-    /// A name is linked to a content. In a rename, the old name `before` is unlinked.
-    Linked { name: &'a str, content: ContentId, before: Option<&'a str> },
+    /// Makes `name` refer to `content`. For a rename, also removes `old_name`.
+    Linked {
+        name: &'a str,
+        content: ContentId,
+        old_name: Option<&'a str>,
+    },
     /// A name is unlinked.
     Unlinked { name: &'a str },
 }
 
 impl WritePart<'_> {
-    fn is_covered_by(&self, sync: Synced) -> bool {
+    /// Chooses what a crash leaves of this part if no sync covers it. Bytes can survive partially; any other change is
+    /// atomic.
+    fn choose_survivor(self, choices: &mut dyn Choose) -> Option<Self> {
+        if let Self::Bytes {
+            content,
+            position,
+            bytes,
+        } = self
+        {
+            let kept = surviving_length(bytes.len(), choices);
+            return Some(Self::Bytes {
+                content,
+                position,
+                bytes: &bytes[..kept],
+            });
+        }
+        let is_lost = choices.choose(2) == 0;
+        if is_lost { None } else { Some(self) }
+    }
+
+    fn is_covered_by(&self, scope: ResolvedScope) -> bool {
         match self {
-            Self::Bytes { content, .. } | Self::Truncated { content } => sync == Synced::Content(*content),
-            Self::Linked { .. } | Self::Unlinked { .. } => sync == Synced::Names,
+            Self::Bytes { content, .. } | Self::Truncated { content } => scope == ResolvedScope::Content(*content),
+            Self::Linked { .. } | Self::Unlinked { .. } => scope == ResolvedScope::Names,
         }
     }
 }
 
-/// What a sync covers, with the content resolved.
+/// What a sync covers. A file is identified by its `ContentId`, because its name can change.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Synced {
+enum ResolvedScope {
     Content(ContentId),
     Names,
 }
 
+/// A sync that the node has requested after some of the pending writes.
+struct PendingSync {
+    /// How many entries of `PendingParts::parts` were written before the sync.
+    parts_before: usize,
+    scope: ResolvedScope,
+}
+
+/// The pending writes and syncs of a disk, oldest first.
+#[derive(Default)]
 struct PendingParts<'a> {
     parts: Vec<WritePart<'a>>,
-    /// Each sync, with the number of parts before it.
-    syncs: Vec<(usize, Synced)>,
+    syncs: Vec<PendingSync>,
 }
 
 impl Disk {
-    pub(super) fn reordered(&self, choices: &mut dyn Choose) -> SortedMap<String, Vec<u8>> {
-        let mut contents: Vec<Vec<u8>> = self.medium.values().cloned().collect();
-        let mut names: SortedMap<&str, ContentId> =
-            self.medium.keys().enumerate().map(|(content, name)| (name.as_str(), content)).collect();
-        let pending = self.pending_parts();
+    /// Returns the files that survive a [reordering](super::CrashFate::Reordered) crash.
+    pub(super) fn medium_after_reordering(&self, choices: &mut dyn Choose) -> FileContents {
+        let PendingParts { parts, mut syncs } = self.pending_parts();
+        if self.honesty == Honesty::Lying {
+            syncs.clear();
+        }
 
-        // The node crashes while it waits for one of the syncs, or after all of them. With a disk that ignores syncs,
-        // it never waits.
-        let waits = if self.honesty == Honesty::Lying { 0 } else { pending.syncs.len() };
-        let ended = choices.choose(u32::try_from(waits).unwrap_or(u32::MAX).saturating_add(1)) as usize;
-        let written = if ended < waits { pending.syncs[ended].0 } else { pending.parts.len() };
-        let syncs = &pending.syncs[..ended.min(waits)];
+        // The node crashes while it waits for one of the syncs, or after all of them. It never gets to issue the writes
+        // that follow an unfinished sync.
+        let sync_count = u32::try_from(syncs.len()).unwrap_or(u32::MAX);
+        let completed = choices.choose(sync_count.saturating_add(1)) as usize;
+        let issued = syncs
+            .get(completed)
+            .map_or(parts.len(), |unfinished| unfinished.parts_before);
+        syncs.truncate(completed);
 
-        for (index, part) in pending.parts[..written].iter().enumerate() {
-            let is_synced = syncs.iter().any(|(before, sync)| index < *before && part.is_covered_by(*sync));
-            match part {
-                WritePart::Bytes { content, position, bytes } => {
-                    let kept = if is_synced { bytes.len() } else { survivor(bytes.len(), choices) };
-                    if *content >= contents.len() {
-                        contents.resize(content + 1, Vec::new());
-                    }
-                    put(&mut contents[*content], *position, &bytes[..kept]);
-                }
-                // The change of a name or length is lost.
-                _ if !is_synced && choices.choose(2) == 0 => {}
-                WritePart::Truncated { content } => {
-                    if let Some(content) = contents.get_mut(*content) {
-                        content.clear();
-                    }
-                }
-                WritePart::Linked { name, content, before } => {
-                    if let Some(before) = before.filter(|before| names.get(before) == Some(content)) {
-                        names.remove(before);
-                    }
-                    names.insert(name, *content);
-                }
-                WritePart::Unlinked { name } => {
-                    names.remove(name);
-                }
+        let mut medium = Medium::new(&self.medium);
+        for (index, part) in parts[..issued].iter().enumerate() {
+            let is_synced = syncs
+                .iter()
+                .any(|sync| index < sync.parts_before && part.is_covered_by(sync.scope));
+            let survivor = if is_synced {
+                Some(*part)
+            } else {
+                part.choose_survivor(choices)
+            };
+            if let Some(survivor) = survivor {
+                medium.apply(survivor);
             }
         }
-        let content = |content: ContentId| contents.get(content).cloned().unwrap_or_default();
-        names.into_iter().map(|(name, number)| (name.to_owned(), content(number))).collect()
+        medium.into_files()
     }
 
+    /// Splits the pending writes into `WritePart`s, and resolves each file name to the `ContentId` that it referred to
+    /// at the time.
     fn pending_parts(&self) -> PendingParts<'_> {
-        let mut pending = PendingParts { parts: Vec::new(), syncs: Vec::new() };
-        let mut names = SortedMap::new();
-        let mut lengths = Vec::new();
-        for (name, bytes) in &self.medium {
-            names.insert(name.as_str(), lengths.len());
-            lengths.push(bytes.len());
-        }
+        let mut splitter = WriteSplitter::new(&self.medium);
         let mut syncs = self.syncs.iter().peekable();
-        for (number, write) in (self.durable().0 + 1..).zip(&self.pending) {
-            if let DiskWrite::Append { file, .. } | DiskWrite::Truncate { file } = write
-                && !names.contains_key(file.as_str())
-            {
-                names.insert(file, lengths.len());
-                pending.parts.push(WritePart::Linked { name: file, content: lengths.len(), before: None });
-                lengths.push(0);
-            }
-            match write {
-                DiskWrite::Append { file, bytes } => {
-                    let content = names[file.as_str()];
-                    pending.parts.push(WritePart::Bytes { content, position: lengths[content], bytes });
-                    lengths[content] += bytes.len();
-                }
-                DiskWrite::Truncate { file } => {
-                    let content = names[file.as_str()];
-                    pending.parts.push(WritePart::Truncated { content });
-                    lengths[content] = 0;
-                }
-                DiskWrite::Rename { from, to } => {
-                    if let Some(content) = names.remove(from.as_str()) {
-                        names.insert(to, content);
-                        pending.parts.push(WritePart::Linked { name: to, content, before: Some(from) });
-                    }
-                }
-                DiskWrite::Remove { file } => {
-                    if names.remove(file.as_str()).is_some() {
-                        pending.parts.push(WritePart::Unlinked { name: file });
-                    }
-                }
-            }
-            while let Some((_, sync)) = syncs.next_if(|(after, _)| after.0 <= number) {
-                let synced = match sync {
-                    Sync::File(file) => names.get(file.as_str()).copied().map(Synced::Content),
-                    Sync::Directory => Some(Synced::Names),
-                };
-                pending.syncs.extend(synced.map(|synced| (pending.parts.len(), synced)));
+        for (number, write) in self.numbered_pending() {
+            splitter.add_write(write);
+            while let Some((_, scope)) = syncs.next_if(|(after, _)| *after <= number) {
+                splitter.add_sync(scope);
             }
         }
-        pending
+        splitter.pending
+    }
+}
+
+/// Splits pending writes into the parts that a crash can lose independently. To know which file and offset each write
+/// refers to, it tracks the names and lengths that the files have if no write is lost.
+struct WriteSplitter<'a> {
+    pending: PendingParts<'a>,
+    names: SortedMap<&'a str, ContentId>,
+    /// The length of each content in bytes, indexed by [`ContentId`].
+    lengths: Vec<usize>,
+}
+
+impl<'a> WriteSplitter<'a> {
+    fn new(files: &'a FileContents) -> Self {
+        Self {
+            pending: PendingParts::default(),
+            names: content_ids(files),
+            lengths: files.values().map(Vec::len).collect(),
+        }
+    }
+
+    fn add_write(&mut self, write: &'a DiskWrite) {
+        match write {
+            DiskWrite::Append { file, bytes } => {
+                let content = self.open_or_create(file);
+                self.pending.parts.push(WritePart::Bytes {
+                    content,
+                    position: self.lengths[content],
+                    bytes,
+                });
+                self.lengths[content] += bytes.len();
+            }
+            DiskWrite::Truncate { file } => {
+                let content = self.open_or_create(file);
+                self.pending.parts.push(WritePart::Truncated { content });
+                self.lengths[content] = 0;
+            }
+            DiskWrite::Rename { from, to } => {
+                let Some(content) = self.names.remove(from.as_str()) else {
+                    return;
+                };
+                self.names.insert(to, content);
+                self.pending.parts.push(WritePart::Linked {
+                    name: to,
+                    content,
+                    old_name: Some(from),
+                });
+            }
+            DiskWrite::Remove { file } => {
+                let removed = self.names.remove(file.as_str());
+                if removed.is_some() {
+                    self.pending.parts.push(WritePart::Unlinked { name: file });
+                }
+            }
+        }
+    }
+
+    /// Returns the `ContentId` of a file, and creates the file if it is missing. The creation is a separate
+    /// `WritePart`, because a crash can lose the name and keep the bytes, or the reverse.
+    fn open_or_create(&mut self, name: &'a str) -> ContentId {
+        if let Some(&content) = self.names.get(name) {
+            return content;
+        }
+
+        let content = self.lengths.len();
+        self.lengths.push(0);
+        self.names.insert(name, content);
+        self.pending.parts.push(WritePart::Linked {
+            name,
+            content,
+            old_name: None,
+        });
+        content
+    }
+
+    /// Adds a sync after the writes so far. A sync of a missing file covers nothing, and is ignored.
+    fn add_sync(&mut self, scope: &SyncScope) {
+        let resolved = match scope {
+            SyncScope::File(file) => self.names.get(file.as_str()).copied().map(ResolvedScope::Content),
+            SyncScope::Directory => Some(ResolvedScope::Names),
+        };
+        if let Some(scope) = resolved {
+            self.pending.syncs.push(PendingSync {
+                parts_before: self.pending.parts.len(),
+                scope,
+            });
+        }
+    }
+}
+
+/// Numbers the contents of existing files, in the order of their names.
+fn content_ids(files: &FileContents) -> SortedMap<&str, ContentId> {
+    files
+        .keys()
+        .enumerate()
+        .map(|(content, name)| (name.as_str(), content))
+        .collect()
+}
+
+/// The durable files, with their names kept apart from their contents.
+struct Medium<'a> {
+    names: SortedMap<&'a str, ContentId>,
+    /// The bytes of each file, indexed by [`ContentId`]. If an ID is out of range, nothing has been written to that
+    /// file yet, so it is empty.
+    contents: Vec<Vec<u8>>,
+}
+
+impl<'a> Medium<'a> {
+    fn new(files: &'a FileContents) -> Self {
+        Self {
+            names: content_ids(files),
+            contents: files.values().cloned().collect(),
+        }
+    }
+
+    fn apply(&mut self, part: WritePart<'a>) {
+        match part {
+            WritePart::Bytes {
+                content,
+                position,
+                bytes,
+            } => {
+                if content >= self.contents.len() {
+                    self.contents.resize(content + 1, Vec::new());
+                }
+                write_at(&mut self.contents[content], position, bytes);
+            }
+            WritePart::Truncated { content } => {
+                if let Some(content) = self.contents.get_mut(content) {
+                    content.clear();
+                }
+            }
+            WritePart::Linked {
+                name,
+                content,
+                old_name,
+            } => {
+                // Remove the old name only if it refers to the renamed file. If the crash has lost an earlier change,
+                // the name may still belong to another file.
+                if let Some(old_name) = old_name
+                    && self.names.get(old_name) == Some(&content)
+                {
+                    self.names.remove(old_name);
+                }
+                self.names.insert(name, content);
+            }
+            WritePart::Unlinked { name } => {
+                self.names.remove(name);
+            }
+        }
+    }
+
+    fn into_files(self) -> FileContents {
+        self.names
+            .into_iter()
+            .map(|(name, content)| (name.to_owned(), self.contents.get(content).cloned().unwrap_or_default()))
+            .collect()
     }
 }
 
 /// Chooses how many of `length` bytes survive: none, half of them, or all.
-fn survivor(length: usize, choices: &mut dyn Choose) -> usize {
+fn surviving_length(length: usize, choices: &mut dyn Choose) -> usize {
     match choices.choose(3) {
         0 => 0,
         1 => length / 2,
@@ -156,7 +304,7 @@ fn survivor(length: usize, choices: &mut dyn Choose) -> usize {
 }
 
 /// Writes bytes at a position. Fills a gap before them with zeros.
-fn put(content: &mut Vec<u8>, position: usize, bytes: &[u8]) {
+fn write_at(content: &mut Vec<u8>, position: usize, bytes: &[u8]) {
     if bytes.is_empty() {
         return;
     }

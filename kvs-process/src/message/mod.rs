@@ -1,5 +1,10 @@
-//! The messages of all nodes. Those between clients, servers and the user are common to all stores. Those between
-//! servers are the store's own, and travel as a [`PeerMessage`].
+//! The messages that nodes send and receive.
+//!
+//! [`Message`] covers the traffic that all stores have in common: between clients and servers, between shards, and
+//! between clients and the *user*, which is the person or test that drives the simulation. Each protocol defines its
+//! own messages between servers, and these travel as a type-erased [`PeerMessage`].
+//!
+//! Figures and reports know nothing about protocols. They learn about a message from its [`Label`].
 
 mod client;
 mod kind;
@@ -23,7 +28,7 @@ pub use peer::{Codec, PeerMessage, PlainMessage, Timer, TimerName};
 pub use round::{RoundId, RoundStep};
 use serde::{Deserialize, Serialize};
 use strum::IntoStaticStr;
-pub use subscriptions::{Notice, Noticed, Watch};
+pub use subscriptions::{Notice, NoticeReport, Watch};
 
 use crate::data::Data;
 use crate::model::{KVSResponse, Request, RequestId, Response, Seen, Write};
@@ -44,7 +49,7 @@ pub enum Message {
     Request(Arc<Request>),
     /// Server to client: a response.
     Response(Arc<Response>),
-    /// User to client: store a value for each of these keys.
+    /// User to client: fill the store by writing a value to each of the keys `k1`, `k2` and so on.
     Fill(Fill),
     /// Server to client: send the request to another server.
     Redirect {
@@ -56,20 +61,22 @@ pub enum Message {
     /// User to client: subscribe to changes, or unsubscribe.
     Watch(Arc<Watch>),
     /// Client to user: a notification has arrived.
-    Noticed(Arc<Noticed>),
-    /// Between a [client library](crate::client::ClientLibrary) and a server: a message of the store's own.
+    Noticed(Arc<NoticeReport>),
+    /// Between a [client library](crate::client::ClientLibrary) and a server: a store-specific message.
     Library(PeerMessage),
-    /// User to clients and servers that [can](crate::store::StoreProtocol::packet_loss): drop messages at these rates.
+    /// User to clients and servers: drop messages at these rates. Only for stores that [support
+    /// it](crate::store::StoreProtocol::packet_loss).
     PacketLoss(PacketLoss),
-    /// Shard maps, handoffs and forwarded requests.
+    /// A message of a sharded store, such as a new shard map, a handoff of keys or a forwarded request.
     Sharding(sharding::Message),
-    /// User to client: open traffic.
+    /// User to client: start, change or stop open-loop traffic, in which requests are sent without waiting for earlier
+    /// replies.
     OpenTraffic(open_traffic::Message),
     /// Server to server: a message of the store's own protocol.
     Peer(PeerMessage),
 }
 
-const KINDS: &[MessageKind] = &[
+const COMMON_KINDS: &[MessageKind] = &[
     MessageKind::new("Request", Color::Request, "a client's request"),
     MessageKind::new("Response", Color::Response, "a server's reply"),
     MessageKind::new("Redirect", Color::Rejection, "sends the client to another server"),
@@ -78,34 +85,48 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Handoff", Color::Transfer, "keys that move to their new owner"),
     MessageKind::new("HandoffAck", Color::Transfer, "the keys were received"),
     MessageKind::new("HandoffRequest", Color::Transfer, "asks the old owner for keys"),
-    MessageKind::new("WrongShard", Color::Rejection, "wrong shard: another server owns the key"),
+    MessageKind::new(
+        "WrongShard",
+        Color::Rejection,
+        "wrong shard: another server owns the key",
+    ),
     MessageKind::new("Proxy", Color::Request, "a forwarded request"),
     MessageKind::new("Lost", Color::Rejection, "a shard is gone with its data"),
-    MessageKind::new("DepCheck", Color::Query, "asks whether a write's dependencies are at this site")
-        .routine(Routine::Always),
+    MessageKind::new(
+        "DepCheck",
+        Color::Query,
+        "asks whether a write's dependencies are at this site",
+    )
+    .routine(Routine::Always),
     MessageKind::new("DepReply", Color::Answer, "the versions that a shard has at this site").routine(Routine::Always),
 ];
 
 impl Message {
-    /// Returns the kinds of the common messages that travel between nodes.
+    /// Returns the kinds of node-to-node messages that aren't specific to one protocol, such as `Request` and
+    /// `Redirect`.
     pub fn common_kinds() -> &'static [MessageKind] {
-        KINDS
+        COMMON_KINDS
     }
 
-    /// Creates the response to a request whose result depends on nothing that the client's session must remember.
+    /// Creates a response without causal metadata: its [`Seen`] is empty.
     pub fn response(id: RequestId, result: KVSResponse) -> Self {
-        Self::Response(Arc::new(Response { id, result, seen: Seen::default() }))
+        Self::Response(Arc::new(Response {
+            id,
+            result,
+            seen: Seen::default(),
+        }))
     }
 
     /// Wraps a message between a client library and a server. `describe` returns its label.
-    pub fn of_library<T: Data>(message: T, describe: fn(&T) -> Label<'_>) -> Self {
+    pub fn from_library<T: Data>(message: T, describe: fn(&T) -> Label<'_>) -> Self {
         Self::Library(PeerMessage::new(message, describe))
     }
 
-    /// Unwraps a message between a client library and a server, also one from a real network. None if it is no `T`.
+    /// Unwraps a message between a client library and a server, and decodes it if it came from a real network. Returns
+    /// `None` if it is not a `T`.
     pub fn to_library<T: Data>(&self) -> Option<T> {
         match self {
-            Self::Library(message) => message.clone().take(Some(Codec::of::<T>())),
+            Self::Library(message) => message.clone().take(Some(Codec::new::<T>())),
             _ => None,
         }
     }
@@ -117,7 +138,7 @@ impl Message {
             Self::Sharding(message) => Label::lazy(message.into(), message),
             _ => Label::lazy(self.into(), self),
         };
-        label.among(KINDS)
+        label.among(COMMON_KINDS)
     }
 
     /// Returns the name of the message's type in schedules and diagrams.
@@ -125,7 +146,7 @@ impl Message {
         self.label().kind
     }
 
-    /// Returns a message of the store's own if it has the type `T`.
+    /// Returns the store-specific message inside, if there is one and it is a `T`.
     pub fn get<T: 'static>(&self) -> Option<&T> {
         match self {
             Self::Peer(message) | Self::Library(message) => message.get(),
@@ -146,7 +167,7 @@ impl Message {
         )
     }
 
-    /// Whether servers send the message again and again, whether or not clients make requests.
+    /// Whether servers send the message periodically, whether or not clients make requests.
     pub fn is_periodic(&self) -> bool {
         matches!(self.label().look().routine, Routine::Always | Routine::OnceKnown)
     }
@@ -169,7 +190,8 @@ impl Message {
         }
     }
 
-    /// Returns the ID of the request to which a server replies.
+    /// If the message is a server's reply to a request, returns that request's ID. Redirects and "wrong shard" refusals
+    /// count as replies.
     pub fn replied_to(&self) -> Option<RequestId> {
         match self {
             Self::Redirect { id, .. } | Self::Sharding(sharding::Message::WrongShard { id, .. }) => Some(*id),
@@ -206,12 +228,18 @@ impl Payload for Message {
         match self {
             Self::Peer(message) | Self::Library(message) => message.label().carries(write),
             Self::Sharding(message) => message.carries(write),
-            _ => self.as_request().is_some_and(|request| write.is_among(slice::from_ref(request))),
+            _ => self
+                .as_request()
+                .is_some_and(|request| write.is_among(slice::from_ref(request))),
         }
     }
 
     fn brief(&self) -> Option<String> {
-        matches!(self, Self::Redirect { .. }).then(String::new)
+        match self {
+            // The arrow of a redirect shows only the message's name.
+            Self::Redirect { .. } => Some(String::new()),
+            _ => None,
+        }
     }
 
     fn request(&self) -> Option<&Arc<Request>> {

@@ -1,4 +1,9 @@
-//! The messages and timers between shards: keys move, requests are forwarded, and dependencies are checked.
+//! The messages and timers of sharded stores. They serve four purposes:
+//!
+//! - Spreading *views*. A view lists the shards and their servers, and is numbered by an *epoch*.
+//! - *Handing off* keys to their new owners when the view changes.
+//! - Refusing or forwarding requests that arrive at the wrong shard.
+//! - Checking that the causal dependencies of a write have arrived at the other shards of a site (a data center).
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -9,28 +14,31 @@ use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
 use super::{Label, Payload};
-use crate::model::{CausalVersion, Dependencies, Key, Request, RequestId, Stored, Value, Write};
-use crate::routing::view::{ShardName, View};
+use crate::model::{CausalVersion, Dependencies, Key, Request, RequestId, StoredCrdt, Value, Write};
+use crate::routing::view::{ShardName, ShardView};
 use crate::time::Span;
+
+/// The time after which a server resends unacknowledged handoffs, or checks dependencies again.
+pub const RESEND_INTERVAL: Span = Span::from_ms(300);
 
 /// The messages about shards, between servers and to clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Message {
-    /// Views, ordered by epoch.
+    /// Informs the receiver of new views (shard maps).
     View {
-        /// The views.
-        views: Arc<[Arc<View>]>,
+        /// The views, ordered by epoch.
+        views: Arc<[Arc<ShardView>]>,
     },
     /// Asks for all views after this epoch.
     ViewRequest {
         /// The newest epoch that the sender knows.
         epoch: u32,
     },
-    /// All keys that the sender keeps and the receiver owns.
+    /// Transfers all keys that the sender still stores, but that now belong to the receiver.
     Handoff {
         /// The sender's epoch.
         epoch: u32,
-        /// The sender's shard in the previous view.
+        /// The shard that the sender belonged to in the previous shard map.
         shard: Option<ShardName>,
         /// The keys with their content.
         parcels: Arc<[(Key, Parcel)]>,
@@ -39,8 +47,8 @@ pub enum Message {
     HandoffAck {
         /// The epoch of the handoff.
         epoch: u32,
-        /// A hash of the received keys. The sender may have more keys for the receiver by now; the acknowledgment does
-        /// not cover those.
+        /// A hash of the keys that were received, which identifies what is being acknowledged. The old owner may have
+        /// more keys to hand off by now, and those aren't covered.
         digest: u64,
     },
     /// Asks for a handoff that has not arrived.
@@ -52,10 +60,10 @@ pub enum Message {
     WrongShard {
         /// The ID of the request. It was not executed.
         id: RequestId,
-        /// This server will never execute a copy that was sent in this epoch or before.
+        /// The server guarantees never to execute a copy of the request that was sent in this epoch or an earlier one.
         epoch: u32,
         /// The newest view that this server knows.
-        hint: Arc<View>,
+        hint: Arc<ShardView>,
     },
     /// A forwarded request.
     Proxy(Arc<Request>),
@@ -63,30 +71,23 @@ pub enum Message {
     Lost {
         /// The shard.
         shard: ShardName,
-        /// The newest epoch at that time. In later views, new servers may keep a shard of this name.
+        /// The newest epoch at the time when the shard was lost. Shard maps with later epochs may reuse the shard's
+        /// name for new servers.
         until: u32,
     },
-    /// Asks another shard's server at the same site which versions it has.
+    /// Asks a server of another shard in the same data center which versions it has, to find out whether a write's
+    /// dependencies have arrived.
     DepCheck,
     /// The reply to `DepCheck`.
     DepReply(Arc<Inventory>),
 }
 
-/// The versions that a server has.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Inventory {
-    /// The version of each key that readers get.
-    pub visible: Dependencies,
-    /// The newer versions that it holds back, each with its dependencies.
-    pub held: Vec<(Key, CausalVersion, Arc<Dependencies>)>,
-}
-
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
-            Self::Handoff { parcels, .. } => {
-                parcels.iter().any(|(key, parcel)| *key == write.key && write.is_in(&parcel.values()))
-            }
+            Self::Handoff { parcels, .. } => parcels
+                .iter()
+                .any(|(key, parcel)| *key == write.key && write.is_reflected_in(&parcel.values())),
             Self::Proxy(request) => write.is_among(core::slice::from_ref(request)),
             _ => false,
         }
@@ -94,13 +95,9 @@ impl Payload for Message {
 
     fn brief(&self) -> Option<String> {
         match self {
-            Self::Handoff { parcels, .. } => Some(match &parcels[..] {
-                [] => "no keys".into(),
-                [(key, _)] => format!("{key}"),
-                [(one, _), (other, _)] => format!("{one}, {other}"),
-                [(key, _), rest @ ..] => format!("{key} and {} more", rest.len()),
-            }),
+            Self::Handoff { parcels, .. } => Some(summarize_keys(parcels)),
             Self::View { .. } | Self::Proxy(_) | Self::Lost { .. } => None,
+            // For all other messages, figures show only the name.
             _ => Some(String::new()),
         }
     }
@@ -128,9 +125,46 @@ impl fmt::Display for Message {
             Self::Proxy(request) => request.op.fmt(f),
             Self::Lost { shard, .. } => write!(f, "shard {shard}"),
             Self::DepCheck => Ok(()),
-            Self::DepReply(has) => write!(f, "{} visible, {} held back", has.visible.0.len(), has.held.len()),
+            Self::DepReply(inventory) => {
+                write!(
+                    f,
+                    "{} visible, {} held back",
+                    inventory.visible.0.len(),
+                    inventory.held.len()
+                )
+            }
         }
     }
+}
+
+/// Lists up to two keys, such as `x, y`. A longer list is shortened to `x and 4 more`.
+fn summarize_keys(parcels: &[(Key, Parcel)]) -> String {
+    match parcels {
+        [] => "no keys".into(),
+        [(key, _)] => format!("{key}"),
+        [(first, _), (second, _)] => format!("{first}, {second}"),
+        [(first, _), rest @ ..] => format!("{first} and {} more", rest.len()),
+    }
+}
+
+/// The versions of keys that a server has stored, which it reports in reply to a `DepCheck`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Inventory {
+    /// For each key, the version that reads currently return.
+    pub visible: Dependencies,
+    /// Newer versions that the server hides from reads until their dependencies arrive.
+    pub held: Vec<HeldVersion>,
+}
+
+/// A version that a server has stored, but doesn't return to clients yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HeldVersion {
+    /// The key that was written.
+    pub key: Key,
+    /// The version that the write created.
+    pub version: CausalVersion,
+    /// The versions that the server's site must have before this one becomes visible.
+    pub dependencies: Arc<Dependencies>,
 }
 
 /// The stored state of one key, packed to be sent to another server.
@@ -138,15 +172,15 @@ impl fmt::Display for Message {
 pub enum Parcel {
     /// A plain value.
     Value(Value),
-    /// A value with its timestamp, clock or version, as merging needs them.
-    Stored(Stored),
+    /// A CRDT, including the timestamp, clock or version that the receiver needs to merge it.
+    Stored(StoredCrdt),
 }
 
 impl Parcel {
-    /// Returns the values that a reader would get.
+    /// Returns the values that a read would return.
     pub fn values(&self) -> Vec<Value> {
         match self {
-            Self::Value(value) => Vec::from([value.clone()]),
+            Self::Value(value) => vec![value.clone()],
             Self::Stored(stored) => stored.values(),
         }
     }
@@ -174,6 +208,3 @@ impl Timer {
         Label::new(self.into(), words)
     }
 }
-
-/// The time after which a server resends unacknowledged handoffs, or checks dependencies again.
-pub const RESEND: Span = Span::from_ms(300);

@@ -1,4 +1,7 @@
-//! The interface between a node and what runs it: the simulator, or a real process.
+//! The interface between a node and its host, which is the simulator or a real process.
+//!
+//! For each step, the host hands the node an [`Event`] and a [`Host`] with its clocks, disk and random numbers. The
+//! node does no I/O itself. It appends [`Effect`]s to a list, and the host carries them out after the step.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -10,17 +13,17 @@ use crate::disk::{Disk, StorageFault, WriteNumber};
 use crate::random::Choose;
 use crate::time::{Instant, Span, Time};
 
-/// All that the simulator or a real process provides for one step of a node.
+/// Everything that the simulator or a real process provides for one step of a node.
 pub struct Host<'a> {
     /// The node that takes the step.
     pub me: NodeId,
-    /// How often the node has crashed.
+    /// How many times the node has crashed.
     pub incarnation: u32,
     /// The node's clocks.
-    pub clocks: Clocks,
+    pub clocks: ClockReadings,
     /// The list to which the step adds its effects.
     pub effects: &'a mut Vec<Effect>,
-    /// The node's disk. It is copied before a write if a saved copy of the world shares it.
+    /// The node's disk. It is copy-on-write, because saved states of the simulation may share it.
     pub disk: &'a mut Arc<Disk>,
     /// The node's random numbers.
     pub choices: &'a mut dyn Choose,
@@ -28,8 +31,20 @@ pub struct Host<'a> {
 
 impl Host<'_> {
     pub(crate) fn reborrow(&mut self) -> Host<'_> {
-        let Self { me, incarnation, clocks, .. } = *self;
-        Host { me, incarnation, clocks, effects: self.effects, disk: self.disk, choices: self.choices }
+        let Self {
+            me,
+            incarnation,
+            clocks,
+            ..
+        } = *self;
+        Host {
+            me,
+            incarnation,
+            clocks,
+            effects: self.effects,
+            disk: self.disk,
+            choices: self.choices,
+        }
     }
 }
 
@@ -49,7 +64,7 @@ pub enum Event<M = Message, T = Timer> {
     Timer(T),
 }
 
-/// An effect that a step requests. The world carries it out.
+/// An effect that a step requests. The host carries it out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
     /// Send a message.
@@ -59,8 +74,8 @@ pub enum Effect {
         /// The content.
         message: Message,
         /// When the message is sent.
-        leaves: Leaves,
-        /// The line that sends it.
+        leaves: SendWhen,
+        /// The line of source code that sent the message.
         line: SourceLine,
     },
     /// Start a timer.
@@ -78,14 +93,15 @@ pub enum Effect {
     Mark {
         /// The entry.
         mark: Mark,
-        /// The subject's number, such as a sequence number or a slot; 0 if there is none.
+        /// The number of the item that the entry is about, such as a sequence number or a log slot; 0 if there is none.
         subject: u64,
-        /// The line that adds it.
+        /// The line of source code that added the entry.
         line: SourceLine,
     },
-    /// Note the line at which the step has changed the node's data. This has no effect on the run.
+    /// Record which line of source code changed the node's data in this step. This has no effect on the run.
     Changed(SourceLine),
-    /// Note that the safety rule with this mark has applied, whether it is on or off. This has no effect on the run.
+    /// Record that the step ran into the situation that a safety rule guards against, even if that rule is switched
+    /// off. The `Mark` identifies the rule. This has no effect on the run.
     RuleApplied(Mark),
     /// Stop the node, as if it had crashed. Other effects of the step are dropped.
     Halt(StorageFault),
@@ -93,7 +109,7 @@ pub enum Effect {
 
 /// The readings of a node's clocks during a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Clocks {
+pub struct ClockReadings {
     /// The monotonic clock.
     pub now: Instant,
     /// The wall clock.
@@ -102,39 +118,40 @@ pub struct Clocks {
 
 /// When a message is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Leaves {
+pub enum SendWhen {
     /// At the end of the step.
     AtOnce,
     /// When everything that the node has written by the end of the step is durable. This syncs the disk.
     WhenWritten,
-    /// When this write is durable. This requests no additional sync.
+    /// Once the disk write with this number is durable. The message only waits, and doesn't trigger a sync itself.
     WhenSynced(WriteNumber),
 }
 
-/// The line of source code that has requested an effect, for the page to show.
+/// The line of source code that has requested an effect, for the playground to show.
 ///
-/// A line is no part of a run: all lines are equal, and none is serialized or printed. So a run stays the same when
-/// code moves.
+/// A run must stay the same when an edit moves code to another line. So all values of this type compare equal, and the
+/// location is never serialized or printed.
 #[derive(Clone, Copy, Default)]
 pub enum SourceLine {
     /// No line is known.
     #[default]
     Unknown,
-    /// A line of this program.
+    /// A line of compiled code.
     Compiled(&'static Location<'static>),
-    /// The path of a file that is interpreted, and a line of it. The second reference keeps this type small.
+    /// The path and line number in an interpreted file. The double reference is a thin pointer, which keeps this type
+    /// small.
     Interpreted(&'static &'static str, u32),
 }
 
 impl SourceLine {
-    /// Returns the line that calls this function. Within functions with `#[track_caller]`, the line that calls those.
+    /// Returns the line that calls this function, skipping callers that have `#[track_caller]`.
     #[track_caller]
     pub const fn caller() -> Self {
         Self::Compiled(Location::caller())
     }
 
     /// Returns the path of the file and the number of the line, from 1.
-    pub fn place(self) -> Option<(&'static str, u32)> {
+    pub fn location(self) -> Option<(&'static str, u32)> {
         match self {
             Self::Unknown => None,
             Self::Compiled(location) => Some((location.file(), location.line())),
@@ -142,7 +159,7 @@ impl SourceLine {
         }
     }
 
-    /// Whether this is a line.
+    /// Whether the file and line are known.
     pub const fn is_known(self) -> bool {
         !matches!(self, Self::Unknown)
     }

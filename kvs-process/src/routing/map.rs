@@ -1,12 +1,16 @@
 //! The shard map: which shard owns which key.
+//!
+//! A [`ShardMap`] combines a [`ShardView`], which lists the shards and their servers, with a [`Placement`] rule. Nodes
+//! exchange only views, and each node computes the same map from them. Comparing two maps tells a server which shards
+//! have to hand keys over to it.
 
 use alloc::sync::Arc;
 
 use serde::Serialize;
 
-use super::hash::{HashOf, position_of};
+use super::hash::{HashInput, position_of};
 use super::ring::{RingOptions, RingRouter};
-use super::view::{Shard, ShardName, View};
+use super::view::{Shard, ShardName, ShardView};
 use crate::data::SortedSet;
 use crate::model::Key;
 use crate::node_id::NodeId;
@@ -17,61 +21,66 @@ choices! {
     pub enum Placement {
         /// By consistent hashing on a ring of virtual nodes.
         Ring(RingOptions = RingOptions::default()) = ("ring", "Hash ring"),
-        /// By hash modulo the number of shards (`ModuloRouter`). Not consistent hashing: if the number of shards
-        /// changes, most keys move.
+        /// By hash modulo the number of shards. If the number of shards changes, most keys move.
         Modulo = ("modulo", "Hash modulo shards"),
     }
 }
 
-/// A view with the rule that assigns keys to its shards. Equal views and options give equal maps.
+/// Maps each key to its shard. It combines a list of shards (the view) with a placement rule. The same view and rule
+/// always give the same map.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ShardMap {
-    view: Arc<View>,
+    view: Arc<ShardView>,
     #[serde(skip)]
     placement: Placement,
-    /// None with [`Placement::Modulo`], or with a single shard.
+    /// The hash ring. `None` if the placement is [`Placement::Modulo`], or if there is only one shard.
     #[serde(skip)]
     ring: Option<RingRouter>,
 }
 
 impl ShardMap {
     /// Creates the map of a view.
-    pub fn new(placement: Placement, view: Arc<View>) -> Self {
+    pub fn new(placement: Placement, view: Arc<ShardView>) -> Self {
         let ring = match placement {
-            Placement::Ring(options) if view.shards.len() > 1 => {
-                Some(RingRouter::new(options, view.shards.iter().map(|shard| shard.name.as_str())))
-            }
+            Placement::Ring(options) if view.shards.len() > 1 => Some(RingRouter::new(
+                options,
+                view.shards.iter().map(|shard| shard.name.as_str()),
+            )),
             Placement::Ring(_) | Placement::Modulo => None,
         };
         Self { view, placement, ring }
     }
 
     /// Creates the map of another view, with the same options.
-    pub fn of(&self, view: Arc<View>) -> Self {
-        if self.has_shards_of(&view) {
+    pub fn with_view(&self, view: Arc<ShardView>) -> Self {
+        if self.has_same_shards(&view) {
+            // The ring doesn't depend on the servers, so it can be reused.
             return Self { view, ..self.clone() };
         }
         Self::new(self.placement, view)
     }
 
-    /// Whether a view has the same shards, with any servers. Then all keys stay where they are.
-    fn has_shards_of(&self, view: &View) -> bool {
-        self.view.shards.iter().map(|shard| &shard.name).eq(view.shards.iter().map(|shard| &shard.name))
+    /// Whether `view` lists the same shard names in the same order. If so, every key stays in its shard, even if the
+    /// servers differ.
+    fn has_same_shards(&self, view: &ShardView) -> bool {
+        let names = self.view.shards.iter().map(|shard| &shard.name);
+        let other_names = view.shards.iter().map(|shard| &shard.name);
+        names.eq(other_names)
     }
 
     /// Returns the view.
-    pub fn view(&self) -> &Arc<View> {
+    pub fn view(&self) -> &Arc<ShardView> {
         &self.view
     }
 
     /// Returns the index of the shard that owns a key.
     pub fn owner(&self, key: &Key) -> usize {
-        self.owner_by(key, HashOf::Bytes)
+        self.owner_by(key, HashInput::Bytes)
     }
 
     /// Like [`owner`](Self::owner), for clients that may hash keys differently.
-    pub fn owner_by(&self, key: &Key, hashed: HashOf) -> usize {
-        let position = position_of(key, hashed);
+    pub fn owner_by(&self, key: &Key, input: HashInput) -> usize {
+        let position = position_of(key, input);
         let owner = match &self.ring {
             Some(ring) => ring.owner(position).map(u64::from),
             None => position.checked_rem(self.view.shards.len() as u64),
@@ -89,42 +98,60 @@ impl ShardMap {
         self.shard_of(key).nodes.contains(&node)
     }
 
-    /// Returns the ring, if one divides the keys among several shards.
+    /// Returns the hash ring, or `None` if there is only one shard or the placement is [`Placement::Modulo`].
     pub fn ring(&self) -> Option<&RingRouter> {
         self.ring.as_ref()
     }
 
-    /// Returns the shards of an earlier map from which `node` receives keys. Leaves out a shard that `node` belongs to
-    /// in both maps.
-    pub fn sources(&self, before: &Self, node: NodeId) -> SortedSet<ShardName> {
-        let Some(mine) = self.view.shards.iter().position(|shard| shard.nodes.contains(&node)) else {
+    /// Returns the shards that must hand keys over to `node` when this map replaces `before`. If `node` stays in its
+    /// shard, that shard is left out, because `node` already has its keys.
+    pub fn handoff_sources(&self, before: &Self, node: NodeId) -> SortedSet<ShardName> {
+        let Some(index) = self.view.shards.iter().position(|shard| shard.nodes.contains(&node)) else {
             return SortedSet::new();
         };
-        let name = &self.view.shards[mine].name;
+        let name = &self.view.shards[index].name;
         let was_member = before.view.shard(name).is_some_and(|shard| shard.nodes.contains(&node));
-        let mut sources = self.previous_owners(before, mine);
+
+        let mut sources = self.previous_owners(before, index);
         if was_member {
             sources.remove(name);
         }
         sources
     }
 
-    /// Returns the shards of an earlier map that owned some of the keys that shard `mine` owns now. Without a ring,
-    /// the result may include more shards.
-    fn previous_owners(&self, before: &Self, mine: usize) -> SortedSet<ShardName> {
-        if before.has_shards_of(&self.view) {
-            return SortedSet::from([self.view.shards[mine].name.clone()]);
+    /// Returns the shards of `before` that owned keys which now belong to the shard at `index`. Unless both maps have a
+    /// ring, the result may include more shards than necessary.
+    fn previous_owners(&self, before: &Self, index: usize) -> SortedSet<ShardName> {
+        if before.has_same_shards(&self.view) {
+            return SortedSet::from([self.view.shards[index].name.clone()]);
         }
+
         let names = before.view.shards.iter().map(|shard| shard.name.clone());
-        let (Some(now), Some(then)) = (self.ring(), before.ring()) else { return names.collect() };
-        let givers: SortedSet<u32> =
-            now.overlaps(then).filter(|(owner, _)| *owner as usize == mine).map(|(_, giver)| giver).collect();
-        names.zip(0..).filter(|(_, shard)| givers.contains(shard)).map(|(name, _)| name).collect()
+        let Some(new_ring) = self.ring() else {
+            return names.collect();
+        };
+        let Some(old_ring) = before.ring() else {
+            return names.collect();
+        };
+
+        let old_owners: SortedSet<u32> = new_ring
+            .overlaps(old_ring)
+            .filter(|(new_owner, _)| *new_owner as usize == index)
+            .map(|(_, old_owner)| old_owner)
+            .collect();
+        names
+            .zip(0..)
+            .filter(|(_, old_index)| old_owners.contains(old_index))
+            .map(|(name, _)| name)
+            .collect()
     }
 }
 
 /// Counts the keys that move to another shard between two maps.
-pub fn moved<'a>(before: &ShardMap, after: &ShardMap, keys: impl IntoIterator<Item = &'a Key>) -> u32 {
-    let moves = |key: &&Key| before.shard_of(key).name != after.shard_of(key).name;
-    u32::try_from(keys.into_iter().filter(moves).count()).unwrap_or(u32::MAX)
+pub fn count_moved_keys<'a>(before: &ShardMap, after: &ShardMap, keys: impl IntoIterator<Item = &'a Key>) -> u32 {
+    let count = keys
+        .into_iter()
+        .filter(|key| before.shard_of(key).name != after.shard_of(key).name)
+        .count();
+    u32::try_from(count).unwrap_or(u32::MAX)
 }

@@ -8,29 +8,31 @@ use core::any::Any;
 use core::fmt::Debug;
 
 use crate::data::SortedMap;
-use crate::model::{AnyMachine, KVSOperation, KVSResponse, Kept, Key, StateMachine, Stored, VectorClock, Versioned};
+use crate::model::{
+    AnyMachine, KVSOperation, KVSResponse, Key, KeyEntry, StateMachine, StoredCrdt, VectorClock, Versioned,
+};
 
-/// The values of a replica that merges them with those of others.
+/// The storage of a replica whose values are CRDTs.
 pub trait MergedValues: Any + Debug {
     /// Returns the state of a key.
-    fn get(&self, key: &Key) -> Option<&Stored>;
+    fn get(&self, key: &Key) -> Option<&StoredCrdt>;
 
     /// Iterates over all entries in key order, deleted keys included.
-    fn iter(&self) -> Box<dyn Iterator<Item = (&Key, &Stored)> + '_>;
+    fn iter(&self) -> Box<dyn Iterator<Item = (&Key, &StoredCrdt)> + '_>;
 
     /// Iterates over the entries that all replicas should agree on. Skips tombstones that expire, because replicas drop
     /// them at different times.
-    fn visible(&self) -> Box<dyn Iterator<Item = (&Key, &Stored)> + '_>;
+    fn visible(&self) -> Box<dyn Iterator<Item = (&Key, &StoredCrdt)> + '_>;
 }
 
-/// What a server stores, for reading.
+/// A read-only reference to a server's storage, with the same queries for each kind of storage.
 #[derive(Clone, Copy, Debug)]
 pub enum StorageRef<'a> {
     /// A state machine, such as [`KeyValue`](crate::model::KeyValue).
     Machine(&'a dyn AnyMachine),
     /// Values that replicas merge.
     Lattice(&'a dyn MergedValues),
-    /// Versioned values, kept by an engine.
+    /// Values with version numbers, kept by a storage engine.
     Versioned(&'a SortedMap<Key, Versioned>),
 }
 
@@ -46,8 +48,13 @@ impl<'a> StorageRef<'a> {
         match op {
             KVSOperation::Get(key) => self.read(key),
             KVSOperation::MGet(keys) => self.read_several(keys),
-            KVSOperation::GetAll => KVSResponse::All { shard: "all".into(), epoch: 1, items: self.all() },
-            KVSOperation::Exists(key) => KVSResponse::Exists(self.holds(key)),
+            // The storage knows nothing about shards, so use the shard name and the epoch of an unsharded store.
+            KVSOperation::GetAll => KVSResponse::All {
+                shard: "all".into(),
+                epoch: 1,
+                items: self.all(),
+            },
+            KVSOperation::Exists(key) => KVSResponse::Exists(self.contains_key(key)),
             KVSOperation::ListKeys => KVSResponse::Keys(self.keys().into()),
             KVSOperation::Size => KVSResponse::Size(self.keys().len() as u64),
             _ => KVSResponse::UNSUPPORTED,
@@ -56,59 +63,79 @@ impl<'a> StorageRef<'a> {
 
     /// Reads a key.
     pub fn read(self, key: &Key) -> KVSResponse {
-        if let Self::Versioned(store) = self {
-            return store.get(key).cloned().map_or_else(KVSResponse::nothing, KVSResponse::GetAt);
+        match self {
+            Self::Machine(_) => {
+                let KeyEntry { values, context, .. } = self.entry(key);
+                KVSResponse::GetResult { values, context }
+            }
+            Self::Lattice(store) => store.get(key).map_or_else(KVSResponse::nothing, StoredCrdt::read),
+            Self::Versioned(store) => store
+                .get(key)
+                .cloned()
+                .map_or_else(KVSResponse::nothing, KVSResponse::GetAt),
         }
-        if let Self::Lattice(store) = self {
-            return store.get(key).map_or_else(KVSResponse::nothing, Stored::read);
-        }
-        let Kept { values, context, .. } = self.kept(key);
-        KVSResponse::GetResult { values, context }
     }
 
     /// Reads several keys.
     pub fn read_several(self, keys: &[Key]) -> KVSResponse {
-        KVSResponse::Items(keys.iter().map(|key| self.kept(key)).collect())
+        KVSResponse::Items(keys.iter().map(|key| self.entry(key)).collect())
     }
 
     /// Returns the entries of all keys that have a value.
-    pub fn all(self) -> Arc<[Kept]> {
-        let keys = self.keys();
-        keys.iter().map(|key| self.kept(key)).filter(|kept| !kept.values.is_empty()).collect()
+    pub fn all(self) -> Arc<[KeyEntry]> {
+        self.keys()
+            .iter()
+            .map(|key| self.entry(key))
+            .filter(|entry| !entry.values.is_empty())
+            .collect()
     }
 
-    /// Returns the values of a key as a reader gets them.
-    pub fn kept(self, key: &Key) -> Kept {
-        let (values, context, version) = match self {
-            Self::Machine(machine) => (machine.value(key).into_iter().collect(), VectorClock::default(), None),
-            Self::Versioned(store) => {
-                let value = store.get(key).map(|versioned| versioned.value.clone());
-                (value.into_iter().collect(), VectorClock::default(), None)
-            }
+    /// Returns the entry that a read of `key` gets. If the key is absent, the entry has no values.
+    pub fn entry(self, key: &Key) -> KeyEntry {
+        let value = match self {
+            Self::Machine(machine) => machine.value(key),
+            Self::Versioned(store) => store.get(key).map(|versioned| versioned.value.clone()),
             Self::Lattice(store) => {
                 let stored = store.get(key);
-                let (values, context) = stored.map(|stored| (stored.values(), stored.context())).unwrap_or_default();
-                (values, context, stored.and_then(Stored::version))
+                return KeyEntry {
+                    key: key.clone(),
+                    values: stored.map(StoredCrdt::values).unwrap_or_default(),
+                    context: stored.map(StoredCrdt::context).unwrap_or_default(),
+                    version: stored.and_then(StoredCrdt::version),
+                };
             }
         };
-        Kept { key: key.clone(), values, context, version }
+        KeyEntry {
+            key: key.clone(),
+            values: value.into_iter().collect(),
+            context: VectorClock::default(),
+            version: None,
+        }
     }
 
     /// Returns the keys that have a value, as text: `x = 1`, or `x = {1, 2}`.
     pub fn lines(self) -> Vec<String> {
         match self {
-            Self::Machine(machine) => machine.keys().iter().filter_map(|key| machine.line(key)).collect(),
-            Self::Versioned(store) => store.iter().map(|(key, versioned)| format!("{key} = {versioned}")).collect(),
-            Self::Lattice(store) => {
-                let read = store.iter().map(|(key, stored)| (key, stored.read()));
-                let present = read.filter(|(_, read)| read.values() != Some(&[]));
-                present.map(|(key, read)| format!("{key} = {read}")).collect()
-            }
+            Self::Machine(machine) => machine
+                .keys()
+                .iter()
+                .filter_map(|key| machine.describe_key(key))
+                .collect(),
+            Self::Versioned(store) => store
+                .iter()
+                .map(|(key, versioned)| format!("{key} = {versioned}"))
+                .collect(),
+            Self::Lattice(store) => store
+                .iter()
+                .map(|(key, stored)| (key, stored.read()))
+                .filter(|(_, response)| response.values() != Some(&[]))
+                .map(|(key, response)| format!("{key} = {response}"))
+                .collect(),
         }
     }
 
-    /// Whether the key is stored. In a lattice store, also if only its tombstone is.
-    pub fn holds(self, key: &Key) -> bool {
+    /// Whether the key is stored. If the values are CRDTs, this includes deleted keys that still have a tombstone.
+    pub fn contains_key(self, key: &Key) -> bool {
         match self {
             Self::Machine(machine) => machine.value(key).is_some(),
             Self::Lattice(store) => store.get(key).is_some(),
@@ -116,7 +143,7 @@ impl<'a> StorageRef<'a> {
         }
     }
 
-    /// Returns all keys in order. In a lattice store, deleted keys that still have a tombstone are included.
+    /// Returns all keys in order. If the values are CRDTs, deleted keys that still have a tombstone are included.
     pub fn keys(self) -> Vec<Key> {
         match self {
             Self::Machine(machine) => machine.keys(),

@@ -1,14 +1,16 @@
-//! The guarantees of a configuration, and the faults that end them.
+//! What a store promises its clients.
+//!
+//! A [`Guarantee`] is a property such as linearizability. A store makes a [`Claim`] that a guarantee holds unless
+//! certain faults occur, and the simulator checks each run against these claims.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ClusterConfig, Names};
+use super::{ClusterConfig, Fault};
 use crate::data::SortedSet;
 use crate::replication::ReadMode;
-use crate::store::Fault;
 
 /// A consistency or durability guarantee of a store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -33,12 +35,13 @@ pub enum Guarantee {
     MonotonicWrites,
     /// A session that sees a write also sees what the writer had read before.
     WritesFollowReads,
-    /// Connected replicas become equal in the end. An acknowledged write is missing then only if another write has
-    /// replaced it or a fault has erased it.
+    /// Replicas that can reach each other eventually hold the same data. That data includes every acknowledged write,
+    /// unless another write has replaced it or a fault has erased it.
     Convergence,
-    /// An acknowledged write is kept until another one replaces it, which may be a concurrent one.
+    /// An acknowledged write is kept until a later or concurrent write replaces it.
     Durability,
-    /// Every read of a set or a counter follows the [rule](crate::model::ObjectModel::rule) of its model.
+    /// Every read of a set or a counter returns a result that the [rule](crate::model::ObjectModel::rule) of the
+    /// workload's `ObjectModel` allows.
     Replies,
     /// Strict serializability: one order of all transactions explains every reply, and agrees with real time.
     StrictSerializability,
@@ -70,7 +73,7 @@ impl Guarantee {
         Self::Replies,
     ];
 
-    /// The title on the page.
+    /// Returns the title that users see.
     pub fn title(self) -> &'static str {
         match self {
             Self::Linearizability => "Linearizable",
@@ -92,7 +95,8 @@ impl Guarantee {
         }
     }
 
-    /// Returns the name in schedules: the title in lower case, with hyphens. Eventual consistency is `convergent`.
+    /// Returns the name that schedules use for this guarantee: its title in lowercase, with hyphens for spaces. The one
+    /// exception is eventual consistency, which is called `convergent`.
     pub fn name(self) -> String {
         if self == Self::Convergence {
             return "convergent".into();
@@ -105,19 +109,28 @@ impl Guarantee {
         Self::ALL.into_iter().find(|guarantee| guarantee.name() == name)
     }
 
-    /// Whether the guarantee means something for a store.
+    /// Whether it makes sense to check this guarantee for `config`, regardless of whether the store claims it.
     pub fn applies_to(self, config: &ClusterConfig) -> bool {
-        let has_keys = config.workload().has_keys();
-        let has_transactions = config.has_transactions();
+        let workload = config.workload();
+        if self == Self::Replies {
+            return workload.model().is_some();
+        }
+        if !workload.has_keys() {
+            // The store holds a single object, such as a set. If an `ObjectModel` specifies its reads, `Replies` is the
+            // guarantee to check. Otherwise, we can only check that its replicas converge.
+            return self == Self::Convergence && workload.model().is_none();
+        }
+        if config.has_transactions() {
+            // Guarantees about single operations don't apply inside a transaction, where a read may come from an old
+            // snapshot and a write may never take effect.
+            return matches!(
+                self,
+                Self::StrictSerializability | Self::SnapshotIsolation | Self::ReadCommitted
+            );
+        }
+
         match self {
-            Self::Replies => config.workload().model().is_some(),
-            // Without a model, that is all that can be said about an object.
-            Self::Convergence if !has_keys => config.workload().model().is_none(),
-            _ if !has_keys => false,
-            // An operation of a transaction isn't judged alone: it may read an old snapshot, and its write may never
-            // take effect.
-            Self::StrictSerializability | Self::SnapshotIsolation | Self::ReadCommitted => has_transactions,
-            _ if has_transactions => false,
+            Self::StrictSerializability | Self::SnapshotIsolation | Self::ReadCommitted => false,
             Self::Convergence => {
                 config.has_comparable_replicas() || config.stated_claims().iter().any(|claim| claim.guarantee == self)
             }
@@ -165,25 +178,41 @@ impl Guarantee {
         }
     }
 
-    /// The guarantees that follow from this one.
+    /// Returns the weaker guarantees that this guarantee implies.
     pub fn implied(self) -> &'static [Self] {
-        /// The guarantees below linearizability, strongest first.
-        const WEAKER: [Guarantee; 8] = [
-            Guarantee::SequentialConsistency,
-            Guarantee::CausalConvergence,
-            Guarantee::CausalMemory,
-            Guarantee::CausalConsistency,
-            Guarantee::ReadYourWrites,
-            Guarantee::MonotonicReads,
-            Guarantee::MonotonicWrites,
-            Guarantee::WritesFollowReads,
-        ];
         match self {
-            Self::Linearizability => &WEAKER,
-            Self::SequentialConsistency => &WEAKER[1..],
-            // Neither follows from the other.
-            Self::CausalConvergence | Self::CausalMemory => &WEAKER[3..],
-            Self::CausalConsistency => &WEAKER[4..],
+            Self::Linearizability => &[
+                Self::SequentialConsistency,
+                Self::CausalConvergence,
+                Self::CausalMemory,
+                Self::CausalConsistency,
+                Self::ReadYourWrites,
+                Self::MonotonicReads,
+                Self::MonotonicWrites,
+                Self::WritesFollowReads,
+            ],
+            Self::SequentialConsistency => &[
+                Self::CausalConvergence,
+                Self::CausalMemory,
+                Self::CausalConsistency,
+                Self::ReadYourWrites,
+                Self::MonotonicReads,
+                Self::MonotonicWrites,
+                Self::WritesFollowReads,
+            ],
+            Self::CausalConvergence | Self::CausalMemory => &[
+                Self::CausalConsistency,
+                Self::ReadYourWrites,
+                Self::MonotonicReads,
+                Self::MonotonicWrites,
+                Self::WritesFollowReads,
+            ],
+            Self::CausalConsistency => &[
+                Self::ReadYourWrites,
+                Self::MonotonicReads,
+                Self::MonotonicWrites,
+                Self::WritesFollowReads,
+            ],
             Self::StrictSerializability => &[Self::SnapshotIsolation, Self::ReadCommitted],
             Self::SnapshotIsolation => &[Self::ReadCommitted],
             _ => &[],
@@ -191,36 +220,47 @@ impl Guarantee {
     }
 }
 
-/// A guarantee of a configuration.
+/// A store's promise that a guarantee holds as long as certain faults don't occur.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Claim {
-    /// The guarantee.
+    /// What the store promises.
     pub guarantee: Guarantee,
-    /// The faults that end it. It must hold under all others.
+    /// The faults that void the promise. The guarantee must hold under all other faults.
     pub ended_by: SortedSet<Fault>,
 }
 
 impl Claim {
     /// Claims a guarantee until one of these faults happens.
     pub fn new(guarantee: Guarantee, ended_by: &[Fault]) -> Self {
-        Self { guarantee, ended_by: ended_by.iter().copied().collect() }
+        Self {
+            guarantee,
+            ended_by: ended_by.iter().copied().collect(),
+        }
     }
 
-    /// Returns the guarantee's title. "Durable" alone would say that a write survives a crash.
+    /// Returns the guarantee's title. If the claim is for durability but a crash voids it, returns "Durable until a
+    /// crash", because a plain "Durable" would be misleading.
     pub fn title(&self) -> String {
         let is_limited = self.guarantee == Guarantee::Durability && self.ended_by.contains(&Fault::Crash);
-        if is_limited { "Durable until a crash".into() } else { self.guarantee.title().into() }
+        if is_limited {
+            "Durable until a crash".into()
+        } else {
+            self.guarantee.title().into()
+        }
     }
 
-    /// Returns the guarantees of a replicated log on disks that answers reads in this way.
-    pub fn of_log(reads: ReadMode) -> Vec<Self> {
+    /// Returns the claims of a store that keeps a replicated log on disk, and uses the given read mode.
+    pub fn for_replicated_log(reads: ReadMode) -> Vec<Self> {
         let durability = Self::new(Guarantee::Durability, &[Fault::Wipe]);
         match reads {
             ReadMode::Log | ReadMode::ReadIndex => {
                 vec![Self::new(Guarantee::Linearizability, &[Fault::Wipe]), durability]
             }
-            // A lease ends by the clocks of the nodes that granted it.
-            ReadMode::Lease => vec![Self::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::Drift]), durability],
+            // Each node measures a lease with its own clock, so leases are only safe if clocks run at similar speeds.
+            ReadMode::Lease => vec![
+                Self::new(Guarantee::Linearizability, &[Fault::Wipe, Fault::Drift]),
+                durability,
+            ],
             // A local read may be stale, and older than an earlier read from another server.
             ReadMode::Local => vec![durability],
         }
@@ -228,74 +268,51 @@ impl Claim {
 }
 
 impl ClusterConfig {
-    /// Returns the guarantees of the store, including those that follow from others.
+    /// Returns all claims of the store, including the weaker guarantees that its stated claims imply.
     ///
-    /// Switching off a safety option does not remove a guarantee, so that a run can show how it breaks.
+    /// A store keeps its claims even if a safety option is switched off. That way, a run can show how the guarantee
+    /// breaks without the option.
     pub fn claims(&self) -> Vec<Claim> {
         let mut claims = with_implied(self.stated_claims());
+        // A user-defined CRDT or state machine has its own kinds of requests, to which only one guarantee applies.
         if let Some(specification) = &self.custom.specification {
             claims.retain(|claim| claim.guarantee == specification.guarantee);
         }
         claims
     }
 
-    /// Returns the guarantees without those that follow from them.
+    /// Returns the store's claims, leaving out any that a stronger claim implies.
+    pub fn strongest_claims(&self) -> Vec<Claim> {
+        let claims = self.claims();
+        let implied: SortedSet<Guarantee> = claims
+            .iter()
+            .flat_map(|claim| claim.guarantee.implied())
+            .copied()
+            .collect();
+        claims
+            .into_iter()
+            .filter(|claim| !implied.contains(&claim.guarantee))
+            .collect()
+    }
+
+    /// Returns the claims exactly as the protocol and the value type state them.
     pub(super) fn stated_claims(&self) -> Vec<Claim> {
         self.values.claims(self.protocol.claims(self))
     }
-
-    /// Says what the store guarantees: the catalog's text, or if options have changed the guarantees, a list of them
-    /// with their conditions.
-    pub fn promise(&self) -> String {
-        let store = self.info();
-        let claims = self.own_claims();
-        if claims == self.with_defaults().own_claims() && self.has_usual_ordering() && !store.promise.is_empty() {
-            return store.promise.into();
-        }
-        let mut by_faults: Vec<(SortedSet<Fault>, Vec<&str>)> = Vec::new();
-        for Claim { guarantee, ended_by } in claims {
-            match by_faults.iter_mut().find(|(faults, _)| *faults == ended_by) {
-                Some((_, titles)) => titles.push(guarantee.title()),
-                None => by_faults.push((ended_by, [guarantee.title()].into())),
-            }
-        }
-        let sentences = by_faults.iter().map(|(faults, titles)| {
-            let conditions: Vec<_> = faults.iter().map(|fault| fault.condition()).collect();
-            let until = if conditions.is_empty() { "" } else { ", as long as " };
-            format!(" {}{until}{}.", titles.join(", "), conditions.join(" and "))
-        });
-        let sentences: String = sentences.collect();
-        if sentences.is_empty() {
-            return "With these options, the store guarantees nothing.".into();
-        }
-        format!("With these options:{sentences}")
-    }
-
-    /// Says what the store is, and suggests a first experiment. With another protocol in its shards, the experiment
-    /// could end differently.
-    pub fn introduction(&self) -> (String, Option<String>) {
-        let store = self.info();
-        if self.has_usual_ordering() {
-            let experiment = Names::new(self).replace_standard(store.try_this);
-            return (store.summary.into(), Some(experiment).filter(|text| !text.is_empty()));
-        }
-        let (own, usual) = (self.protocol.part().label, self.with_defaults().protocol.part().label);
-        (format!("{} Here, the shards use “{own}” instead of {usual}.", store.summary), None)
-    }
-
-    /// Whether servers order requests as the catalog's texts assume.
-    fn has_usual_ordering(&self) -> bool {
-        self.info().protocols.is_none() || self.protocol.part() == self.with_defaults().protocol.part()
-    }
 }
 
-/// Adds the guarantees that follow from the given ones.
+/// Appends a claim for each weaker guarantee that one of `claims` implies. The new claim is voided by the same faults
+/// as the claim that implies it.
 fn with_implied(mut claims: Vec<Claim>) -> Vec<Claim> {
-    let of_one = |claim: &Claim| {
-        let of = |guarantee: &Guarantee| Claim { guarantee: *guarantee, ended_by: claim.ended_by.clone() };
-        claim.guarantee.implied().iter().map(of).collect::<Vec<_>>()
-    };
-    let implied: Vec<Claim> = claims.iter().flat_map(of_one).collect();
+    let mut implied = Vec::new();
+    for claim in &claims {
+        for &guarantee in claim.guarantee.implied() {
+            implied.push(Claim {
+                guarantee,
+                ended_by: claim.ended_by.clone(),
+            });
+        }
+    }
     claims.extend(implied);
     claims
 }

@@ -1,4 +1,7 @@
+//! The errors of setting and validating options. Their messages are shown to users.
+
 use alloc::string::String;
+use alloc::vec::Vec;
 
 /// Why an option was refused.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -11,7 +14,15 @@ pub enum OptionError {
         /// The store.
         store: &'static str,
     },
-    /// The option would change nothing, because of the value of another one.
+    /// Like [`Unknown`](Self::Unknown), but the message lists the available options instead of naming the store.
+    #[error("this store has no option `{name}`; it has {}", available.join(", "))]
+    UnknownAmong {
+        /// The given name.
+        name: String,
+        /// The names of all options that the store has.
+        available: Vec<&'static str>,
+    },
+    /// The option was set, but has no effect with the current values of the other options.
     #[error("`{name}` has no effect without {needs}: set that too, or leave `{name}` out")]
     NoEffect {
         /// The option.
@@ -39,7 +50,7 @@ pub enum OptionError {
         /// The second value.
         second: String,
     },
-    /// An option that was set later has changed this one.
+    /// The option's value was overwritten as a side effect of setting a later option.
     #[error("a later option changes `{name}` from {given} to {now}: set `{name}` last, or leave it out")]
     Replaced {
         /// The option.
@@ -54,7 +65,11 @@ pub enum OptionError {
     Contradiction(String),
 }
 
-/// Returns an error with this sentence unless the condition holds.
-pub fn check(holds: bool, otherwise: impl FnOnce() -> String) -> Result<(), OptionError> {
-    if holds { Ok(()) } else { Err(OptionError::Contradiction(otherwise())) }
+/// Returns an [`OptionError::Contradiction`] with the given message unless `holds` is true.
+pub fn check(holds: bool, message: impl FnOnce() -> String) -> Result<(), OptionError> {
+    if holds {
+        Ok(())
+    } else {
+        Err(OptionError::Contradiction(message()))
+    }
 }

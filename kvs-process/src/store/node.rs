@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use crate::client::Client;
+use crate::client::ClientNode;
 use crate::message::{Message, Timer};
 use crate::process::{Event, Host, Server};
 use crate::status::ServerStatus;
@@ -16,14 +16,14 @@ pub enum Node {
     /// A server, whatever its role.
     Server(Server),
     /// A client, which sends requests.
-    Client(Client),
+    Client(ClientNode),
 }
 
-/// The kind of work that a message makes for its receiver. [`LoadOptions`](crate::store::LoadOptions) say how
-/// long it takes.
+/// The kind of work that a message causes for its receiver. [`LoadOptions`](crate::store::LoadOptions) sets how long
+/// each kind takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Work {
-    /// None: the node handles the message at once.
+pub enum WorkKind {
+    /// Handling the message takes no time.
     None,
     /// A client's request.
     Request,
@@ -40,12 +40,12 @@ impl Node {
         }
     }
 
-    /// Returns the kind of work that a message makes for the node.
-    pub fn work(&self, message: &Message) -> Work {
+    /// Returns the kind of work that a message causes for this node.
+    pub fn work(&self, message: &Message) -> WorkKind {
         match self {
-            Self::Client(_) => Work::None,
-            Self::Server(_) if message.as_request().is_some() => Work::Request,
-            Self::Server(_) => Work::Message,
+            Self::Client(_) => WorkKind::None,
+            Self::Server(_) if message.as_request().is_some() => WorkKind::Request,
+            Self::Server(_) => WorkKind::Message,
         }
     }
 
@@ -82,7 +82,7 @@ impl Node {
     }
 
     /// Returns the client, if the node is one.
-    pub fn as_client(&self) -> Option<&Client> {
+    pub fn as_client(&self) -> Option<&ClientNode> {
         match self {
             Self::Client(client) => Some(client),
             Self::Server(_) => None,

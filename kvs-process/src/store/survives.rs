@@ -2,28 +2,30 @@
 
 use serde::Deserialize;
 
-/// How many servers a store can lose for good, and still serve its clients.
+/// How many servers a store can lose permanently, and still serve its clients.
 ///
-/// With shards, this holds for each shard. If servers have different roles, it holds for each role. A store need not
-/// survive a disk that is lost or damaged.
+/// In a sharded store, the limit applies to each shard separately. If servers have different roles, it applies to each
+/// role separately. A store isn't required to survive a lost or damaged disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub enum Survives {
-    /// None, but the store serves its clients again once all faults have ended.
+    /// The store may need all its servers, but it serves clients again once all faults have ended.
     TransientFaults,
-    /// Fewer than half of them, as Raft and Paxos do.
+    /// The store can lose fewer than half of its servers, like Raft and Paxos.
     AnyMinority,
-    /// All but this many, such as the larger of a read quorum and a write quorum.
+    /// The store needs only this many servers, for example the larger of a read quorum and a write quorum.
     AllBut(u32),
-    /// All but those of one [site](super::Sites), which has one replica of each shard. A client that has never left its
-    /// site is served there, while the site is cut off from all others.
+    /// The store needs only the client's own [site](super::Sites), which has one replica of each shard. A client that
+    /// has never left its site is served there, even while the site is cut off from all others.
     ///
-    /// This is demanded until a server of that site crashes, or the shard map changes. From then on, and for other
-    /// clients, it means [`TransientFaults`](Self::TransientFaults).
+    /// This promise ends when a server at the client's site crashes, or when the shard map changes. After that, the
+    /// store only promises [`TransientFaults`](Self::TransientFaults). That is also all it promises to clients that
+    /// have switched sites.
     AllButOwnSite,
 }
 
 impl Survives {
-    /// Returns how many of so many servers may be down or cut off, whichever they are.
+    /// Returns how many servers, out of a total of `servers`, the store can do without, no matter which ones are down
+    /// or cut off.
     pub fn losses(self, servers: usize) -> usize {
         match self {
             Self::TransientFaults | Self::AllButOwnSite => 0,

@@ -1,4 +1,5 @@
-//! A run that shows a violation.
+//! A run that shows a violation, and the ways to present it: as text, as an explanation, or as a schedule that can be
+//! saved as a regression test.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -8,7 +9,7 @@ use kvs_process::model::Outcome;
 use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 
-use super::{RunCheck, first_found};
+use super::{RunCheck, replay_checked};
 use crate::check::explain::Explanation;
 use crate::check::{Anomaly, AnomalyKind, Proof, Property, Violation, last_answer};
 use crate::schedule::{Line, Schedule, Statement};
@@ -19,88 +20,129 @@ use crate::{History, Operation, Recording, Runner};
 pub struct Counterexample {
     /// The violated property, with its proof.
     pub violation: Violation,
-    /// The run.
+    /// The recording from which the run can be replayed.
     pub recording: Recording,
     /// When the violation was detected.
     pub at: Time,
-    /// The violation's operations as they were seen, in the order of their calls. A replay gives others if the store
-    /// isn't deterministic. Empty for an [anomaly](Self::of_anomaly).
+    /// The operations that prove the violation, in the order of their calls. They are stored here, because replaying
+    /// the recording could give different operations if the store isn't deterministic. [`Counterexample::from_anomaly`]
+    /// leaves this empty.
     pub evidence: Vec<Operation>,
 }
 
 impl Counterexample {
-    /// Takes a run in which the violation has just been detected.
+    /// Captures the run of `runner`, in which `violation` has just been detected.
     pub fn new(violation: Violation, runner: &Runner) -> Self {
         Self::with_history(violation, runner.recording().clone(), runner.now(), runner.history())
     }
 
     pub(super) fn with_history(violation: Violation, recording: Recording, at: Time, history: &History) -> Self {
         let indices: SortedSet<usize> = violation.operations.iter().copied().collect();
-        let evidence = indices.iter().map(|index| history.operations()[*index].clone()).collect();
-        Self { violation, recording, at, evidence }
+        let evidence = indices
+            .iter()
+            .map(|index| history.operations()[*index].clone())
+            .collect();
+        Self {
+            violation,
+            recording,
+            at,
+            evidence,
+        }
     }
 
-    /// Takes a run with an anomaly, whether or not the store claims the guarantee.
-    pub fn of_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
+    /// Creates a counterexample from an anomaly, whether or not the store claims the guarantee that it breaks.
+    pub fn from_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
         let what = format!("{} is broken", anomaly.guarantee.title());
-        let proof = Proof { operations: anomaly.operations.clone(), what };
-        let violation = Violation::proven(Property::Goal(anomaly.guarantee), proof);
-        Self { violation, recording: recording.clone(), at: anomaly.at, evidence: Vec::new() }
+        let proof = Proof {
+            operations: anomaly.operations.clone(),
+            what,
+        };
+        let violation = Violation::from_proof(Property::Goal(anomaly.guarantee), proof);
+        Self {
+            violation,
+            recording: recording.clone(),
+            at: anomaly.at,
+            evidence: Vec::new(),
+        }
     }
 
-    /// Returns the run as a schedule that ends with the violation, and that expects it.
+    /// Returns the run as a schedule whose last lines expect the violation.
     pub fn schedule(&self) -> Schedule {
         let mut schedule = Schedule::from_recording(&self.recording);
         let mut add = |statement| schedule.lines.push(Line { number: 0, statement });
-        add(Statement::At { time: self.at, events: None });
+        add(Statement::At {
+            time: self.at,
+            events: None,
+        });
         if let Some(guarantee) = self.violation.property.guarantee() {
-            add(Statement::ExpectVerdict { guarantee, holds: false });
+            add(Statement::ExpectVerdict {
+                guarantee,
+                holds: false,
+            });
         }
-        // The run can also have violated an invariant that the search didn't watch.
-        let mut watch = RunCheck::for_invariants(&self.recording.config);
-        if let Some(found) = first_found(&mut watch, &self.recording, self.at) {
+
+        // The run may also violate an invariant that the search didn't check. If so, add a line that expects that
+        // violation, too.
+        let mut check = RunCheck::for_invariants(&self.recording.config);
+        if let Some(found) = replay_checked(&mut check, &self.recording, self.at) {
             add(Statement::ExpectViolation(found.violation.name().into()));
         }
         schedule
     }
 
-    /// Returns the broken guarantee as an anomaly that can be explained. None if the violation is of another kind, or
-    /// if only the store's author knows what its requests or states mean.
+    /// Returns the broken guarantee as an anomaly that can be explained. Returns `None` if the violation is of another
+    /// kind, or if it involves user-defined requests or states, whose meaning the simulator doesn't know.
     pub fn anomaly(&self) -> Option<Anomaly> {
-        let (guarantee, store) = (self.violation.property.guarantee()?, &self.recording.config);
+        let guarantee = self.violation.property.guarantee()?;
+        let config = &self.recording.config;
+        if config.custom.specification.is_some() {
+            return None;
+        }
+
         let kind = match guarantee {
-            _ if store.custom.specification.is_some() => return None,
-            Guarantee::Convergence if !store.has_comparable_replicas() => return None,
+            Guarantee::Convergence if !config.has_comparable_replicas() => return None,
             Guarantee::Convergence => AnomalyKind::Divergence,
             Guarantee::Durability => AnomalyKind::LostWrite,
             _ => AnomalyKind::WrongAnswer,
         };
-        let (runner, operations) = (Runner::until(self.recording.clone(), self.at), self.violation.operations.clone());
-        let (_, subject) = last_answer(runner.history().events(), &operations)?;
-        Some(Anomaly { kind, operations, subject, guarantee, at: self.at })
+        let runner = Runner::until(self.recording.clone(), self.at);
+        let operations = self.violation.operations.clone();
+        let subject = last_answer(runner.history().events(), &operations)?.operation;
+        Some(Anomaly {
+            kind,
+            operations,
+            subject,
+            guarantee,
+            at: self.at,
+        })
     }
 
-    /// Says what is wrong, and looks for what prevents it. None without an [anomaly](Self::anomaly).
+    /// Explains what went wrong, and looks for a change that prevents it. Returns `None` if the violation is not an
+    /// [anomaly](Self::anomaly).
     pub fn explanation(&self) -> Option<Explanation> {
         Explanation::new(&self.recording, &self.anomaly()?)
     }
 
     /// Says what happened to clients, if a guarantee is broken. Otherwise describes the violation.
     pub fn outcome(&self) -> String {
-        let outline = self.anomaly().and_then(|anomaly| Explanation::outline(&self.recording, &anomaly));
-        outline.map_or_else(|| self.what(), |outline| outline.outcome())
+        let outline = self
+            .anomaly()
+            .and_then(|anomaly| Explanation::outline(&self.recording, &anomaly));
+        outline.map_or_else(|| self.summary(), |outline| outline.outcome())
     }
 
-    /// Like [`Self::what`], with the name of the property, and a line for each operation of the evidence.
+    /// Describes the violation in full: the name of the property, what happened, and a line for each operation of the
+    /// evidence.
     pub fn describe(&self) -> String {
         let mut text = match self.violation.property {
-            // It names the request that waits.
-            Property::Progress => return self.what(),
-            Property::Invariant(name) => format!("invariant \"{name}\" is violated: {}", self.what()),
+            // The description of a stall already names the request that is stuck.
+            Property::Progress => return self.summary(),
+            Property::Invariant(name) => format!("invariant \"{name}\" is violated: {}", self.summary()),
             Property::Claim(guarantee) | Property::Goal(guarantee) => {
-                format!("not {}: {}", guarantee.title().to_lowercase(), self.what())
+                format!("not {}: {}", guarantee.title().to_lowercase(), self.summary())
             }
         };
+
         let names = Names::new(&self.recording.config);
         for operation in &self.evidence {
             let end = match operation.ended.as_ref().map(|ended| &ended.outcome) {
@@ -109,20 +151,29 @@ impl Counterexample {
                 Some(Outcome::Unavailable) => "gives up".into(),
                 Some(Outcome::Maybe | Outcome::MaybeClosed) => "gives up: the outcome is unknown".into(),
             };
-            text = format!("{text}\n  {} sends `{}`, and {end}", names.name(operation.client()), operation.op());
+            text += &format!(
+                "\n  {} sends `{}`, and {end}",
+                names.name(operation.client()),
+                operation.op()
+            );
         }
         text
     }
 
-    /// Describes the violation, mostly in one sentence.
-    pub fn what(&self) -> String {
+    /// Describes the violation briefly, usually in one sentence, with node names instead of IDs.
+    pub fn summary(&self) -> String {
         let names = Names::new(&self.recording.config);
-        let what = match &self.violation {
-            Violation { has_users_words: true, what, .. } => names.replace_debug_ids(what),
-            Violation { node: Some(_), what, .. } => names.replace_ids(what),
-            Violation { what, .. } => what.clone(),
+        let violation = &self.violation;
+        let what = if violation.is_user_written {
+            names.replace_debug_ids(&violation.what)
+        } else if violation.node.is_some() {
+            names.replace_ids(&violation.what)
+        } else {
+            violation.what.clone()
         };
-        let Some(node) = self.violation.node else { return what };
+
+        let Some(node) = violation.node else { return what };
+        // Name the node at fault: "it has lost an entry" becomes "S1 has lost an entry".
         match what.strip_prefix("it ") {
             Some(predicate) => format!("{} {predicate}", names.name(node)),
             None => format!("{}: {what}", names.name(node)),

@@ -1,51 +1,59 @@
-//! A run as a few moves, while time stands still: deliver a message, fire a timer, reboot a server, send a request.
+//! Represents a run as a short list of moves: deliver a message, fire a timer, reboot a server, or send a request.
 //!
-//! A reader makes them in a puzzle, and [`reduce`] finds them for a run that fails. A move names its
-//! message by link, content and origin, so it keeps its meaning when other moves are left out or a rule is switched on.
+//! A [`Play`] applies moves to a cluster in which time stands still, so a message waits until a move delivers it. A
+//! move identifies its message by a [`MessageName`]: its link, its content, and the move that sent it. That way, the
+//! move keeps its meaning when other moves are removed or a safety rule is switched on.
+//!
+//! In a puzzle, the reader makes the moves. For a failing run, [`reduce()`] finds the few moves that cause the failure,
+//! which we call an *attack*. `recast` adapts an attack to the requests of a scene, and `vary` mutates it at random.
 
 mod convert;
-mod harm;
+mod names;
+mod random;
+mod recast;
 mod reduce;
 mod vary;
 
-use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-pub use harm::in_story;
 use kvs_check::{Budget, Verdict};
-use kvs_process::client::Client;
-use kvs_process::data::SortedMap;
-use kvs_process::message::RoundId;
+use kvs_process::client::ClientNode;
+use kvs_process::message::{Call, Timer};
+use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::status::Term;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
-pub use reduce::{needed_moves, reduce};
 use serde::{Deserialize, Serialize};
-pub use vary::variation;
-use xxhash_rust::xxh64::xxh64;
 
-use crate::check::{Judge, Run};
+use self::names::{BOOT_ORIGIN, SentMessages};
+pub use self::names::{MessageInfo, MessageName};
+pub use self::recast::with_scene_requests;
+pub use self::reduce::{needed_moves, reduce};
+pub use self::vary::variation;
+use crate::check::{CheckedRun, Judge};
 use crate::manual::waiting;
 use crate::schedule::Observations;
-use crate::world::{Envelope, Observer, World};
+use crate::world::{Envelope, Observer};
 use crate::{Fate, Input, ManualNetwork, Runner};
 
-/// A move of a run.
+/// A client and an operation that it requests in a scene.
+type SceneRequest = (NodeId, KVSOperation);
+
+/// One step of a [`Play`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Move {
-    /// Its number, by which later moves name the messages that it sends. It is unique in its run, and not 0.
+    /// A nonzero ID that is unique within the run. Later moves use it to refer to the messages that this move sends.
     pub id: u32,
     /// The delivery, reboot or other input.
-    pub action: Action,
+    pub action: MoveInput,
 }
 
-/// The input of a [`Move`].
+/// What a [`Move`] does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
-    /// A message that waits is delivered, duplicated or dropped.
+pub enum MoveInput {
+    /// A waiting message is delivered, duplicated or dropped.
     Message(Fate, MessageName),
     /// A server crashes, and restarts at once.
     Reboot(NodeId),
@@ -53,62 +61,38 @@ pub enum Action {
     Input(Input),
 }
 
-/// Identifies a message, also in a run that differs a little.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MessageName {
-    /// The sender.
-    pub from: NodeId,
-    /// The receiver.
-    pub to: NodeId,
-    /// Its [kind](kvs_process::message::Message::kind).
-    pub kind: String,
-    /// A hash of its content.
-    pub content: u32,
-    /// The move in which it was sent; 0 for the boot.
-    pub origin: u32,
-}
+impl MoveInput {
+    fn call(client: NodeId, op: &KVSOperation, to: Option<NodeId>) -> Self {
+        let call = Call { op: op.clone(), to };
+        Self::Input(Input::Call {
+            client,
+            call: call.into(),
+        })
+    }
 
-/// What is known of a message besides its content.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sent {
-    /// Its name.
-    pub name: MessageName,
-    /// The ballot that it is about, or else the term that its sender had.
-    pub term: Option<Term>,
-}
-
-/// The messages of a run, by their IDs.
-#[derive(Clone, Default)]
-struct SentMessages(SortedMap<Sequence, Sent>);
-
-impl SentMessages {
-    /// Notes the messages that are new in a world. They are of the move `origin`, or copies of the message `original`.
-    fn note(&mut self, world: &World, origin: u32, original: Option<Sequence>) {
-        let original = original.and_then(|id| self.0.get(&id)).cloned();
-        for (id, _, Envelope { from, to, message, .. }) in world.in_flight() {
-            self.0.entry(id).or_insert_with(|| {
-                original.clone().unwrap_or_else(|| {
-                    // Encoding plain data into memory does not fail.
-                    let hash = xxh64(&postcard::to_allocvec(message).unwrap_or_default(), 0);
-                    let (kind, content) = (message.kind().into(), (hash >> 32) as u32);
-                    let term = match message.label().round() {
-                        Some((RoundId::Prepare(ballot) | RoundId::Accept(ballot, _), _)) => ballot.as_term(),
-                        _ => world.node(*from).status().term,
-                    };
-                    Sent { name: MessageName { from: *from, to: *to, kind, content, origin }, term }
-                })
-            });
-        }
+    fn fire(node: NodeId, timer: &Timer) -> Self {
+        Self::Input(Input::Fire {
+            node,
+            timer: timer.name().into(),
+        })
     }
 }
 
-/// How closely a move must be followed.
+/// When a move from another run is replayed, how closely a message or request in this run must match the original.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fit {
-    /// Its message has the same content, or else it was sent by the same move.
-    Exact,
-    /// Failing that, the newest message of its kind on its link will do. Another client may send its read.
+    /// The waiting message must have the same content as the original, or have been sent by the same move.
+    Strict,
+    /// Like `Strict`, but falls back to the newest message of the same kind on the same link. Also, if the client that
+    /// should send a read is busy, an idle client sends it instead.
     Loose,
+}
+
+/// A move that was made, with its time. The clock ticks just enough to give each move an instant of its own.
+#[derive(Clone)]
+struct TimedMove {
+    made: Move,
+    at: Time,
 }
 
 /// A run that is made of moves. Cloning is cheap.
@@ -116,25 +100,34 @@ enum Fit {
 pub struct Play {
     runner: Runner,
     network: Arc<ManualNetwork>,
-    /// The moves, each with its instant.
-    moves: Vec<(Move, Time)>,
+    moves: Vec<TimedMove>,
     sent: SentMessages,
     observed: Observations,
 }
 
 impl Play {
-    /// Starts a run without moves.
+    /// Starts a run in which no move has been made yet.
     pub fn new(config: &ClusterConfig, seed: u64, network: ManualNetwork) -> Self {
-        let (mut observed, mut sent) = (Observations::default(), SentMessages::default());
+        let mut observed = Observations::default();
         let runner = network.start(config, seed, &mut observed);
-        sent.note(runner.world(), 0, None);
-        Self { runner, network: network.into(), moves: Vec::new(), sent, observed }
+        let sent = SentMessages::at_boot(runner.world());
+        Self {
+            runner,
+            network: network.into(),
+            moves: Vec::new(),
+            sent,
+            observed,
+        }
     }
 
     /// Returns the same run before its first move.
     #[must_use]
     pub fn restarted(&self) -> Self {
-        Self::new(self.runner.config(), self.runner.recording().seed, self.network().clone())
+        Self::new(
+            self.runner.config(),
+            self.runner.recording().seed,
+            self.network().clone(),
+        )
     }
 
     /// Returns the run so far.
@@ -142,29 +135,28 @@ impl Play {
         &self.runner
     }
 
-    /// Returns which messages arrive by themselves.
+    /// Returns the network settings, which say which messages are delivered without a move.
     pub fn network(&self) -> &ManualNetwork {
         &self.network
     }
 
     /// Returns the moves that were made.
     pub fn moves(&self) -> impl DoubleEndedIterator<Item = &Move> + ExactSizeIterator {
-        self.moves.iter().map(|(made, _)| made)
+        self.moves.iter().map(|timed| &timed.made)
     }
 
-    /// Returns the events that expectations refer to.
+    fn cloned_moves(&self) -> Vec<Move> {
+        self.moves().cloned().collect()
+    }
+
+    /// Returns the recorded events against which a schedule's `expect` statements are checked.
     pub fn observed(&self) -> &Observations {
         &self.observed
     }
 
-    /// Returns the messages that wait, oldest first.
-    pub fn waiting(&self) -> impl DoubleEndedIterator<Item = (Sequence, &Envelope, &Sent)> {
-        waiting(self.runner.world()).filter_map(|(id, envelope)| Some((id, envelope, self.sent.0.get(&id)?)))
-    }
-
-    /// Returns what is known of a message that has waited.
-    pub fn sent(&self, id: Sequence) -> Option<&Sent> {
-        self.sent.0.get(&id)
+    /// Returns the messages that are waiting to be delivered, oldest first.
+    pub fn waiting(&self) -> impl DoubleEndedIterator<Item = (Sequence, &Envelope, &MessageInfo)> {
+        waiting(self.runner.world()).filter_map(|(id, envelope)| Some((id, envelope, self.sent.get(id)?)))
     }
 
     /// Returns the running server that leads in the latest term.
@@ -174,16 +166,17 @@ impl Play {
         leaders.max_by_key(|server| status(*server).term)
     }
 
-    /// Whether a client waits for no reply.
+    /// Whether `client` exists and has no request in progress.
     pub fn is_idle(&self, client: NodeId) -> bool {
         let world = self.runner.world();
-        client.index() < world.node_ids().len() && world.node(client).as_client().is_some_and(Client::is_idle)
+        client.index() < world.node_ids().len() && world.node(client).as_client().is_some_and(ClientNode::is_idle)
     }
 
-    /// Judges a guarantee on the run so far. None if that is undecided, or if the store isn't checked for it.
+    /// Checks whether a guarantee holds so far. Returns `None` if the check is undecided or doesn't apply to the store.
     pub fn holds(&self, guarantee: Guarantee) -> Option<bool> {
         let mut judge = Judge::new(self.runner.config());
-        match judge.judge_only(guarantee, &Run::so_far(&self.runner), Budget::LIVE)?.verdict {
+        let judgment = judge.judge_only(guarantee, &CheckedRun::so_far(&self.runner), Budget::LIVE)?;
+        match judgment.verdict {
             Verdict::Holds => Some(true),
             Verdict::Broken(_) => Some(false),
             Verdict::Undecided(_) => None,
@@ -191,94 +184,119 @@ impl Play {
     }
 
     /// Makes a new move. Returns false, and changes nothing, if it isn't possible.
-    pub fn act(&mut self, action: Action) -> bool {
-        self.make(&Move { id: self.next_id(), action }, &mut ())
+    pub fn act(&mut self, action: MoveInput) -> bool {
+        let id = self.next_id();
+        self.make(&Move { id, action }, &mut ())
     }
 
     fn next_id(&self) -> u32 {
         self.moves().map(|made| made.id).max().unwrap_or(0) + 1
     }
 
-    /// Makes a move of another run. Returns false, and changes nothing, if it isn't possible in this one.
+    /// Repeats a move from another run. Returns false, and changes nothing, if it isn't possible in this one.
     pub fn make(&mut self, wanted: &Move, observer: &mut dyn Observer) -> bool {
-        self.make_with(wanted, Fit::Exact, observer)
+        self.make_with_fit(wanted, Fit::Strict, observer)
     }
 
-    /// Returns this run after those of the moves that are possible.
+    /// Makes the given moves in order, skipping any that aren't possible, and returns the resulting run.
     #[must_use]
     pub fn after<'a>(self, moves: impl IntoIterator<Item = &'a Move>) -> Self {
-        self.after_with(moves, Fit::Exact)
+        self.after_with_fit(moves, Fit::Strict)
     }
 
-    fn after_with<'a>(mut self, moves: impl IntoIterator<Item = &'a Move>, fit: Fit) -> Self {
+    fn after_with_fit<'a>(mut self, moves: impl IntoIterator<Item = &'a Move>, fit: Fit) -> Self {
         for wanted in moves {
-            self.make_with(wanted, fit, &mut ());
+            self.make_with_fit(wanted, fit, &mut ());
         }
         self
     }
 
-    fn make_with(&mut self, wanted: &Move, fit: Fit, observer: &mut dyn Observer) -> bool {
-        let Some((action, inputs)) = self.resolve(&wanted.action, fit) else { return false };
+    fn make_with_fit(&mut self, wanted: &Move, fit: Fit, observer: &mut dyn Observer) -> bool {
+        let Some((action, inputs)) = self.resolve(&wanted.action, fit) else {
+            return false;
+        };
         let at = self.runner.now();
-        let acted = self.network.act(&mut self.runner, &inputs, &mut (observer, &mut self.observed));
+        let acted = self
+            .network
+            .act(&mut self.runner, &inputs, &mut (observer, &mut self.observed));
         if acted.is_err() {
             return false;
         }
-        let original = match inputs[..] {
-            [Input::Message { id, fate: Fate::Duplicate }] => Some(id),
-            _ => None,
-        };
-        self.sent.note(self.runner.world(), wanted.id, original);
-        self.moves.push((Move { id: wanted.id, action }, at));
+
+        self.sent.record(self.runner.world(), wanted.id, &inputs);
+        self.moves.push(TimedMove {
+            made: Move { id: wanted.id, action },
+            at,
+        });
         true
     }
 
-    /// Returns what an action is in this run, and its inputs. None if its message or its client isn't there for it.
-    fn resolve(&self, action: &Action, fit: Fit) -> Option<(Action, Vec<Input>)> {
+    /// Adapts an action to this run, and returns it with the simulator inputs that carry it out.
+    ///
+    /// Returns `None` if no waiting message matches, or if no suitable client is idle.
+    fn resolve(&self, action: &MoveInput, fit: Fit) -> Option<(MoveInput, Vec<Input>)> {
         Some(match action {
-            Action::Message(fate, name) => {
-                let (id, found) = self.find_with(name, fit)?;
-                (Action::Message(*fate, found.name.clone()), [Input::Message { id, fate: *fate }].into())
+            MoveInput::Message(fate, name) => {
+                let (id, found) = self.find_with_fit(name, fit)?;
+                (
+                    MoveInput::Message(*fate, found.name.clone()),
+                    vec![Input::Message { id, fate: *fate }],
+                )
             }
-            Action::Reboot(node) => (action.clone(), [Input::Crash(*node), Input::Restart(*node)].into()),
-            Action::Input(Input::Call { client, call }) => {
-                let client = match fit {
-                    _ if self.is_idle(*client) => *client,
-                    Fit::Loose if !call.op.is_write() => {
-                        self.runner.config().client_ids().find(|it| self.is_idle(*it))?
-                    }
-                    Fit::Loose | Fit::Exact => return None,
+            MoveInput::Reboot(node) => (action.clone(), vec![Input::Crash(*node), Input::Restart(*node)]),
+            MoveInput::Input(Input::Call { client, call }) => {
+                let client = if self.is_idle(*client) {
+                    *client
+                } else if fit == Fit::Loose && !call.op.is_write() {
+                    self.idle_client()?
+                } else {
+                    return None;
                 };
-                let input = Input::Call { client, call: call.clone() };
-                (Action::Input(input.clone()), [input].into())
+                let input = Input::Call {
+                    client,
+                    call: call.clone(),
+                };
+                (MoveInput::Input(input.clone()), vec![input])
             }
-            Action::Input(input) => (action.clone(), [input.clone()].into()),
+            MoveInput::Input(input) => (action.clone(), vec![input.clone()]),
         })
     }
 
-    /// Finds the waiting message that a move means.
-    pub fn find(&self, name: &MessageName) -> Option<(Sequence, &Sent)> {
-        self.find_with(name, Fit::Exact)
+    fn idle_client(&self) -> Option<NodeId> {
+        self.runner.config().client_ids().find(|client| self.is_idle(*client))
     }
 
-    fn find_with(&self, wanted: &MessageName, fit: Fit) -> Option<(Sequence, &Sent)> {
-        let likeness = |name: &MessageName| {
-            (name.content == wanted.content, name.origin == wanted.origin, name.kind == wanted.kind)
-        };
+    /// Finds the waiting message that `name` refers to.
+    pub fn find(&self, name: &MessageName) -> Option<(Sequence, &MessageInfo)> {
+        self.find_with_fit(name, Fit::Strict)
+    }
+
+    fn find_with_fit(&self, wanted: &MessageName, fit: Fit) -> Option<(Sequence, &MessageInfo)> {
         let fits = |name: &MessageName| {
-            let (is_equal, has_origin, has_kind) = likeness(name);
-            (name.from, name.to) == (wanted.from, wanted.to)
-                && (is_equal || has_origin || (has_kind && fit == Fit::Loose))
+            let is_on_link = name.from == wanted.from && name.to == wanted.to;
+            let is_strict_match = name.content == wanted.content || name.origin == wanted.origin;
+            is_on_link && (is_strict_match || (fit == Fit::Loose && name.kind == wanted.kind))
         };
-        let candidates = self.waiting().map(|(id, _, sent)| (id, sent)).filter(|(_, sent)| fits(&sent.name));
-        candidates.max_by_key(|(_, sent)| likeness(&sent.name))
+        // Prefer a message with the same content, then one that was sent by the same move, then one of the same kind.
+        // The newest message wins a tie.
+        let likeness = |name: &MessageName| {
+            (
+                name.content == wanted.content,
+                name.origin == wanted.origin,
+                name.kind == wanted.kind,
+            )
+        };
+        self.waiting()
+            .map(|(id, _, info)| (id, info))
+            .filter(|(_, info)| fits(&info.name))
+            .max_by_key(|(_, info)| likeness(&info.name))
     }
 
-    /// Returns the action that applies an input. None if it is about a message that doesn't wait.
-    pub fn action_of(&self, input: &Input) -> Option<Action> {
+    /// Converts a simulator input into the input of a move. Returns `None` if it refers to an unknown message.
+    pub fn to_move_input(&self, input: &Input) -> Option<MoveInput> {
         Some(match *input {
-            Input::Message { id, fate } => Action::Message(fate, self.sent(id)?.name.clone()),
-            _ => Action::Input(input.clone()),
+            Input::Message { id, fate } => MoveInput::Message(fate, self.sent.get(id)?.name.clone()),
+            _ => MoveInput::Input(input.clone()),
         })
     }
 }

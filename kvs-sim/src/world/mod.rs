@@ -1,11 +1,20 @@
-//! The simulation engine: nodes, links, disks and a clock in one value, advanced one event at a time.
+//! The simulation engine: nodes, links, disks and clocks in one value, which advances one event at a time.
+//!
+//! A [`World`] keeps a `queue` of future events, such as messages that arrive and timers that fire. The event loop in
+//! `run` takes the earliest event, lets a node handle it, and carries out the effects that the node requests, which
+//! queue further events. `messages` and `network` carry messages between nodes, `disks` makes writes durable, and
+//! `load` models the time that a node needs for its work. Requests and faults come from `outside`. An [`Observer`] sees
+//! everything that happens.
 //!
 //! Cloning a world is cheap: nodes and disks are behind [`Arc`] and copied on write. Two worlds created with the same
 //! arguments and given the same calls stay equal.
 
 mod clock;
+mod disks;
 mod load;
+mod messages;
 mod network;
+mod node;
 mod observer;
 mod outside;
 mod queue;
@@ -14,26 +23,26 @@ mod run;
 mod tests;
 mod timing;
 
-use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use clock::Clock;
+pub(crate) use clock::NORMAL_CLOCK_SPEED;
 use kvs_process::data::{CustomPart, SortedSet};
 use kvs_process::disk::{Disk, WriteNumber};
 use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Effect, Event, Mark, NodeId, SourceLine};
-use kvs_process::random::{Purpose, Stream};
-use kvs_process::store::invariant::{ClusterView, Loss, Sequence, WorldEvent};
+use kvs_process::random::{Stream, StreamPurpose};
+use kvs_process::store::invariant::{ClusterView, LossReason, Sequence, WorldEvent};
 use kvs_process::store::{DiskOptions, Guard, LinkOptions, LoadOptions, Node};
-use kvs_process::time::{Instant, Span, Time};
-use network::Network;
+use kvs_process::time::{Instant, Time};
+use network::NetworkState;
+use node::{ActiveTimer, DiskWork, NodeSlot, ParkedMessage};
 pub use observer::Observer;
-use queue::{Queue, Ticket};
+use queue::EventQueue;
 use serde::{Deserialize, Serialize};
-use timing::Pins;
 pub(crate) use timing::Timing;
+use timing::TimingReplay;
 
 /// A point in a run: a time, and the number of events that have happened at exactly that time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -54,7 +63,14 @@ impl From<Time> for Moment {
 impl Moment {
     /// Returns the moment after one more event, which is due at `at`.
     fn after_event(self, at: Time) -> Self {
-        if at > self.time { Self { time: at, events: 1 } } else { Self { events: self.events + 1, ..self } }
+        if at > self.time {
+            Self { time: at, events: 1 }
+        } else {
+            Self {
+                events: self.events + 1,
+                ..self
+            }
+        }
     }
 }
 
@@ -69,79 +85,72 @@ pub struct Envelope {
     pub sent: Time,
     /// The content.
     pub message: Message,
-    /// The line that has sent it.
+    /// The line of source code that sent the message.
     pub line: SourceLine,
+}
+
+impl Envelope {
+    /// Returns the event that tells observers that this message was lost.
+    fn loss_event(&self, id: Sequence, why: LossReason) -> WorldEvent<'_> {
+        WorldEvent::Lost {
+            id,
+            from: self.from,
+            to: self.to,
+            message: &self.message,
+            why,
+        }
+    }
 }
 
 /// The state of a message that was sent and has not arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageStatus {
     /// On the link. It arrives at this time.
-    Travelling(Time),
-    /// Held on the link until the user releases it.
+    Traveling(Time),
+    /// Stopped on the link: either until the user releases it, or behind an earlier message on a FIFO link.
     Held,
     /// Waiting until a write on its sender's disk is durable.
     Parked,
 }
 
+/// An event that has not happened yet.
 #[derive(Clone)]
-enum Due {
+enum PendingEvent {
     Arrival(Envelope),
     Timer {
         node: NodeId,
         timer: Timer,
     },
-    /// A sync or write-back of this incarnation completes: everything up to `write` is on the medium.
+    /// A sync or write-back completes, which makes all writes up to `write` durable. Ignored if the node is no longer
+    /// in this `incarnation`, because it has crashed since.
     Synced {
         node: NodeId,
         incarnation: u32,
         write: WriteNumber,
     },
-    /// This incarnation has finished its work on the first event in its queue.
-    Worked {
+    /// The node finishes the first event in its work queue. Ignored if the node has crashed since the work began, which
+    /// changes its `incarnation`.
+    WorkDone {
         node: NodeId,
         incarnation: u32,
     },
 }
 
-#[derive(Clone, Debug)]
-struct ParkedMessage {
-    id: Sequence,
-    needs: WriteNumber,
-    /// Whether the message waits for all earlier writes, synced or not; see
-    /// [`Leaves::WhenWritten`](kvs_process::process::Leaves::WhenWritten).
-    takes_all: bool,
-    envelope: Envelope,
-}
+impl PendingEvent {
+    /// Returns the node at which the event happens.
+    fn node(&self) -> NodeId {
+        match self {
+            Self::Arrival(envelope) => envelope.to,
+            Self::Timer { node, .. } | Self::Synced { node, .. } | Self::WorkDone { node, .. } => *node,
+        }
+    }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum DiskWork {
-    Idle,
-    WritingBack(Ticket),
-    Syncing,
-}
-
-#[derive(Clone)]
-struct NodeSlot {
-    process: Arc<Node>,
-    disk: Arc<Disk>,
-    is_up: bool,
-    is_paused: bool,
-    incarnation: u32,
-    clock: Clock,
-    choices: Stream,
-    timers: Vec<(Timer, Ticket)>,
-    parked: VecDeque<ParkedMessage>,
-    /// The timers that fire when a write is durable, oldest first.
-    after_sync: VecDeque<(WriteNumber, Timer)>,
-    disk_work: DiskWork,
-    /// Events that came due while the node was paused.
-    backlog: Vec<(Sequence, Due)>,
-    /// The message or timer that the node works on, and those that wait for it.
-    queue: VecDeque<(Sequence, Due)>,
-    worked: Span,
-    /// How much longer than usual the node works on each message.
-    delay: Span,
+    fn envelope(&self) -> Option<&Envelope> {
+        match self {
+            Self::Arrival(envelope) => Some(envelope),
+            Self::Timer { .. } | Self::Synced { .. } | Self::WorkDone { .. } => None,
+        }
+    }
 }
 
 /// The complete state of a simulation: nodes, links, disks and a clock.
@@ -149,26 +158,33 @@ struct NodeSlot {
 pub struct World {
     now: Moment,
     seed: u64,
-    events: u64,
-    delivered: u64,
-    actions: u64,
+    events_executed: u64,
+    messages_delivered: u64,
+    actions_triggered: u64,
+    /// The safety rules that have taken effect on any node so far, each listed once.
     applied_rules: Arc<Vec<Mark>>,
-    resumed: usize,
-    queue: Queue<Due>,
-    network: Network,
+    /// How many events were queued a second time, because a paused node resumed or a held message was released.
+    events_resumed: usize,
+    queue: EventQueue<PendingEvent>,
+    network: NetworkState,
     nodes: Vec<NodeSlot>,
     /// The initial state of each node's process, for its first boot and for restarts after a crash.
-    fresh: Arc<[Node]>,
+    initial_nodes: Arc<[Node]>,
     disk_options: DiskOptions,
+    /// The random stream that decides what a crash does to unsynced writes.
     disk_random: Stream,
     load: LoadOptions,
+    /// Messages that are stopped on their link, either by the user or behind an earlier message on a FIFO link.
     held: Vec<(Sequence, Envelope)>,
-    /// Those of them that only wait for an earlier message on their FIFO link.
+    /// The messages in `held` that only wait for an earlier message on their FIFO link, and not for the user.
     blocked: SortedSet<Sequence>,
+    /// The buffer for the effects of a step, which is reused to avoid allocations.
     effects: Vec<Effect>,
+    /// Catches the panics of nodes. See [`Self::guarded`].
     guard: Option<CustomPart<dyn Guard>>,
     first_panic: Option<(NodeId, String)>,
-    pins: Option<Pins>,
+    /// Set while the world records its random draws, or repeats those of another run.
+    timing: Option<TimingReplay>,
 }
 
 impl World {
@@ -183,8 +199,8 @@ impl World {
         Self::guarded(None, nodes, seed, links, disk_options, observer)
     }
 
-    /// Like [`new`](Self::new). With a guard, a panic in a step crashes only its node, as it would a real process.
-    #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
+    /// Like [`new`](Self::new), with an optional guard that catches panics. If a node panics under a guard, only that
+    /// node crashes, as a real process would.
     pub fn guarded(
         guard: Option<CustomPart<dyn Guard>>,
         nodes: impl IntoIterator<Item = Node>,
@@ -193,54 +209,40 @@ impl World {
         disk_options: DiskOptions,
         observer: &mut dyn Observer,
     ) -> Self {
-        let fresh: Arc<[Node]> = nodes.into_iter().collect();
-        let slots = fresh.iter().enumerate().map(|(node, process)| NodeSlot {
-            process: Arc::new(process.clone()),
-            disk: Arc::new(disk_options.new_disk()),
-            is_up: true,
-            is_paused: false,
-            incarnation: 0,
-            clock: Clock::RIGHT,
-            choices: Stream::new(seed, Purpose::Node { node: node as u32, incarnation: 0 }),
-            timers: Vec::new(),
-            parked: VecDeque::new(),
-            after_sync: VecDeque::new(),
-            disk_work: DiskWork::Idle,
-            backlog: Vec::new(),
-            queue: VecDeque::new(),
-            worked: Span::ZERO,
-            delay: Span::ZERO,
-        });
+        let initial_nodes: Arc<[Node]> = nodes.into_iter().collect();
+        let nodes = (0..)
+            .zip(initial_nodes.iter())
+            .map(|(node, process)| NodeSlot::new(node, process, seed, &disk_options))
+            .collect();
         let mut world = Self {
             now: Moment::default(),
             seed,
-            events: 0,
-            delivered: 0,
-            actions: 0,
+            events_executed: 0,
+            messages_delivered: 0,
+            actions_triggered: 0,
             applied_rules: Arc::default(),
-            resumed: 0,
-            queue: Queue::new(),
-            network: Network::new(links, Stream::new(seed, Purpose::Network)),
-            nodes: slots.collect(),
-            fresh,
+            events_resumed: 0,
+            queue: EventQueue::new(),
+            network: NetworkState::new(links, Stream::new(seed, StreamPurpose::Network)),
+            nodes,
+            initial_nodes,
             disk_options,
-            disk_random: Stream::new(seed, Purpose::Disk),
+            disk_random: Stream::new(seed, StreamPurpose::Disk),
             load: LoadOptions::default(),
             held: Vec::new(),
             blocked: SortedSet::new(),
             effects: Vec::new(),
             guard,
             first_panic: None,
-            pins: None,
+            timing: None,
         };
+
         for node in world.node_ids() {
-            observer.saw(Time::ZERO, WorldEvent::Booted { node });
-            world.run(node, Event::Boot, observer);
+            observer.on_event(Time::ZERO, WorldEvent::Booted { node });
+            world.step_node(node, Event::Boot, observer);
         }
         world
     }
-
-    // ---- Queries
 
     /// Returns the time of the last event, or the time set by [`advance_to`](Self::advance_to) if that is later.
     pub fn now(&self) -> Time {
@@ -262,22 +264,23 @@ impl World {
         self.now
     }
 
-    /// Returns the number of events so far: messages delivered or lost on arrival, timers, and syncs.
+    /// Returns the number of events executed so far, such as arrivals of messages, timers and syncs.
     pub fn events(&self) -> u64 {
-        self.events
+        self.events_executed
     }
 
     /// Returns the number of delivered messages.
     pub fn delivered(&self) -> u64 {
-        self.delivered
+        self.messages_delivered
     }
 
     /// Returns the number of [actions](kvs_process::process::Process::actions) that were triggered.
     pub fn actions(&self) -> u64 {
-        self.actions
+        self.actions_triggered
     }
 
-    /// Returns the marks of the [safety rules](kvs_process::process::Context::rule) that have applied on any node.
+    /// Returns the [safety rules](kvs_process::process::Context::rule) that have taken effect on any node so far, each
+    /// identified by its `Mark`.
     pub fn applied_rules(&self) -> &[Mark] {
         &self.applied_rules
     }
@@ -308,7 +311,7 @@ impl World {
         self.nodes[node.index()].incarnation
     }
 
-    /// Returns how often nodes have crashed.
+    /// Returns the total number of crashes of all nodes.
     pub fn crashes(&self) -> u32 {
         self.node_ids().map(|node| self.incarnation(node)).sum()
     }
@@ -329,7 +332,7 @@ impl World {
     }
 
     /// Returns the reading of the node's monotonic clock.
-    pub fn stopwatch(&self, node: NodeId) -> Instant {
+    pub fn monotonic_clock(&self, node: NodeId) -> Instant {
         self.nodes[node.index()].clock.read(self.now.time).now
     }
 
@@ -338,7 +341,7 @@ impl World {
         self.network.is_cut((from, to))
     }
 
-    /// Returns all cut links, each in one direction.
+    /// Returns a `(from, to)` pair for each direction in which a link is cut.
     pub fn cuts(&self) -> impl Iterator<Item = (NodeId, NodeId)> {
         self.network.cut.iter().copied()
     }
@@ -350,9 +353,11 @@ impl World {
 
     /// Returns the timers that are set on a node, with the times at which they fire, the next one first.
     pub fn timers(&self, node: NodeId) -> Vec<(Timer, Time)> {
-        let timers = &self.nodes[node.index()].timers;
-        let due = |(timer, ticket): &(Timer, Ticket)| Some((timer.clone(), self.queue.due(*ticket)?));
-        let mut timers: Vec<_> = timers.iter().filter_map(due).collect();
+        let mut timers: Vec<_> = self.nodes[node.index()]
+            .timers
+            .iter()
+            .filter_map(|ActiveTimer { timer, ticket }| Some((timer.clone(), self.queue.due(*ticket)?)))
+            .collect();
         timers.sort_by_key(|(_, due)| *due);
         timers
     }
@@ -367,46 +372,16 @@ impl World {
         self.nodes[node.index()].parked.iter().map(|parked| parked.id)
     }
 
-    /// Returns the number of messages, timers and syncs that are due later or wait at nodes. Cloning a world copies all
-    /// of them.
-    pub fn waiting(&self) -> usize {
-        self.queue.len() + self.nodes.iter().map(|slot| slot.queue.len()).sum::<usize>()
+    /// Returns the number of events that are due later or wait at busy nodes. The cost of cloning a world grows with
+    /// this number.
+    pub fn pending_event_count(&self) -> usize {
+        self.queue.len() + self.nodes.iter().map(|slot| slot.work_queue.len()).sum::<usize>()
     }
 
-    /// Returns the number of events that have waited at paused nodes or as held messages, and have since been let go.
-    pub fn resumed(&self) -> usize {
-        self.resumed
-    }
-
-    /// Returns all messages that may still be handled: those in flight, and those that wait at paused or busy nodes.
-    pub fn unhandled(&self) -> impl Iterator<Item = &Envelope> {
-        let waiting = self.nodes.iter().flat_map(|slot| slot.backlog.iter().chain(&slot.queue));
-        let waiting = waiting.filter_map(|(_, due)| match due {
-            Due::Arrival(envelope) => Some(envelope),
-            Due::Timer { .. } | Due::Synced { .. } | Due::Worked { .. } => None,
-        });
-        self.in_flight().into_iter().map(|(_, _, envelope)| envelope).chain(waiting)
-    }
-
-    /// Returns how many messages on a FIFO link must take effect before this one. 0 on other links.
-    pub fn messages_before(&self, id: Sequence, from: NodeId, to: NodeId) -> usize {
-        let Some(on_link) = self.network.place((from, to), id) else { return 0 };
-        let is_of_link = |due: &Due| matches!(due, Due::Arrival(envelope) if envelope.from == from);
-        on_link + self.nodes[to.index()].queue.iter().filter(|(_, due)| is_of_link(due)).count()
-    }
-
-    /// Returns all messages that were sent and have not arrived, oldest first.
-    pub fn in_flight(&self) -> Vec<(Sequence, MessageStatus, &Envelope)> {
-        let travelling = self.queue.iter().filter_map(|(due, id, what)| match what {
-            Due::Arrival(envelope) => Some((id, MessageStatus::Travelling(due), envelope)),
-            Due::Timer { .. } | Due::Synced { .. } | Due::Worked { .. } => None,
-        });
-        let held = self.held.iter().map(|(id, envelope)| (*id, MessageStatus::Held, envelope));
-        let parked = self.nodes.iter().flat_map(|slot| &slot.parked);
-        let parked = parked.map(|parked| (parked.id, MessageStatus::Parked, &parked.envelope));
-        let mut envelopes: Vec<_> = travelling.chain(held).chain(parked).collect();
-        envelopes.sort_unstable_by_key(|(id, _, _)| *id);
-        envelopes
+    /// Returns how many events were postponed and later queued again, because a paused node resumed or a held message
+    /// was released.
+    pub fn events_resumed(&self) -> usize {
+        self.events_resumed
     }
 }
 
@@ -443,7 +418,7 @@ impl ClusterView for World {
         self.clock_speed(node)
     }
 
-    fn stopwatch(&self, node: NodeId) -> Instant {
-        self.stopwatch(node)
+    fn monotonic_clock(&self, node: NodeId) -> Instant {
+        self.monotonic_clock(node)
     }
 }

@@ -1,6 +1,7 @@
 //! The keyboard shortcuts, as one table for both the bindings and the help page.
 
 use kvs_draw::command::Command;
+use kvs_process::time::Time;
 
 /// The action of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +29,7 @@ pub enum KeyAction {
     /// Isolate the selected server, or reconnect it.
     Isolate,
     /// Select a server by its index, from 0.
-    Pick(u32),
+    SelectServer(u32),
     /// Clear the selection, and close what is open.
     Escape,
     /// Open the help, or close it.
@@ -40,14 +41,19 @@ pub enum KeyAction {
 pub struct Binding {
     /// The keys, as shown in the help.
     pub keys: &'static str,
-    /// Their action, as shown in the help.
-    pub does: &'static str,
-    matches: &'static [(&'static str, KeyAction)],
+    /// What the keys do, as shown in the help.
+    pub description: &'static str,
+    /// The action for each value of `KeyboardEvent.key`. Empty if the keys are handled elsewhere.
+    actions: &'static [(&'static str, KeyAction)],
 }
 
 impl Binding {
-    const fn new(keys: &'static str, does: &'static str, matches: &'static [(&'static str, KeyAction)]) -> Self {
-        Self { keys, does, matches }
+    const fn new(keys: &'static str, description: &'static str, actions: &'static [(&'static str, KeyAction)]) -> Self {
+        Self {
+            keys,
+            description,
+            actions,
+        }
     }
 }
 
@@ -59,38 +65,59 @@ pub const BINDINGS: &[Binding] = &[
         "one step forward: the next event, or the next message if you are following a request",
         &[("ArrowRight", KeyAction::StepForward), (".", KeyAction::StepForward)],
     ),
-    Binding::new("← or ,", "one step back", &[("ArrowLeft", KeyAction::StepBack), (",", KeyAction::StepBack)]),
+    Binding::new(
+        "← or ,",
+        "one step back",
+        &[("ArrowLeft", KeyAction::StepBack), (",", KeyAction::StepBack)],
+    ),
     Binding::new("Home", "to the beginning", &[("Home", KeyAction::ToStart)]),
     Binding::new("End", "to the end of the run", &[("End", KeyAction::ToHorizon)]),
     Binding::new("+", "faster", &[("+", KeyAction::Faster), ("=", KeyAction::Faster)]),
     Binding::new("-", "slower", &[("-", KeyAction::Slower)]),
     Binding::new("u", "undo your last action", &[("u", KeyAction::Undo)]),
     Binding::new("r", "redo it", &[("r", KeyAction::Redo)]),
-    // `lookup` knows these keys.
+    // `lookup` parses the digits, so they need no entries here.
     Binding::new("1 to 9", "select a server", &[]),
     Binding::new("c", "crash or restart the selected server", &[("c", KeyAction::Crash)]),
-    Binding::new("i", "isolate the selected server, or reconnect it", &[("i", KeyAction::Isolate)]),
-    Binding::new("Tab, Enter", "move through the picture; cut or heal a link, open a node or a message", &[]),
-    Binding::new("Esc", "clear the selection, close what is open", &[("Escape", KeyAction::Escape)]),
+    Binding::new(
+        "i",
+        "isolate the selected server, or reconnect it",
+        &[("i", KeyAction::Isolate)],
+    ),
+    // The browser and the stage handle these keys themselves.
+    Binding::new(
+        "Tab, Enter",
+        "move through the picture; cut or heal a link, open a node or a message",
+        &[],
+    ),
+    Binding::new(
+        "Esc",
+        "clear the selection, close what is open",
+        &[("Escape", KeyAction::Escape)],
+    ),
     Binding::new("?", "this help", &[("?", KeyAction::Help)]),
 ];
 
-/// Returns the action of a key.
+/// Returns the action of a key, given as the browser's `KeyboardEvent.key`.
 pub fn lookup(key: &str) -> Option<KeyAction> {
     if let Ok(number @ 1..=9) = key.parse() {
-        return Some(KeyAction::Pick(number - 1));
+        return Some(KeyAction::SelectServer(number - 1));
     }
-    BINDINGS.iter().flat_map(|binding| binding.matches).find(|(name, _)| *name == key).map(|(_, action)| *action)
+    BINDINGS
+        .iter()
+        .flat_map(|binding| binding.actions)
+        .find(|(name, _)| *name == key)
+        .map(|(_, action)| *action)
 }
 
 impl KeyAction {
-    /// The player command for this action. None if the action needs more context, such as the selection.
+    /// The player command for this action. `None` if the action needs more context, such as the selection.
     pub fn command(self) -> Option<Command> {
         Some(match self {
             Self::TogglePlay => Command::TogglePlay,
             Self::StepForward => Command::StepForward,
             Self::StepBack => Command::StepBack,
-            Self::ToStart => Command::Seek(kvs_process::time::Time::ZERO),
+            Self::ToStart => Command::Seek(Time::ZERO),
             Self::Undo => Command::Undo,
             Self::Redo => Command::Redo,
             _ => return None,
@@ -104,7 +131,11 @@ mod tests {
 
     #[test]
     fn no_key_has_two_bindings() {
-        let mut keys: Vec<&str> = BINDINGS.iter().flat_map(|binding| binding.matches).map(|(key, _)| *key).collect();
+        let mut keys: Vec<&str> = BINDINGS
+            .iter()
+            .flat_map(|binding| binding.actions)
+            .map(|(key, _)| *key)
+            .collect();
         let before = keys.len();
         keys.sort_unstable();
         keys.dedup();

@@ -1,4 +1,4 @@
-//! Parses the address fragment into a [`Route`].
+//! Parses the address fragment into a [`PageRoute`].
 //!
 //! | fragment | page |
 //! |---|---|
@@ -6,27 +6,26 @@
 //! | `zoo` | the default store, with its [`Opening`] |
 //! | `schedule/…` | a scene, as encoded by [`share::encode_schedule`] |
 //! | `compare`, `compare?store=raft&…` | several stores side by side, as encoded by [`ComparisonLink`] |
-//! | `workshop`, `workshop/raft` | the Workshop, with [that file](kvs_lesson::workshop::Shelf::open) |
+//! | `workshop`, `workshop/raft` | the Workshop, with [that file](kvs_lesson::workshop::SavedFiles::open) |
 //! | `search/raft` | a store with its options and the search for a counterexample |
 //! | `replicated` | a store, with its [`Opening`] |
 //! | `replicated?seed=42&…` | a run of a store, as encoded by [`share`] |
 //!
-//! To add a page, add a variant to [`Route`], a line to [`Route::parse`] and an arm to `ui::root::Root`.
+//! To add a page, add a variant to [`PageRoute`], a line to [`PageRoute::parse`] and an arm to `ui::root::Root`.
 
 use std::rc::Rc;
 
 use kvs_lesson::library::Library;
-use kvs_lesson::share;
-use kvs_lesson::share::ShareError;
+use kvs_lesson::share::{self, ShareError};
 
 use crate::model::compare::{ComparisonError, ComparisonLink};
-use crate::model::embed::Start;
 use crate::model::front;
+use crate::model::start::Start;
 use crate::model::zoo::opening::Opening;
 
 /// A page of the playground.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Route {
+pub enum PageRoute {
     /// The front page.
     Front,
     /// The Workshop, with the part of the address after `workshop/`.
@@ -51,50 +50,67 @@ pub enum RouteError {
     Comparison(#[from] ComparisonError),
 }
 
-impl Route {
+impl PageRoute {
     /// Parses an address fragment, without `#`. The input is untrusted.
     pub fn parse(fragment: &str, library: &Library) -> Result<Self, RouteError> {
-        // Programs that turn addresses in a text into links often add the end of the sentence.
+        // Programs that detect URLs in a text often include the punctuation that follows them.
         let fragment = fragment.trim_end_matches(['.', ',', ';', ')', '>']);
         if fragment.is_empty() {
-            return Ok(if front::has_dare(library.catalog()) { Self::Front } else { Self::default_run(library) });
+            return Ok(if front::has_puzzle(library.catalog()) {
+                Self::Front
+            } else {
+                Self::default_run(library)
+            });
         }
         if let ("workshop", file) = fragment.split_once('/').unwrap_or((fragment, "")) {
             return Ok(Self::Workshop(file.into()));
         }
-        if ComparisonLink::is_one(fragment) {
-            return Ok(Self::Comparison(Rc::new(ComparisonLink::decode(fragment, library.catalog())?)));
+        if ComparisonLink::is_comparison(fragment) {
+            return Ok(Self::Comparison(Rc::new(ComparisonLink::decode(
+                fragment,
+                library.catalog(),
+            )?)));
         }
-        let fragment = if fragment == "zoo" { library.catalog().default_store().name } else { fragment };
-        Ok(Self::Run(Rc::new(Self::start(fragment, library)?)))
+
+        let fragment = if fragment == "zoo" {
+            library.catalog().default_store().name
+        } else {
+            fragment
+        };
+        Ok(Self::Run(Rc::new(Self::parse_start(fragment, library)?)))
     }
 
-    fn start(fragment: &str, library: &Library) -> Result<Start, RouteError> {
-        let scene = |text: &str| {
-            Start::parse([("schedule", text)], library).map_err(|error| RouteError::Scene(error.to_string()))
-        };
+    /// Parses a fragment that names a scene, a store or a run.
+    fn parse_start(fragment: &str, library: &Library) -> Result<Start, RouteError> {
         match fragment.split_once('/') {
-            Some(("schedule", code)) => scene(&share::decode_schedule(code)?),
-            Some(("search", link)) => Ok(Start { searches: true, ..Start::link(link, library.catalog())? }),
+            Some(("schedule", encoded)) => {
+                let text = share::decode_schedule(encoded)?;
+                Start::parse([("schedule", text.as_str())], library)
+                    .map_err(|error| RouteError::Scene(error.to_string()))
+            }
+            Some(("search", link)) => Ok(Start {
+                opens_search: true,
+                ..Start::from_link(link, library.catalog())?
+            }),
             None if let Some(store) = library.catalog().find(fragment)
-                && let Some(opening) = Opening::of(&store, library.catalog()) =>
+                && let Some(opening) = Opening::new(&store, library.catalog()) =>
             {
                 Ok(opening.into_start())
             }
-            _ => Ok(Start::link(fragment, library.catalog())?),
+            _ => Ok(Start::from_link(fragment, library.catalog())?),
         }
     }
 
     /// The page shown instead of an invalid address.
     pub fn fallback(error: &RouteError, library: &Library) -> Self {
         match error {
-            RouteError::Comparison(_) => Self::Comparison(Rc::new(ComparisonLink::usual(library.catalog()))),
+            RouteError::Comparison(_) => Self::Comparison(Rc::new(ComparisonLink::with_defaults(library.catalog()))),
             RouteError::Run(_) | RouteError::Scene(_) => Self::default_run(library),
         }
     }
 
     fn default_run(library: &Library) -> Self {
-        Self::Run(Rc::new(Start::of_default_store(library.catalog())))
+        Self::Run(Rc::new(Start::with_default_store(library.catalog())))
     }
 }
 
@@ -107,15 +123,15 @@ mod tests {
     use crate::model::test_library;
 
     fn run(fragment: &str) -> Start {
-        match Route::parse(fragment, test_library()) {
-            Ok(Route::Run(start)) => (*start).clone(),
+        match PageRoute::parse(fragment, test_library()) {
+            Ok(PageRoute::Run(start)) => (*start).clone(),
             other => panic!("{fragment} leads to {other:?}"),
         }
     }
 
     #[test]
     fn an_empty_fragment_opens_the_front_page() {
-        assert_eq!(Route::parse("", test_library()), Ok(Route::Front));
+        assert_eq!(PageRoute::parse("", test_library()), Ok(PageRoute::Front));
     }
 
     #[test]
@@ -123,13 +139,19 @@ mod tests {
         let start = run("raft");
         assert_eq!((start.recording.config.name(), start.autoplay), ("raft", true));
         let start = run("replicated?replicas=5&at=1.5s");
-        assert_eq!((start.recording.config.servers, start.at), (5, Time::from_us(1_500_000)));
+        assert_eq!(
+            (start.recording.config.servers, start.at),
+            (5, Time::from_us(1_500_000))
+        );
     }
 
     #[test]
     fn an_address_can_open_the_search() {
         let question = run("search/raft?reads=local");
-        assert_eq!((question.searches, question.recording), (true, run("raft?reads=local").recording));
+        assert_eq!(
+            (question.opens_search, question.recording),
+            (true, run("raft?reads=local").recording)
+        );
     }
 
     #[test]
@@ -143,9 +165,9 @@ mod tests {
     fn the_address_of_a_scene_contains_it() {
         let text = "title \"Mine\"\nzoo local\nsay \"C1 writes.\"\nput x=1 expect ok";
         let scene = run(&share::encode_schedule(text)).scene.expect("a scene");
-        assert_eq!(scene.front.title.as_deref(), Some("Mine"));
-        let error =
-            Route::parse(&share::encode_schedule("zoo elephant"), test_library()).expect_err("there is no such store");
+        assert_eq!(scene.header.title.as_deref(), Some("Mine"));
+        let error = PageRoute::parse(&share::encode_schedule("zoo elephant"), test_library())
+            .expect_err("there is no such store");
         assert!(error.to_string().contains("elephant"), "{error}");
     }
 
@@ -157,11 +179,11 @@ mod tests {
 
     #[test]
     fn an_invalid_comparison_falls_back_to_the_default_one() {
-        let expected = Route::Comparison(Rc::new(ComparisonLink::usual(test_library().catalog())));
-        assert_eq!(Route::parse("compare", test_library()).as_ref(), Ok(&expected));
-        let error = Route::parse("compare?scenario=hail", test_library()).expect_err("there is no such scenario");
+        let expected = PageRoute::Comparison(Rc::new(ComparisonLink::with_defaults(test_library().catalog())));
+        assert_eq!(PageRoute::parse("compare", test_library()).as_ref(), Ok(&expected));
+        let error = PageRoute::parse("compare?scenario=hail", test_library()).expect_err("there is no such scenario");
         assert!(error.to_string().contains("(hail)"), "{error}");
-        assert_eq!(Route::fallback(&error, test_library()), expected);
+        assert_eq!(PageRoute::fallback(&error, test_library()), expected);
     }
 
     #[test]
@@ -172,7 +194,9 @@ mod tests {
             ("schedule/", "This link is damaged"),
             ("?", "names an unknown store"),
         ] {
-            let sentence = Route::parse(fragment, test_library()).expect_err(fragment).to_string();
+            let sentence = PageRoute::parse(fragment, test_library())
+                .expect_err(fragment)
+                .to_string();
             assert!(sentence.contains(words) && sentence.contains("new run"), "{sentence}");
         }
     }
@@ -180,8 +204,8 @@ mod tests {
     proptest! {
         #[test]
         fn arbitrary_fragments_do_not_panic(text in "\\PC{0,80}") {
-            let _parsed = Route::parse(&text, test_library());
-            let _parsed = Route::parse(&format!("schedule/{text}"), test_library());
+            let _parsed = PageRoute::parse(&text, test_library());
+            let _parsed = PageRoute::parse(&format!("schedule/{text}"), test_library());
         }
     }
 }

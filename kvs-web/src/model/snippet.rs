@@ -1,38 +1,43 @@
 //! The HTML that an author pastes into a page.
 //!
-//! The files of the playground are expected in the folder `kvs` beside that page, as the reference recommends.
+//! The snippets assume that the playground's files are in a folder named `kvs` next to the author's page.
 
 const SCRIPT: &str = r#"<script type="module" src="kvs/kvs-zoo.js"></script>"#;
 
 /// Returns an element that plays a schedule as a scene.
 pub fn scene(schedule: &str) -> String {
-    // In Markdown, the HTML that begins with `<div>` goes on up to the next empty line.
+    // An empty line would end the HTML block if the snippet is pasted into Markdown.
     let lines: Vec<&str> = schedule.lines().filter(|line| !line.trim().is_empty()).collect();
-    let schedule = escaped(&lines.join("\n")).replace('\'', "&#39;");
+    let schedule = escape_html(&lines.join("\n")).replace('\'', "&#39;");
     format!("{SCRIPT}\n<div><kvs-zoo schedule='\n{schedule}\n'>Write a caption here.</kvs-zoo></div>")
 }
 
-/// Returns an element with the whole zoo. It opens with the story of a store, or else with the run of an address
-/// fragment.
+/// Returns the HTML for a `<kvs-zoo>` element that has the menus for composing a store. If `run` (a URL fragment) is
+/// given, the element shows that run. Otherwise it plays the opening of `store`.
 pub fn zoo(store: &str, run: Option<&str>) -> String {
-    let run = run.map(|run| format!(" run=\"{}\"", in_attribute(run))).unwrap_or_default();
-    format!("{SCRIPT}\n<kvs-zoo preset=\"{}\"{run}></kvs-zoo>", in_attribute(store))
+    let run = run
+        .map(|run| format!(" run=\"{}\"", escape_attribute(run)))
+        .unwrap_or_default();
+    format!(
+        "{SCRIPT}\n<kvs-zoo preset=\"{}\"{run}></kvs-zoo>",
+        escape_attribute(store)
+    )
 }
 
-/// Returns an `<iframe>` with the run or scene of an address fragment. It is for sites that can't host files, so it
-/// names the playground whose address is `page`.
+/// Returns an `<iframe>` that shows the run or scene of a URL fragment. This is for sites that can't host the
+/// playground's files, so the frame loads them from the playground at the URL `page`.
 pub fn frame(page: &str, fragment: &str) -> String {
     let page = page.split('?').next().unwrap_or_default();
     let folder = page.rsplit_once('/').map_or(page, |(folder, _)| folder);
-    let address = in_attribute(&format!("{folder}/embed.html#{fragment}"));
+    let address = escape_attribute(&format!("{folder}/embed.html#{fragment}"));
     format!(r#"<iframe src="{address}" title="KVS Zoo" loading="lazy" width="100%" height="640"></iframe>"#)
 }
 
-fn in_attribute(text: &str) -> String {
-    escaped(text).replace('"', "&quot;")
+fn escape_attribute(text: &str) -> String {
+    escape_html(text).replace('"', "&quot;")
 }
 
-fn escaped(text: &str) -> String {
+fn escape_html(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;")
 }
 
@@ -43,12 +48,18 @@ mod tests {
     #[test]
     fn no_text_of_a_schedule_ends_its_attribute_or_its_markdown_block() {
         let html = scene("zoo raft\n\n  \nsay \"Bob's <b> & more\"\n");
-        assert!(html.contains("schedule='\nzoo raft\nsay \"Bob&#39;s &lt;b> &amp; more\"\n'>"), "{html}");
+        assert!(
+            html.contains("schedule='\nzoo raft\nsay \"Bob&#39;s &lt;b> &amp; more\"\n'>"),
+            "{html}"
+        );
     }
 
     #[test]
     fn a_frame_names_the_folder_of_the_playground() {
         let html = frame("https://zoo.example/kvs/index.html?a=/b", "raft?v=1&seed=2");
-        assert!(html.starts_with("<iframe src=\"https://zoo.example/kvs/embed.html#raft?v=1&amp;seed=2\""), "{html}");
+        assert!(
+            html.starts_with("<iframe src=\"https://zoo.example/kvs/embed.html#raft?v=1&amp;seed=2\""),
+            "{html}"
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! The player as shared by the components of a page.
+//! Shares one player between the components that show its run.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -7,15 +7,17 @@ use kvs_draw::player::Player;
 
 use crate::model::guide::GuidedPlayer;
 
-/// The player with its scene, and a revision number that grows when panels must render again. Panels borrow the player
-/// while they render and keep no copy.
+/// A handle to a [`GuidedPlayer`] that can be passed as a Yew property.
+///
+/// Panels borrow the player while they render, and keep no copy. Yew can't see changes behind the `RefCell`, so the
+/// owner calls [`touch`](Self::touch) when the panels should render again.
 #[derive(Clone)]
 pub struct SharedPlayer {
     run: Rc<RefCell<GuidedPlayer>>,
     revision: u64,
 }
 
-/// Stores are equal if they have the same player and revision. Yew then skips rendering the panel.
+/// Handles are equal if they have the same player and revision. Yew then skips rendering the panel.
 impl PartialEq for SharedPlayer {
     fn eq(&self, other: &Self) -> bool {
         Rc::ptr_eq(&self.run, &other.run) && self.revision == other.revision
@@ -25,7 +27,10 @@ impl PartialEq for SharedPlayer {
 impl SharedPlayer {
     /// Wraps a player.
     pub fn new(run: GuidedPlayer) -> Self {
-        Self { run: Rc::new(RefCell::new(run)), revision: 0 }
+        Self {
+            run: Rc::new(RefCell::new(run)),
+            revision: 0,
+        }
     }
 
     /// Reads the player.
@@ -33,17 +38,17 @@ impl SharedPlayer {
         look(&self.run.borrow().player)
     }
 
-    /// Changes the player without its scene.
+    /// Changes the player directly. Its scene, if it has one, is not notified.
     pub fn write<T>(&self, change: impl FnOnce(&mut Player) -> T) -> T {
         change(&mut self.run.borrow_mut().player)
     }
 
-    /// Reads the player with its scene.
+    /// Calls `look` with the whole `GuidedPlayer`, which includes the scene as well as the player.
     pub fn guided<T>(&self, look: impl FnOnce(&GuidedPlayer) -> T) -> T {
         look(&self.run.borrow())
     }
 
-    /// Changes the player with its scene.
+    /// Calls `change` with mutable access to the whole `GuidedPlayer`, which includes the scene as well as the player.
     pub fn guided_mut<T>(&self, change: impl FnOnce(&mut GuidedPlayer) -> T) -> T {
         change(&mut self.run.borrow_mut())
     }

@@ -1,4 +1,8 @@
-//! The journal: what a server writes to its disk, and what it recovers from there.
+//! The journal: what a [`DirectServer`] writes to its disk, and what it recovers from there.
+//!
+//! The journal is a [`Checkpoint`] followed by [`Record`]s. A plain store ([`Entries::Core`]) logs each write
+//! operation, and executes it again during recovery. A lattice store ([`Entries::Lattice`]), whose values also change
+//! by gossip, logs the new values instead. If the option `journal` is off, only the state of sharding is saved.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -7,111 +11,131 @@ use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::disk::{Disk, StorageFault};
 use kvs_process::model::{
-    HybridTimestamp, KVSOperation, Key, Request, RequestId, Response, Seen, StateMachine, Stored,
+    HybridTimestamp, KVSOperation, Key, Request, RequestId, Response, Seen, StateMachine, StoredCrdt,
 };
 use kvs_process::process::{Context, NodeId, StoreContext};
 use serde::{Deserialize, Serialize};
 
 use super::DirectServer;
+use crate::crdt::certificate_of;
 use crate::gossip::Dormant;
 use crate::server::RECOVERED;
 use crate::sharding;
 use crate::sharding::Forwarded;
 use crate::storage::{Entries, KVSCore, LatticeKVSCore, Sessions};
 
+/// How many records the journal collects before a checkpoint may replace them.
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 
+/// A change since the last checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Record {
-    Write {
-        id: RequestId,
-        op: KVSOperation,
-    },
+    /// A client's write to a plain (non-lattice) store. Recovery executes it again.
+    Write { id: RequestId, op: KVSOperation },
+    /// A write was forwarded to another shard. Its retries must go to the same server.
     Forwarded(Forwarded),
-    /// In lattice stores: the new content of each changed key (None if the key is no longer stored), and the response
-    /// to the write that has changed them. In one record: if a crash could lose the response alone, the client's retry
-    /// would become a second write, newer than any write made since. `clock`: the store's clock after the changes,
-    /// which can be ahead of all timestamps in the store.
+    /// The new values of keys that have changed in a lattice store.
     Changed {
-        entries: Vec<(Key, Option<Stored>)>,
+        /// The new value of each changed key, or None if the key is no longer stored.
+        new_values: Vec<(Key, Option<StoredCrdt>)>,
+        /// The response to the write that caused the change. It has to be saved atomically with the change: if a crash
+        /// lost only the response, the client's retry would be executed as a new write, and could overwrite later ones.
         response: Option<Arc<Response>>,
+        /// The store's clock after the change, which can be ahead of all timestamps in the store.
         clock: HybridTimestamp,
     },
 }
 
+/// Everything that survives a crash. If the option `journal` is off, all fields but `sharding` stay empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
-    core: KVSCore,
-    entries: SortedMap<Key, Stored>,
+    /// Empty in a lattice store.
+    plain_values: KVSCore,
+    /// Empty in a plain store.
+    lattice_values: SortedMap<Key, StoredCrdt>,
+    /// The expired tombstones of which this replica keeps a copy.
     dormant: Dormant,
     clock: HybridTimestamp,
+    /// The last response to each client.
     served: Sessions,
     sharding: Option<sharding::Durable>,
 }
 
 impl DirectServer {
-    /// Recovers the values from the journal, and the state of sharding, which is on disk even without a journal. Fails
-    /// if some are damaged. This may be the only server that has them, because it confirms writes on its own, so it
-    /// must not begin without them.
+    /// Recovers the values and the state of sharding from disk.
+    ///
+    /// Fails if the journal is damaged. This server acknowledges writes without waiting for other servers, so the
+    /// journal may have held the only copy of a write, and starting anyway would lose it.
     pub(super) fn recover(&mut self, cx: &mut Context<'_, Self>) -> Result<(), StorageFault> {
         if !self.options.journal && self.sharding.is_none() {
             return Ok(());
         }
         let recovered = self.journal.recover(cx.disk()).map_err(|damaged| damaged.fault)?;
-        let Checkpoint { core, entries, dormant, clock, served, sharding } = replayed(recovered);
+        let saved = apply_records(recovered);
+
         if self.options.journal {
-            if served.iter().len() > 0 {
-                cx.mark(RECOVERED, served.iter().len() as u64);
+            let known_clients = saved.served.iter().len();
+            if known_clients > 0 {
+                cx.mark(RECOVERED, known_clients as u64);
             }
-            self.served = served;
+            self.served = saved.served;
             if let Some(gossip) = &mut self.gossip {
-                gossip.restore_dormant(dormant);
+                gossip.restore_dormant(saved.dormant);
             }
             match &mut self.entries {
-                Entries::Core(mine) => *mine = core,
+                Entries::Core(store) => *store = saved.plain_values,
                 Entries::Lattice(store) => {
-                    store.advance_clock(clock);
-                    for (key, stored) in &entries {
+                    store.advance_clock(saved.clock);
+                    for (key, stored) in &saved.lattice_values {
                         store.merge(key, stored);
                     }
                 }
             }
         }
-        if let (Some(sharding), Some(durable)) = (&mut self.sharding, sharding) {
+
+        if let Some(durable) = saved.sharding
+            && let Some(sharding) = &mut self.sharding
+        {
             sharding.recover(durable, self.options.journal);
         }
         Ok(())
     }
 
-    /// Writes a checkpoint of everything that must survive a crash. Without a journal, that is only the state of
-    /// sharding.
+    /// Writes a checkpoint of everything that must survive a crash. If the option `journal` is off, that is only the
+    /// state of sharding.
     pub(super) fn checkpoint(&mut self, cx: &mut Context<'_, Self>) {
         if let Entries::Lattice(store) = &mut self.entries {
-            // The checkpoint contains these changes, so they need no records. A record could even lose data: if it said
-            // that a key was removed for a handoff, and a crash kept the record but lost the checkpoint, which has the
-            // keys to hand over, the key would be lost.
+            // Discard the changes that haven't been logged yet, because the checkpoint includes them. Logging them
+            // could even lose a key that is moving to another shard: a crash might keep the record that removes the
+            // key, but lose the checkpoint with the copy that still has to be sent.
             store.take_changes();
         }
-        let keeps_values = self.options.journal;
-        let (core, entries, clock) = match &self.entries {
-            Entries::Core(core) if keeps_values => (core.clone(), SortedMap::new(), HybridTimestamp::default()),
-            Entries::Lattice(store) if keeps_values => {
-                let entries = store.iter().map(|(key, stored)| (key.clone(), stored.clone())).collect();
-                (KVSCore::default(), entries, store.clock())
+
+        let mut checkpoint = Checkpoint::default();
+        if self.options.journal {
+            match &self.entries {
+                Entries::Core(core) => checkpoint.plain_values = core.clone(),
+                Entries::Lattice(store) => {
+                    checkpoint.lattice_values = store
+                        .iter()
+                        .map(|(key, stored)| (key.clone(), stored.clone()))
+                        .collect();
+                    checkpoint.clock = store.clock();
+                }
             }
-            _ => (KVSCore::default(), SortedMap::new(), HybridTimestamp::default()),
-        };
-        let dormant = match &self.gossip {
-            Some(gossip) if keeps_values => gossip.dormant().clone(),
-            _ => Default::default(),
-        };
-        let served = if keeps_values { self.served.clone() } else { Sessions::default() };
-        let sharding = self.sharding.as_ref().map(|sharding| sharding.durable(keeps_values));
-        let snapshot = Checkpoint { core, entries, dormant, clock, served, sharding };
-        self.journal.checkpoint(cx.disk(), &snapshot);
+            if let Some(gossip) = &self.gossip {
+                checkpoint.dormant = gossip.dormant().clone();
+            }
+            checkpoint.served = self.served.clone();
+        }
+        checkpoint.sharding = self
+            .sharding
+            .as_ref()
+            .map(|sharding| sharding.durable(self.options.journal));
+        self.journal.checkpoint(cx.disk(), &checkpoint);
     }
 
-    /// Appends a client's write to the journal. `response`: what a retry gets.
+    /// Appends a client's write to the journal. `response` is the saved answer for retries, if the server keeps one.
     pub(super) fn log_write(
         &mut self,
         request: &Request,
@@ -120,69 +144,93 @@ impl DirectServer {
     ) {
         match &self.entries {
             Entries::Core(_) => {
-                self.log(&Record::Write { id: request.id, op: request.op.clone() }, cx);
+                let op = request.op.clone();
+                self.log(&Record::Write { id: request.id, op }, cx);
             }
             Entries::Lattice(_) => self.log_changes(response, cx),
         }
     }
 
-    /// In lattice stores: appends the changed keys to the journal.
+    /// Appends the keys that have changed since the last call to the journal, together with `response`. Does nothing
+    /// unless this is a lattice store.
     pub(super) fn log_changes(&mut self, response: Option<&Arc<Response>>, cx: &mut Context<'_, Self>) {
-        let Entries::Lattice(store) = &mut self.entries else { return };
+        let Entries::Lattice(store) = &mut self.entries else {
+            return;
+        };
         let changed = store.take_changes().into_iter();
-        let entries: Vec<_> = changed.map(|key| (key.clone(), store.get(&key).cloned())).collect();
+        let new_values: Vec<_> = changed.map(|key| (key.clone(), store.get(&key).cloned())).collect();
         let clock = store.clock();
-        if !entries.is_empty() || response.is_some() {
-            self.log(&Record::Changed { entries, response: response.cloned(), clock }, cx);
+        if !new_values.is_empty() || response.is_some() {
+            let record = Record::Changed {
+                new_values,
+                response: response.cloned(),
+                clock,
+            };
+            self.log(&record, cx);
         }
     }
 
+    /// Appends a record, and writes a checkpoint if the journal has grown too long.
     pub(super) fn log(&mut self, record: &Record, cx: &mut Context<'_, Self>) {
         self.journal.append(cx.disk(), record);
-        if self.journal.is_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
+        let records_max = self.options.limits.records(CHECKPOINT_AFTER_RECORDS);
+        if self.journal.is_checkpoint_due(records_max, cx.disk()) {
             self.checkpoint(cx);
         }
     }
 
     /// Returns the values that a recovery from this disk would restore. Always empty for lattice stores.
     pub fn replay(&self, disk: &Disk) -> KVSCore {
-        replayed(Journal::<_, _>::look(disk)).core
+        apply_records(Journal::<_, _>::peek(disk)).plain_values
     }
 
-    /// Whether the server `me` will protect the deletion of a key after a recovery from this disk: it has the dormant
-    /// death certificate, or will have it. `store` knows the type of the values.
-    pub(crate) fn replays_certificate(store: &LatticeKVSCore, disk: &Disk, key: &Key, me: NodeId) -> bool {
-        let Checkpoint { entries, dormant, .. } = replayed(Journal::<_, _>::look(disk));
-        let stored = entries.get(key).and_then(|stored| store.decoded(stored));
-        let certificate = stored.as_ref().and_then(crate::crdt::certificate_of);
-        let sites = certificate.and_then(|certificate| certificate.retained_by.as_deref());
-        dormant.keys().any(|it| it == key) || sites.is_some_and(|sites| sites.contains(&me))
+    /// Whether the server `me` would be one of the long-term keepers of `key`'s tombstone after recovering from `disk`.
+    ///
+    /// That is the case if it already has a [`Dormant`] copy, or if the tombstone hasn't expired yet and names this
+    /// server among the replicas that must keep such a copy. `store` is only used to decode the values.
+    pub(crate) fn retains_tombstone_on_disk(store: &LatticeKVSCore, disk: &Disk, key: &Key, me: NodeId) -> bool {
+        let recovered = apply_records(Journal::<_, _>::peek(disk));
+        if recovered.dormant.keys().any(|deleted| deleted == key) {
+            return true;
+        }
+        let value = recovered
+            .lattice_values
+            .get(key)
+            .and_then(|stored| store.decoded(stored));
+        let tombstone = value.as_ref().and_then(certificate_of);
+        let keepers = tombstone.and_then(|tombstone| tombstone.retained_by.as_deref());
+        keepers.is_some_and(|keepers| keepers.contains(&me))
     }
 }
 
-/// Applies the records of a recovered journal to its snapshot.
-fn replayed(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
-    let (mut snapshot, records) = recovered.unwrap_or_default();
+/// Applies the records of a recovered journal to its checkpoint.
+fn apply_records(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
+    let (mut checkpoint, records) = recovered.unwrap_or_default();
     for record in records {
         match record {
             Record::Write { id, op } => {
-                let result = snapshot.core.apply_command(&op);
-                snapshot.served.remember(Response { id, result, seen: Seen::default() }.into());
+                let result = checkpoint.plain_values.apply_command(&op);
+                let seen = Seen::default();
+                checkpoint.served.remember(Arc::new(Response { id, result, seen }));
             }
-            Record::Changed { entries, response, clock } => {
-                snapshot.clock = snapshot.clock.max(clock);
-                for (key, stored) in entries {
+            Record::Changed {
+                new_values,
+                response,
+                clock,
+            } => {
+                checkpoint.clock = checkpoint.clock.max(clock);
+                for (key, stored) in new_values {
                     match stored {
-                        Some(stored) => snapshot.entries.insert(key, stored),
-                        None => snapshot.entries.remove(&key),
+                        Some(stored) => checkpoint.lattice_values.insert(key, stored),
+                        None => checkpoint.lattice_values.remove(&key),
                     };
                 }
                 if let Some(response) = response {
-                    snapshot.served.remember(response);
+                    checkpoint.served.remember(response);
                 }
             }
-            Record::Forwarded(forwarded) => snapshot.sharding.get_or_insert_default().remember(forwarded),
+            Record::Forwarded(forwarded) => checkpoint.sharding.get_or_insert_default().remember(forwarded),
         }
     }
-    snapshot
+    checkpoint
 }

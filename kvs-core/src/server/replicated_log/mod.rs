@@ -1,8 +1,8 @@
 //! The server of replicated logs: the servers agree on an order of requests, and execute them in this order.
 //!
-//! A retry is answered from the client table. All other requests go to the protocol ([`Agreement::submit`]). When a
-//! request is decided, the protocol executes it on the machine through a [`ReplicaContext`], and the server that the
-//! client contacted replies.
+//! A retry is answered from the *client table*, in which the [`Machine`] keeps its last response to each client. All
+//! other requests go to the protocol ([`Agreement::submit`]). When a request is decided, the protocol executes it on
+//! the machine through a [`ReplicaContext`], and the server that the client contacted replies.
 
 mod mover;
 
@@ -15,20 +15,22 @@ use kvs_process::process::{Context, Event, Inspect, NodeId, Process, StoreContex
 use kvs_process::status::{ServerStatus, ServerValues, ShardStatus};
 use serde::Serialize;
 
-use self::mover::Mover;
+use self::mover::{MoveAttempt, Mover};
 use super::{OUTDATED, REPEATED};
-use crate::consensus::{Agreement, Progress, ReplicaContext, Reply, Unasked};
+use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, Reply, ReplyRoute};
 use crate::sharding::WRONG_SHARD;
 use crate::storage::smr::subscriptions::Notifier;
-use crate::storage::{Known, Machine};
+use crate::storage::{Machine, RequestStatus};
 
 /// A server that executes requests in an agreed order. A crash loses everything but what the protocol keeps on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct ReplicatedLog<A: ?Sized = dyn Progress> {
+pub struct ReplicatedLog<A: ?Sized = dyn AgreementProgress> {
     machine: Machine,
     /// For each client, the pending request and the node that gets the reply.
-    asked: SortedMap<ClientId, (RequestId, NodeId)>,
+    awaiting_reply: SortedMap<ClientId, (RequestId, NodeId)>,
+    /// The clients that have subscribed to changes at this server.
     subscribers: Notifier,
+    /// The progress in moving keys between shards.
     #[serde(skip_serializing_if = "Mover::is_idle")]
     mover: Mover,
     agreement: A,
@@ -39,7 +41,7 @@ pub struct ReplicatedLog<A: ?Sized = dyn Progress> {
 pub enum LogTimer<T> {
     /// A timer of the protocol.
     Protocol(T),
-    /// The steps that move keys must be repeated.
+    /// Time to retry the unfinished steps of moving keys between shards.
     Handoff,
 }
 
@@ -52,7 +54,7 @@ impl<T> From<T> for LogTimer<T> {
 impl<A: Agreement> Process for ReplicatedLog<A> {
     type Message = A::Message;
     type Timer = LogTimer<A::Timer>;
-    /// The server with its empty machine, before it has read its disk.
+    /// The initial state of the server. Each boot starts from a copy of it, and then recovers from the disk.
     type Options = Self;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
@@ -74,7 +76,7 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
         match timer {
             LogTimer::Protocol(timer) => self.step(Event::Timer(timer), cx),
             LogTimer::Handoff => {
-                self.move_keys(true, cx);
+                self.move_keys(MoveAttempt::Retry, cx);
                 self.end_step(cx);
             }
         }
@@ -82,6 +84,7 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
 
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
+            // A message from a subscriber.
             Message::Library(_) => {
                 if let Some(message) = message.to_library()
                     && let Some(store) = self.machine.state.get_mut()
@@ -92,10 +95,14 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
             Message::Sharding(sharding::Message::View { views }) if self.machine.group().is_some() => {
                 self.mover.learn(&views);
             }
+            // In a store without shards, an administrator uses the same message to change which servers take part in
+            // the protocol.
             Message::Sharding(sharding::Message::View { views }) if from == NodeId::OUTSIDE => {
-                self.run(cx, |agreement, cx| agreement.announce(&views, cx));
+                self.with_agreement(cx, |agreement, cx| agreement.announce(&views, cx));
             }
-            Message::Response(response) => self.on_handed_over(from, &response, cx),
+            // To move keys between shards, this server sends requests as if it were a client. These are the replies to
+            // those requests.
+            Message::Response(response) => self.on_move_response(from, &response, cx),
             Message::Redirect { to: Some(to), .. } => self.on_redirect(from, to, cx),
             _ => {}
         }
@@ -111,7 +118,11 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
             leaving: None,
             is_settled: !self.is_moving_keys(),
         });
-        ServerStatus { shards, subscribers: self.subscribers.iter().collect(), ..self.agreement.status() }
+        ServerStatus {
+            shards,
+            subscribers: self.subscribers.iter().collect(),
+            ..self.agreement.status()
+        }
     }
 
     fn values(&self) -> ServerValues<'_> {
@@ -135,7 +146,7 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
 }
 
 impl<A: ?Sized> ReplicatedLog<A> {
-    /// Returns the state machine: the values and the client table.
+    /// Returns the state machine, which holds the stored values and the last response to each client.
     pub fn machine(&self) -> &Machine {
         &self.machine
     }
@@ -149,18 +160,25 @@ impl<A: ?Sized> ReplicatedLog<A> {
 impl<A: Agreement> ReplicatedLog<A> {
     /// Creates a server that has not started.
     pub fn new(machine: Machine, agreement: A) -> Self {
-        Self { machine, agreement, asked: SortedMap::new(), subscribers: Notifier::default(), mover: Mover::default() }
+        Self {
+            machine,
+            agreement,
+            awaiting_reply: SortedMap::new(),
+            subscribers: Notifier::default(),
+            mover: Mover::default(),
+        }
     }
 
     /// Passes an event to the protocol.
     fn step(&mut self, event: Event<A::Message, A::Timer>, cx: &mut Context<'_, Self>) {
-        self.run(cx, |agreement, cx| agreement.step(event, cx));
+        self.with_agreement(cx, |agreement, cx| agreement.step(event, cx));
         self.end_step(cx);
     }
 
-    /// Acts on what the machine has executed in this step.
+    /// Does the work that is due after every step: continues moving keys between shards, and notifies subscribers of
+    /// changes.
     fn end_step(&mut self, cx: &mut Context<'_, Self>) {
-        self.move_keys(false, cx);
+        self.move_keys(MoveAttempt::First, cx);
         if !self.subscribers.is_empty()
             && let Some(undecided) = self.agreement.undecided()
             && let Some(store) = self.machine.state.get_mut()
@@ -169,68 +187,88 @@ impl<A: Agreement> ReplicatedLog<A> {
         }
     }
 
+    /// Answers a retry with the response that was saved for its client, and submits any other request to the consensus
+    /// protocol.
     fn serve(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
         let from = request.id.client.node;
+        // Only servers may move keys between shards.
         let is_server = self.machine.group().is_some_and(|group| group.is_server(from));
         if matches!(request.op, KVSOperation::Move(_)) && !is_server {
             return cx.reply(request.id, KVSResponse::UNSUPPORTED);
         }
-        // The parts of a multi-key read have the same request ID, so they can't be told from retries. And if requests
-        // are executed before they are decided, only the protocol knows which ones it may answer again.
-        if !request.op.is_asked_in_parts() && self.agreement.applied().is_some() {
-            match self.machine.known(request) {
-                Known::New => {}
-                Known::Outdated => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
-                Known::Repeated(response) => {
+
+        // Check whether the request is a retry, except in two cases. A multi-key read is split into requests with the
+        // same ID, which would be mistaken for retries. And if the protocol executes requests before they are decided,
+        // only the protocol knows which saved responses are safe to send.
+        let executes_undecided = self.agreement.applied().is_none();
+        if !request.op.is_splittable() && !executes_undecided {
+            match self.machine.request_status(request) {
+                RequestStatus::New => {}
+                RequestStatus::Outdated => return cx.mark(OUTDATED, u64::from(request.id.sequence)),
+                RequestStatus::Repeated(response) => {
                     cx.mark(REPEATED, u64::from(request.id.sequence));
                     return cx.durably().send_common(from, Message::Response(response));
                 }
             }
         }
-        self.asked.insert(request.id.client, (request.id, from));
+
+        self.awaiting_reply.insert(request.id.client, (request.id, from));
         self.submit(request, cx);
     }
 
-    /// Has a request ordered.
+    /// Asks the protocol to order a request.
     fn submit(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
-        self.run(cx, |agreement, cx| agreement.submit(request, cx));
+        self.with_agreement(cx, |agreement, cx| agreement.submit(request, cx));
     }
 
-    /// Lets the protocol act on the machine, and sends its replies.
-    fn run(&mut self, cx: &mut Context<'_, Self>, act: impl FnOnce(&mut A, &mut ReplicaContext<'_, A>)) {
-        for reply in ReplicaContext::run(cx.part(), &mut self.machine, |cx| act(&mut self.agreement, cx)) {
+    /// Calls `act` with the consensus protocol and a context that gives it access to the state machine. Then sends the
+    /// client replies that the call produced.
+    fn with_agreement(&mut self, cx: &mut Context<'_, Self>, act: impl FnOnce(&mut A, &mut ReplicaContext<'_, A>)) {
+        let replies = ReplicaContext::run(cx.part(), &mut self.machine, |cx| act(&mut self.agreement, cx));
+        for reply in replies {
             self.reply(reply, cx);
         }
     }
 
-    /// Replies to the client if it has asked this server. With most protocols, only that server replies.
+    /// Returns a refusal that carries the current shard map, so that the client can find the right shard. None if the
+    /// store isn't sharded.
+    fn wrong_shard_message(&self, id: RequestId) -> Option<Message> {
+        let hint = self.machine.group()?.map().view().clone();
+        let epoch = hint.epoch;
+        Some(sharding::Message::WrongShard { id, epoch, hint }.into())
+    }
+
+    /// Sends a reply to the client if the client has contacted this server. Otherwise the protocol's [`ReplyRoute`]
+    /// decides where the reply goes.
     fn reply(&mut self, reply: Reply, cx: &mut Context<'_, Self>) {
-        let (Reply::Answer(_, line) | Reply::Redirect { line, .. }) = reply;
-        let (id, message) = match reply {
-            Reply::Answer(response, _) if response.result == KVSResponse::Refused(KVStoreError::WrongShard) => {
-                let Some(group) = self.machine.group() else {
+        let (id, message, source_line) = match reply {
+            Reply::Answer(response, line) if response.result == KVSResponse::Refused(KVStoreError::WrongShard) => {
+                let Some(refusal) = self.wrong_shard_message(response.id) else {
                     debug_assert!(false, "only the machine of a shard refuses a key");
                     return;
                 };
-                let view = group.map().view().clone();
                 cx.mark(WRONG_SHARD, u64::from(response.id.sequence));
-                (response.id, sharding::Message::WrongShard { id: response.id, epoch: view.epoch, hint: view }.into())
+                (response.id, refusal, line)
             }
-            Reply::Answer(response, _) => (response.id, Message::Response(response)),
-            Reply::Redirect { id, to, .. } => (id, Message::Redirect { id, to }),
+            Reply::Answer(response, line) => (response.id, Message::Response(response), line),
+            Reply::Redirect { id, to, line } => (id, Message::Redirect { id, to }, line),
         };
-        if let Some((_, to)) = self.asked.get(&id.client).copied().filter(|(asked, _)| *asked == id) {
-            self.asked.remove(&id.client);
-            // Wait for the disk: a crash must not undo what the reply shows.
-            cx.durably().send_common_for(line, to, message);
+
+        if let Some(&(pending, to)) = self.awaiting_reply.get(&id.client)
+            && pending == id
+        {
+            self.awaiting_reply.remove(&id.client);
+            // Send the reply only after the disk is synced, so that a crash can't undo anything that the client has
+            // been told.
+            cx.durably().send_common_for(source_line, to, message);
             return;
         }
-        match self.agreement.unasked() {
-            Unasked::Discarded => {}
-            Unasked::Client => cx.durably().send_common_for(line, id.client.node, message),
-            Unasked::Proxies(proxies) => {
+        match self.agreement.reply_route() {
+            ReplyRoute::Discarded => {}
+            ReplyRoute::Client => cx.durably().send_common_for(source_line, id.client.node, message),
+            ReplyRoute::Proxies(proxies) => {
                 for proxy in proxies {
-                    cx.send_common_for(line, *proxy, message.clone());
+                    cx.send_common_for(source_line, *proxy, message.clone());
                 }
             }
         }

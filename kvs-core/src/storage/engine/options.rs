@@ -1,4 +1,7 @@
 //! The options of storage engines.
+//!
+//! Fields with an `#[option]` attribute can be set by name, and their doc comments are shown to users. The other fields
+//! can only be set in code.
 
 use alloc::vec::Vec;
 
@@ -58,8 +61,8 @@ options! {
         /// value and a version. The comma-separated format can't store a value that contains a comma.
         #[option(SAFETY.named("file-lines", "File format"))]
         pub format: LineFormat = LineFormat::Json,
-        /// With appended changes: the file is rewritten when it holds more changes than twice the number of entries
-        /// plus this number.
+        /// Delays the compaction of small files in [`FlatFileMode::Append`]: the file is rewritten once it holds more
+        /// than `2 * entries + spare_changes` changes.
         pub spare_changes: u32 = 64,
     }
 }
@@ -104,6 +107,11 @@ options! {
 }
 
 impl EmbeddedDbOptions {
-    /// Limits so small that tables are created and merged after a few changes, for display.
-    pub const SMALL: Self = Self { log_bytes: 1_024, block_bytes: 256, buffer_bytes: 256 << 10, sync: true };
+    /// Limits so small that a user can watch tables being created and merged after only a few changes.
+    pub const SMALL: Self = Self {
+        log_bytes: 1_024,
+        block_bytes: 256,
+        buffer_bytes: 256 << 10,
+        sync: true,
+    };
 }

@@ -1,10 +1,13 @@
-//! The store as a [`StateMachine`]: it executes the operations of clients, and takes snapshots.
+//! The store as a [`StateMachine`], which is how replication protocols use it.
+//!
+//! The store itself only knows the commands that can be part of a batch. This module translates the operations of
+//! clients into those commands and the results into responses, and takes and restores snapshots.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::model::{
-    self, BatchData, BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Kept, Key, KeyValue,
+    self, BatchData, BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, KeyEntry, KeyValue,
     StateMachine, Value, VectorClock,
 };
 use kvs_process::random::Random;
@@ -12,7 +15,7 @@ use kvs_process::time::Time;
 
 use super::snapshot::{self, Snapshot, SnapshotError};
 use super::store::KVStoreSMR;
-use crate::storage::smr::{Batches, Dates, Expiry, Touch};
+use super::{Dates, Expiry, Touch};
 
 impl StateMachine for KVStoreSMR {
     type Command = KVSOperation;
@@ -24,27 +27,21 @@ impl StateMachine for KVStoreSMR {
             KVSOperation::MGet(keys) => KVSResponse::Items(self.read_all(keys)),
             KVSOperation::GetAll => {
                 let keys: Vec<Key> = self.state().data.keys().cloned().collect();
-                KVSResponse::All { shard: "all".into(), epoch: 1, items: self.read_all(&keys) }
+                // This store is never sharded, so it answers as a single shard that has all keys.
+                KVSResponse::All {
+                    shard: "all".into(),
+                    epoch: 1,
+                    items: self.read_all(&keys),
+                }
             }
             KVSOperation::Cas(key, expected, value) => match self.get(key) {
-                Some(kept) if kept == expected => self.apply_command(&KVSOperation::Put(key.clone(), value.clone())),
+                Some(current) if current == expected => {
+                    self.apply_command(&KVSOperation::Put(key.clone(), value.clone()))
+                }
                 Some(_) => KVSResponse::Refused(KVStoreError::ValueMismatch),
                 None => KVSResponse::Refused(KVStoreError::KeyNotFound),
             },
-            _ => match (op, self.apply(op)) {
-                (_, BatchResult::Error(error)) => KVSResponse::Refused(error),
-                (KVSOperation::Put(..) | KVSOperation::PutFor(..), _) => KVSResponse::PutOk,
-                (KVSOperation::Delete(_), _) => KVSResponse::DeleteOk,
-                (KVSOperation::Clear, _) => KVSResponse::Cleared,
-                (_, BatchResult::NotFound) => KVSResponse::nothing(),
-                (_, BatchResult::Success(data)) => match data {
-                    BatchData::Value(value) => KVSResponse::found(Some(value)),
-                    BatchData::Answer(is_there) => KVSResponse::Exists(is_there),
-                    BatchData::Keys(keys) => KVSResponse::Keys(keys),
-                    BatchData::Count(count) => KVSResponse::Size(count),
-                    BatchData::Done => KVSResponse::UNSUPPORTED,
-                },
-            },
+            _ => to_response(op, self.apply(op)),
         }
     }
 
@@ -53,18 +50,22 @@ impl StateMachine for KVStoreSMR {
     }
 
     fn begin_next_slot(&mut self, logged: Time, local: Time) {
-        self.begin_slot(self.state.slot.map_or(0, |last| last.saturating_add(1)), logged, local);
+        let slot = self.state.slot.map_or(0, |last| last.saturating_add(1));
+        self.begin_slot(slot, logged, local);
     }
 
     fn read_locally(&mut self, op: &KVSOperation) -> KVSResponse {
         match op {
             KVSOperation::Get(key) => KVSResponse::found(self.read_here(key).cloned()),
             KVSOperation::Exists(key) => KVSResponse::Exists(self.read_here(key).is_some()),
+            // Even a read updates the operation count, which must not change outside the log. So run it on a copy.
             _ => self.clone().apply_command(op),
         }
     }
 
-    /// Only a slot lets a value expire. If one replica hid it, a later read could still find it.
+    /// Whether a read must go through the log, which is the case if it covers a value that is due to expire. Values
+    /// only expire when a log slot begins. If this replica merely hid the value, a later read at another replica could
+    /// still find it.
     fn needs_slot(&self, read: &KVSOperation, called: Time) -> bool {
         let due = match read.key() {
             Some(key) => self.state.data.get(key).and_then(|entry| entry.due),
@@ -81,9 +82,13 @@ impl StateMachine for KVStoreSMR {
         self.get(key).cloned()
     }
 
-    /// Leaves out the subscriptions and the metrics, which belong to one replica.
+    /// Takes a snapshot of the replicated state. Subscriptions and metrics are left out, because each replica has its
+    /// own.
     fn snapshot(&self) -> model::Snapshot {
-        model::Snapshot::of(Snapshot { state: self.state.clone(), is_compressed: self.config.snapshot_compression })
+        model::Snapshot::from_data(Snapshot {
+            state: self.state.clone(),
+            is_compressed: self.config.snapshot_compression,
+        })
     }
 
     fn restore(&mut self, snapshot: &model::Snapshot) -> Option<()> {
@@ -94,9 +99,9 @@ impl StateMachine for KVStoreSMR {
 
 impl KVStoreSMR {
     /// Executes a batch in the current slot, and returns the result of each command. It is atomic, unless
-    /// [`Batches`] says otherwise.
+    /// [`Batches`](super::Batches) says otherwise.
     pub fn apply_commands(&mut self, commands: &[BatchOperation]) -> Vec<BatchResult> {
-        self.apply_all(commands, self.config.batches == Batches::Atomic)
+        self.apply_all(commands, self.config.batches)
     }
 
     /// Encodes the replicated state. Equal states have equal bytes.
@@ -112,7 +117,7 @@ impl KVStoreSMR {
     ///
     /// # Errors
     ///
-    /// Fails if the bytes are no snapshot, are cut short, or are damaged. The state then stays as it was.
+    /// Fails if the bytes are not a snapshot, are cut short, or are damaged. The state then stays as it was.
     pub fn deserialize_state(&mut self, bytes: &[u8]) -> Result<(), SnapshotError> {
         self.set_state(snapshot::decode(bytes)?);
         Ok(())
@@ -124,16 +129,44 @@ impl KVStoreSMR {
         self.config.expiry == Expiry::Log && self.config.touch == Touch::Logged && self.config.dates == Dates::Log
     }
 
-    fn read_all(&mut self, keys: &[Key]) -> Arc<[Kept]> {
+    fn read_all(&mut self, keys: &[Key]) -> Arc<[KeyEntry]> {
         let commands: Vec<BatchOperation> = keys.iter().cloned().map(BatchOperation::Get).collect();
         let results = self.apply_commands(&commands);
-        let kept = |(key, result): (&Key, BatchResult)| {
-            let values = match result {
-                BatchResult::Success(BatchData::Value(value)) => Vec::from([value]),
-                _ => Vec::new(),
-            };
-            Kept { key: key.clone(), values, context: VectorClock::default(), version: None }
-        };
-        keys.iter().zip(results).map(kept).collect()
+        keys.iter()
+            .zip(results)
+            .map(|(key, result)| to_key_entry(key, result))
+            .collect()
+    }
+}
+
+/// Converts the result of a single command into the response that a client expects for `op`.
+fn to_response(op: &KVSOperation, result: BatchResult) -> KVSResponse {
+    match (op, result) {
+        (_, BatchResult::Error(error)) => KVSResponse::Refused(error),
+        (KVSOperation::Put(..) | KVSOperation::PutFor(..), _) => KVSResponse::PutOk,
+        (KVSOperation::Delete(_), _) => KVSResponse::DeleteOk,
+        (KVSOperation::Clear, _) => KVSResponse::Cleared,
+        (_, BatchResult::NotFound) => KVSResponse::nothing(),
+        (_, BatchResult::Success(data)) => match data {
+            BatchData::Value(value) => KVSResponse::found(Some(value)),
+            BatchData::Answer(exists) => KVSResponse::Exists(exists),
+            BatchData::Keys(keys) => KVSResponse::Keys(keys),
+            BatchData::Count(count) => KVSResponse::Size(count),
+            BatchData::Done => KVSResponse::UNSUPPORTED,
+        },
+    }
+}
+
+/// Converts the result of a `Get` into one item of the response to a read of several keys.
+fn to_key_entry(key: &Key, result: BatchResult) -> KeyEntry {
+    let values = match result {
+        BatchResult::Success(BatchData::Value(value)) => Vec::from([value]),
+        _ => Vec::new(),
+    };
+    KeyEntry {
+        key: key.clone(),
+        values,
+        context: VectorClock::default(),
+        version: None,
     }
 }

@@ -1,9 +1,12 @@
-//! [`KVStoreSMR`] as the values of a store.
+//! Plugs [`KVStoreSMR`] into a cluster.
+//!
+//! As a [`ValueType`], its configuration tells the simulator how to create the store, which operations and messages it
+//! adds to those of the replication protocol, and which of the protocol's guarantees still hold.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::model::{MachineState, OperationKind, OperationKinds};
 use kvs_process::store::{Claim, ClusterConfig, Guarantee, InitialState, OptionError, ValueType, Vocabulary, check};
 
@@ -15,13 +18,17 @@ impl ValueType for KVStoreConfig {
         InitialState::Machine(MachineState::new(KVStoreSMR::new(Arc::new(*self))))
     }
 
-    fn operations(&self, of_protocol: OperationKinds) -> OperationKinds {
-        let operations = of_protocol.with(OperationKind::Command);
-        if self.enable_notifications { operations.with(OperationKind::Subscribe) } else { operations }
+    fn operations(&self, protocol_operations: OperationKinds) -> OperationKinds {
+        let operations = protocol_operations.with(OperationKind::Command);
+        if self.enable_notifications {
+            operations.with(OperationKind::Subscribe)
+        } else {
+            operations
+        }
     }
 
     fn claims(&self, mut claims: Vec<Claim>) -> Vec<Claim> {
-        // A store that evicts entries loses writes.
+        // Eviction drops acknowledged writes, so the store can't claim durability.
         if self.evicts() {
             claims.retain(|claim| claim.guarantee != Guarantee::Durability);
         }
@@ -32,15 +39,19 @@ impl ValueType for KVStoreConfig {
         self.eviction != Eviction::None
     }
 
-    fn client(&self, _config: &ClusterConfig, plain: Client) -> Client {
-        plain.with_library(Subscriber::default())
+    fn client(&self, _config: &ClusterConfig, plain_client: ClientNode) -> ClientNode {
+        plain_client.with_library(Subscriber::default())
     }
 
     fn vocabulary(&self) -> Vocabulary {
         if !self.enable_notifications {
             return Vocabulary::default();
         }
-        Vocabulary { messages: KINDS, timers: &[RENEW], ..Vocabulary::default() }
+        Vocabulary {
+            messages: KINDS,
+            timers: &[RENEW],
+            ..Vocabulary::default()
+        }
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {

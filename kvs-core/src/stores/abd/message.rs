@@ -1,3 +1,8 @@
+//! The messages and timers of ABD replicas, and how the simulator displays them.
+//!
+//! An operation has up to two phases: its coordinator queries the replicas for their [`Register`]s, and then updates
+//! them. Each phase is a [`Round`].
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
@@ -8,17 +13,16 @@ use kvs_process::process::NodeId;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-/// The version of a value. The tag with the higher number is newer; if the numbers are equal, the one with the higher
-/// replica ID.
+/// The version of a value. The tag with the higher number is newer. Ties go to the higher replica ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Tag {
-    /// The number.
+    /// One more than the highest number that the coordinator had seen for the key.
     pub number: u64,
     /// The replica that coordinated the write.
     pub replica: NodeId,
 }
 
-/// Writes `3.2` for the number 3 from the second replica.
+/// Formats a tag as `number.replica`, with replicas counted from 1: for example, `3.2`.
 impl fmt::Display for Tag {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.{}", self.number, self.replica.0.saturating_add(1))
@@ -45,7 +49,7 @@ impl fmt::Display for Register {
     }
 }
 
-/// Registers in the order of their keys. Those that were never written are left out.
+/// Registers sorted by key. Keys that were never written are left out.
 pub type RegisterList = Arc<[Register]>;
 
 /// Identifies one phase of an operation at its coordinator, so that late replies to an earlier phase don't count.
@@ -53,7 +57,7 @@ pub type RegisterList = Arc<[Register]>;
 pub struct Round {
     /// How often the coordinator had crashed.
     pub incarnation: u32,
-    /// The number of the round since then.
+    /// Counts the coordinator's rounds since its last crash, from 1.
     pub number: u32,
 }
 
@@ -62,7 +66,7 @@ pub struct Round {
 pub enum Message {
     /// Coordinator to replica: asks for the registers of these keys, or of all.
     Query {
-        /// The round.
+        /// The coordinator's current round, which the reply repeats.
         round: Round,
         /// The keys. None stands for all keys.
         keys: Option<Arc<[Key]>>,
@@ -71,16 +75,16 @@ pub enum Message {
     QueryReply {
         /// The round of the query.
         round: Round,
-        /// The registers.
+        /// The replica's registers for the requested keys.
         entries: RegisterList,
     },
     /// Coordinator to replica: store these values, unless there are newer ones.
     Update {
-        /// The round.
+        /// The coordinator's current round, which the reply repeats.
         round: Round,
         /// The client's request.
         id: RequestId,
-        /// The values.
+        /// The values to store, with their tags.
         entries: RegisterList,
     },
     /// The reply to `Update`: the replica has these values or newer ones.
@@ -100,9 +104,9 @@ pub(super) const KINDS: &[MessageKind] = &[
 impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
-            Self::QueryReply { entries, .. } | Self::Update { entries, .. } => {
-                entries.iter().any(|entry| entry.key == write.key && entry.value == write.value)
-            }
+            Self::QueryReply { entries, .. } | Self::Update { entries, .. } => entries
+                .iter()
+                .any(|entry| entry.key == write.key && entry.value == write.value),
             Self::Query { .. } | Self::UpdateAck { .. } => false,
         }
     }
@@ -114,7 +118,13 @@ impl Payload for Message {
                 _ => None,
             },
             Self::Update { entries, .. } => match &entries[..] {
-                [Register { key, value: Some(value), .. }] => Some(format!("{key}={value}")),
+                [
+                    Register {
+                        key,
+                        value: Some(value),
+                        ..
+                    },
+                ] => Some(format!("{key}={value}")),
                 _ => None,
             },
             Self::Query { .. } | Self::UpdateAck { .. } => None,

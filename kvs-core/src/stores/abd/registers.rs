@@ -1,4 +1,5 @@
-//! The state of a replica that is on disk.
+//! The durable state of an ABD replica. Every change is a [`Record`], which the replica both applies to its
+//! [`Registers`] and appends to its journal.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -10,38 +11,54 @@ use serde::{Deserialize, Serialize};
 use super::{Register, RegisterList, Tag};
 use crate::storage::KVSCore;
 
-/// A value with a newer tag.
+/// A journal record that replaces the value and the tag of one key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) entry: Register,
-    /// The write to which this replica has given the tag. In the same record as the value: if a crash could lose the
-    /// value alone, another write would get the same tag.
-    pub(super) given_to: Option<RequestId>,
+    /// The ID of the client's write, if this replica coordinated it and so chose its tag. The ID must be in the same
+    /// record as the value: if a crash lost only the value, another write could get the same tag.
+    pub(super) coordinated_write: Option<RequestId>,
+}
+
+/// The tag that this replica chose for a client's write. A retry of the write must get the same tag.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct LastWrite {
+    /// The sequence number of the client's request.
+    pub(super) sequence: u32,
+    pub(super) tag: Tag,
 }
 
 /// The newest value of each key, with its tag.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Registers {
     values: KVSCore,
-    /// Deleted keys keep their tags. Otherwise a late copy could bring their values back.
+    /// The tag of each key. Deleted keys keep their tags, so that a delayed update can't bring an old value back.
     tags: SortedMap<Key, Tag>,
-    /// For each client, the sequence number and the tag of its last write that this replica coordinated.
-    given: SortedMap<ClientId, (u32, Tag)>,
+    /// Each client's last write that this replica coordinated.
+    last_writes: SortedMap<ClientId, LastWrite>,
 }
 
 impl Registers {
-    /// Returns the registers after a change.
-    pub(super) fn after(mut self, record: &Record) -> Self {
-        let Record { entry: Register { key, tag, value }, given_to } = record;
-        self.values.apply_command(&match value {
+    pub(super) fn apply(&mut self, record: &Record) {
+        let Record {
+            entry: Register { key, tag, value },
+            coordinated_write,
+        } = record;
+        let command = match value {
             Some(value) => KVSOperation::Put(key.clone(), value.clone()),
             None => KVSOperation::Delete(key.clone()),
-        });
+        };
+        self.values.apply_command(&command);
         self.tags.insert(key.clone(), *tag);
-        if let Some(id) = given_to {
-            self.given.insert(id.client, (id.sequence, *tag));
+        if let Some(id) = coordinated_write {
+            self.last_writes.insert(
+                id.client,
+                LastWrite {
+                    sequence: id.sequence,
+                    tag: *tag,
+                },
+            );
         }
-        self
     }
 
     pub(super) fn values(&self) -> &KVSCore {
@@ -52,22 +69,31 @@ impl Registers {
         &self.tags
     }
 
-    /// Returns the sequence number and the tag of the client's last write that this replica coordinated.
-    pub(super) fn last_tag_of(&self, client: ClientId) -> Option<(u32, Tag)> {
-        self.given.get(&client).copied()
+    /// Returns the client's last write that this replica coordinated.
+    pub(super) fn last_write_of(&self, client: ClientId) -> Option<LastWrite> {
+        self.last_writes.get(&client).copied()
     }
 
-    /// Returns the content of these registers, or of all.
+    /// Returns the registers of `keys`, or all registers if `keys` is `None`.
     pub(super) fn entries(&self, keys: Option<&[Key]>) -> RegisterList {
-        let is_asked = |key: &Key| keys.is_none_or(|keys| keys.contains(key));
-        let entry =
-            |(key, tag): (&Key, &Tag)| Register { key: key.clone(), tag: *tag, value: self.values.get(key).cloned() };
-        self.tags.iter().filter(|(key, _)| is_asked(key)).map(entry).collect()
+        self.tags
+            .iter()
+            .filter(|(key, _)| keys.is_none_or(|keys| keys.contains(key)))
+            .map(|(key, tag)| Register {
+                key: key.clone(),
+                tag: *tag,
+                value: self.values.get(key).cloned(),
+            })
+            .collect()
     }
 
     /// Returns the stored values as text, such as `x = 1 v3.2`.
     pub(super) fn lines(&self) -> Vec<String> {
         let entries = self.entries(None);
-        entries.iter().filter(|entry| entry.value.is_some()).map(|entry| format!("{entry}")).collect()
+        entries
+            .iter()
+            .filter(|entry| entry.value.is_some())
+            .map(|entry| format!("{entry}"))
+            .collect()
     }
 }

@@ -1,18 +1,26 @@
+//! Describes the ABD store to the catalog and the simulator: how to build its servers, what they guarantee, and which
+//! options are valid.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::client::ClientOptions;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::routing::Retries;
+use kvs_process::routing::RetryPolicy;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Figure, Guarantee, OptionError, Part, Replication, Role, Store, StoreInfo,
+    Claim, ClusterConfig, Fault, Figure, Guarantee, OptionError, PartNames, Replication, Role, Store, StoreInfo,
     StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
 
 use super::invariants::AbdInvariants;
-use super::{Abd, Options, Timer};
+use super::options::QuorumSizes;
+use super::{Abd, AbdConfig, Options, Timer};
+
+/// The smallest group that still has a majority when one replica fails.
+const REPLICAS_MIN: u32 = 3;
+const REPLICAS_MAX: u32 = 9;
 
 const INFO: StoreInfo = StoreInfo {
     title: "ABD registers",
@@ -30,27 +38,45 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    // A client retries a write only at its coordinator. With few retries, it soon moves on if the coordinator is down.
-    let client = ClientOptions { retries: 3, ..ClientOptions::default() };
-    Store::new(INFO, ClusterConfig { servers: 3, client, ..ClusterConfig::new(Options::default()) })
+    // A client retries a write only at the replica that coordinates it. Allow few retries, so that the client soon
+    // gives up if that replica is down.
+    let client = ClientOptions {
+        retries: 3,
+        ..ClientOptions::default()
+    };
+    Store::new(
+        INFO,
+        ClusterConfig {
+            servers: 3,
+            client,
+            ..ClusterConfig::new(Options::default())
+        },
+    )
 }
 
 impl StoreProtocol for Options {
-    fn part(&self) -> Part {
-        Part::new("majorities", "Majorities")
+    fn part(&self) -> PartNames {
+        PartNames::new("majorities", "Majorities")
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let options = Arc::new((Arc::new(self.clone()), config.server.dedupe));
+        let options = Arc::new(AbdConfig {
+            options: Arc::new(self.clone()),
+            dedupe: config.server.dedupe,
+        });
         vec![Server::new::<Abd, _>(options, servers.clone()); servers.len()]
     }
 
     fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
-        let (read, write) = self.quorums(config.group_size());
+        let QuorumSizes { read, write } = self.quorum_sizes(config.group_size());
+        // If a read quorum and a write quorum need not overlap, a read can miss an acknowledged write.
         if read + write <= config.group_size() {
             return Vec::new();
         }
-        vec![Claim::new(Guarantee::Linearizability, &[Fault::Wipe]), Claim::new(Guarantee::Durability, &[Fault::Wipe])]
+        vec![
+            Claim::new(Guarantee::Linearizability, &[Fault::Wipe]),
+            Claim::new(Guarantee::Durability, &[Fault::Wipe]),
+        ]
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -60,12 +86,14 @@ impl StoreProtocol for Options {
     }
 
     fn survives(&self, config: &ClusterConfig) -> Option<Survives> {
-        let (read, write) = Self::quorums(self, config.group_size());
+        let QuorumSizes { read, write } = self.quorum_sizes(config.group_size());
         Some(Survives::AllBut(read.max(write)))
     }
 
     fn replication(&self) -> Replication {
-        Replication::Quorums { reacts_within: self.resend_after }
+        Replication::Quorums {
+            reacts_within: self.resend_after,
+        }
     }
 
     fn vocabulary(&self) -> Vocabulary {
@@ -77,8 +105,12 @@ impl StoreProtocol for Options {
         }
     }
 
-    fn retries(&self) -> Retries {
-        if self.one_coordinator { Retries::ReadsAnywhere } else { Retries::Anywhere }
+    fn retries(&self) -> RetryPolicy {
+        if self.one_coordinator {
+            RetryPolicy::ReadsAnywhere
+        } else {
+            RetryPolicy::Anywhere
+        }
     }
 
     fn has_server_options(&self) -> bool {
@@ -86,7 +118,8 @@ impl StoreProtocol for Options {
     }
 
     fn quorums(&self, voters: u32) -> (u32, u32) {
-        Self::quorums(self, voters)
+        let QuorumSizes { read, write } = self.quorum_sizes(voters);
+        (read, write)
     }
 
     fn role(&self, _index: u32, _servers: u32) -> Role {
@@ -95,8 +128,12 @@ impl StoreProtocol for Options {
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         let servers = config.group_size();
-        check((3..=9).contains(&servers), || format!("ABD registers need 3 to 9 replicas, not {servers}"))?;
+        check((REPLICAS_MIN..=REPLICAS_MAX).contains(&servers), || {
+            format!("ABD registers need {REPLICAS_MIN} to {REPLICAS_MAX} replicas, not {servers}")
+        })?;
         let largest = self.read_quorum.max(self.write_quorum);
-        check(largest <= servers, || format!("a quorum of {largest} needs {largest} replicas, and there are {servers}"))
+        check(largest <= servers, || {
+            format!("a quorum of {largest} needs {largest} replicas, and there are {servers}")
+        })
     }
 }

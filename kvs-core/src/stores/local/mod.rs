@@ -1,4 +1,5 @@
-//! A single server.
+//! The simplest store: a single [`DirectServer`] that executes requests as they arrive. Its protocol, [`Unreplicated`],
+//! also runs each shard of the [sharded store](super::sharded).
 
 mod invariants;
 
@@ -9,13 +10,12 @@ use kvs_process::options::Options;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Figure, Guarantee, Membership, Part, Replication, Resharding, Store, StoreInfo,
+    Claim, ClusterConfig, Fault, Figure, Guarantee, Membership, PartNames, Replication, Resharding, Store, StoreInfo,
     StoreProtocol, Survives, Vocabulary,
 };
 
 use self::invariants::LocalInvariants;
-use super::sharded::invariants::ShardingInvariants;
-use super::shared_invariants::ClientTableInvariants;
+use super::shared_invariants::{ClientTableInvariants, ShardingInvariants};
 use crate::server::{DirectServer, direct_servers};
 
 const INFO: StoreInfo = StoreInfo {
@@ -34,15 +34,15 @@ pub fn store() -> Store {
     Store::new(INFO, ClusterConfig::new(Unreplicated))
 }
 
-/// The protocol of stores with one copy of each key: its server executes requests as they arrive.
+/// The protocol of stores that keep only one copy of each key. Each server executes requests as they arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unreplicated;
 
 impl Options for Unreplicated {}
 
 impl StoreProtocol for Unreplicated {
-    fn part(&self) -> Part {
-        Part::new("none", "None")
+    fn part(&self) -> PartNames {
+        PartNames::new("none", "None")
     }
 
     fn build(&self, config: &ClusterConfig, _servers: &Arc<[NodeId]>) -> Vec<Server> {
@@ -50,9 +50,16 @@ impl StoreProtocol for Unreplicated {
     }
 
     fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
-        let ended_by: &[Fault] = if config.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+        let ended_by: &[Fault] = if config.server.journal {
+            &[Fault::Wipe]
+        } else {
+            &[Fault::Crash, Fault::Wipe]
+        };
         let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
-        vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
+        vec![
+            Claim::new(Guarantee::Linearizability, ended_by),
+            Claim::new(Guarantee::Durability, &lost_by),
+        ]
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -72,11 +79,17 @@ impl StoreProtocol for Unreplicated {
     }
 
     fn membership(&self) -> Membership {
-        Membership { resharding: Resharding::Handoff, ..Membership::default() }
+        Membership {
+            resharding: Resharding::Handoff,
+            ..Membership::default()
+        }
     }
 
     fn vocabulary(&self) -> Vocabulary {
-        Vocabulary { timers: &[DirectServer::SNAPSHOT_TIMER], ..Vocabulary::default() }
+        Vocabulary {
+            timers: &[DirectServer::SNAPSHOT_TIMER],
+            ..Vocabulary::default()
+        }
     }
 
     fn has_server_options(&self) -> bool {

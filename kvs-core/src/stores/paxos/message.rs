@@ -1,3 +1,8 @@
+//! The messages and timers of all Multi-Paxos roles, and how they are labeled in pictures and in the event log.
+//!
+//! `P1a` and `P1b` are the request and the reply of phase 1 (prepare and promise). `P2a` and `P2b` are those of phase 2
+//! (accept and accepted).
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
@@ -8,8 +13,22 @@ use kvs_process::replication::LogCommand;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-use super::{Ballot, P2a};
+use super::Ballot;
 use crate::storage::MachineSnapshot;
+
+/// The maximum number of slots in a [`Message::LearnReply`], unless the `limits` option lowers it.
+pub(super) const SLOTS_AT_ONCE: u32 = 64;
+
+/// A proposal: asks acceptors to accept a command for a slot.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct P2a {
+    /// The proposer's ballot.
+    pub ballot: Ballot,
+    /// The position in the log, from 0.
+    pub slot: u64,
+    /// The command to accept.
+    pub command: LogCommand,
+}
 
 /// A command that an acceptor has accepted for a slot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,9 +47,9 @@ pub enum Message {
         /// The request.
         request: Arc<Request>,
     },
-    /// Proposer to proxy: it does not lead.
+    /// Proposer to proxy: the proposer can't take a request, because it is not the leader.
     NotLeader {
-        /// The request.
+        /// The rejected request.
         id: RequestId,
         /// The highest ballot that the proposer has seen.
         ballot: Ballot,
@@ -63,15 +82,15 @@ pub enum Message {
         ballot: Ballot,
         /// The slot of the proposal.
         slot: u64,
-        /// All slots before this one are chosen, and the acceptor has deleted them. It has not accepted a proposal for
-        /// such a slot.
+        /// The first slot that the acceptor has not deleted. All earlier slots are already chosen, so if `slot` is
+        /// among them, this reply is not a vote.
         truncated: u64,
     },
     /// Leader to replica: a command is chosen.
     Decide {
-        /// The slot.
+        /// The command's position in the log.
         slot: u64,
-        /// The command.
+        /// The chosen command.
         command: LogCommand,
     },
     /// Leader to the other proposers and to replicas: a heartbeat.
@@ -81,7 +100,7 @@ pub enum Message {
         /// All slots before this one are chosen.
         commit: u64,
     },
-    /// Replica to leader: its progress.
+    /// Replica to leader: how far the replica has executed the log, and how far its snapshot reaches.
     Applied {
         /// The first slot that the replica has not executed.
         slot_out: u64,
@@ -100,7 +119,7 @@ pub enum Message {
     },
     /// The reply to `Learn`.
     LearnReply {
-        /// If the commands are no longer available: a snapshot of the state after all slots before this one.
+        /// A slot, and the state after all slots before it. Sent instead of commands that the sender no longer has.
         snapshot: Option<(u64, Arc<MachineSnapshot>)>,
         /// The commands, by slot.
         decisions: Arc<[(u64, LogCommand)]>,
@@ -121,7 +140,7 @@ pub enum Message {
     },
     /// Leader or proxy to replica: answer this read once all slots before `slot` are executed.
     ReadAt {
-        /// The slot.
+        /// The first slot that the read doesn't have to wait for.
         slot: u64,
         /// The read.
         request: Arc<Request>,
@@ -140,18 +159,23 @@ pub enum Message {
         /// The number of the lease request.
         round: u32,
     },
-    /// Replica to leader: a read that it can't answer without a slot.
+    /// Replica to leader: the replica can't answer this read directly, so it must go through the log.
     NeedsSlot {
         /// The read.
         request: Arc<Request>,
     },
 }
 
+/// The color and the explanation of each kind of message.
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Propose", Color::Request, "the proxy forwards a request"),
     MessageKind::new("NotLeader", Color::Rejection, "rejected: another node leads"),
     MessageKind::new("P1a", Color::Election, "phase 1: asks acceptors to promise this ballot"),
-    MessageKind::new("P1b", Color::Election, "phase 1: a promise with all accepted values, or a rejection"),
+    MessageKind::new(
+        "P1b",
+        Color::Election,
+        "phase 1: a promise with all accepted values, or a rejection",
+    ),
     MessageKind::new(
         "P2a",
         Color::Proposal,
@@ -164,12 +188,28 @@ pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("Truncate", Color::Repair, "deletes slots that are in snapshots").routine(Routine::Always),
     MessageKind::new("Learn", Color::Query, "asks for chosen slots"),
     MessageKind::new("LearnReply", Color::Answer, "chosen slots, or a snapshot"),
-    MessageKind::new("ReadIndex", Color::Query, "for a read: asks acceptors for their newest slot"),
-    MessageKind::new("ReadIndexReply", Color::Answer, "an acceptor's promise and its newest slot"),
-    MessageKind::new("ReadAt", Color::Request, "a read that a replica answers after a certain slot"),
+    MessageKind::new(
+        "ReadIndex",
+        Color::Query,
+        "for a read: asks acceptors for their newest slot",
+    ),
+    MessageKind::new(
+        "ReadIndexReply",
+        Color::Answer,
+        "an acceptor's promise and its newest slot",
+    ),
+    MessageKind::new(
+        "ReadAt",
+        Color::Request,
+        "a read that a replica answers after a certain slot",
+    ),
     MessageKind::new("Lease", Color::Query, "asks an acceptor for a lease").routine(Routine::Always),
-    MessageKind::new("LeaseGrant", Color::Answer, "a lease: the acceptor follows no other leader for a while")
-        .routine(Routine::AsReply),
+    MessageKind::new(
+        "LeaseGrant",
+        Color::Answer,
+        "a lease: the acceptor follows no other leader for a while",
+    )
+    .routine(Routine::AsReply),
     MessageKind::new("NeedsSlot", Color::Request, "a read that must go through the log"),
 ];
 
@@ -208,27 +248,50 @@ impl Payload for Message {
     }
 
     fn round(&self) -> Option<(RoundId, RoundStep)> {
-        let vote =
-            |promised: &Ballot, ballot: &Ballot, yes| if promised > ballot { RoundStep::No(*promised) } else { yes };
         Some(match self {
-            Self::P1a { ballot, from } => {
-                (RoundId::Prepare(*ballot), RoundStep::Ask { words: "promise?".into(), first_slot: *from })
+            Self::P1a { ballot, from } => (
+                RoundId::Prepare(*ballot),
+                RoundStep::Ask {
+                    words: "promise?".into(),
+                    first_slot: *from,
+                },
+            ),
+            Self::P1b { promised, ballot, .. } if promised > ballot => {
+                (RoundId::Prepare(*ballot), RoundStep::No(*promised))
             }
-            Self::P1b { promised, ballot, accepted, truncated } => {
-                let newest = accepted.iter().rfind(|(_, accepted)| !accepted.value.requests().is_empty());
+            Self::P1b {
+                ballot,
+                accepted,
+                truncated,
+                ..
+            } => {
+                let newest = accepted
+                    .iter()
+                    .rfind(|(_, accepted)| !accepted.value.requests().is_empty());
                 let has = newest.map_or_else(String::new, |(_, accepted)| accepted.value.brief());
                 let slots = accepted.iter().map(|(slot, _)| *slot).collect();
                 (
                     RoundId::Prepare(*ballot),
-                    vote(promised, ballot, RoundStep::Yes { has, slots, first_slot: *truncated }),
+                    RoundStep::Yes {
+                        has,
+                        slots,
+                        first_slot: *truncated,
+                    },
                 )
             }
             Self::P2a(P2a { ballot, slot, command }) => {
                 let value = (*command != LogCommand::Noop).then(|| command.brief());
                 (RoundId::Accept(*ballot, *slot), RoundStep::Store(value))
             }
-            Self::P2b { promised, ballot, slot, .. } => {
-                (RoundId::Accept(*ballot, *slot), vote(promised, ballot, RoundStep::yes("")))
+            Self::P2b {
+                promised, ballot, slot, ..
+            } => {
+                let vote = if promised > ballot {
+                    RoundStep::No(*promised)
+                } else {
+                    RoundStep::yes("")
+                };
+                (RoundId::Accept(*ballot, *slot), vote)
             }
             _ => return None,
         })
@@ -257,8 +320,14 @@ impl fmt::Display for Message {
             Self::Applied { slot_out, snapshot } => write!(f, "{slot_out} slots, {snapshot} on disk"),
             Self::Truncate { upto } => write!(f, "before slot {upto}"),
             Self::Learn { from } => write!(f, "from slot {from}"),
-            Self::LearnReply { snapshot: Some((slot, _)), .. } => write!(f, "a snapshot of {slot} slots"),
-            Self::LearnReply { snapshot: None, decisions } => match decisions.len() {
+            Self::LearnReply {
+                snapshot: Some((slot, _)),
+                ..
+            } => write!(f, "a snapshot of {slot} slots"),
+            Self::LearnReply {
+                snapshot: None,
+                decisions,
+            } => match decisions.len() {
                 1 => f.write_str("1 slot"),
                 slots => write!(f, "{slots} slots"),
             },

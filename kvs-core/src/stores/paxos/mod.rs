@@ -1,25 +1,29 @@
 //! Multi-Paxos: proxies take requests, proposers order them, acceptors vote, replicas execute. Each role has servers of
 //! its own, or each server plays [all roles](AllRoles).
 //!
-//! After Lamport 1998 and 2001 ("Paxos Made Simple"), and van Renesse and Altınbüken 2015 ("Paxos Made Moderately
-//! Complex"). The roles are those of the latter, but the proxy does the proposing work of its replicas.
+//! A [`Proxy`] forwards a request to the [`Proposer`] that leads. That proposer has won promises for its *ballot* from
+//! a majority of the [`Acceptor`]s (phase 1), and now asks them to accept the request for the next *slot* of the log
+//! (phase 2). Once a majority has accepted it, the request is *chosen*, and each [`Replica`] executes it.
+//!
+//! This follows Lamport 1998 and 2001 ("Paxos Made Simple"), and van Renesse and Altınbüken 2015 ("Paxos Made
+//! Moderately Complex"). The roles are those of the 2015 paper, except that proxies, not replicas, send requests to the
+//! leader.
 //!
 //! **Guarantee**: at most one command is chosen for each slot, whatever messages are lost, late or repeated and
 //! whichever nodes crash, as long as no disk is lost. Replicas that execute the slots in order therefore behave like a
 //! single server. Requests are answered while `f + 1` of the `2f + 1` acceptors, a proposer, a replica and a proxy
 //! are connected. A request that gets no reply may still be executed.
 //!
-//! **Damaged disks**: each record of an acceptor repeats its promise and the last slot that it has voted on. If it
-//! loses votes, it still accepts proposals, but gives no promise to a new leader until these slots are truncated: the
-//! leader could miss a chosen command. A replica without its snapshot asks the others. After Alagappan et al.,
-//! *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018: others have copies of the data, but not of a
-//! node's promises.
+//! **Damaged disks**: every record in an acceptor's journal repeats the promised ballot and the last slot voted on. An
+//! acceptor that has lost votes still accepts proposals. But it makes no promise to a new leader until the affected
+//! slots are truncated, because that leader could miss a chosen command. A replica that has lost its snapshot asks the
+//! others for one. As in Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, a node can
+//! recover data from others, but not its own promises.
 //!
 //! Not implemented: membership changes, and removal of old clients (the last response to each client is kept forever).
 
 mod acceptor;
 mod all_roles;
-mod enforcer;
 mod invariants;
 mod leader;
 mod message;
@@ -27,56 +31,36 @@ mod options;
 mod proposer;
 mod proxy;
 mod replica;
+mod slot_order;
 mod store;
 
 use alloc::sync::Arc;
 
 pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
 pub use all_roles::AllRoles;
-pub use enforcer::SlotOrderEnforcer;
 use kvs_process::process::NodeId;
-use kvs_process::replication::LogCommand;
 use kvs_process::status::Ballot;
-use kvs_process::time::Span;
-pub use leader::{FILLED, NO_LEASE, QUEUED, STALE_VOTE};
-pub use message::{LogValue, Message, Timer};
-pub use options::{Adopts, Cluster, GapBuffer, PaxosConfig, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
+pub use leader::{FILLED_GAP, NO_LEASE, QUEUED, STALE_VOTE};
+pub use message::{LogValue, Message, P2a, Timer};
+pub use options::{Adopts, GapBuffer, PaxosConfig, PaxosNodes, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
 pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
-pub use replica::{ASKED, BEHIND, CAUGHT_UP, CHECKPOINT, LOST_SNAPSHOT, Replica};
-use serde::{Deserialize, Serialize};
+pub use replica::{BEHIND, CAUGHT_UP, CHECKPOINT, FORWARDED_TO_PROXY, LOST_SNAPSHOT, Replica};
+pub use slot_order::SlotOrderEnforcer;
 
 pub use self::store::store;
 
-/// The options and the members of an instance, which each of its roles boots with.
+/// The options and the nodes of one Paxos group. Each role gets them when it boots.
 #[derive(Debug)]
-pub struct Instance {
+pub struct PaxosGroup {
     config: Arc<PaxosConfig>,
-    cluster: Arc<Cluster>,
+    cluster: Arc<PaxosNodes>,
 }
 
-/// A proposal: asks acceptors to accept a command for a slot.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct P2a {
-    /// The proposer's ballot.
-    pub ballot: Ballot,
-    /// The slot.
-    pub slot: u64,
-    /// The command.
-    pub command: LogCommand,
-}
-
-impl PaxosConfig {
-    /// Returns how long a proposer waits before it resends messages to acceptors that have not replied.
-    fn resend_after(&self) -> Span {
-        self.i_am_leader_send_timeout.saturating_mul(2)
-    }
-}
-
-/// Returns the next node in round-robin order.
-fn next_in_turn(nodes: &[NodeId], turn: &mut u32) -> Option<NodeId> {
+/// Returns the next node in round-robin order, and advances `cursor`. None if there are no nodes.
+fn next_round_robin(nodes: &[NodeId], cursor: &mut u32) -> Option<NodeId> {
     let count = u32::try_from(nodes.len()).ok().filter(|count| *count > 0)?;
-    let node = nodes[(*turn % count) as usize];
-    *turn = turn.wrapping_add(1);
+    let node = nodes[(*cursor % count) as usize];
+    *cursor = cursor.wrapping_add(1);
     Some(node)
 }

@@ -1,16 +1,22 @@
+//! The options of Multi-Paxos, and the roles and timeouts that follow from them.
+//!
+//! The rules and the `SAFETY` options plant well-known bugs, to show what goes wrong. Their defaults are safe. The doc
+//! comments of options and rules are also the help texts that users see.
+
 use alloc::sync::Arc;
 
 use kvs_process::options::{
     CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, RuleSet, SAFETY, choices, options, rules,
 };
 use kvs_process::process::{Mark, NodeId};
-use kvs_process::replication::{Counted, READS, ReadMode};
+use kvs_process::replication::{READS, ReadMode, VoteCounting};
 use kvs_process::time::Span;
 
+// Some options have an effect only under one of these conditions.
 const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
 const SEPARATE: &[Condition] = &[Condition::Is("roles", "separate")];
 
-// The marks of options with unsafe values.
+/// The note that a replica leaves in the event log when an unsafe [`GapBuffer`] makes it lose the order of slots.
 pub(super) const LOST_ORDER: Mark = Mark("got a slot out of order, and lost track of which one to execute next");
 
 options! {
@@ -24,12 +30,11 @@ options! {
         #[option(CLUSTER.named("f", "Tolerated failures").between(1, 2))]
         pub f: u32 = 1,
         /// How many servers store a copy of each key.
-        // At least `f + 1`.
-        // With shards, it equals the number of replicas of each shard.
+        // Must be at least `f + 1`. In a sharded store, this counts the replicas of one shard.
         #[option(CLUSTER.named("replicas", "Replicas").between(1, 1_000).needs(Needs::NoGroups).only_with(SEPARATE))]
         pub replicas: u32 = 3,
         /// How many nodes can become leader. Only one leads at a time.
-        // At least `f + 1`.
+        // There must be at least `f + 1` proposers.
         #[option(CLUSTER.named("proposers", "Proposers").between(2, 5).only_with(SEPARATE))]
         pub proposers: u32 = 3,
         /// How many nodes take requests from clients. A client that gets no reply tries the next one.
@@ -44,7 +49,7 @@ options! {
         pub i_am_leader_check_timeout: Span = Span::from_secs(1),
         /// On: a proposer that was preempted waits for a random time before it tries again. Off: it tries again
         /// immediately, and two proposers can block each other.
-        // The random time grows with each failure.
+        // The random wait grows with each failed election.
         #[option(ORDER.named("backoff", "Backoff"))]
         pub backoff: bool = true,
         /// The maximum number of requests that the leader puts into one slot.
@@ -71,7 +76,7 @@ options! {
         /// How the acceptors' votes are counted. Per acceptor: a repeated vote counts once. Per message: a repeated
         /// vote counts twice.
         #[option(SAFETY.named("votes-counted", "Votes are counted"))]
-        pub counted: Counted = Counted::Voters,
+        pub counted: VoteCounting = VoteCounting::Voters,
         /// Which value a new leader proposes when acceptors report several for one slot. The safe choice is the value
         /// with the highest ballot. With “Any value”, a decided value can be replaced.
         #[option(SAFETY.named("adopts", "A new leader adopts"))]
@@ -194,38 +199,50 @@ impl PaxosConfig {
         }
     }
 
-    /// Returns the role of the node with this number, counted from 0, and its index among the nodes of that role. None
-    /// for a client, and for a server that plays all roles.
+    /// Returns the role of `node`, and its index among the nodes with that role. `node` counts from 0 within the group.
+    /// Returns None for a client, and for a server that plays all roles.
     pub fn role_of(&self, node: NodeId) -> Option<(PaxosRole, u32)> {
         if self.roles == Roles::Together {
             return None;
         }
-        let parts = [
+
+        let role_counts = [
             (PaxosRole::Replica, self.replicas),
             (PaxosRole::Proposer, self.proposers),
             (PaxosRole::Acceptor, self.acceptors()),
             (PaxosRole::Proxy, self.proxies),
         ];
         let mut index = node.0;
-        for (part, count) in parts {
+        for (role, count) in role_counts {
             if index < count {
-                return Some((part, index));
+                return Some((role, index));
             }
             index -= count;
         }
         None
     }
 
-    /// Returns how much longer this proposer waits for a heartbeat than the first one. Each waits one heartbeat longer
-    /// than the one before it, so that they don't compete.
-    pub(super) fn stagger(&self, proposer_id: u32) -> Span {
-        self.i_am_leader_send_timeout.saturating_mul(u64::from(proposer_id.saturating_sub(1)))
+    /// Returns how long a proposer waits before it resends messages to acceptors that have not replied.
+    pub(super) fn resend_after(&self) -> Span {
+        self.i_am_leader_send_timeout.saturating_mul(2)
     }
 
-    /// Returns the longest time between two checks for a heartbeat, if no proposer was preempted. A proposer tries to
-    /// lead if none arrived since its last check, so up to two such times can pass after the last heartbeat.
+    /// Returns the extra time that a proposer waits for a heartbeat. Each proposer waits one heartbeat interval longer
+    /// than the previous one, so that they don't all try to lead at once.
+    pub(super) fn stagger(&self, proposer_id: u32) -> Span {
+        self.i_am_leader_send_timeout
+            .saturating_mul(u64::from(proposer_id.saturating_sub(1)))
+    }
+
+    /// Returns the longest interval between a proposer's checks for a heartbeat, not counting backoff after failed
+    /// elections. A proposer only tries to lead after a whole interval without a heartbeat, so it can take up to two
+    /// intervals to notice that the leader is gone.
     pub fn longest_silence(&self) -> Span {
-        let proposers = if self.roles == Roles::Together { self.nodes() } else { self.proposers };
+        let proposers = if self.roles == Roles::Together {
+            self.nodes()
+        } else {
+            self.proposers
+        };
         // The random part of the timeout is at most as long as the timeout itself.
         self.i_am_leader_check_timeout.saturating_mul(2) + self.stagger(proposers)
     }
@@ -233,7 +250,7 @@ impl PaxosConfig {
 
 /// The nodes of a store, by role.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Cluster {
+pub struct PaxosNodes {
     /// The replicas, in order.
     pub replicas: Arc<[NodeId]>,
     /// The proposers, in order.
@@ -244,22 +261,27 @@ pub struct Cluster {
     pub proxies: Arc<[NodeId]>,
 }
 
-impl Cluster {
+impl PaxosNodes {
     /// Assigns roles to these nodes. If the roles are separate: replicas first, then proposers, acceptors and proxies.
     pub fn new(config: &PaxosConfig, nodes: &[NodeId]) -> Self {
-        let of = |wanted: PaxosRole| -> Arc<[NodeId]> {
-            let has_part = |index: u32| config.role_of(NodeId(index)).is_none_or(|(part, _)| part == wanted);
-            nodes.iter().zip(0..).filter(|(_, index)| has_part(*index)).map(|(node, _)| *node).collect()
+        let with_role = |wanted: PaxosRole| -> Arc<[NodeId]> {
+            // A server without a role of its own plays all of them.
+            nodes
+                .iter()
+                .zip(0..)
+                .filter(|(_, index)| config.role_of(NodeId(*index)).is_none_or(|(role, _)| role == wanted))
+                .map(|(node, _)| *node)
+                .collect()
         };
         Self {
-            replicas: of(PaxosRole::Replica),
-            proposers: of(PaxosRole::Proposer),
-            acceptors: of(PaxosRole::Acceptor),
-            proxies: of(PaxosRole::Proxy),
+            replicas: with_role(PaxosRole::Replica),
+            proposers: with_role(PaxosRole::Proposer),
+            acceptors: with_role(PaxosRole::Acceptor),
+            proxies: with_role(PaxosRole::Proxy),
         }
     }
 
-    /// Returns the proposer that a ballot belongs to.
+    /// Returns the node with the `proposer_id` of a ballot. These IDs count from 1.
     pub fn proposer(&self, proposer_id: u32) -> Option<NodeId> {
         self.proposers.get(proposer_id.checked_sub(1)? as usize).copied()
     }
@@ -267,17 +289,29 @@ impl Cluster {
 
 #[cfg(test)]
 mod tests {
+    use alloc::vec::Vec;
+
     use super::*;
 
     #[test]
     fn every_node_has_one_role_and_replicas_come_first() {
         for f in 1..=2 {
-            let config = PaxosConfig { f, proxies: f, ..PaxosConfig::default() };
-            let nodes: alloc::vec::Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
-            let cluster = Cluster::new(&config, &nodes);
-            let all = cluster.replicas.iter().chain(&*cluster.proposers).chain(&*cluster.acceptors);
-            let all: alloc::vec::Vec<u32> = all.chain(&*cluster.proxies).map(|node| node.0).collect();
-            assert_eq!(all, (0..config.nodes()).collect::<alloc::vec::Vec<u32>>());
+            let config = PaxosConfig {
+                f,
+                proxies: f,
+                ..PaxosConfig::default()
+            };
+            let nodes: Vec<NodeId> = (0..config.nodes()).map(NodeId).collect();
+            let cluster = PaxosNodes::new(&config, &nodes);
+            let all: Vec<u32> = cluster
+                .replicas
+                .iter()
+                .chain(&*cluster.proposers)
+                .chain(&*cluster.acceptors)
+                .chain(&*cluster.proxies)
+                .map(|node| node.0)
+                .collect();
+            assert_eq!(all, (0..config.nodes()).collect::<Vec<u32>>());
             assert_eq!(config.role_of(NodeId(config.nodes())), None);
             assert_eq!(cluster.proposer(1), Some(NodeId(3)));
             assert_eq!(cluster.proposer(0), None);

@@ -1,3 +1,8 @@
+//! The proxy of Multi-Paxos, which hides from clients which proposer leads.
+//!
+//! The proxy forwards each request to the proposer with the highest known ballot. If that proposer names another
+//! leader, the proxy follows the hint. If no reply comes, it tries the other proposers in turn.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -9,8 +14,8 @@ use kvs_process::replication::ReadMode;
 use kvs_process::status::{ServerRole, ServerStatus};
 use serde::Serialize;
 
-use super::{Ballot, Cluster, Instance, Message, PaxosConfig, Timer};
-use crate::storage::{Known, Machine};
+use super::{Ballot, Message, PaxosConfig, PaxosGroup, PaxosNodes, Timer};
+use crate::storage::{Machine, RequestStatus};
 
 /// The proxy: takes requests from clients, finds the leader, and returns the first reply. Keeps no state on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -18,37 +23,38 @@ pub struct Proxy {
     #[serde(skip)]
     config: Arc<PaxosConfig>,
     #[serde(skip)]
-    cluster: Arc<Cluster>,
+    cluster: Arc<PaxosNodes>,
     /// The open request of each client; a client has one at a time.
     pending: SortedMap<Sender, Arc<Request>>,
     /// The highest ballot seen. Its proposer is assumed to lead.
-    leader: Ballot,
-    /// If that proposer does not reply, the proxy sends requests to the one this many positions after it.
-    turn: u32,
-    /// How often the proxy has retried. Unlike `turn`, it is not reset when a proposer names a leader. So the search
-    /// does not start over if that leader is down.
-    tries: u32,
-    /// The round-robin position that picks the replica for the next read without a leader.
-    reader: u32,
+    leader_ballot: Ballot,
+    /// Which proposer gets the requests, as an offset from the assumed leader in the list of proposers. It is 0 until a
+    /// request times out.
+    target_offset: u32,
+    /// How often the retry timer has moved on to another proposer. Unlike `target_offset`, this is not reset when a
+    /// proposer names a leader, so the search doesn't start over if that leader is down.
+    retries: u32,
+    /// The round-robin position that picks the replica for the next local read.
+    replica_cursor: u32,
 }
 
 impl Process for Proxy {
     type Message = Message;
     type Timer = Timer;
-    type Options = Instance;
+    type Options = PaxosGroup;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
         Self::new(cx.options())
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
-        self.take(&Arc::new(request), cx);
+        self.submit(&Arc::new(request), cx);
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
             // Forwarded by a replica that a client contacted directly.
-            Message::Propose { request } => self.take(&request, cx),
+            Message::Propose { request } => self.submit(&request, cx),
             Message::NotLeader { id, ballot } => self.on_not_leader(from, id, ballot, cx),
             // Messages for other roles.
             _ => {}
@@ -62,7 +68,8 @@ impl Process for Proxy {
 
     fn on_common_message(&mut self, _from: NodeId, message: Common, cx: &mut Context<'_, Self>) {
         if let Common::Sharding(sharding::Message::View { .. }) = message {
-            // Replicas may have missed the announcement of a shard map. Clients and other groups know only the proxies.
+            // Forward the shard map, in case the replicas have missed it. Clients and other groups know only the
+            // proxies, so they can't tell the replicas directly.
             for replica in &*self.cluster.replicas {
                 cx.send_common(*replica, message.clone());
             }
@@ -74,7 +81,10 @@ impl Process for Proxy {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        ServerStatus { term: self.leader.as_term(), ..ServerStatus::new(ServerRole::Proxy) }
+        ServerStatus {
+            term: self.leader_ballot.as_term(),
+            ..ServerStatus::new(ServerRole::Proxy)
+        }
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -91,19 +101,31 @@ impl Process for Proxy {
 }
 
 impl Proxy {
-    pub(super) fn new(instance: &Instance) -> Self {
-        let (config, cluster) = (instance.config.clone(), instance.cluster.clone());
-        Self { config, cluster, pending: SortedMap::new(), leader: Ballot::default(), turn: 0, tries: 0, reader: 0 }
+    pub(super) fn new(group: &PaxosGroup) -> Self {
+        Self {
+            config: group.config.clone(),
+            cluster: group.cluster.clone(),
+            pending: SortedMap::new(),
+            leader_ballot: Ballot::default(),
+            target_offset: 0,
+            retries: 0,
+            replica_cursor: 0,
+        }
     }
 
-    /// Takes a client's request. It replaces the client's previous request, for which the client no longer waits.
-    pub(super) fn take(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
+    /// Forwards a client's request, and keeps it for retries. This replaces any older request of that client, which is
+    /// no longer waiting for it.
+    pub(super) fn submit(&mut self, request: &Arc<Request>, cx: &mut Context<'_, Self>) {
         let sender = request.id.client.sender();
-        let is_older = |pending: &Arc<Request>| pending.id >= request.id;
-        if self.pending.get(&sender).is_some_and(is_older) {
-            // A retry: the request is in progress, and the timer will forward it again.
+        if self
+            .pending
+            .get(&sender)
+            .is_some_and(|pending| pending.id >= request.id)
+        {
+            // This is a retry or an outdated request. The timer will forward the pending request again anyway.
             return;
         }
+
         if self.pending.is_empty() {
             cx.set_timer(Timer::ProxyRetry, self.config.i_am_leader_check_timeout);
         }
@@ -116,58 +138,73 @@ impl Proxy {
             debug_assert!(false, "only a pending request is forwarded");
             return;
         };
-        match (request.op.is_write(), self.config.reads) {
-            (false, ReadMode::Local) => {
-                if let Some(replica) = super::next_in_turn(&self.cluster.replicas, &mut self.reader) {
-                    cx.send(replica, Message::ReadAt { slot: 0, request });
-                }
-            }
-            (true, _) | (false, ReadMode::Log | ReadMode::ReadIndex | ReadMode::Lease) => {
-                cx.send(self.target(), Message::Propose { request });
-            }
+
+        let is_local_read = !request.op.is_write() && self.config.reads == ReadMode::Local;
+        if !is_local_read {
+            cx.send(self.target(), Message::Propose { request });
+        } else if let Some(replica) = super::next_round_robin(&self.cluster.replicas, &mut self.replica_cursor) {
+            // With slot 0, the replica has no slots to wait for, and answers at once.
+            cx.send(replica, Message::ReadAt { slot: 0, request });
         }
     }
 
     /// Returns the proposer that probably leads, or the next one after a timeout.
     fn target(&self) -> NodeId {
         let proposers = &self.cluster.proposers;
-        let index = self.leader.proposer_id.saturating_sub(1).wrapping_add(self.turn) as usize;
+        let index = self
+            .leader_ballot
+            .proposer_id
+            .saturating_sub(1)
+            .wrapping_add(self.target_offset) as usize;
         proposers[index % proposers.len()]
     }
 
-    /// Handles the reply of a proposer that does not lead. It names the highest ballot that it has seen.
+    /// Sends requests to the proposer of this ballot from now on.
+    fn follow(&mut self, ballot: Ballot) {
+        self.leader_ballot = ballot;
+        self.target_offset = 0;
+    }
+
+    /// Handles a rejection from a proposer that isn't the leader. `ballot` is the highest ballot that this proposer has
+    /// seen.
     fn on_not_leader(&mut self, from: NodeId, id: RequestId, ballot: Ballot, cx: &mut Context<'_, Self>) {
-        if ballot < self.leader {
+        if ballot < self.leader_ballot {
             return;
         }
-        (self.leader, self.turn) = (ballot, 0);
+        self.follow(ballot);
+
         let sender = id.client.sender();
-        let waits = self.pending.get(&sender).is_some_and(|pending| pending.id == id);
-        // If the ballot belongs to the sender itself, the proxy waits for the retry timer.
-        if waits && ballot != Ballot::default() && self.target() != from {
+        let is_pending = self.pending.get(&sender).is_some_and(|pending| pending.id == id);
+        // If the proposer knows of no leader, or names its own ballot, leave the request to the retry timer.
+        if is_pending && ballot != Ballot::default() && self.target() != from {
             self.forward(sender, cx);
         }
     }
 
+    /// Forwards all unanswered requests to the next proposer.
     fn on_retry(&mut self, cx: &mut Context<'_, Self>) {
         if self.pending.is_empty() {
             return;
         }
-        let all_asked = |tries: u32| (tries as usize).is_multiple_of(self.cluster.proposers.len());
-        self.tries = self.tries.wrapping_add(1);
-        if self.turn == 0 && all_asked(self.tries) {
-            // The assumed leader was asked just now, because another proposer named it. Skip it.
-            self.tries = self.tries.wrapping_add(1);
+
+        self.retries = self.retries.wrapping_add(1);
+        let is_back_at_leader = (self.retries as usize).is_multiple_of(self.cluster.proposers.len());
+        if self.target_offset == 0 && is_back_at_leader {
+            // The rotation has come around to the assumed leader, but that is the proposer that just failed to answer.
+            // Skip it.
+            self.retries = self.retries.wrapping_add(1);
         }
-        self.turn = self.tries;
+        self.target_offset = self.retries;
+
         self.forward_all(cx);
         cx.set_timer(Timer::ProxyRetry, self.config.i_am_leader_check_timeout);
     }
 
-    /// Handles a heartbeat that another role of this server has received. A new leader gets the open requests at once.
+    /// Handles a leader's heartbeat on a server that plays all roles. If the leader is new, forwards all pending
+    /// requests to it at once.
     pub(super) fn on_i_am_leader(&mut self, ballot: Ballot, cx: &mut Context<'_, Self>) {
-        if ballot > self.leader {
-            (self.leader, self.turn) = (ballot, 0);
+        if ballot > self.leader_ballot {
+            self.follow(ballot);
             self.forward_all(cx);
         }
     }
@@ -178,9 +215,11 @@ impl Proxy {
         }
     }
 
-    /// Drops the open requests that this machine has executed. One that came in a snapshot gets no reply.
+    /// Drops the pending requests that the server's state machine has already executed. Without this, a request would
+    /// stay pending if the replica had skipped over it by installing a snapshot, because that produces no reply.
     pub(super) fn drop_executed(&mut self, machine: &Machine) {
-        self.pending.retain(|_, request| matches!(machine.known(request), Known::New));
+        self.pending
+            .retain(|_, request| matches!(machine.request_status(request), RequestStatus::New));
     }
 
     /// Handles a replica's reply to a request. Returns the client to send it to, or None if the client no longer waits

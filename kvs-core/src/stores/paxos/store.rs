@@ -1,3 +1,6 @@
+//! Describes Multi-Paxos to the catalog and the simulator: how to build its servers, what they guarantee, and which
+//! options are valid.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -5,16 +8,21 @@ use kvs_process::client::ClientOptions;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, Part, Replication, Resharding, Role, Store,
+    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, PartNames, Replication, Resharding, Role, Store,
     StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use kvs_process::time::Span;
 use strum::VariantNames;
 
 use super::invariants::PaxosInvariants;
-use super::{Acceptor, AllRoles, Cluster, Instance, PaxosConfig, PaxosRole, Proposer, Proxy, Replica, Roles, Timer};
+use super::{
+    Acceptor, AllRoles, PaxosConfig, PaxosGroup, PaxosNodes, PaxosRole, Proposer, Proxy, Replica, Roles, Timer,
+};
 use crate::server::replicated_log;
 use crate::stores::shared_invariants::add_log_invariants;
+
+/// The maximum number of replicas, and of proposers, in one group.
+const NODES_PER_ROLE_MAX: u32 = 9;
 
 const INFO: StoreInfo = StoreInfo {
     other_names: &["paxos", "multi-paxos"],
@@ -33,30 +41,46 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let options = PaxosConfig::default();
-    let client = ClientOptions { retry_after: Span::from_ms(500), retries: 20, ..ClientOptions::default() };
-    Store::new(INFO, ClusterConfig { servers: options.nodes(), client, ..ClusterConfig::new(options) })
+    let client = ClientOptions {
+        retry_after: Span::from_ms(500),
+        retries: 20,
+        ..ClientOptions::default()
+    };
+    Store::new(
+        INFO,
+        ClusterConfig {
+            servers: options.nodes(),
+            client,
+            ..ClusterConfig::new(options)
+        },
+    )
 }
 
 impl StoreProtocol for PaxosConfig {
-    fn part(&self) -> Part {
-        Part::new("multi-paxos", "Multi-Paxos")
+    fn part(&self) -> PartNames {
+        PartNames::new("multi-paxos", "Multi-Paxos")
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
-        let (options, cluster) = (Arc::new(self.clone()), Arc::new(Cluster::new(self, servers)));
-        let instance = Arc::new(Instance { config: options.clone(), cluster: cluster.clone() });
-        let server = |(me, index): (&NodeId, u32)| match self.role(index, self.nodes()) {
-            Role::Proposer => Server::new::<Proposer, _>(instance.clone(), servers.clone()).without_values(),
-            Role::Acceptor => Server::new::<Acceptor, _>(instance.clone(), servers.clone()).without_values(),
-            Role::Proxy => Server::new::<Proxy, _>(instance.clone(), servers.clone()).without_values(),
-            Role::Server => replicated_log(config, *me, servers, AllRoles::new(&instance, *me)),
-            _ => replicated_log(config, *me, servers, Replica::new(options.clone(), cluster.clone())),
-        };
-        servers.iter().zip(0..).map(server).collect()
+        let group = Arc::new(PaxosGroup {
+            config: Arc::new(self.clone()),
+            cluster: Arc::new(PaxosNodes::new(self, servers)),
+        });
+        servers
+            .iter()
+            .zip(0..)
+            .map(|(me, index)| match self.role(index, self.nodes()) {
+                Role::Proposer => Server::new::<Proposer, _>(group.clone(), servers.clone()).without_values(),
+                Role::Acceptor => Server::new::<Acceptor, _>(group.clone(), servers.clone()).without_values(),
+                Role::Proxy => Server::new::<Proxy, _>(group.clone(), servers.clone()).without_values(),
+                Role::Server => replicated_log(config, *me, servers, AllRoles::new(&group, *me)),
+                _ => replicated_log(config, *me, servers, Replica::new(&group)),
+            })
+            .collect()
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
-        Claim::of_log(self.reads)
+        Claim::for_replicated_log(self.reads)
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -64,19 +88,29 @@ impl StoreProtocol for PaxosConfig {
     }
 
     fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
-        // Acceptors forget the slots that f + 1 replicas have in their snapshots, so no more than f may be lost.
+        // Surviving the loss of any minority takes two things. A minority must be at most `f` replicas, because
+        // acceptors delete a slot once `f + 1` replicas have it in a snapshot. And backoff must be on, or two proposers
+        // can preempt each other forever.
         let keeps_a_snapshot = Survives::AnyMinority.losses(self.replicas as usize) <= self.f as usize;
         (self.backoff && keeps_a_snapshot).then_some(Survives::AnyMinority)
     }
 
     fn replication(&self) -> Replication {
-        Replication::Log { reacts_within: self.longest_silence(), commit: Commit::Majority, reads: Some(self.reads) }
+        Replication::Log {
+            reacts_within: self.longest_silence(),
+            commit: Commit::Majority,
+            reads: Some(self.reads),
+        }
     }
 
     fn membership(&self) -> Membership {
         Membership {
             nodes: Some(self.nodes()),
-            nodes_without_copies: if self.roles == Roles::Together { 0 } else { self.nodes() - self.replicas },
+            nodes_without_copies: if self.roles == Roles::Together {
+                0
+            } else {
+                self.nodes() - self.replicas
+            },
             resharding: Resharding::Handoff,
             ..Membership::default()
         }
@@ -111,17 +145,22 @@ impl StoreProtocol for PaxosConfig {
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
-        const PARTS_MAX: u32 = 9;
         check(config.group_size() == self.nodes(), || {
             "the number of servers doesn't match the proposers, acceptors, replicas and proxies".into()
         })?;
-        let (f, least) = (self.f, self.f + 1);
-        for (what, count) in [("replicas", self.replicas), ("proposers", self.proposers)] {
-            check((least..=PARTS_MAX).contains(&count), || {
-                format!("f={f} needs {least} to {PARTS_MAX} {what}, not {count}")
+
+        let f = self.f;
+        let least = f + 1;
+        for (role, count) in [("replicas", self.replicas), ("proposers", self.proposers)] {
+            check((least..=NODES_PER_ROLE_MAX).contains(&count), || {
+                format!("f={f} needs {least} to {NODES_PER_ROLE_MAX} {role}, not {count}")
             })?;
         }
-        let (send, wait) = (self.i_am_leader_send_timeout, self.i_am_leader_check_timeout);
-        check(send < wait, || format!("i-am-leader-send ({send}) must be shorter than i-am-leader-check ({wait})"))
+
+        let send = self.i_am_leader_send_timeout;
+        let wait = self.i_am_leader_check_timeout;
+        check(send < wait, || {
+            format!("i-am-leader-send ({send}) must be shorter than i-am-leader-check ({wait})")
+        })
     }
 }

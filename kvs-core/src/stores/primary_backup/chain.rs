@@ -11,16 +11,21 @@
 //! all     on an acknowledgment: remove it from Sent, pass the acknowledgment on towards the head
 //! ```
 //!
-//! So each server has every operation that its successors have (*update propagation*, section 3), and all servers have
-//! the operations of the tail. When a server fails (3.1 to 3.3), the next view is without it: its successor becomes
-//! head, its predecessor becomes tail, or its two neighbors are linked. A new server is added at the end (3.4). Then
-//! each server transfers its state to the next one, from the head down; this includes the operations in Sent, which the
-//! paper sends separately. When the tail has the state, an acknowledgment goes back to the head, and the view is in
-//! place.
+//! Each server therefore has every operation that its successors have (*update propagation*, section 3), and all
+//! servers have the operations of the tail.
+//!
+//! The next view leaves out a failed server (3.1 to 3.3). A failed head is replaced by its successor, and a failed tail
+//! by its predecessor. If a middle server fails, its two neighbors are linked. A new server is added at the end (3.4).
+//!
+//! At the start of a view, each server transfers its state to the next one, from the head down. The state includes the
+//! operations in Sent, which the paper sends separately. When the tail has the state, an acknowledgment goes back to
+//! the head, and the view is *in place*, that is, ready to serve clients.
 //!
 //! The paper's servers are *fail-stop*: a removed server has stopped, so the tail can answer queries from its own
 //! memory. Here a server can be removed because its pings got lost, and keep running. So queries go down the chain like
 //! updates, unless [`Reads`](super::Reads) says otherwise.
+//!
+//! This module adds the methods that are specific to a chain to [`PrimaryBackup`].
 
 use alloc::sync::Arc;
 
@@ -29,10 +34,10 @@ use kvs_process::process::{Mark, NodeId, StoreContext};
 use kvs_process::status::ServerRole;
 
 use super::{Cx, Message, PrimaryBackup, REPEATED};
-use crate::storage::{Known, MachineSnapshot};
+use crate::storage::{MachineSnapshot, RequestStatus};
 
 /// Operations have reached the tail.
-pub const FINISHED: Mark = Mark("reached the tail: the whole chain has it");
+pub const REACHED_TAIL: Mark = Mark("reached the tail: the whole chain has it");
 
 impl PrimaryBackup {
     /// Returns the server's position in the chain of its view; the head's is 0.
@@ -61,12 +66,15 @@ impl PrimaryBackup {
     }
 
     /// Returns the last operation that the tail is known to have.
-    pub(super) fn finished(&self) -> u64 {
-        self.pending.first_key_value().map_or(self.last_op, |(opn, _)| opn.saturating_sub(1))
+    pub(super) fn last_op_at_tail(&self) -> u64 {
+        self.pending
+            .first_key_value()
+            .map_or(self.last_op, |(opn, _)| opn.saturating_sub(1))
     }
 
-    /// Takes a client's request if this server is the head; otherwise redirects the client to the head. The head
-    /// answers a retried request if the whole chain has the operation. Otherwise the tail will reply.
+    /// Handles a client's request if this server is the head, and otherwise redirects the client to the head.
+    ///
+    /// Normally the tail replies. The head only answers retries of operations that the whole chain already has.
     pub(super) fn submit_to_chain(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
         if !self.leads() || !self.may_lead() {
             self.redirect(request.id, cx);
@@ -75,39 +83,46 @@ impl PrimaryBackup {
         if self.pending.values().any(|sent| sent.id == request.id) {
             return;
         }
-        // Keys that have arrived from another shard are not safe before the tail has them, and neither are the
-        // responses that came with them.
-        let is_moving = || self.pending.values().any(|sent| matches!(sent.op, KVSOperation::Move(_)));
-        match cx.machine.known(request) {
-            Known::Repeated(response) if self.is_in_place && !is_moving() => {
+
+        // When keys move here from another shard, the `Move` operation also brings along that shard's stored responses.
+        // A crash can undo a `Move` that hasn't reached the tail, so don't answer retries from stored responses while
+        // one is pending.
+        let is_moving = || {
+            self.pending
+                .values()
+                .any(|sent| matches!(sent.op, KVSOperation::Move(_)))
+        };
+        match cx.machine.request_status(request) {
+            RequestStatus::Repeated(response) if self.is_in_place && !is_moving() => {
                 cx.mark(REPEATED, u64::from(request.id.sequence));
                 cx.answer(response);
             }
-            Known::Repeated(_) | Known::Outdated => {}
-            Known::New => self.take(self.last_op + 1, request, cx),
+            RequestStatus::Repeated(_) | RequestStatus::Outdated => {}
+            RequestStatus::New => self.apply_and_forward(self.last_op + 1, request, cx),
         }
     }
 
     /// Applies the next operation and sends it to the next server.
-    fn take(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
+    fn apply_and_forward(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
         self.apply(opn, request, cx);
         if self.is_tail() {
             return;
         }
         self.pending.insert(opn, request.clone());
-        for next in self.receivers().filter(|next| self.has.contains_key(next)) {
+        for next in self.receivers().filter(|next| self.acked_ops.contains_key(next)) {
             self.forward(next, opn - 1, cx);
         }
-        self.wait(cx);
+        self.arm_resend_timer(cx);
     }
 
-    /// Handles the messages that mean something else in a chain. Returns all other messages unhandled.
-    pub(super) fn on_chain_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Option<Message> {
+    /// Handles a message when the servers form a chain. Messages that need no special treatment in a chain go to
+    /// `on_message`.
+    pub(super) fn on_chain_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) {
         match message {
-            Message::Replicate { view, opn, request } => self.on_chain_fwd(from, view, opn, &request, cx),
+            Message::Replicate { view, opn, request } => self.on_chain_replicate(from, view, opn, &request, cx),
             Message::ReplicateAck { view, opn } => self.on_chain_ack(from, view, opn, cx),
             Message::GetOperations { view, opn } => {
-                if self.has.contains_key(&from) && self.is_of_this_view(view, cx) {
+                if self.acked_ops.contains_key(&from) && self.accepts_view(view, cx) {
                     self.forward(from, opn, cx);
                 }
             }
@@ -115,44 +130,65 @@ impl PrimaryBackup {
                 self.on_chain_transfer(from, view, opn, state.as_deref(), cx);
             }
             Message::StateTransferAck { view } => self.on_chain_transfer_ack(from, view, cx),
-            other => return Some(other),
+            other => self.on_message(from, other, cx),
         }
-        None
     }
 
     /// Handles the next operation from the predecessor.
-    fn on_chain_fwd(&mut self, from: NodeId, view: u32, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
-        if !self.is_current(from, view, cx) || !self.follows() || self.complete_in != self.view.number {
+    fn on_chain_replicate(&mut self, from: NodeId, view: u32, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
+        if !self.accepts_view(view, cx) {
+            self.on_view_mismatch(from, view, cx);
             return;
         }
+        if !self.follows() || self.state_view != self.view.number {
+            return;
+        }
+
         let view = self.view.number;
-        if self.asks_for_gap(from, opn, cx) {
+        if opn > self.last_op + 1 {
+            self.request_missing(from, cx);
             return;
         }
         if opn == self.last_op + 1 {
-            self.take(opn, request, cx);
+            self.apply_and_forward(opn, request, cx);
         }
-        if self.finished() >= opn {
-            cx.durably().send(from, Message::ReplicateAck { view, opn: self.finished() });
+        if self.last_op_at_tail() >= opn {
+            cx.durably().send(
+                from,
+                Message::ReplicateAck {
+                    view,
+                    opn: self.last_op_at_tail(),
+                },
+            );
         }
     }
 
-    /// Handles an acknowledgment: the tail has everything up to `opn`. Removes these operations from Sent and passes
-    /// the acknowledgment on.
+    /// Handles an acknowledgment: the tail has everything up to `opn`. Removes these operations from `pending` and
+    /// passes the acknowledgment on.
     fn on_chain_ack(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
-        if !self.is_of_this_view(view, cx) {
+        if !self.accepts_view(view, cx) {
             return;
         }
-        let Some(has) = self.has.get_mut(&from) else { return };
-        *has = opn.max(*has);
-        let before = self.finished();
+        let Some(acked_op) = self.acked_ops.get_mut(&from) else {
+            return;
+        };
+        *acked_op = opn.max(*acked_op);
+
+        let before = self.last_op_at_tail();
         self.pending = self.pending.split_off(&opn.saturating_add(1));
-        if self.finished() == before {
+        if self.last_op_at_tail() == before {
             return;
         }
-        cx.mark(FINISHED, opn);
-        if let Some(before) = self.predecessor() {
-            cx.durably().send(before, Message::ReplicateAck { view: self.view.number, opn });
+
+        cx.mark(REACHED_TAIL, opn);
+        if let Some(predecessor) = self.predecessor() {
+            cx.durably().send(
+                predecessor,
+                Message::ReplicateAck {
+                    view: self.view.number,
+                    opn,
+                },
+            );
         }
     }
 
@@ -165,16 +201,22 @@ impl PrimaryBackup {
         state: Option<&MachineSnapshot>,
         cx: &mut Cx<'_>,
     ) {
-        if !self.is_current(from, view, cx) || view != self.view.number || !self.follows() {
+        if !self.accepts_view(view, cx) {
+            self.on_view_mismatch(from, view, cx);
             return;
         }
-        if self.complete_in < view {
-            if !self.install(opn, view, state, cx) {
+        if view != self.view.number || !self.follows() {
+            return;
+        }
+
+        if self.state_view < view {
+            let is_installed = self.install(opn, view, state, cx);
+            if !is_installed {
                 return;
             }
-            self.transfer(cx);
-            self.begin(cx);
-            self.wait(cx);
+            self.transfer_state(cx);
+            self.try_activate(cx);
+            self.arm_resend_timer(cx);
         } else if self.is_in_place {
             cx.durably().send(from, Message::StateTransferAck { view });
         }
@@ -183,25 +225,29 @@ impl PrimaryBackup {
     /// Handles the confirmation that the next server and all after it have the state.
     fn on_chain_transfer_ack(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
         let is_next = self.receivers().any(|next| next == from);
-        if view == self.view.number && self.complete_in == view && is_next && !self.is_in_place {
-            self.has.insert(from, 0);
-            self.begin(cx);
+        if view == self.view.number && self.state_view == view && is_next && !self.is_in_place {
+            // An entry in `acked_ops` means that the successor has the state. Start at 0, because the successor has
+            // acknowledged no operation in this view yet.
+            self.acked_ops.insert(from, 0);
+            self.try_activate(cx);
         }
     }
 
-    /// Runs when all later servers have the state. Tells the predecessor, and sends the next server the operations
-    /// applied since. If this server is the only one left, the pending operations have reached the end of the chain,
-    /// and it replies to them.
-    pub(super) fn begin_chain(&mut self, cx: &mut Cx<'_>) {
-        if let Some(before) = self.predecessor() {
-            cx.durably().send(before, Message::StateTransferAck { view: self.view.number });
+    /// Starts serving, once all servers further down the chain have the view's state. Tells the predecessor, and sends
+    /// the pending operations to the successor. If there is no successor, this server is the tail, and answers those
+    /// operations itself.
+    pub(super) fn activate_chain(&mut self, cx: &mut Cx<'_>) {
+        if let Some(predecessor) = self.predecessor() {
+            cx.durably()
+                .send(predecessor, Message::StateTransferAck { view: self.view.number });
         }
         for next in self.receivers() {
+            // Operations count from 1, so this sends all pending ones.
             self.forward(next, 0, cx);
         }
         if self.is_tail() {
             for request in core::mem::take(&mut self.pending).into_values() {
-                if let Known::Repeated(response) = cx.machine.known(&request) {
+                if let RequestStatus::Repeated(response) = cx.machine.request_status(&request) {
                     cx.answer(response);
                 }
             }

@@ -1,3 +1,8 @@
+//! The messages and timers of primary-backup replication, and how the simulator displays them.
+//!
+//! A *view* names the primary and its backups. Views come from the view service, or, as *external* views, from an
+//! administrator. A chain uses the same messages between each server and its successor.
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
@@ -11,20 +16,20 @@ use strum::{IntoStaticStr, VariantNames};
 use super::view::PrimaryView;
 use crate::storage::MachineSnapshot;
 
-/// A message between servers and the view service. Each message names the view it belongs to.
+/// A message between servers and the view service.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Message {
     /// Server to view service: a heartbeat.
     Ping {
-        /// The newest view for which the server has the complete state; for a primary, one that all its backups have as
-        /// well. 0 if it has none: the server is new or has lost its state.
+        /// The newest view for which the server has the complete state, or 0 if the server is new or has lost its
+        /// state. A primary only reports a view once all its backups have that state, too.
         view: u32,
         /// How often the server has crashed.
         incarnation: u32,
         /// The server's monotonic clock. The service returns the value unchanged.
         at: Instant,
     },
-    /// The current view. With external views: all views newer than the one in the request.
+    /// The reply to `Ping`, with the current view, or to `GetView`, with all views that are newer than the requester's.
     ViewReply {
         /// The views, in order.
         views: Arc<[Arc<PrimaryView>]>,
@@ -33,43 +38,43 @@ pub enum Message {
         /// If this answers a ping: the clock value in the ping.
         asked_at: Option<Instant>,
     },
-    /// With external views: asks for all views after this one.
+    /// Server to server: asks for the views that an administrator has announced after `view`.
     GetView {
-        /// The view.
+        /// The newest view that the sender knows.
         view: u32,
     },
     /// Primary to backup: the next operation.
     Replicate {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
         /// The number of the operation.
         opn: u64,
         /// The client's request.
         request: Arc<Request>,
     },
-    /// Backup to primary: it has applied everything up to this operation. With subscriptions, also from the primary to
-    /// its backups: all of them have.
+    /// Backup to primary: the backup has applied all operations up to `opn`. If clients can subscribe to changes, the
+    /// primary also sends this to its backups, to report that all members have applied these operations.
     ReplicateAck {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
         /// The number of the last operation.
         opn: u64,
     },
-    /// Backup to primary: asks for the operations after this one.
+    /// Backup to primary: asks for the operations after `opn`.
     GetOperations {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
         /// The number of the last operation that the backup has.
         opn: u64,
     },
-    /// Rejects a message from an older view, and names the views after it.
+    /// Rejects a message from an older view, and tells the sender about the newer views.
     OldView {
-        /// The views.
+        /// The newer views, in order.
         views: Arc<[Arc<PrimaryView>]>,
     },
     /// The state with which a view starts.
     StateTransfer {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
         /// The number of the last operation that the state includes.
         opn: u64,
@@ -78,12 +83,13 @@ pub enum Message {
     },
     /// Backup to primary: it has the state with which the view starts.
     StateTransferAck {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
     },
-    /// With external views, from a primary that lacks the state: asks for the state before this view.
+    /// New primary to the other servers: asks for the state with which its view starts. This is needed only if an
+    /// administrator has named a primary that lacks the state.
     GetViewState {
-        /// The view.
+        /// The number of the view that the message belongs to.
         view: u32,
     },
 }
@@ -105,7 +111,9 @@ impl Payload for Message {
     fn carries(&self, write: &Write) -> bool {
         match self {
             Self::Replicate { request, .. } => write.is_among(core::slice::from_ref(request)),
-            Self::StateTransfer { state: Some(machine), .. } => machine.carries(write),
+            Self::StateTransfer {
+                state: Some(machine), ..
+            } => machine.carries(write),
             _ => false,
         }
     }
@@ -137,7 +145,11 @@ impl fmt::Display for Message {
                 Some(view) => write!(f, "the current view is {}", view.number),
                 None => Ok(()),
             },
-            Self::StateTransfer { view, state: Some(state), .. } => match state.key_count() {
+            Self::StateTransfer {
+                view,
+                state: Some(state),
+                ..
+            } => match state.key_count() {
                 Some(1) => write!(f, "view {view}, 1 key"),
                 Some(keys) => write!(f, "view {view}, {keys} keys"),
                 None => write!(f, "view {view}"),

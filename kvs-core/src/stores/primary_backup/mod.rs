@@ -3,7 +3,7 @@
 //! Alsberg and Day, *A Principle for Resilient Sharing of Distributed Resources*, ICSE 1976: the primary replies when a
 //! second host has the update, and a failed host is replaced. Numbered views name the primary and its backups, as in
 //! van Renesse and Guerraoui's *Replication Techniques for Availability* (2010) and many courses since. Views come
-//! either from a [`ViewService`] that receives pings, or from an administrator, who numbers them by epochs.
+//! either from a [`ViewService`] that receives pings, or from an administrator, whose views are called *external*.
 //!
 //! **Guarantee**: linearizable, whatever messages are lost, late or repeated, whichever links are cut, and whichever
 //! servers crash. A crash of the primary or of a backup costs one view change. The store stops if all servers with the
@@ -14,58 +14,57 @@
 //!
 //! The rules behind the guarantee:
 //! - A primary leads its view only if it has every operation done in earlier views. It transfers its state to every
-//!   backup before it replies to any request in the new view.
+//!   backup before it replies to any request in the new view. The view is then *in place*, and its primary *active*.
 //! - A backup only acknowledges operations from the primary of its own view. A replaced primary gets no
 //!   acknowledgments.
 //! - Every backup applies an operation before the primary applies it and replies. Reads take the same path.
 //! - A view names incarnations of servers. A server that restarts is idle until a later view names it.
-//! - An administrator can name a primary that never gets the state, because it is down. No request is answered in such
-//!   a view, and its members know that. So the next view can name another primary.
+//! - An administrator can name a primary that is down, and so never gets the state. The other members of that view then
+//!   know that it has answered no requests, so the next view can safely name another primary.
 //!
-//! **Damaged disks**: a server with a damaged journal begins without its state, as every server does that has no
-//! journal. A later view names it, and it gets the state from the primary. A view service with a damaged disk refuses
-//! to start.
+//! **Damaged disks**: a server with a damaged journal starts empty, just like a server without a journal. It gets the
+//! state from the primary once a later view includes it. A view service with a damaged disk refuses to start.
 //!
-//! There is one file each for the primary, the backup, how both learn of views, and the view service. One struct holds
-//! the state of primary and backup, because a server can be either over time. With [`Form::Chain`] the same servers,
-//! views and messages make a *chain*: see `chain.rs`.
+//! The primary, the backup, view changes and the view service each have their own file. One struct holds the state of
+//! primary and backup, because a server can be either over time. With [`Form::Chain`] the same servers, views and
+//! messages make a *chain*: see `chain.rs`.
 
 mod backup;
 mod chain;
+mod durable;
 mod invariants;
 mod lease;
 mod message;
 mod options;
 mod primary;
+mod status;
 mod store;
 mod view;
+mod view_change;
 mod view_service;
-mod views;
 
-use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-pub use chain::FINISHED;
+pub use chain::REACHED_TAIL;
 use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVStoreError, Request, Response};
-use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
-use kvs_process::replication::LogCommand;
-use kvs_process::routing::view::View;
-use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus, StatusSnapshot, Term};
+use kvs_process::process::{Event, Mark, NodeId, Protocol};
+use kvs_process::routing::view::ShardView;
+use kvs_process::status::StatusSnapshot;
 use kvs_process::time::Instant;
 pub use lease::{LEASED, NO_LEASE};
 pub use message::{Message, Timer};
 pub use options::{AnsweredBy, Form, Options, Reads, Resends, Rule, Views};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
 
+use self::durable::{Checkpoint, Record};
 pub use self::store::store;
-use crate::consensus::{Agreement, Progress, ReplicaContext, Unasked};
-use crate::storage::MachineSnapshot;
+use crate::consensus::{Agreement, ReplicaContext};
 
 /// The server enters a new view.
 pub const ENTERED: Mark = Mark("enters a new view");
@@ -83,28 +82,12 @@ pub const BEHIND: Mark = Mark("a newer view exists: asks for it first");
 pub const GAP: Mark = Mark("an operation is missing: asks for it");
 /// The server is no longer primary.
 pub const DEPOSED: Mark = Mark("no longer primary: forwards requests");
-/// The table of clients had the reply to a retried request.
+/// A retried request was answered from the client table.
 pub const REPEATED: Mark = Mark("repeated request: sends the known reply");
 /// The journal is damaged.
 pub const LOST_STATE: Mark = Mark("its disk is damaged: begins without its state");
 /// The primary gave up an operation. Its number stays unused.
-pub const BURNT: Mark = Mark("gave up an operation that a backup had not acknowledged");
-
-/// A journal record between checkpoints.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Record {
-    opn: u64,
-    request: Arc<Request>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Durable {
-    complete_in: u32,
-    last_op: u64,
-    state: MachineSnapshot,
-}
-
-const CHECKPOINT_AFTER_RECORDS: u32 = 64;
+pub const ABANDONED: Mark = Mark("gave up an operation that a backup had not acknowledged");
 
 type Cx<'a> = ReplicaContext<'a, PrimaryBackup>;
 
@@ -123,40 +106,55 @@ pub struct PrimaryBackup {
     me: NodeId,
     // With a journal, these are also on disk, together with the machine:
     /// The newest view for which this server has the complete state.
-    complete_in: u32,
+    state_view: u32,
     /// The number of the last operation applied here.
     last_op: u64,
     // In memory:
     /// The number of crashes so far.
     incarnation: u32,
     view: Arc<PrimaryView>,
-    /// With external views: all known views, in order. The server enters them one by one.
-    known: Vec<Arc<PrimaryView>>,
-    /// With external views: the last view announced before this incarnation started. The incarnation is not a member of
-    /// this view or earlier ones. None after a restart, until the first announcement arrives.
-    born_in: Option<u32>,
-    /// With external views: no operation was done in the views after `complete_in`, up to and including this one. The
-    /// server knows that because it was a member of each of them and never got the state: no request is answered in a
-    /// view before all its members have the state.
-    idle_until: u32,
+    /// All known views, in order, if views come from an administrator. The server enters them one by one.
+    known_views: Vec<Arc<PrimaryView>>,
+    /// The number of the newest view that an administrator had announced before this server last started. None after a
+    /// restart, until the next announcement.
+    ///
+    /// An administrator's views don't say which incarnation of a server they mean, so the server only considers itself
+    /// a member of views after this one.
+    view_at_boot: Option<u32>,
+    /// The last in a run of views after `state_view` that are known to have completed no operations. This server's
+    /// state is still current up to that view. Only used if views come from an administrator.
+    ///
+    /// The server knows that a view completed nothing if it was a member and never received the state, because a view
+    /// answers no request until all members have the state.
+    unused_views_until: u32,
     /// At the primary: whether all backups have the state. In a chain: whether all later servers have it.
     is_in_place: bool,
     /// At the primary: the number of the next operation.
     next_op: u64,
-    /// At the primary: requests that are not applied here yet. In a chain: operations applied here that are not known
-    /// to have reached the tail; the paper's *Sent*.
+    /// Unfinished operations, by number. A primary has not applied them yet. A server in a chain has applied them, but
+    /// doesn't know yet that they have reached the tail (*Sent* in the chain replication paper).
     pending: SortedMap<u64, Arc<Request>>,
-    /// At the primary: the last operation that each backup has applied. Backups without the state are missing. In a
-    /// chain: the last operation that the tail is known to have, under the next server's ID. At a backup, with
-    /// subscriptions: the last operation that the primary is known to have applied.
-    has: SortedMap<NodeId, u64>,
+    /// The last operation that other servers are known to have applied.
+    ///
+    /// - A primary has an entry for each backup that has confirmed the state transfer.
+    /// - A server in a chain stores the tail's progress under its successor's ID.
+    /// - A backup stores the primary's progress, if clients can subscribe to changes.
+    acked_ops: SortedMap<NodeId, u64>,
     /// With leases: when this server sent the ping that last renewed its lease. None without a lease in this view.
     leased_at: Option<Instant>,
-    /// At a backup: the last operation it had when it asked for missing ones, so that it asks for them only once.
-    asked_after: Option<u64>,
-    /// The last operations applied: number, view, request.
-    recent: Vec<(u64, u32, Arc<Request>)>,
-    journal: Journal<Durable, Record>,
+    /// The value of `last_op` when this backup last asked for missing operations, so that it asks only once per gap.
+    gap_reported_at: Option<u64>,
+    /// The most recently applied operations, for display and for the invariants.
+    recent: Vec<AppliedOperation>,
+    journal: Journal<Checkpoint, Record>,
+}
+
+/// An operation with its number, and the number of the view in which this server applied it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct AppliedOperation {
+    opn: u64,
+    view: u32,
+    request: Arc<Request>,
 }
 
 impl Protocol for PrimaryBackup {
@@ -170,12 +168,10 @@ impl Agreement for PrimaryBackup {
             Event::Boot => self.on_boot(cx),
             Event::Timer(Timer::Ping) => self.on_ping_timer(cx),
             Event::Timer(Timer::Resend) => self.on_resend(cx),
-            // For the view service.
+            // Only the view service sets this timer.
             Event::Timer(Timer::PingCheck) => {}
             Event::Receive { from, message } if self.options.form == Form::Chain => {
-                if let Some(message) = self.on_chain_message(from, message, cx) {
-                    self.on_message(from, message, cx);
-                }
+                self.on_chain_message(from, message, cx);
             }
             Event::Receive { from, message } => self.on_message(from, message, cx),
         }
@@ -185,7 +181,7 @@ impl Agreement for PrimaryBackup {
         self.on_request(request, cx);
     }
 
-    fn announce(&mut self, views: &[Arc<View>], cx: &mut Cx<'_>) {
+    fn announce(&mut self, views: &[Arc<ShardView>], cx: &mut Cx<'_>) {
         self.on_announced(views, cx);
     }
 
@@ -198,75 +194,6 @@ impl Agreement for PrimaryBackup {
     }
 }
 
-impl Progress for PrimaryBackup {
-    fn status(&self) -> ServerStatus<'_> {
-        let role = if self.options.form == Form::Chain {
-            self.role_in_chain()
-        } else if self.leads() {
-            ServerRole::Primary
-        } else if self.follows() {
-            ServerRole::Backup
-        } else {
-            ServerRole::Idle
-        };
-        let open_state = match self.options.form {
-            Form::PrimaryBackup => EntryState::Proposed,
-            // Applied here, but not known to be applied at all servers.
-            Form::Chain => EntryState::Accepted,
-        };
-        let entry = |index: u64, view: u32, request: &Arc<Request>, state| {
-            LogEntry::new(index, &LogCommand::Op(request.clone()), Some(Term::View(view)), state)
-        };
-        let is_done = |index: u64| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(&index);
-        let done = self.recent.iter().filter(move |(index, ..)| is_done(*index));
-        let done = done.map(move |(index, view, request)| entry(*index, *view, request, EntryState::Applied));
-        let open = self.pending.iter();
-        let open = open.map(move |(index, request)| entry(*index, self.view.number, request, open_state));
-        let term = (self.view.number > 0).then_some(Term::View(self.view.number));
-        ServerStatus {
-            leads: self.is_in_place(),
-            term,
-            log: Some(Box::new(done.chain(open))),
-            next_to_apply: self.last_op + 1,
-            ..ServerStatus::new(role)
-        }
-    }
-
-    fn applied(&self) -> Option<u64> {
-        None
-    }
-
-    fn undecided(&self) -> Option<u64> {
-        if self.is_in_place {
-            // A primary applies an operation after its backups. In a chain, the tail may still lack the pending ones.
-            return Some(if self.options.form == Form::Chain { self.pending.len() as u64 } else { 0 });
-        }
-        let done = self.has.get(&self.view.primary?.node)?;
-        Some(self.last_op.saturating_sub(*done))
-    }
-
-    fn orders_requests(&self) -> bool {
-        self.is_in_place()
-    }
-
-    /// In a chain, the tail hands keys over, because the head executes requests that a crash can still undo.
-    fn hands_over(&self) -> bool {
-        self.completes()
-    }
-
-    fn head(&self) -> Option<NodeId> {
-        if self.leads() { None } else { Some(self.view.primary?.node) }
-    }
-
-    fn is_idle(&self) -> bool {
-        !self.is_member()
-    }
-
-    fn unasked(&self) -> Unasked<'_> {
-        if self.answers_for_others() { Unasked::Client } else { Unasked::Discarded }
-    }
-}
-
 impl PrimaryBackup {
     /// Creates a server that has not booted. `service` is the view service, if there is one.
     pub fn new(options: Arc<Options>, servers: Arc<[NodeId]>, service: Option<NodeId>, me: NodeId) -> Self {
@@ -276,19 +203,19 @@ impl PrimaryBackup {
             service,
             has_subscriptions: false,
             me,
-            complete_in: 0,
+            state_view: 0,
             last_op: 0,
             incarnation: 0,
             view: Arc::new(PrimaryView::none()),
-            known: Vec::new(),
-            born_in: None,
-            idle_until: 0,
+            known_views: Vec::new(),
+            view_at_boot: None,
+            unused_views_until: 0,
             is_in_place: false,
             next_op: 1,
             pending: SortedMap::new(),
-            has: SortedMap::new(),
+            acked_ops: SortedMap::new(),
             leased_at: None,
-            asked_after: None,
+            gap_reported_at: None,
             recent: Vec::new(),
             journal: Journal::default(),
         }
@@ -299,7 +226,7 @@ impl PrimaryBackup {
             Message::ViewReply { views, asked_at, .. } => self.on_view_reply(&views, asked_at, cx),
             Message::GetView { view } => self.on_get_view(from, view, cx),
             Message::Replicate { view, opn, request } => self.on_replicate(from, view, opn, &request, cx),
-            Message::ReplicateAck { view, opn } if self.follows() => self.on_done(from, view, opn),
+            Message::ReplicateAck { view, opn } if self.follows() => self.on_completed(from, view, opn),
             Message::ReplicateAck { view, opn } => self.on_replicate_ack(from, view, opn, cx),
             Message::GetOperations { view, opn } => self.on_get_operations(from, view, opn, cx),
             Message::OldView { views } => self.on_old_view(&views, cx),
@@ -308,110 +235,73 @@ impl PrimaryBackup {
             }
             Message::StateTransferAck { view } => self.on_state_transfer_ack(from, view, cx),
             Message::GetViewState { view } => self.on_get_view_state(from, view, cx),
-            // For the view service.
+            // Only the view service receives pings.
             Message::Ping { .. } => {}
         }
     }
 
-    /// Starts the server. Its first incarnation is in the first view, with an empty state. After a restart it is idle,
-    /// because views name incarnations; with a journal it recovers its state, but not its place in the view.
+    /// Starts the server. On its first boot, it enters the first view with an empty state. After a restart it is idle,
+    /// because the view only includes its previous incarnation. A journal restores the server's state, but not its
+    /// place in the view.
     fn on_boot(&mut self, cx: &mut Cx<'_>) {
         self.incarnation = cx.incarnation();
-        if self.options.journal && !self.recover(cx) {
-            return;
+        if self.options.journal {
+            let may_start = self.recover(cx);
+            if !may_start {
+                return;
+            }
         }
         if self.incarnation == 0 {
-            let members = match self.options.views {
-                Views::Service => self.servers.get(..=self.options.backups as usize).unwrap_or(&self.servers),
-                Views::External => &self.servers,
-            };
-            self.view = Arc::new(PrimaryView::first(members));
-            self.known = [self.view.clone()].into();
-            self.born_in = Some(0);
-            self.is_in_place = self.leads();
-            self.complete_in = u32::from(self.is_in_place || self.follows());
-            if self.options.form == Form::Chain {
-                self.is_in_place |= self.follows();
-            }
-            if self.is_in_place {
-                self.has = self.receivers().map(|receiver| (receiver, 0)).collect();
-            }
+            self.enter_first_view();
         }
-        if self.options.journal {
-            self.checkpoint(cx);
-        }
+        self.checkpoint(cx);
         self.on_ping_timer(cx);
     }
 
-    /// Reads the state from the journal. Returns false if the server refuses to start.
-    fn recover(&mut self, cx: &mut Cx<'_>) -> bool {
-        // A server with a damaged journal has lost its state, as every server without a journal has after a crash. It
-        // is idle until a later view names it, and then gets the state from the primary.
-        let recovered = self.journal.recover(cx.disk()).unwrap_or_else(|_| {
-            cx.mark(LOST_STATE, 0);
-            None
-        });
-        let Some((Durable { complete_in, last_op, state }, records)) = recovered else { return true };
-        (self.complete_in, self.last_op) = (complete_in, last_op);
-        if !cx.restore(&state) {
-            return false;
-        }
-        for Record { opn, request } in records {
-            self.last_op = opn;
-            cx.begin_slot(core::slice::from_ref(&request));
-            cx.machine.execute(&request);
-        }
-        true
-    }
+    /// Enters the first view. It needs no state transfer, because all its members start with the same empty state.
+    fn enter_first_view(&mut self) {
+        let members = match self.options.views {
+            Views::Service => self
+                .servers
+                .get(..=self.options.backups as usize)
+                .unwrap_or(&self.servers),
+            Views::External => &self.servers,
+        };
+        self.view = Arc::new(PrimaryView::first(members));
+        self.known_views = [self.view.clone()].into();
+        self.view_at_boot = Some(0);
 
-    fn checkpoint(&mut self, cx: &mut Cx<'_>) {
-        if self.options.journal {
-            let Self { complete_in, last_op, .. } = *self;
-            let durable = Durable { complete_in, last_op, state: cx.machine.snapshot() };
-            self.journal.checkpoint(cx.disk(), &durable);
+        self.state_view = if self.is_member() { self.view.number } else { 0 };
+        self.is_in_place = match self.options.form {
+            Form::PrimaryBackup => self.leads(),
+            Form::Chain => self.is_member(),
+        };
+        if self.is_in_place {
+            self.acked_ops = self.receivers().map(|receiver| (receiver, 0)).collect();
         }
     }
 
-    /// Applies the next operation. Messages that reveal it must be sent with `durably()`.
+    /// Executes `request` as operation number `opn`, and replies if that is this server's job. Send any message that
+    /// depends on the operation with `durably()`, so that it waits for the journal.
     fn apply(&mut self, opn: u64, request: &Arc<Request>, cx: &mut Cx<'_>) {
         self.last_op = opn;
         cx.begin_slot(core::slice::from_ref(request));
-        if let Some(response) = cx.machine.execute(request)
-            && self.answers(&response)
+        let response = cx.machine.execute(request);
+        if let Some(response) = response
+            && self.should_reply(&response)
         {
             cx.answer(response);
         }
+
         if self.recent.len() >= StatusSnapshot::LOG_MAX {
             self.recent.remove(0);
         }
-        self.recent.push((opn, self.view.number, request.clone()));
-        if self.options.journal {
-            self.journal.append(cx.disk(), &Record { opn, request: request.clone() });
-            if self.journal.is_due(self.options.limits.records(CHECKPOINT_AFTER_RECORDS), cx.disk()) {
-                self.checkpoint(cx);
-            }
-        }
-    }
-
-    // ---- status
-
-    fn view(&self) -> &PrimaryView {
-        &self.view
-    }
-
-    /// Returns the newest view for which the server has the complete state; 0 if it has lost its state.
-    fn complete_in(&self) -> u32 {
-        self.complete_in
-    }
-
-    /// Returns the number of the last operation applied here.
-    fn last_op(&self) -> u64 {
-        self.last_op
-    }
-
-    /// Returns the last operations applied: number, view, request.
-    fn recent(&self) -> &[(u64, u32, Arc<Request>)] {
-        &self.recent
+        self.recent.push(AppliedOperation {
+            opn,
+            view: self.view.number,
+            request: request.clone(),
+        });
+        self.persist_operation(opn, request, cx);
     }
 
     /// Whether this incarnation of the server is the primary of its view.
@@ -424,82 +314,85 @@ impl PrimaryBackup {
         self.view.backups.iter().any(|backup| self.is_me(*backup))
     }
 
-    /// Whether this incarnation of the server is in its view. Otherwise it is idle, and its state may be old.
+    /// Whether this incarnation of the server is a member of its view. Membership from before a crash doesn't count.
     fn is_member(&self) -> bool {
         self.leads() || self.follows()
     }
 
     /// Whether the server is primary and all its backups have the state, so that it replies to clients.
-    fn is_in_place(&self) -> bool {
+    fn is_active_primary(&self) -> bool {
         self.leads() && self.is_in_place
     }
 
-    /// Returns the servers to which this one sends operations: all backups, if it is primary; in a chain, the next
-    /// server.
+    /// Returns the servers to which this one sends operations. A primary sends to all its backups, and a server in a
+    /// chain to its successor.
     fn receivers(&self) -> impl Iterator<Item = NodeId> + use<> {
         let view = self.view.clone();
-        let (from, upto) = match self.options.form {
-            Form::Chain => self.position().map_or((0, 0), |index| (index, (index + 1).min(view.backups.len()))),
-            Form::PrimaryBackup if self.leads() => (0, view.backups.len()),
-            Form::PrimaryBackup => (0, 0),
+        let indices = match self.options.form {
+            // The head is not among the backups, so `backups[position]` is this server's successor.
+            Form::Chain => self
+                .position()
+                .map_or(0..0, |position| position..(position + 1).min(view.backups.len())),
+            Form::PrimaryBackup if self.leads() => 0..view.backups.len(),
+            Form::PrimaryBackup => 0..0,
         };
-        (from..upto).map(move |index| view.backups[index].node)
+        indices.map(move |index| view.backups[index].node)
     }
 
-    /// Whether the server sends the response to a request that it applies.
-    fn answers(&self, response: &Response) -> bool {
+    /// Whether it is this server's job to send `response` to the client.
+    fn should_reply(&self, response: &Response) -> bool {
+        // A client accepts `WrongShard` only from the server that it asked, so even in a chain the head must send it.
+        if response.result.refusal() == Some(KVStoreError::WrongShard) {
+            return self.leads();
+        }
         match (self.options.form, self.options.answered_by) {
-            // A client goes to another shard only if the server that it has asked says so.
-            _ if response.result.refusal() == Some(KVStoreError::WrongShard) => self.leads(),
             (Form::PrimaryBackup, _) | (Form::Chain, AnsweredBy::Head) => self.leads(),
             (Form::Chain, AnsweredBy::Tail) => self.is_tail(),
         }
     }
 
-    /// Whether all members have applied every operation that this server has applied. True for a primary in place and
-    /// for the tail of a chain, because they apply last.
-    fn completes(&self) -> bool {
+    /// Whether this server is the last to apply each operation, so that all members have whatever it has applied. True
+    /// for an active primary and for the tail of a chain.
+    fn applies_last(&self) -> bool {
         match self.options.form {
-            Form::PrimaryBackup => self.is_in_place(),
-            Form::Chain => self.is_tail() && self.complete_in == self.view.number,
+            Form::PrimaryBackup => self.is_active_primary(),
+            Form::Chain => self.is_tail() && self.state_view == self.view.number,
         }
     }
 
-    /// Whether the server replies to clients that sent their request to another server.
-    fn answers_for_others(&self) -> bool {
-        self.options.form == Form::Chain
-    }
-
-    /// Returns the last view whose operations this server has completely.
-    fn has_all_until(&self) -> u32 {
-        self.complete_in.max(self.idle_until)
+    /// Returns the newest view up to which this server has all completed operations.
+    fn up_to_date_view(&self) -> u32 {
+        self.state_view.max(self.unused_views_until)
     }
 
     /// Whether the server has the state with which a view starts.
     fn has_state_for(&self, view: &PrimaryView) -> bool {
-        self.has_all_until() >= view.from
+        self.up_to_date_view() >= view.from
     }
 
-    /// Returns the external view with this number, if the server knows it.
-    fn known(&self, number: u32) -> Option<&PrimaryView> {
-        self.known.iter().find(|view| view.number == number).map(|view| &**view)
+    /// Returns the view that an administrator has announced under this number, if the server knows it.
+    fn known_view(&self, number: u32) -> Option<&PrimaryView> {
+        self.known_views
+            .iter()
+            .find(|view| view.number == number)
+            .map(|view| &**view)
     }
 
-    /// Whether this incarnation of the server was running when an external view was announced.
-    fn was_there_before(&self, number: u32) -> bool {
-        self.born_in.is_some_and(|born_in| born_in < number)
+    /// Whether this incarnation of the server was already running when the administrator announced view `number`.
+    fn was_up_before(&self, number: u32) -> bool {
+        self.view_at_boot.is_some_and(|view_at_boot| view_at_boot < number)
     }
 
     fn is_me(&self, member: Member) -> bool {
         member.node == self.me
             && match self.options.views {
                 Views::Service => member.incarnation == self.incarnation,
-                Views::External => self.was_there_before(self.view.number),
+                Views::External => self.was_up_before(self.view.number),
             }
     }
 
-    /// Whether to accept a message from this view.
-    fn is_of_this_view(&self, view: u32, cx: &mut Cx<'_>) -> bool {
+    /// Whether to treat a message from `view` as current. Always true if [`Rule::ViewFencing`] is off.
+    fn accepts_view(&self, view: u32, cx: &mut Cx<'_>) -> bool {
         !cx.rule(Rule::ViewFencing, view != self.view.number)
     }
 }

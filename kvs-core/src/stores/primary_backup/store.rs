@@ -1,15 +1,18 @@
+//! Describes primary-backup replication to the catalog and the simulator: how to build its servers, what they
+//! guarantee, and which options are valid.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::model::OperationKind;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::invariant::{ClusterView, InvariantList};
 use kvs_process::store::{
-    Claim, ClusterConfig, Commit, Fault, Figure, Guarantee, Membership, OptionError, Part, Replication, Resharding,
-    Role, Store, StoreInfo, StoreProtocol, Survives, Vocabulary, check,
+    Claim, ClusterConfig, Commit, Fault, Figure, Guarantee, Membership, OptionError, PartNames, Replication,
+    Resharding, Role, Store, StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
 
@@ -17,6 +20,10 @@ use super::invariants::{PrimaryBackupInvariants, is_stuck};
 use super::{Form, Options, PrimaryBackup, Reads, Timer, ViewService, Views};
 use crate::server::replicated_log;
 use crate::stores::shared_invariants::add_log_invariants;
+
+// The limits on the number of replicas, not counting the view service.
+const REPLICAS_MIN: u32 = 2;
+const REPLICAS_MAX: u32 = 5;
 
 const INFO: StoreInfo = StoreInfo {
     title: "Primary-backup",
@@ -33,37 +40,67 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let primary_backup = ClusterConfig::new(Options::default());
-    Store::new(INFO, ClusterConfig { servers: 4, routing: RoutingOptions::Leader, ..primary_backup })
+    Store::new(
+        INFO,
+        ClusterConfig {
+            servers: 4,
+            routing: RoutingOptions::Leader,
+            ..primary_backup
+        },
+    )
 }
 
 impl StoreProtocol for Options {
-    fn part(&self) -> Part {
+    fn part(&self) -> PartNames {
         match self.form {
-            Form::PrimaryBackup => Part::new("primary-backup", "Primary and backups"),
-            Form::Chain => Part::new("chain", "Chain"),
+            Form::PrimaryBackup => PartNames::new("primary-backup", "Primary and backups"),
+            Form::Chain => PartNames::new("chain", "Chain"),
         }
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
         let options = Arc::new(self.clone());
-        let service = if self.views == Views::Service { servers.last().copied() } else { None };
-        let replicas: Arc<[NodeId]> = servers.iter().copied().filter(|server| Some(*server) != service).collect();
-        let replica = |me: &NodeId| {
-            let mut replica = PrimaryBackup::new(options.clone(), replicas.clone(), service, *me);
-            replica.has_subscriptions = config.takes(OperationKind::Subscribe);
-            replicated_log(config, *me, servers, replica)
+        let service = if self.views == Views::Service {
+            servers.last().copied()
+        } else {
+            None
         };
-        let service = service.map(|_| Server::new::<ViewService, _>(options.clone(), servers.clone()).without_values());
-        replicas.iter().map(replica).chain(service).collect()
+        let replicas: Arc<[NodeId]> = servers
+            .iter()
+            .copied()
+            .filter(|server| Some(*server) != service)
+            .collect();
+
+        let mut nodes = Vec::with_capacity(servers.len());
+        for me in replicas.iter().copied() {
+            let mut replica = PrimaryBackup::new(options.clone(), replicas.clone(), service, me);
+            replica.has_subscriptions = config.supports(OperationKind::Subscribe);
+            nodes.push(replicated_log(config, me, servers, replica));
+        }
+        if service.is_some() {
+            nodes.push(Server::new::<ViewService, _>(options, servers.clone()).without_values());
+        }
+        nodes
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
-        // When all servers with the current state have lost it, the store stops answering: writes are lost, but no
-        // reply is wrong.
-        let lost_by: &[Fault] = if self.journal { &[Fault::Wipe] } else { &[Fault::LostMemory, Fault::Wipe] };
+        // If all servers with the current state lose it, the store stops answering. That breaks durability, but not
+        // linearizability, because no reply is wrong.
+        let lost_by: &[Fault] = if self.journal {
+            &[Fault::Wipe]
+        } else {
+            &[Fault::LostMemory, Fault::Wipe]
+        };
         let has_leases = self.reads == Reads::Lease;
-        let ended_by: &[Fault] = if has_leases { &[Fault::Wipe, Fault::Drift] } else { &[Fault::Wipe] };
-        vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, lost_by)]
+        let ended_by: &[Fault] = if has_leases {
+            &[Fault::Wipe, Fault::Drift]
+        } else {
+            &[Fault::Wipe]
+        };
+        vec![
+            Claim::new(Guarantee::Linearizability, ended_by),
+            Claim::new(Guarantee::Durability, lost_by),
+        ]
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -76,16 +113,27 @@ impl StoreProtocol for Options {
 
     fn survives(&self, _config: &ClusterConfig) -> Option<Survives> {
         // Without a view service, only an administrator can replace a server.
-        Some(if self.views == Views::Service { Survives::AllBut(2) } else { Survives::TransientFaults })
+        Some(if self.views == Views::Service {
+            Survives::AllBut(2)
+        } else {
+            Survives::TransientFaults
+        })
     }
 
     fn replication(&self) -> Replication {
-        Replication::Log { reacts_within: self.patience(), commit: Commit::All, reads: None }
+        Replication::Log {
+            reacts_within: self.failover_time(),
+            commit: Commit::All,
+            reads: None,
+        }
     }
 
     fn membership(&self) -> Membership {
         Membership {
-            nodes_without_copies: u32::from(self.views == Views::Service),
+            nodes_without_copies: match self.views {
+                Views::Service => 1,
+                Views::External => 0,
+            },
             takes_views: self.views == Views::External,
             resharding: Resharding::Handoff,
             ..Membership::default()
@@ -102,8 +150,12 @@ impl StoreProtocol for Options {
         }
     }
 
-    fn client(&self, _config: &ClusterConfig, _index: u32, plain: Client) -> Client {
-        if self.passes_reads_on() { plain.answered_by_others() } else { plain }
+    fn client(&self, _config: &ClusterConfig, _index: u32, plain: ClientNode) -> ClientNode {
+        if self.reads_through_chain() {
+            plain.answered_by_others()
+        } else {
+            plain
+        }
     }
 
     fn has_server_options(&self) -> bool {
@@ -111,7 +163,11 @@ impl StoreProtocol for Options {
     }
 
     fn role(&self, index: u32, servers: u32) -> Role {
-        if self.views == Views::Service && index + 1 == servers { Role::ViewService } else { Role::Server }
+        if self.views == Views::Service && index + 1 == servers {
+            Role::ViewService
+        } else {
+            Role::Server
+        }
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
@@ -119,9 +175,12 @@ impl StoreProtocol for Options {
         check(self.reads != Reads::Lease || has_service, || {
             "primary-reads=lease needs views=service: only the view service grants leases".into()
         })?;
-        let servers = config.group_size() - u32::from(has_service);
-        check((2..=5).contains(&servers), || {
-            format!("a primary-backup store needs 2 to 5 replicas besides the view service, not {servers}")
+        let servers = config.group_size() - self.membership().nodes_without_copies;
+        check((REPLICAS_MIN..=REPLICAS_MAX).contains(&servers), || {
+            format!(
+                "a primary-backup store needs {REPLICAS_MIN} to {REPLICAS_MAX} replicas besides the view service, \
+                 not {servers}"
+            )
         })
     }
 }

@@ -1,4 +1,8 @@
-//! The view service: a single node that receives pings, decides on views, and stores the current one on disk.
+//! The view service: a single node that decides which server is the primary, and which servers are its backups.
+//!
+//! Servers ping the service regularly, and get the current view in reply. On a timer, the service looks for members
+//! that have gone silent or restarted, and replaces them in a new view. A view is on disk before any server hears of
+//! it.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -12,7 +16,7 @@ use kvs_process::status::{Activity, ServerRole, ServerStatus};
 use kvs_process::time::Instant;
 use serde::{Deserialize, Serialize};
 
-use super::options::{PING_CHECK, Rule};
+use super::options::{DEAD_AFTER_CHECKS, PING_CHECK_INTERVAL, Rule};
 use super::{Form, Member, Message, Options, PrimaryView, Reads, Timer};
 
 /// The view service has announced a new view.
@@ -26,13 +30,13 @@ struct LastPing {
     /// How often the server has crashed.
     incarnation: u32,
     /// The newest view for which the server has the complete state, by its own report.
-    complete_in: u32,
+    state_view: u32,
     /// How many checks in a row the server has missed.
-    missed: u32,
+    missed_checks: u32,
     /// Whether the server has pinged since the last check.
     has_pinged: bool,
     /// When the last ping arrived.
-    heard_at: Instant,
+    received_at: Instant,
 }
 
 /// The state on disk.
@@ -42,9 +46,19 @@ struct Durable {
     acked: bool,
 }
 
-/// The view service. It names a new primary only after the current one has confirmed that all members have the state.
-/// So the next primary always has every operation done before. An unconfirmed view changes in two cases only: a backup
-/// that died during the state transfer is removed, and a primary that has restarted with its state is named again.
+/// The result of checking whether the view needs to change.
+enum ViewDecision {
+    Keep,
+    Change(PrimaryView),
+    /// The primary is dead, but no server can replace it.
+    Stuck,
+}
+
+/// The view service, which decides which server is the primary.
+///
+/// It only replaces a primary that has confirmed that all members of the view have the state, so the next primary
+/// always has every completed operation. Until then, the view can change in only two ways: a backup that died during
+/// the state transfer is removed, or a primary that restarted with its state is named again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ViewService {
     #[serde(skip)]
@@ -53,10 +67,11 @@ pub struct ViewService {
     servers: Arc<[NodeId]>,
     // On disk:
     view: Arc<PrimaryView>,
+    /// Whether the primary has confirmed that all members of `view` have the state.
     acked: bool,
     journal: Journal<Durable, ()>,
     // In memory:
-    heard: SortedMap<NodeId, LastPing>,
+    last_pings: SortedMap<NodeId, LastPing>,
 }
 
 impl Process for ViewService {
@@ -65,7 +80,12 @@ impl Process for ViewService {
     type Options = Options;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        let servers = cx.servers().iter().copied().filter(|server| *server != cx.me()).collect();
+        let servers = cx
+            .servers()
+            .iter()
+            .copied()
+            .filter(|server| *server != cx.me())
+            .collect();
         let mut service = Self::new(Arc::new(cx.options().clone()), servers);
         service.on_boot(cx);
         service
@@ -88,8 +108,12 @@ impl Process for ViewService {
 
     fn status(&self) -> ServerStatus<'_> {
         ServerStatus {
-            activity: Some(Activity { name: "view", number: self.view.number.into(), is_tentative: !self.acked }),
-            timer: Some((Timer::PingCheck.into(), PING_CHECK)),
+            activity: Some(Activity {
+                name: "view",
+                number: self.view.number.into(),
+                is_tentative: !self.acked,
+            }),
+            timer: Some((Timer::PingCheck.into(), PING_CHECK_INTERVAL)),
             ..ServerStatus::new(ServerRole::ViewService)
         }
     }
@@ -112,7 +136,14 @@ impl ViewService {
     fn new(options: Arc<Options>, servers: Arc<[NodeId]>) -> Self {
         let members = servers.get(..=options.backups as usize).unwrap_or(&servers);
         let view = Arc::new(PrimaryView::first(members));
-        Self { options, servers, view, acked: true, journal: Journal::default(), heard: SortedMap::new() }
+        Self {
+            options,
+            servers,
+            view,
+            acked: true,
+            journal: Journal::default(),
+            last_pings: SortedMap::new(),
+        }
     }
 
     /// Returns the current view.
@@ -127,68 +158,115 @@ impl ViewService {
 
     /// Starts the service. All members of the view count as alive at first, so that they have time to ping.
     fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
-        // Another view service could name a second primary, so nothing can replace its view.
+        // Refuse to start with a damaged journal: a service that has forgotten its view could name a second primary.
         let recovered = match self.journal.recover(cx.disk()) {
             Ok(recovered) => recovered,
             Err(damaged) => return cx.refuse_to_start(damaged.fault),
         };
         if let Some((Durable { view, acked }, _)) = recovered {
-            (self.view, self.acked) = (view, acked);
+            self.view = view;
+            self.acked = acked;
         }
         self.persist(cx);
-        let heard_at = cx.now();
-        let heard = |incarnation| LastPing { incarnation, complete_in: 0, missed: 0, has_pinged: true, heard_at };
-        self.heard = self.view.members().map(|member| (member.node, heard(member.incarnation))).collect();
-        cx.set_timer(Timer::PingCheck, PING_CHECK);
+
+        let received_at = cx.now();
+        let assumed_ping = |incarnation| LastPing {
+            incarnation,
+            state_view: 0,
+            missed_checks: 0,
+            has_pinged: true,
+            received_at,
+        };
+        self.last_pings = self
+            .view
+            .members()
+            .map(|member| (member.node, assumed_ping(member.incarnation)))
+            .collect();
+        cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
     }
 
     fn persist(&mut self, cx: &mut Context<'_, Self>) {
-        self.journal.checkpoint(cx.disk(), &Durable { view: self.view.clone(), acked: self.acked });
+        self.journal.checkpoint(
+            cx.disk(),
+            &Durable {
+                view: self.view.clone(),
+                acked: self.acked,
+            },
+        );
     }
 
     /// Handles a server's ping. Information from earlier incarnations of the server is dropped.
     fn on_ping(&mut self, from: NodeId, view: u32, incarnation: u32, at: Instant, cx: &mut Context<'_, Self>) {
-        let new = LastPing { incarnation, complete_in: view, missed: 0, has_pinged: true, heard_at: cx.now() };
+        let new = LastPing {
+            incarnation,
+            state_view: view,
+            missed_checks: 0,
+            has_pinged: true,
+            received_at: cx.now(),
+        };
         if !self.servers.contains(&from) {
             return;
         }
-        let heard = self.heard.entry(from).or_insert(new);
-        if incarnation < heard.incarnation {
+        let ping = self.last_pings.entry(from).or_insert(new);
+        if incarnation < ping.incarnation {
             return;
         }
-        let complete_in = if incarnation == heard.incarnation { heard.complete_in.max(view) } else { view };
-        *heard = LastPing { complete_in, ..new };
-        if !self.acked && view == self.view.number && self.view.primary == Some(Member { node: from, incarnation }) {
+        // Pings can arrive out of order, so keep the highest view. Only a restart can make a server lose its state.
+        let state_view = if incarnation == ping.incarnation {
+            ping.state_view.max(view)
+        } else {
+            view
+        };
+        *ping = LastPing { state_view, ..new };
+
+        let is_from_primary = self.view.primary
+            == Some(Member {
+                node: from,
+                incarnation,
+            });
+        if !self.acked && view == self.view.number && is_from_primary {
             self.acked = true;
             self.persist(cx);
         }
-        let reply = Message::ViewReply { views: Arc::new([self.view.clone()]), acked: self.acked, asked_at: Some(at) };
+
+        let reply = Message::ViewReply {
+            views: Arc::new([self.view.clone()]),
+            acked: self.acked,
+            asked_at: Some(at),
+        };
         cx.durably().send(from, reply);
     }
 
     /// Checks which servers have pinged, and announces a new view if one is needed. A server that has missed two checks
     /// in a row is considered dead.
     fn on_ping_check(&mut self, cx: &mut Context<'_, Self>) {
-        for heard in self.heard.values_mut() {
-            heard.missed = if heard.has_pinged { 0 } else { heard.missed.saturating_add(1) };
-            heard.has_pinged = false;
+        for ping in self.last_pings.values_mut() {
+            ping.missed_checks = if ping.has_pinged {
+                0
+            } else {
+                ping.missed_checks.saturating_add(1)
+            };
+            ping.has_pinged = false;
         }
+
         let now = cx.now();
         if cx.rule(Rule::LeasesBind, self.waits_for_lease(now)) {
             cx.mark(super::LEASED, u64::from(self.view.number));
-            cx.set_timer(Timer::PingCheck, PING_CHECK);
+            cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
             return;
         }
+
         match self.next_view() {
-            Ok(Some(view)) => {
+            ViewDecision::Change(view) => {
                 cx.mark(VIEW_CHANGED, u64::from(view.number));
-                (self.view, self.acked) = (Arc::new(view), false);
+                self.view = Arc::new(view);
+                self.acked = false;
                 self.persist(cx);
             }
-            Ok(None) => {}
-            Err(()) => cx.mark(STUCK, u64::from(self.view.number)),
+            ViewDecision::Keep => {}
+            ViewDecision::Stuck => cx.mark(STUCK, u64::from(self.view.number)),
         }
-        cx.set_timer(Timer::PingCheck, PING_CHECK);
+        cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
     }
 
     /// Whether a member that no longer pings may still hold a lease to answer reads. There is no new view until the
@@ -197,69 +275,119 @@ impl ViewService {
         if self.options.reads != Reads::Lease {
             return false;
         }
-        // In a chain, a server that was the tail of an earlier view may not know yet that this has changed.
-        let holders = match self.options.form {
+        // Normally only the primary holds a lease. In a chain, any member may still hold one from an earlier view in
+        // which it was the tail.
+        let holders_max = match self.options.form {
             Form::PrimaryBackup => 1,
             Form::Chain => usize::MAX,
         };
-        self.view.members().take(holders).filter(|holder| !self.is_alive(*holder)).any(|holder| {
-            let heard = self.heard.get(&holder.node).filter(|heard| heard.incarnation == holder.incarnation);
-            heard.is_some_and(|heard| now < heard.heard_at + self.options.lease)
-        })
+        self.view
+            .members()
+            .take(holders_max)
+            .filter(|holder| !self.is_alive(*holder))
+            .any(|holder| {
+                let ping = self
+                    .last_pings
+                    .get(&holder.node)
+                    .filter(|ping| ping.incarnation == holder.incarnation);
+                ping.is_some_and(|ping| now < ping.received_at + self.options.lease)
+            })
     }
 
-    /// Returns the next view, or None if the current one can stay. Fails if the view has to change but no server can
-    /// become primary.
-    fn next_view(&self) -> Result<Option<PrimaryView>, ()> {
-        let Some(primary) = self.view.primary else { return Ok(None) };
-        let alive: Vec<Member> = self.view.backups.iter().copied().filter(|backup| self.is_alive(*backup)).collect();
+    /// Decides on the next view: drops dead members, and, if the current view is confirmed, fills up the backups with
+    /// idle servers.
+    fn next_view(&self) -> ViewDecision {
+        let Some(primary) = self.view.primary else {
+            return ViewDecision::Keep;
+        };
+        let live_backups: Vec<Member> = self
+            .view
+            .backups
+            .iter()
+            .copied()
+            .filter(|backup| self.is_alive(*backup))
+            .collect();
         let primary = if self.is_alive(primary) {
-            if !self.acked && alive.len() == self.view.backups.len() {
-                return Ok(None);
+            if !self.acked && live_backups.len() == self.view.backups.len() {
+                return ViewDecision::Keep;
             }
             primary
         } else {
-            self.successor(&alive).ok_or(())?
+            let Some(successor) = self.successor(&live_backups) else {
+                return ViewDecision::Stuck;
+            };
+            successor
         };
-        let mut backups: Vec<Member> = alive.into_iter().filter(|backup| *backup != primary).collect();
+
+        let mut backups: Vec<Member> = live_backups.into_iter().filter(|backup| *backup != primary).collect();
         if self.acked {
             let is_new = |member: &Member| *member != primary && !backups.contains(member);
             let room = (self.options.backups as usize).saturating_sub(backups.len());
-            let idle: Vec<Member> =
-                self.servers.iter().filter_map(|node| self.live_incarnation(*node)).filter(is_new).collect();
+            let idle: Vec<Member> = self
+                .servers
+                .iter()
+                .filter_map(|node| self.live_incarnation(*node))
+                .filter(is_new)
+                .collect();
             backups.extend(idle.into_iter().take(room));
         }
+
         if self.view.primary == Some(primary) && *self.view.backups == *backups {
-            return Ok(None);
+            return ViewDecision::Keep;
         }
-        let from = if self.acked { self.view.number } else { self.view.from };
-        Ok(Some(PrimaryView { number: self.view.number + 1, primary: Some(primary), backups: backups.into(), from }))
+        let from = self.last_acked_view();
+        ViewDecision::Change(PrimaryView {
+            number: self.view.number + 1,
+            primary: Some(primary),
+            backups: backups.into(),
+            from,
+        })
     }
 
-    /// Returns the server that replaces a dead primary. If the view was confirmed, all its members had the complete
-    /// state: the first live backup takes over, or else a restarted member that still has the state. If it was not
-    /// confirmed, only the primary is known to have the state, so it must have kept it through its crash.
-    fn successor(&self, alive: &[Member]) -> Option<Member> {
+    /// Returns the server that replaces a dead primary, if there is one.
+    ///
+    /// If the view was confirmed, all its members had the complete state. The first live backup then takes over, or
+    /// else a restarted member that still has the state.
+    ///
+    /// If the view was not confirmed, the only candidate is the old primary itself, provided that it has restarted with
+    /// its state intact.
+    fn successor(&self, live_backups: &[Member]) -> Option<Member> {
         if self.acked
-            && let Some(backup) = alive.first()
+            && let Some(backup) = live_backups.first()
         {
             return Some(*backup);
         }
-        let (needed, others) =
-            if self.acked { (self.view.number, &*self.view.backups) } else { (self.view.from, &[][..]) };
-        for member in self.view.primary.iter().chain(others) {
-            let has_kept = needed > 0 && self.heard.get(&member.node).is_some_and(|heard| heard.complete_in >= needed);
-            if has_kept && let Some(now) = self.live_incarnation(member.node) {
-                return Some(now);
+
+        let needed = self.last_acked_view();
+        let backups: &[Member] = if self.acked { &self.view.backups } else { &[] };
+        for member in self.view.primary.iter().chain(backups) {
+            let has_kept_state = needed > 0
+                && self
+                    .last_pings
+                    .get(&member.node)
+                    .is_some_and(|ping| ping.state_view >= needed);
+            if has_kept_state && let Some(restarted) = self.live_incarnation(member.node) {
+                return Some(restarted);
             }
         }
         None
     }
 
+    /// Returns the number of the newest confirmed view. The next view starts from that view's state.
+    fn last_acked_view(&self) -> u32 {
+        if self.acked { self.view.number } else { self.view.from }
+    }
+
     /// Returns the current incarnation of a server, if it has pinged recently.
     fn live_incarnation(&self, node: NodeId) -> Option<Member> {
-        let heard = self.heard.get(&node).filter(|heard| heard.missed < 2)?;
-        Some(Member { node, incarnation: heard.incarnation })
+        let ping = self
+            .last_pings
+            .get(&node)
+            .filter(|ping| ping.missed_checks < DEAD_AFTER_CHECKS)?;
+        Some(Member {
+            node,
+            incarnation: ping.incarnation,
+        })
     }
 
     /// Whether this incarnation of a server still runs, judging by its pings.

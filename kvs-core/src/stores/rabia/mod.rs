@@ -6,27 +6,32 @@
 //! common coin, which shows the same result at every replica, breaks ties that could otherwise go on forever. Since
 //! there is no leader, a failure needs no failover.
 //!
+//! A replica works on one slot of the log at a time, its *open slot*. After the proposals, the agreement runs in
+//! *phases*. In each, replicas exchange their *states* (1: fill the slot, 0: leave it empty), and then vote on them.
+//!
 //! **Guarantee**: of `n` replicas, `f < n / 2` may fail, and messages may be lost, late, repeated and out of order.
 //! Replicas never decide differently, and they decide with probability 1 while `n - f` of them are connected. In the
 //! paper, a crashed replica stops for good. Here it can restart, so every proposal, state and vote is on disk before it
 //! is sent.
 //!
-//! The paper agrees on one bit, and finds the slot's request among the proposals that a replica has received. That
-//! needs every proposal to arrive, even from a replica that crashes. Here messages can be lost, so a state of 1 also
-//! carries the request. A replica can reach the decision 1 only after it has received or sent such a state.
+//! In the paper, replicas agree on one bit, and each finds the slot's request among the proposals that it has received.
+//! That only works if every proposal arrives, even from a replica that crashes. Here messages can be lost, so a message
+//! with state 1 also carries the request. A replica that decides 1 therefore has the request, because it has received
+//! or sent such a message.
 //!
-//! **Damaged disks**: each record repeats which slot the replica was working on. If it may have lost votes about that
-//! slot, it sends no new ones, and waits until the others have decided. It counts as failed until then. After Alagappan
-//! et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018: a node must keep its promises even if it
-//! loses data.
+//! **Damaged disks**: every journal record repeats which slot the replica was working on. A replica that may have lost
+//! its votes on that slot casts no new ones, and counts as failed until the others have decided the slot. As in
+//! Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, a node must keep its promises
+//! even if it loses data.
 //!
-//! Limits: replicas that are behind are noticed slowly, and the set of replicas cannot change.
+//! Limits: it takes a while to notice that a replica is behind, and the set of replicas cannot change.
 
 pub mod agreement;
 mod coin;
 mod durable;
 mod invariants;
 mod message;
+mod options;
 mod pending;
 mod store;
 mod stragglers;
@@ -39,93 +44,27 @@ use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVSOperation, Request, RequestId};
-use kvs_process::options::{LIMITS, Limits, Needs, ORDER, RuleSet, SAFETY, choices, options, rules};
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
-use kvs_process::replication::{LogCommand, READ_ALONE, READS, ReadMode};
+use kvs_process::replication::{LogCommand, READ_LOCALLY, ReadMode};
 use kvs_process::status::{Activity, EntryState, LogEntry, ServerRole, ServerStatus};
 use kvs_process::time::Span;
 use serde::Serialize;
 
-use self::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
+use self::agreement::{AgreementStage, AgreementStep, Parameters, SlotAgreement, SlotMessage};
 pub use self::coin::{Coin, common_coin};
 use self::durable::{Checkpoint, Record};
-pub use self::message::{Message, Missed, Timer};
+pub use self::message::{Message, MissedSlots, Timer};
+pub use self::options::{AgreeOn, RabiaOptions, Rule, WithoutMajority};
 use self::pending::Pending;
 pub use self::store::store;
-use crate::consensus::{Agreement, Progress, ReplicaContext};
+use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 
 /// How long a replica waits for more requests before it proposes a batch.
 const BATCH_WAIT: Span = Span::from_ms(20);
+/// A replica ignores messages that are more than this many slots or phases ahead. The `limits` option can lower it.
+const AHEAD_MAX: u32 = 64;
 
-options! {
-    /// Options of Rabia. Changing a safety option from its default breaks a guarantee.
-    pub struct RabiaOptions {
-        /// How long a replica waits before it resends its messages about a slot.
-        #[option(ORDER.named("resend-after", "Resend after").between(10, 10_000))]
-        pub resend_after: Span = Span::from_ms(300),
-        /// The maximum number of requests that a replica proposes together.
-        #[option(ORDER.named("batch", "Requests per batch").between(1, 16))]
-        pub batch_max: u32 = 1,
-        /// How reads are answered: in the log, or by the contacted replica from its own state.
-        #[option(READS)]
-        pub reads: ReadMode = ReadMode::Log,
-        /// How many slots a replica executes before it writes a snapshot and drops decisions that most replicas have.
-        #[option(ORDER.named("snapshot-every", "Slots per snapshot").between(1, 1_000).needs(Needs::NoGroups))]
-        pub snapshot_every: u32 = 16,
-        /// For how many slots and phases ahead a replica keeps messages.
-        #[option(LIMITS)]
-        pub limits: Limits = Limits::Usual,
-        /// Which coin replicas toss when a vote is inconclusive. Common: all replicas get the same result. Private:
-        /// each replica tosses its own coin, which can delay a decision.
-        #[option(SAFETY.named("coin", "Coin"))]
-        pub coin: Coin = Coin::Common,
-        /// How a replica votes when it sees no majority for either value. The safe vote is “?”. If it tosses a coin
-        /// instead, replicas can reach different decisions.
-        #[option(SAFETY.named("without-majority", "Without a majority"))]
-        pub without_majority: WithoutMajority = WithoutMajority::Question,
-        /// On: a replica never changes its vote. Off: later messages can change it, and replicas can decide
-        /// differently.
-        #[option(SAFETY.named("frozen-votes", "Votes are final"))]
-        pub votes_are_frozen: bool = true,
-        /// What the replicas agree on for each slot: the request itself, or only whether the slot is filled. In the
-        /// second case, each replica fills it with its own request.
-        #[option(SAFETY.named("agree-on", "Replicas agree on"))]
-        pub agree_on: AgreeOn = AgreeOn::Request,
-        /// The safety rules.
-        #[options(RuleSet<Rule>)]
-        pub rules: RuleSet<Rule> = RuleSet::default(),
-    }
-}
-
-rules! {
-    /// The safety rules of Rabia.
-    pub enum Rule {
-        /// On: a replica writes its votes to disk before it sends them. Off: after a crash it can vote differently.
-        PersistVotes = ("persist-votes", "Votes on disk", "sent a message about a slot without writing it to disk"),
-        /// On: a replica that is behind gets the decisions that it missed. Off: it stays behind.
-        AnswerStragglers = ("answer-stragglers", "Help slow replicas", "did not tell another replica the decisions"),
-    }
-}
-
-choices! {
-    /// The vote of a replica that has received no majority of equal states.
-    pub enum WithoutMajority {
-        /// `?`: no majority.
-        Question = ("question", "Vote ?"),
-        /// 0 or 1, by the replica's own coin.
-        Random = ("random", "Vote by coin"),
-    }
-}
-
-choices! {
-    /// What the replicas agree on.
-    pub enum AgreeOn {
-        /// The request that a majority has proposed.
-        Request = ("request", "The request"),
-        /// Only whether the slot gets a request. Each replica then executes its own proposal.
-        Bit = ("bit", "Yes or no"),
-    }
-}
+// Marks are notes that a replica leaves in the event log, to explain what it did in a step.
 
 /// An idle replica proposes a request that it learned from another replica's proposal.
 pub const ADOPTED: Mark = Mark("has no request of its own, and proposes that of another replica");
@@ -135,23 +74,27 @@ pub const FORFEITED: Mark = Mark("proposals differ: the slot stays empty");
 pub const PUSHED_BACK: Mark = Mark("its proposal lost: proposes it again");
 /// All votes received were `?`, so the coin decides.
 pub const TOSSED: Mark = Mark("received only votes of ?: tosses the coin");
-/// Another replica is behind.
+/// A decision was sent to a replica that is still working on that slot.
 pub const STRAGGLER_TOLD: Mark = Mark("sends decisions to a replica that is behind");
 /// The disk is damaged: the replica may have lost votes.
 pub const SILENT: Mark = Mark("its disk is damaged: doesn't vote until the others have decided this slot");
 /// This replica has installed another replica's snapshot.
 pub const CAUGHT_UP: Mark = Mark("catches up with a snapshot");
-/// Decisions that a majority has were deleted.
+/// The replica has deleted old decisions that a majority has executed.
 pub const COMPACTED: Mark = Mark("deletes decisions that a majority has");
 /// A restarted replica resends its messages about the open slot.
 pub const RESUMED: Mark = Mark("continues the slot after the crash");
 /// A message is about a slot or phase too far ahead.
 pub const TOO_FAR: Mark = Mark("ignored: too far ahead");
 
-/// How many slots and phases ahead a replica usually stores messages.
-const AHEAD_MAX: u32 = 64;
-
 type Cx<'a> = ReplicaContext<'a, Rabia>;
+
+/// How a replica has learned the decision for a slot.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DecisionSource {
+    Votes,
+    OtherReplica,
+}
 
 /// A Rabia replica.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -162,33 +105,35 @@ pub struct Rabia {
     replicas: Arc<[NodeId]>,
     #[serde(skip)]
     me: NodeId,
+
     // On disk:
     journal: Journal<Checkpoint, Record, 1>,
-    /// The first slot that is not decided here. All earlier slots are executed.
+    /// The open slot: the first one that is not decided here. All earlier slots are executed.
     slot: u64,
     /// Past decisions, kept for replicas that lack them.
     decided: SortedMap<u64, LogCommand>,
     /// This replica's own messages about the open slot.
-    said: Vec<Said>,
-    /// The disk was damaged: the replica sends no messages about slots before this one, because it may have sent
-    /// others.
+    sent: Vec<SlotMessage>,
+    /// After damage to its disk, the replica takes no part in slots before this one, because it could contradict
+    /// messages that it has sent and forgotten.
     #[serde(skip)]
     silent_until: u64,
+
     // In memory:
     pending: Pending,
     /// The messages received about the open slot.
     agreement: SlotAgreement,
     /// The messages received about later slots.
-    later: SortedMap<u64, SlotAgreement>,
+    later_agreements: SortedMap<u64, SlotAgreement>,
     /// Decisions received for slots that are not executed yet.
-    early: SortedMap<u64, LogCommand>,
-    /// The open slot of each other replica, as far as known.
-    levels: SortedMap<NodeId, u64>,
+    received_decisions: SortedMap<u64, LogCommand>,
+    /// The slot that each other replica was last known to be working on.
+    peer_slots: SortedMap<NodeId, u64>,
     /// Requests that wait for the batch to fill.
-    gathering: Vec<Arc<Request>>,
+    batch: Vec<Arc<Request>>,
     /// Whether the journal has the request that a majority has proposed for the open slot.
     has_stored_request: bool,
-    resend_is_set: bool,
+    is_resend_timer_set: bool,
 }
 
 impl Protocol for Rabia {
@@ -203,46 +148,38 @@ impl Agreement for Rabia {
             Event::Timer(Timer::SendBatch) => self.send_batch(cx),
             Event::Timer(Timer::Resend) => self.on_resend(cx),
             Event::Receive { from, .. } if from == self.me || !self.replicas.contains(&from) => {}
-            Event::Receive { from, message } => match message {
-                Message::Forward { command } => self.on_forward(&command, cx),
-                Message::Proposal { slot, command } => self.on_proposal(from, slot, command, cx),
-                Message::State { slot, phase, value, request } => {
-                    self.on_state(from, slot, Said::State { phase, value }, request, cx);
-                }
-                Message::Vote { slot, phase, vote } => self.on_said(from, slot, Said::Vote { phase, vote }, cx),
-                Message::Decision { slot, command } => self.on_decision(from, slot, command, cx),
-                Message::CatchUp { from: slot } => self.on_catch_up(from, slot, cx),
-                Message::CatchUpReply { until, missed } => self.on_catch_up_reply(from, until, &missed, cx),
-            },
+            Event::Receive { from, message } => self.on_message(from, message, cx),
         }
         self.make_progress(cx);
-        self.set_resend(cx);
+        self.set_resend_timer(cx);
     }
 
     fn submit(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
         // A read in the log is linearizable; a local read may be stale.
         let is_read = !cx.machine.needs_slot(request) && !matches!(request.op, KVSOperation::Batch(_));
         if is_read && self.options.reads == ReadMode::Local {
-            cx.mark(READ_ALONE, u64::from(request.id.sequence));
+            cx.mark(READ_LOCALLY, u64::from(request.id.sequence));
             cx.read(request);
             return;
         }
-        // Refuses a key that the shard doesn't have, without a slot. The oldest request is proposed first, so retries
-        // could otherwise take all slots, ahead of the steps that bring the key.
+
+        // If this shard doesn't have the key, `read` rejects the request without using a slot. The oldest request is
+        // always proposed first, so retries could otherwise starve the commands that move the key here.
         if !cx.machine.accepts(request) {
             cx.read(request);
             return;
         }
+
         if !self.is_pending(request.id) {
-            self.gathering.push(request.clone());
-            if self.gathering.len() >= self.options.batch_max as usize {
+            self.batch.push(request.clone());
+            if self.batch.len() >= self.options.batch_max as usize {
                 self.send_batch(cx);
-            } else if self.gathering.len() == 1 {
+            } else if self.batch.len() == 1 {
                 cx.set_timer(Timer::SendBatch, BATCH_WAIT);
             }
         }
         self.make_progress(cx);
-        self.set_resend(cx);
+        self.set_resend_timer(cx);
     }
 
     fn describe(message: &Message) -> Label<'_> {
@@ -254,21 +191,30 @@ impl Agreement for Rabia {
     }
 }
 
-impl Progress for Rabia {
+impl AgreementProgress for Rabia {
     fn status(&self) -> ServerStatus<'_> {
-        let decided = self.decided.iter();
-        let decided = decided.map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
+        let decided = self
+            .decided
+            .iter()
+            .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
         let phase = self.agreement.phase();
-        let state = if phase == 0 { EntryState::Proposed } else { EntryState::Accepted };
-        let open = match self.said.first() {
-            Some(Said::Proposal(command)) => Some(LogEntry::new(self.slot, command, None, state)),
+        let state = if phase == 0 {
+            EntryState::Proposed
+        } else {
+            EntryState::Accepted
+        };
+        let open = match self.sent.first() {
+            Some(SlotMessage::Proposal(command)) => Some(LogEntry::new(self.slot, command, None, state)),
             _ => None,
         };
-        let activity = match phase {
-            _ if self.said.is_empty() => None,
-            0 => Some(Activity::new("slot", self.slot)),
-            _ => Some(Activity::new("phase", phase.into())),
+        let activity = if self.sent.is_empty() {
+            None
+        } else if phase == 0 {
+            Some(Activity::new("slot", self.slot))
+        } else {
+            Some(Activity::new("phase", phase.into()))
         };
+
         ServerStatus {
             activity,
             log: Some(Box::new(decided.chain(open))),
@@ -278,7 +224,7 @@ impl Progress for Rabia {
     }
 
     fn applied(&self) -> Option<u64> {
-        Some(Self::applied(self))
+        Some(self.slot)
     }
 }
 
@@ -292,16 +238,16 @@ impl Rabia {
             journal: Journal::default(),
             slot: 0,
             decided: SortedMap::new(),
-            said: Vec::new(),
+            sent: Vec::new(),
             silent_until: 0,
             pending: Pending::default(),
             agreement: SlotAgreement::default(),
-            later: SortedMap::new(),
-            early: SortedMap::new(),
-            levels: SortedMap::new(),
-            gathering: Vec::new(),
+            later_agreements: SortedMap::new(),
+            received_decisions: SortedMap::new(),
+            peer_slots: SortedMap::new(),
+            batch: Vec::new(),
             has_stored_request: false,
-            resend_is_set: false,
+            is_resend_timer_set: false,
         }
     }
 
@@ -315,13 +261,36 @@ impl Rabia {
         &self.agreement
     }
 
-    fn is_pending(&self, id: RequestId) -> bool {
-        self.pending.includes(id) || self.gathering.iter().any(|known| known.id == id)
+    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) {
+        match message {
+            Message::Forward { command } => self.on_forward(&command, cx),
+            Message::Proposal { slot, command } => self.on_proposal(from, slot, command, cx),
+            Message::State {
+                slot,
+                phase,
+                value,
+                request,
+            } => {
+                self.on_state(from, slot, SlotMessage::State { phase, value }, request, cx);
+            }
+            Message::Vote { slot, phase, vote } => {
+                self.on_slot_message(from, slot, SlotMessage::Vote { phase, vote }, cx);
+            }
+            Message::Decision { slot, command } => self.on_decision(from, slot, command, cx),
+            Message::CatchUp { from: slot } => self.on_catch_up(from, slot, cx),
+            Message::CatchUpReply { until, missed } => self.on_catch_up_reply(from, until, &missed, cx),
+        }
     }
 
+    fn is_pending(&self, id: RequestId) -> bool {
+        self.pending.includes(id) || self.batch.iter().any(|known| known.id == id)
+    }
+
+    /// Queues the gathered requests as one command, and forwards it so that the other replicas can propose it too.
     fn send_batch(&mut self, cx: &mut Cx<'_>) {
-        let command = LogCommand::of(&core::mem::take(&mut self.gathering));
-        if self.pending.add(&command, cx.machine) {
+        let command = LogCommand::from_requests(&core::mem::take(&mut self.batch));
+        let is_new = self.pending.add(&command, cx.machine);
+        if is_new {
             self.send_to_all(&Message::Forward { command }, cx);
         }
     }
@@ -332,64 +301,85 @@ impl Rabia {
 
     // ---- messages about a slot
 
-    /// Handles a proposal. An idle replica proposes the same request, because a slot needs the proposals of `n - f`
-    /// replicas.
+    /// Handles a proposal, and adds its request to this replica's queue. That gives an idle replica something to
+    /// propose, which matters because a slot needs proposals from `n - f` replicas.
     fn on_proposal(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         if slot >= self.slot {
-            let is_idle = self.pending.is_empty() && self.said.is_empty();
-            if self.pending.add(&command, cx.machine) && is_idle && slot == self.slot {
+            let is_idle = self.pending.is_empty() && self.sent.is_empty();
+            let is_new = self.pending.add(&command, cx.machine);
+            if is_new && is_idle && slot == self.slot {
                 cx.mark(ADOPTED, slot);
             }
         }
-        self.on_said(from, slot, Said::Proposal(command), cx);
+        self.on_slot_message(from, slot, SlotMessage::Proposal(command), cx);
     }
 
-    fn on_state(&mut self, from: NodeId, slot: u64, state: Said, request: Option<LogCommand>, cx: &mut Cx<'_>) {
-        self.on_said(from, slot, state, cx);
-        let agreement = if slot == self.slot { Some(&mut self.agreement) } else { self.later.get_mut(&slot) };
-        if let (Some(agreement), Some(request)) = (agreement, request) {
-            agreement.hold(request);
-        }
-        if slot == self.slot && !self.options.votes_are_frozen {
-            let again = self.agreement.vote_again(self.me, self.rules());
-            if let Some(Turn::Say { said, .. }) = again {
-                self.send_durably(said, cx);
-            }
-        }
-    }
-
-    fn on_said(&mut self, from: NodeId, slot: u64, said: Said, cx: &mut Cx<'_>) {
-        self.record_slot(from, slot);
-        let phase = match said {
-            Said::Proposal(_) => 0,
-            Said::State { phase, .. } | Said::Vote { phase, .. } => phase,
+    /// Handles another replica's state. If that state is "fill the slot", `request` is the request to fill it with.
+    fn on_state(&mut self, from: NodeId, slot: u64, state: SlotMessage, request: Option<LogCommand>, cx: &mut Cx<'_>) {
+        self.on_slot_message(from, slot, state, cx);
+        let agreement = if slot == self.slot {
+            Some(&mut self.agreement)
+        } else {
+            self.later_agreements.get_mut(&slot)
         };
-        let here = if slot == self.slot { self.agreement.phase() } else { 0 };
+        if let Some(agreement) = agreement
+            && let Some(request) = request
+        {
+            agreement.record_request(request);
+        }
+
+        // A deliberate bug, if votes are not frozen: a late state makes the replica change its vote.
+        if slot == self.slot
+            && !self.options.votes_are_frozen
+            && let Some(vote) = self.agreement.changed_vote(self.me, self.parameters())
+        {
+            self.send_durably(vote, cx);
+        }
+    }
+
+    /// Passes a proposal, state or vote to the agreement on its slot. If that slot is already decided here, answers
+    /// with the decision.
+    fn on_slot_message(&mut self, from: NodeId, slot: u64, message: SlotMessage, cx: &mut Cx<'_>) {
+        self.record_peer_slot(from, slot);
         if slot < self.slot {
             self.send_decision(from, slot, cx);
-        } else if slot - self.slot > u64::from(self.ahead_max()) || phase > here.saturating_add(self.ahead_max()) {
-            cx.mark(TOO_FAR, slot);
-        } else {
-            let rules = Parameters { options: &self.options, slot, ..self.rules() };
-            let is_open = slot == self.slot;
-            let agreement = if is_open { &mut self.agreement } else { self.later.entry(slot).or_default() };
-            agreement.hear(from, said, rules);
+            return;
         }
+
+        let is_open = slot == self.slot;
+        let own_phase = if is_open { self.agreement.phase() } else { 0 };
+        let ahead_max = self.ahead_max();
+        if slot - self.slot > u64::from(ahead_max) || message.phase() > own_phase.saturating_add(ahead_max) {
+            cx.mark(TOO_FAR, slot);
+            return;
+        }
+
+        let parameters = Parameters {
+            options: &self.options,
+            slot,
+            ..self.parameters()
+        };
+        let agreement = if is_open {
+            &mut self.agreement
+        } else {
+            self.later_agreements.entry(slot).or_default()
+        };
+        agreement.record(from, message, parameters);
     }
 
     fn on_decision(&mut self, from: NodeId, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
-        self.record_slot(from, slot.saturating_add(1));
+        self.record_peer_slot(from, slot.saturating_add(1));
         if slot >= self.slot {
-            self.store_early_decision(slot, command, cx);
+            self.buffer_decision(slot, command, cx);
         }
     }
 
-    fn store_early_decision(&mut self, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
+    fn buffer_decision(&mut self, slot: u64, command: LogCommand, cx: &mut Cx<'_>) {
         if slot - self.slot > u64::from(self.ahead_max()) {
             cx.mark(TOO_FAR, slot);
             return;
         }
-        self.early.entry(slot).or_insert(command);
+        self.received_decisions.entry(slot).or_insert(command);
     }
 
     // ---- progress
@@ -397,32 +387,41 @@ impl Rabia {
     /// Sends, decides and executes everything that is possible now, slot by slot.
     fn make_progress(&mut self, cx: &mut Cx<'_>) {
         loop {
-            if let Some(command) = self.early.remove(&self.slot) {
-                self.decide(&command, false, cx);
+            if let Some(command) = self.received_decisions.remove(&self.slot) {
+                self.decide(&command, DecisionSource::OtherReplica, cx);
                 continue;
             }
             if self.is_silent() {
                 return;
             }
-            if self.said.is_empty() {
-                let Some(command) = self.pending.first().cloned() else { return };
+
+            if self.sent.is_empty() {
+                let Some(command) = self.pending.first().cloned() else {
+                    return;
+                };
                 cx.set_timer(Timer::Resend, self.options.resend_after);
-                self.resend_is_set = true;
-                self.send_durably(Said::Proposal(command), cx);
+                self.is_resend_timer_set = true;
+                self.send_durably(SlotMessage::Proposal(command), cx);
             }
-            let rules = Parameters { options: &self.options, ..self.rules() };
-            let turn = self.agreement.turn(rules, &mut || cx.random_below(2) == 1);
-            match turn {
-                Some(Turn::Say { said, by_coin }) => {
+
+            // Naming `options` again borrows only that field, so that `agreement` can be changed.
+            let parameters = Parameters {
+                options: &self.options,
+                ..self.parameters()
+            };
+            let step = self.agreement.advance(parameters, &mut || cx.random_below(2) == 1);
+            match step {
+                Some(AgreementStep::Broadcast { message, by_coin }) => {
                     if by_coin {
                         cx.mark(TOSSED, self.slot);
                     }
-                    self.send_durably(said, cx);
+                    self.send_durably(message, cx);
                 }
-                Some(Turn::Decide(_)) => {}
+                // The next iteration picks up the decision through `outcome`.
+                Some(AgreementStep::Decide(_)) => {}
                 None => {
                     let Some(command) = self.outcome() else { return };
-                    self.decide(&command, true, cx);
+                    self.decide(&command, DecisionSource::Votes, cx);
                 }
             }
         }
@@ -431,62 +430,86 @@ impl Rabia {
     /// Returns the command that the votes have decided, if this replica has it.
     fn outcome(&self) -> Option<LogCommand> {
         match self.agreement.stage() {
-            Awaited::Decided(false) => Some(LogCommand::Noop),
-            Awaited::Decided(true) => self.agreement.request(self.me, self.rules()).cloned(),
-            Awaited::Proposals | Awaited::States(_) | Awaited::Votes(_) => None,
+            AgreementStage::Decided(false) => Some(LogCommand::Noop),
+            AgreementStage::Decided(true) => self.agreement.request(self.me, self.parameters()).cloned(),
+            AgreementStage::Proposals | AgreementStage::States(_) | AgreementStage::Votes(_) => None,
         }
     }
 
     /// Writes a message about the open slot to disk and sends it to all.
     #[track_caller]
-    fn send_durably(&mut self, said: Said, cx: &mut Cx<'_>) {
+    fn send_durably(&mut self, message: SlotMessage, cx: &mut Cx<'_>) {
         if cx.rule(Rule::PersistVotes, true) {
-            // After a crash, this replica may have to send state 1 while all others that have the request are down.
-            if !self.has_stored_request
-                && let Some(command) = self.agreement.most_proposed(self.rules()).cloned()
-            {
-                self.journal.append(cx.disk(), &Record::Held { slot: self.slot, command });
-                self.has_stored_request = true;
-            }
-            self.journal.append(cx.disk(), &Record::Said { slot: self.slot, said: said.clone() });
+            self.persist_message(&message, cx);
         }
-        self.send_to_all(&self.message(&said), cx);
-        let rules = Parameters { options: &self.options, ..self.rules() };
-        self.agreement.hear(self.me, said.clone(), rules);
-        self.said.push(said);
+
+        self.send_to_all(&self.to_network_message(&message), cx);
+        let parameters = Parameters {
+            options: &self.options,
+            ..self.parameters()
+        };
+        self.agreement.record(self.me, message.clone(), parameters);
+        self.sent.push(message);
     }
 
-    /// Makes a message of this replica's proposal, state or vote for the open slot.
-    fn message(&self, said: &Said) -> Message {
+    /// Builds the network message for this replica's proposal, state or vote for the open slot.
+    fn to_network_message(&self, message: &SlotMessage) -> Message {
         let slot = self.slot;
-        match *said {
-            Said::Proposal(ref command) => Message::Proposal { slot, command: command.clone() },
-            Said::State { phase, value } => {
-                let request = if value { self.agreement.most_proposed(self.rules()).cloned() } else { None };
-                Message::State { slot, phase, value, request }
+        match *message {
+            SlotMessage::Proposal(ref command) => Message::Proposal {
+                slot,
+                command: command.clone(),
+            },
+            SlotMessage::State { phase, value } => {
+                let request = if value {
+                    self.agreement.majority_request(self.parameters()).cloned()
+                } else {
+                    None
+                };
+                Message::State {
+                    slot,
+                    phase,
+                    value,
+                    request,
+                }
             }
-            Said::Vote { phase, vote } => Message::Vote { slot, phase, vote },
+            SlotMessage::Vote { phase, vote } => Message::Vote { slot, phase, vote },
         }
     }
 
-    /// Stores a slot's decision, executes it and moves to the next slot. Tells the other replicas if this one decided
-    /// by votes.
-    fn decide(&mut self, command: &LogCommand, by_votes: bool, cx: &mut Cx<'_>) {
+    /// Stores the decision for the current slot, executes it and moves to the next slot. Also broadcasts the decision,
+    /// unless it came from another replica.
+    fn decide(&mut self, command: &LogCommand, source: DecisionSource, cx: &mut Cx<'_>) {
         let slot = self.slot;
-        self.journal.append(cx.disk(), &Record::Decided { slot, command: command.clone() });
-        if by_votes {
-            self.send_to_all(&Message::Decision { slot, command: command.clone() }, cx);
+        self.journal.append(
+            cx.disk(),
+            &Record::Decided {
+                slot,
+                command: command.clone(),
+            },
+        );
+        if source == DecisionSource::Votes {
+            self.send_to_all(
+                &Message::Decision {
+                    slot,
+                    command: command.clone(),
+                },
+                cx,
+            );
         }
         if *command == LogCommand::Noop {
             cx.mark(FORFEITED, slot);
         }
-        let proposed = self.said.first().cloned();
+
+        // Save this replica's proposal first, because executing the slot clears `sent`. If the proposal lost, it is
+        // queued again for a later slot.
+        let proposed = self.sent.first().cloned();
         self.execute(command.clone(), cx);
-        if let Some(Said::Proposal(mine)) = proposed
+        if let Some(SlotMessage::Proposal(mine)) = proposed
             && mine != *command
         {
             self.pending.add(&mine, cx.machine);
-            if self.pending.first().is_some() {
+            if !self.pending.is_empty() {
                 cx.mark(PUSHED_BACK, slot);
             }
         }
@@ -501,15 +524,15 @@ impl Rabia {
         self.move_to_slot(self.slot + 1);
     }
 
-    /// Moves to a slot; all earlier ones are decided.
+    /// Starts working on `slot`. All earlier slots must already be decided.
     fn move_to_slot(&mut self, slot: u64) {
         self.slot = slot;
         self.promise_slot();
-        self.said.clear();
+        self.sent.clear();
         self.has_stored_request = false;
-        self.later = self.later.split_off(&slot);
-        self.early = self.early.split_off(&slot);
-        self.agreement = self.later.remove(&slot).unwrap_or_default();
+        self.later_agreements = self.later_agreements.split_off(&slot);
+        self.received_decisions = self.received_decisions.split_off(&slot);
+        self.agreement = self.later_agreements.remove(&slot).unwrap_or_default();
     }
 
     // ---- helpers
@@ -518,9 +541,13 @@ impl Rabia {
         self.options.limits.records(AHEAD_MAX)
     }
 
-    fn rules(&self) -> Parameters<'_> {
+    fn parameters(&self) -> Parameters<'_> {
         let replicas = u32::try_from(self.replicas.len()).unwrap_or(u32::MAX);
-        Parameters { options: &self.options, replicas, slot: self.slot }
+        Parameters {
+            options: &self.options,
+            replicas,
+            slot: self.slot,
+        }
     }
 
     fn others(&self) -> impl Iterator<Item = NodeId> + use<'_> {

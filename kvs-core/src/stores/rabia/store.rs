@@ -1,3 +1,6 @@
+//! Describes Rabia to the catalog and the simulator: how to build its servers, what they guarantee, and which options
+//! are valid.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -5,7 +8,7 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::ReadMode;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, Part, Replication, Resharding, Role, Store,
+    Claim, ClusterConfig, Commit, Figure, Membership, OptionError, PartNames, Replication, Resharding, Role, Store,
     StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use strum::VariantNames;
@@ -15,6 +18,10 @@ use super::{Rabia, RabiaOptions, Timer};
 use crate::server::replicated_log;
 use crate::storage::smr::KVStoreConfig;
 use crate::stores::shared_invariants::add_log_invariants;
+
+/// The smallest group that still has a majority when one replica fails.
+const REPLICAS_MIN: u32 = 3;
+const REPLICAS_MAX: u32 = 7;
 
 const INFO: StoreInfo = StoreInfo {
     other_names: &["rabia"],
@@ -33,23 +40,34 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let rabia = ClusterConfig::new(RabiaOptions::default()).with_values(KVStoreConfig::default());
-    Store::new(INFO, ClusterConfig { servers: 3, clients: 3, ..rabia })
+    Store::new(
+        INFO,
+        ClusterConfig {
+            servers: 3,
+            clients: 3,
+            ..rabia
+        },
+    )
 }
 
 impl StoreProtocol for RabiaOptions {
-    fn part(&self) -> Part {
-        Part::new("rabia", "Rabia")
+    fn part(&self) -> PartNames {
+        PartNames::new("rabia", "Rabia")
     }
 
     fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
         let options = Arc::new(self.clone());
-        let server =
-            |me: &NodeId| replicated_log(config, *me, servers, Rabia::new(options.clone(), servers.clone(), *me));
-        servers.iter().map(server).collect()
+        servers
+            .iter()
+            .map(|&me| {
+                let rabia = Rabia::new(options.clone(), servers.clone(), me);
+                replicated_log(config, me, servers, rabia)
+            })
+            .collect()
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
-        Claim::of_log(self.reads)
+        Claim::for_replicated_log(self.reads)
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -61,11 +79,18 @@ impl StoreProtocol for RabiaOptions {
     }
 
     fn replication(&self) -> Replication {
-        Replication::Log { reacts_within: self.resend_after, commit: Commit::Majority, reads: Some(self.reads) }
+        Replication::Log {
+            reacts_within: self.resend_after,
+            commit: Commit::Majority,
+            reads: Some(self.reads),
+        }
     }
 
     fn membership(&self) -> Membership {
-        Membership { resharding: Resharding::Handoff, ..Membership::default() }
+        Membership {
+            resharding: Resharding::Handoff,
+            ..Membership::default()
+        }
     }
 
     fn vocabulary(&self) -> Vocabulary {
@@ -87,8 +112,9 @@ impl StoreProtocol for RabiaOptions {
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
-        check((3..=7).contains(&config.group_size()), || {
-            format!("Rabia needs 3 to 7 replicas, not {}", config.group_size())
+        let replicas = config.group_size();
+        check((REPLICAS_MIN..=REPLICAS_MAX).contains(&replicas), || {
+            format!("Rabia needs {REPLICAS_MIN} to {REPLICAS_MAX} replicas, not {replicas}")
         })?;
         check(matches!(self.reads, ReadMode::Log | ReadMode::Local), || {
             "Rabia has no leader and no leases: reads must be log or local".into()

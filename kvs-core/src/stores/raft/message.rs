@@ -1,3 +1,7 @@
+//! The messages and timers of Raft, and how they are labeled in pictures and in the event log.
+//!
+//! Sections and figures are those of the Raft paper, unless Ongaro's thesis is named.
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
@@ -11,8 +15,8 @@ use strum::{IntoStaticStr, VariantNames};
 use super::log::{Entry, Position};
 use crate::storage::MachineSnapshot;
 
-/// A message between servers. Requests and replies are separate messages, unlike the remote procedure calls of figure
-/// 2, because a reply can get lost on its own.
+/// A message between servers. The Raft paper's figure 2 uses remote procedure calls. Here, requests and replies are
+/// separate messages, because either can get lost.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr, VariantNames)]
 pub enum Message {
     /// Asks whether the receiver would vote for the sender. Thesis, section 9.6.
@@ -49,7 +53,7 @@ pub enum Message {
         term: u64,
         /// The position right before the entries.
         prev: Position,
-        /// The entries.
+        /// The entries to append after `prev`.
         entries: Arc<[Entry]>,
         /// The leader's commit index.
         commit: u64,
@@ -64,7 +68,7 @@ pub enum Message {
         /// The round that the reply belongs to.
         round: u64,
         /// The result of the log consistency check.
-        result: Appended,
+        result: AppendResult,
     },
     /// A snapshot of the state after all entries up to a position, sent in one piece. Section 7.
     InstallSnapshot {
@@ -83,15 +87,16 @@ pub enum Message {
 
 /// The result of AppendEntries at a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Appended {
+pub enum AppendResult {
     /// Success: the follower's log matches the leader's up to this index.
     UpTo(u64),
-    /// The entry before the new ones is missing or has another term. Section 5.3, last but one paragraph.
+    /// The entry before the new ones is missing or has another term. The fields let the leader skip a whole
+    /// term of conflicting entries, as described near the end of section 5.3.
     Refused {
         /// The term of the follower's conflicting entry, if it has one at that index.
         term: Option<u64>,
-        /// The first index of that term in the follower's log; if the entry is missing, the index after the end of the
-        /// log.
+        /// The index of the follower's first entry with the conflicting term. If the follower's log is too short, the
+        /// index just past its end.
         index: u64,
     },
     /// Rejected without a check: the sender's term is outdated.
@@ -99,8 +104,8 @@ pub enum Appended {
 }
 
 impl Message {
-    /// Returns the sender's term. For a [`PreVote`](Self::PreVote) and a granted reply to one, returns the term that
-    /// would start.
+    /// Returns the sender's term. For a [`PreVote`](Self::PreVote), or a reply that grants one, returns the term that
+    /// the candidate would start instead.
     pub fn term(&self) -> u64 {
         match self {
             Self::PreVote { term, .. }
@@ -114,6 +119,7 @@ impl Message {
     }
 }
 
+/// The color and the explanation of each kind of message.
 pub(super) const KINDS: &[MessageKind] = &[
     MessageKind::new("PreVote", Color::Election, "pre-vote: would you vote for me?").routine(Routine::Always),
     MessageKind::new("PreVoteReply", Color::Ack, "pre-vote: yes or no").routine(Routine::Always),
@@ -141,7 +147,7 @@ impl Payload for Message {
         Some(match self {
             Self::PreVoteReply { granted, .. } | Self::VoteReply { granted, .. } => yes_or_no(*granted).into(),
             Self::AppendEntries { entries, .. } if let [only] = &entries[..] => only.command.brief(),
-            Self::AppendReply { result, .. } => yes_or_no(matches!(result, Appended::UpTo(_))).into(),
+            Self::AppendReply { result, .. } => yes_or_no(matches!(result, AppendResult::UpTo(_))).into(),
             _ => String::new(),
         })
     }
@@ -158,7 +164,13 @@ impl fmt::Display for Message {
             Self::PreVoteReply { term, granted } | Self::VoteReply { term, granted } => {
                 write!(f, "{}, term {term}", yes_or_no(*granted))
             }
-            Self::AppendEntries { term, prev, entries, commit, .. } => match &entries[..] {
+            Self::AppendEntries {
+                term,
+                prev,
+                entries,
+                commit,
+                ..
+            } => match &entries[..] {
                 [] => write!(f, "term {term}, no entries, committed up to slot {commit}"),
                 [one] => write!(f, "term {term}, {} in slot {}", one.command, prev.index + 1),
                 several => {
@@ -166,11 +178,21 @@ impl fmt::Display for Message {
                     write!(f, "term {term}, slots {} to {last}", prev.index + 1)
                 }
             },
-            Self::AppendReply { result: Appended::UpTo(index), .. } => write!(f, "yes, up to slot {index}"),
-            Self::AppendReply { result: Appended::Refused { index, .. }, .. } => {
+            Self::AppendReply {
+                result: AppendResult::UpTo(index),
+                ..
+            } => write!(f, "yes, up to slot {index}"),
+            Self::AppendReply {
+                result: AppendResult::Refused { index, .. },
+                ..
+            } => {
                 write!(f, "no, resend from slot {index}")
             }
-            Self::AppendReply { term, result: Appended::TermIsOver, .. } => write!(f, "no, the term is {term}"),
+            Self::AppendReply {
+                term,
+                result: AppendResult::TermIsOver,
+                ..
+            } => write!(f, "no, the term is {term}"),
             Self::InstallSnapshot { last, .. } => write!(f, "up to slot {}", last.index),
         }
     }

@@ -28,17 +28,17 @@
 //! A message leaves only once the disk holds the state that the message reveals. `log` holds the entries after
 //! `snapshot`. `leader` is the current leader, if known, and `heard_at` the time of its last message.
 //!
-//! The newest membership entry in the log defines the members, committed or not. Without one, the snapshot defines
-//! them; without a snapshot, they are the first servers of the store. The members that an administrator has requested
-//! (`asked`) are in memory only, and a server that restarts has to be told again.
+//! The newest membership entry in the log defines the members, whether or not it is committed. If there is no such
+//! entry, the snapshot defines them. Initially, all servers except the spares are members. An administrator's request
+//! for new members (`requested`) is kept only in memory, so a server that restarts has to be told again.
 //!
 //! # Damaged disks
 //!
-//! Each journal record repeats the term, the vote and the last position of the log. So a server with a damaged record
-//! has lost entries, but no promise. It votes only for candidates that are as up to date as its log was, can't lead
-//! until its log is, and gets the lost entries from the leader. Without an intact copy of its promises, it refuses to
-//! start. After Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, sections 3.3 and
-//! 3.4.
+//! Each journal record repeats the term, the vote and the last position of the log. Damage to a record can therefore
+//! destroy log entries, but not these three values. A server that has lost entries votes only for candidates that are
+//! as up to date as its log was before the damage, and doesn't run for leader until it has caught up again. If every
+//! copy of the three values is damaged, the server refuses to start. This follows Alagappan et al., *Protocol-Aware
+//! Recovery for Consensus-Based Storage*, FAST 2018, sections 3.3 and 3.4.
 //!
 //! # Messages
 //!
@@ -48,8 +48,11 @@
 //!
 //! # Timers
 //!
-//! *Election*: a random timeout from E to 2·E. It restarts when a server hears from the leader or grants a vote. A
-//! server that is not a member runs it only while a leader sends it entries. *Heartbeat*: runs at the leader only.
+//! *Election*: fires after a random time between E and 2·E, where E is the `election_timeout` option. The timer
+//! restarts when a server hears from the leader or grants a vote. On a server that is not a member, the timer runs only
+//! while a leader is sending entries.
+//!
+//! *Heartbeat*: runs only at the leader.
 //!
 //! # Rules
 //!
@@ -89,9 +92,9 @@
 //! # Members
 //!
 //! An administrator announces a view: the members that the cluster should have. The leader gets there by adding or
-//! removing *one server at a time*. Majorities of two sets that differ by one server always overlap, so the joint
-//! consensus of the paper (section 6) is not needed. Larger changes take several steps, each of which can be watched.
-//! That is why the thesis' method is used here.
+//! removing *one server at a time*, as in Ongaro's thesis. Majorities of two sets that differ by one server always
+//! overlap, so the joint consensus of the paper (section 6) is not needed. We use this method because it breaks a
+//! larger change into steps that users can watch.
 //!
 //! ```text
 //! view      keep it if it is newer. The leader starts to send its log to each new server, a learner: it has no vote
@@ -115,16 +118,18 @@
 //!
 //! # Reads
 //!
+//! A *round* is one heartbeat to each follower. The leader numbers its rounds, and replies repeat the number.
+//!
 //! | mode | rule |
 //! |---|---|
 //! | `Log` | a read gets a slot, as a write does |
-//! | `ReadIndex` | the leader replies when a majority has answered a heartbeat round that started after the read arrived |
+//! | `ReadIndex` | the leader replies when a majority has answered a round that started after the read arrived |
 //! | `Lease` | the leader replies at once if a majority has answered a round that started less than 0.9·E ago |
 //! | `Local` | the contacted server replies from its own state |
 //!
-//! With `ReadIndex` and `Lease`, the leader must first have committed an entry of its own term. It replies from the
-//! state it has executed, which includes all committed entries. A lease is safe because a server that answered a round
-//! votes for no one else for E, even after a crash.
+//! With `ReadIndex` and `Lease`, the leader must first commit an entry of its own term. It then replies from its own
+//! state, which includes all committed entries. A lease is safe because a server that has answered a heartbeat votes
+//! for no one else for one election timeout, even after a crash.
 //!
 //! # Guarantees and invariants
 //!
@@ -149,7 +154,8 @@
 //! 6. *Reading before an entry of the leader's own term is committed*: a new leader has all committed entries, but does
 //!    not know which ones are committed.
 //! 7. *Leaving the table of clients out of the snapshot*: a request that is retried later takes effect twice.
-//! 8. *Forgetting lease promises in a crash*: a server that restarts must not vote for a new leader for E.
+//! 8. *Forgetting lease promises in a crash*: a server that restarts must wait one election timeout before it votes for
+//!    a new leader.
 //! 9. *No pre-votes*: a server that was partitioned away returns with a high term and deposes a working leader, again
 //!    and again.
 //! 10. *A new leader changes the members before it has committed an entry*: a change by an earlier leader, which the
@@ -169,14 +175,17 @@
 //!
 //! # Scenarios
 //!
-//! In `raft_*.kvs`: a first write, a split vote, conflicting logs, figure 8 with and without the rule, a snapshot,
-//! a stale read and its fix, leases and clocks, a disruptive server with and without pre-votes; a server that joins,
-//! one that counts at once, a leader that leaves, a removed server that was not told, and two majorities with the rule
-//! that prevents them.
+//! The `raft_*.kvs` files show a first write, a split vote, conflicting logs, the paper's figure 8 with and without the
+//! commit rule, a snapshot, a stale read and its fix, leases and clocks, and a disruptive server with and without
+//! pre-votes.
+//!
+//! For membership changes, they show a server that joins, one that votes before it has caught up, a leader that leaves,
+//! a server that never learns of its removal, and two disjoint majorities along with the rule that prevents them.
 
 mod durable;
 mod election;
 mod invariants;
+mod leadership;
 mod log;
 mod members;
 mod message;
@@ -195,20 +204,21 @@ use kvs_process::message::Label;
 use kvs_process::model::Request;
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::{Members, Votes};
-use kvs_process::routing::view::View;
+use kvs_process::routing::view::ShardView;
 use kvs_process::status::{EntryState, Field, LogEntry, ServerRole, ServerStatus, Term};
 use kvs_process::time::Instant;
 pub use log::{Entry, Log, Position};
-pub use message::{Appended, Message, Timer};
+pub use message::{AppendResult, Message, Timer};
 pub use options::{RaftOptions, Rule};
 use serde::Serialize;
 
 use self::durable::RaftJournal;
-use self::reads::WaitingRead;
-use self::replication::Leadership;
+use self::leadership::Leadership;
 pub use self::store::store;
-use crate::consensus::{Agreement, Progress, ReplicaContext};
+use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 use crate::storage::MachineSnapshot;
+
+// Marks are notes that a server leaves in the event log, to explain what it did in a step.
 
 /// A candidate received votes from a majority.
 pub const ELECTED: Mark = Mark("elected leader");
@@ -223,19 +233,19 @@ pub const LEADER_HEARD: Mark = Mark("no vote: still hears from a leader");
 /// A message from an earlier term was ignored.
 pub const OLD_TERM: Mark = Mark("ignored: from an earlier term");
 /// The consistency check of AppendEntries failed: the entry before the new ones is missing or has another term.
-pub const MISSING: Mark = Mark("rejected: previous log entry doesn't match");
+pub const LOG_MISMATCH: Mark = Mark("rejected: previous log entry doesn't match");
 /// Conflicting entries were replaced with the leader's.
 pub const OVERWRITTEN: Mark = Mark("deletes conflicting entries");
 /// Executed entries were replaced with a snapshot.
 pub const COMPACTED: Mark = Mark("replaces executed entries with a snapshot");
 /// A snapshot from the leader was installed.
 pub const INSTALLED: Mark = Mark("installs a snapshot");
-/// The disk is damaged. The server lacks entries that it has stored.
+/// Disk damage has destroyed some of the server's log entries.
 pub const LOST_ENTRIES: Mark = Mark("its disk is damaged: can't lead until it has the lost entries again");
-/// A majority has stored an entry of an earlier term, which does not commit it.
+/// A majority has stored an entry from an earlier term, but that is not enough to commit the entry.
 pub const NOT_YET_COMMITTED: Mark = Mark("stored by a majority, but from an earlier term: not committed yet");
 /// A retried request was dropped: its first copy is in the log and not executed yet.
-pub const ALREADY_THERE: Mark = Mark("repeated request: already in the log");
+pub const ALREADY_IN_LOG: Mark = Mark("repeated request: already in the log");
 /// A read waits until a majority confirms that this server still leads.
 pub const READ_WAITS: Mark = Mark("read waits: asks the others whether it still leads");
 
@@ -267,26 +277,32 @@ type Cx<'a> = ReplicaContext<'a, Raft>;
 pub struct Raft {
     #[serde(skip)]
     options: Arc<RaftOptions>,
+    /// All servers of the cluster, including those that are not members.
     #[serde(skip)]
     servers: Arc<[NodeId]>,
     #[serde(skip)]
     me: NodeId,
+
     // On disk:
     term: u64,
     voted_for: Option<NodeId>,
     log: Log,
     #[serde(skip)]
     snapshot: Arc<MachineSnapshot>,
-    /// The last position of the log before the disk was damaged; zero if it was not.
+    /// Where the log ended before disk damage destroyed entries. Zero if the disk was never damaged.
     #[serde(skip)]
-    lost: Position,
+    last_before_damage: Position,
+
     // In memory:
+    /// The last index that is known to be committed.
     commit: u64,
+    /// The last index that the state machine has executed.
     applied: u64,
     leader: Option<NodeId>,
+    /// When the last message from a leader arrived.
     heard_at: Option<Instant>,
     /// The members that an administrator requested last.
-    asked: Option<Members>,
+    requested: Option<Members>,
     role: RaftRole,
     #[serde(skip)]
     journal: RaftJournal,
@@ -315,9 +331,9 @@ impl Agreement for Raft {
         self.on_request(request, cx);
     }
 
-    fn announce(&mut self, views: &[Arc<View>], cx: &mut Cx<'_>) {
+    fn announce(&mut self, views: &[Arc<ShardView>], cx: &mut Cx<'_>) {
         if let Some(newest) = views.last() {
-            self.ask_for(newest, cx);
+            self.request_members(newest, cx);
         }
     }
 
@@ -335,7 +351,7 @@ impl Agreement for Raft {
     }
 }
 
-impl Progress for Raft {
+impl AgreementProgress for Raft {
     fn status(&self) -> ServerStatus<'_> {
         let role = match &self.role {
             RaftRole::Follower if !self.may_start_election() && self.leader.is_none() => ServerRole::NotAMember,
@@ -345,34 +361,29 @@ impl Progress for Raft {
             RaftRole::Candidate(_) => ServerRole::Candidate,
             RaftRole::Leader(_) => ServerRole::Leader,
         };
-        let entry = |(index, entry): (u64, &Entry)| {
-            let state = match index {
-                _ if index <= self.applied => EntryState::Applied,
-                _ if index <= self.commit => EntryState::Chosen,
-                _ => EntryState::Accepted,
-            };
-            LogEntry::new(index, &entry.command, Some(Term::Election(entry.term)), state)
-        };
         let votes = match &self.role {
             RaftRole::PreCandidate(votes) | RaftRole::Candidate(votes) => {
                 Some((votes.count(), self.members().majority()))
             }
             RaftRole::Follower | RaftRole::Leader(_) => None,
         };
-        let is_timed = !self.leads() && self.may_start_election();
+        let awaits_leader = !self.leads() && self.may_start_election();
+
         ServerStatus {
             leads: self.leads(),
             term: Some(Term::Election(self.term)),
-            log: Some(Box::new(self.log.iter().map(entry))),
+            log: Some(Box::new(
+                self.log.iter().map(|(index, entry)| self.entry_status(index, entry)),
+            )),
             next_to_apply: self.applied + 1,
             votes,
-            timer: is_timed.then(|| (Timer::Election.into(), self.options.longest_election_timeout())),
+            timer: awaits_leader.then(|| (Timer::Election.into(), self.options.longest_election_timeout())),
             ..ServerStatus::new(role).with_fields(|| [Field::server("voted for", self.voted_for)].into())
         }
     }
 
     fn applied(&self) -> Option<u64> {
-        Some(Self::applied(self))
+        Some(self.applied)
     }
 
     fn orders_requests(&self) -> bool {
@@ -383,8 +394,8 @@ impl Progress for Raft {
 impl Raft {
     /// Creates a server that has not booted. The last `options.spares` servers are not members at first.
     pub fn new(options: Arc<RaftOptions>, servers: Arc<[NodeId]>, me: NodeId) -> Self {
-        let members = servers.len().saturating_sub(options.spares as usize);
-        let members = Members::new(1, servers.iter().copied().take(members));
+        let member_count = servers.len().saturating_sub(options.spares as usize);
+        let members = Members::new(1, servers.iter().copied().take(member_count));
         Self {
             options,
             servers,
@@ -393,12 +404,12 @@ impl Raft {
             voted_for: None,
             log: Log::new(Position::default(), members, Vec::new()),
             snapshot: Arc::default(),
-            lost: Position::default(),
+            last_before_damage: Position::default(),
             commit: 0,
             applied: 0,
             leader: None,
             heard_at: None,
-            asked: None,
+            requested: None,
             role: RaftRole::Follower,
             journal: RaftJournal::default(),
         }
@@ -411,16 +422,34 @@ impl Raft {
             Message::PreVoteReply { term, granted } => self.on_pre_vote_reply(from, term, granted, cx),
             Message::RequestVote { term, last } => self.on_request_vote(from, term, last, cx),
             Message::VoteReply { term, granted } => self.on_vote_reply(from, term, granted, cx),
-            Message::AppendEntries { term, prev, entries, commit, round } => {
-                if self.follow(from, term, round, cx) {
+            Message::AppendEntries {
+                term,
+                prev,
+                entries,
+                commit,
+                round,
+            } => {
+                if term < self.term {
+                    self.reject_old_leader(from, term, round, cx);
+                } else {
+                    self.follow(from, term, cx);
                     self.on_append_entries(from, prev, &entries, commit, round, cx);
                 }
             }
             Message::AppendReply { term, round, result } => {
                 self.on_append_reply(from, term, round, result, cx);
             }
-            Message::InstallSnapshot { term, last, machine, members, round } => {
-                if self.follow(from, term, round, cx) {
+            Message::InstallSnapshot {
+                term,
+                last,
+                machine,
+                members,
+                round,
+            } => {
+                if term < self.term {
+                    self.reject_old_leader(from, term, round, cx);
+                } else {
+                    self.follow(from, term, cx);
                     self.on_install_snapshot(from, last, &machine, members, round, cx);
                 }
             }
@@ -434,26 +463,45 @@ impl Raft {
             Err(fault) => return cx.refuse_to_start(fault),
         };
         if let Some(durable) = durable {
-            (self.term, self.voted_for) = (durable.term, durable.voted_for);
-            (self.log, self.snapshot, self.lost) = (durable.log, durable.snapshot, durable.lost);
-            if !cx.restore(&self.snapshot) {
+            self.term = durable.term;
+            self.voted_for = durable.voted_for;
+            self.log = durable.log;
+            self.snapshot = durable.snapshot;
+            self.last_before_damage = durable.last_before_damage;
+            let is_restored = cx.restore(&self.snapshot);
+            if !is_restored {
                 return;
             }
-            // It may have promised a lease before the crash, so it acts as if it had just heard from a leader.
+            // The server may have granted a lease before the crash, so it acts as if it had just heard from a leader.
             self.heard_at = Some(cx.now());
         }
+
         self.commit = self.log.base().index;
         self.applied = self.commit;
         self.checkpoint(cx);
         if self.may_start_election() {
-            self.await_leader(cx);
+            self.reset_election_timer(cx);
         }
     }
 
-    /// Returns the other members.
+    fn entry_status(&self, index: u64, entry: &Entry) -> LogEntry {
+        let state = if index <= self.applied {
+            EntryState::Applied
+        } else if index <= self.commit {
+            EntryState::Chosen
+        } else {
+            EntryState::Accepted
+        };
+        LogEntry::new(index, &entry.command, Some(Term::Election(entry.term)), state)
+    }
+
+    /// Returns the other members. The iterator doesn't borrow `self`.
     fn peers(&self) -> impl Iterator<Item = NodeId> + use<> {
-        let (servers, me) = (self.members().servers.clone(), self.me);
-        (0..servers.len()).map(move |index| servers[index]).filter(move |server| *server != me)
+        let servers = self.members().servers.clone();
+        let me = self.me;
+        (0..servers.len())
+            .map(move |index| servers[index])
+            .filter(move |server| *server != me)
     }
 
     fn majority(&self) -> u32 {
@@ -491,10 +539,5 @@ impl Raft {
     /// Returns the commit index: the last index that this server knows to be committed.
     pub fn committed(&self) -> u64 {
         self.commit
-    }
-
-    /// Returns the index of the last executed entry.
-    fn applied(&self) -> u64 {
-        self.applied
     }
 }

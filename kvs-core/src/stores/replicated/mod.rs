@@ -1,4 +1,7 @@
-//! Replicas that gossip.
+//! The replicated store: every replica answers requests on its own, and [`gossip`](crate::gossip) spreads the writes.
+//!
+//! This module describes the store to the simulator. Most of it works out which guarantees hold, which depends on the
+//! type of the values, the order of delivery, and how clients choose their replica.
 
 mod invariants;
 mod site_invariants;
@@ -12,15 +15,14 @@ use kvs_process::store::component::server::Timestamps;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
     CausalityTracking, Claim, ClusterConfig, ConflictResolution, Fault, Guarantee, Membership, Names, OptionError,
-    Part, Replication, Resharding, Role, Store, StoreInfo, StoreProtocol, Survives, Vocabulary, check,
+    PartNames, Replication, Resharding, Role, Store, StoreInfo, StoreProtocol, Survives, Vocabulary, check,
 };
 use kvs_process::time::Span;
 use strum::VariantNames;
 
 use self::invariants::GossipInvariants;
 use self::site_invariants::SiteInvariants;
-use super::sharded::invariants::ShardingInvariants;
-use super::shared_invariants::ClientTableInvariants;
+use super::shared_invariants::{ClientTableInvariants, ShardingInvariants};
 use crate::crdt::CrdtType;
 use crate::gossip::{Delivery, GossipConfig, Timer};
 use crate::server::{checks_dependencies, direct_servers};
@@ -46,34 +48,56 @@ pub fn store() -> Store {
 }
 
 impl StoreProtocol for GossipConfig {
-    fn part(&self) -> Part {
-        Part::new("gossip", "Gossip")
+    fn part(&self) -> PartNames {
+        PartNames::new("gossip", "Gossip")
     }
 
     fn build(&self, config: &ClusterConfig, _servers: &Arc<[NodeId]>) -> Vec<Server> {
         direct_servers(config, Some(self))
     }
 
+    /// Returns the guarantees of this configuration, each with the faults that void it.
     fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
         // Without a journal, a crash loses the writes that only the crashed replica had.
-        let crashes: &[Fault] = if config.server.journal { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
-        // A write with the timestamp of a slow clock loses to older writes, and one with an equal timestamp can.
-        let clocks: &[Fault] = if trusts_clocks(config) { &[Fault::Skew, Fault::Tie] } else { &[] };
-        // A replica with a damaged disk stays down, with the writes that only it has.
-        let lost_by = [crashes, clocks, &[Fault::DamagedDisk]].concat();
-        // If a write is lost, sites that never had it hold back the writes that depend on it.
-        let parted_by = if checks_dependencies(config) { crashes } else { &[] };
-        let mut claims =
-            vec![Claim::new(Guarantee::Convergence, parted_by), Claim::new(Guarantee::Durability, &lost_by)];
-        if config.workload().model().is_some() {
+        let data_loss: &[Fault] = if config.server.journal {
+            &[Fault::Wipe]
+        } else {
+            &[Fault::Crash, Fault::Wipe]
+        };
+        let is_set_or_counter = config.workload().model().is_some();
+        if is_set_or_counter {
             // The other guarantees are about keys, and a set or a counter has none.
-            return vec![Claim::new(Guarantee::Replies, &[crashes, &[Fault::DamagedDisk]].concat())];
+            return vec![Claim::new(
+                Guarantee::Replies,
+                &[data_loss, &[Fault::DamagedDisk]].concat(),
+            )];
         }
+
+        // A write can lose against an older write if its server's clock is behind, or if their timestamps are equal.
+        let clock_faults: &[Fault] = if trusts_clocks(config) {
+            &[Fault::Skew, Fault::Tie]
+        } else {
+            &[]
+        };
+        // A replica with a damaged disk never restarts, so the writes that it hasn't passed on are lost.
+        let lost_by = [data_loss, clock_faults, &[Fault::DamagedDisk]].concat();
+        // If a crash loses a write's dependency, replicas that wait for that dependency hide the write forever. Other
+        // replicas may already show it, so the replicas never converge.
+        let diverges_after = if checks_dependencies(config) { data_loss } else { &[] };
+        let mut claims = vec![
+            Claim::new(Guarantee::Convergence, diverges_after),
+            Claim::new(Guarantee::Durability, &lost_by),
+        ];
+
         if let Some(guarantee) = causal_guarantee(config) {
-            claims.push(Claim::new(guarantee, crashes));
+            claims.push(Claim::new(guarantee, data_loss));
         } else if config.routing != RoutingOptions::RoundRobin && config.custom.router.is_none() {
-            // A client that stays with one replica reads at least what that replica has shown before.
-            let ended_by = [&[Fault::Crash, Fault::Wipe, Fault::Roaming, Fault::Resharding], clocks].concat();
+            // A client that stays with one replica never sees older data than that replica has shown it before.
+            let ended_by = [
+                &[Fault::Crash, Fault::Wipe, Fault::Roaming, Fault::Resharding],
+                clock_faults,
+            ]
+            .concat();
             claims.push(Claim::new(Guarantee::ReadYourWrites, &ended_by));
             claims.push(Claim::new(Guarantee::MonotonicReads, &ended_by));
         }
@@ -92,14 +116,17 @@ impl StoreProtocol for GossipConfig {
     }
 
     fn survives(&self, config: &ClusterConfig) -> Option<Survives> {
-        // A request can wait for a cause that only one replica has, or for keys that one has yet to hand over.
+        // A request may have to wait for one particular replica: either for a write that the request depends on, or for
+        // keys that this replica has yet to hand over.
         let may_wait = self.delivery == Delivery::Causal || checks_dependencies(config) || config.sharding.is_some();
         let clients_stay = config.routing == RoutingOptions::Sticky && config.custom.router.is_none();
-        Some(match (may_wait, clients_stay) {
-            (false, _) => Survives::AllBut(1),
-            (true, true) => Survives::AllButOwnSite,
-            (true, false) => Survives::TransientFaults,
-        })
+        if !may_wait {
+            Some(Survives::AllBut(1))
+        } else if clients_stay {
+            Some(Survives::AllButOwnSite)
+        } else {
+            Some(Survives::TransientFaults)
+        }
     }
 
     fn replication(&self) -> Replication {
@@ -111,15 +138,22 @@ impl StoreProtocol for GossipConfig {
     }
 
     fn membership(&self) -> Membership {
-        let resharding = if self.delivery == Delivery::Eventual { Resharding::Handoff } else { Resharding::Forbidden };
-        Membership { resharding, ..Membership::default() }
+        let resharding = if self.delivery == Delivery::Eventual {
+            Resharding::Handoff
+        } else {
+            Resharding::Forbidden
+        };
+        Membership {
+            resharding,
+            ..Membership::default()
+        }
     }
 
     fn vocabulary(&self) -> Vocabulary {
         Vocabulary {
             messages: crate::gossip::KINDS,
             timers: Timer::VARIANTS,
-            plain_marks: &[crate::gossip::COOLED, crate::gossip::DIFFERENCE_FOUND],
+            redundant_marks: &[crate::gossip::COOLED, crate::gossip::DIFFERENCE_FOUND],
             ..Vocabulary::default()
         }
     }
@@ -137,13 +171,15 @@ impl StoreProtocol for GossipConfig {
         check(!config.server.journal || !is_causal, || {
             "delivery=causal needs journal=off: the journal doesn't include updates from other replicas".into()
         })?;
+
         let others = config.sites().saturating_sub(1);
         let fanout = self.gossip_fanout;
         check(!self.rumor_mongering || fanout <= others.max(1), || {
-            let first = Names::new(config);
-            let first = first.name(NodeId(0));
+            let names = Names::new(config);
+            let first = names.name(NodeId(0));
             format!("fanout ({fanout}) must not exceed the number of other replicas: {first} has {others}")
         })?;
+
         if !self.certificates.is_limited() {
             return Ok(());
         }
@@ -153,7 +189,8 @@ impl StoreProtocol for GossipConfig {
         check(has_timestamps(config), || {
             "certificates=limited needs values=lww: tombstones are compared by timestamp".into()
         })?;
-        let (age, round) = (self.certificates.age, self.slowest_round());
+        let age = self.certificates.age;
+        let round = self.slowest_round();
         check(age >= round, || {
             format!("certificate-age ({age}) must be at least as long as one round of gossip ({round})")
         })
@@ -161,10 +198,18 @@ impl StoreProtocol for GossipConfig {
 }
 
 impl GossipConfig {
-    /// Returns the longest interval of the kinds of gossip that are on; zero if only direct mail is.
+    /// Returns the longest interval among the enabled kinds of periodic gossip, or zero if none is enabled.
     fn slowest_round(&self) -> Span {
-        let rumors = if self.rumor_mongering { self.gossip_interval } else { Span::ZERO };
-        if self.anti_entropy { rumors.max(self.anti_entropy_interval) } else { rumors }
+        let rumors = if self.rumor_mongering {
+            self.gossip_interval
+        } else {
+            Span::ZERO
+        };
+        if self.anti_entropy {
+            rumors.max(self.anti_entropy_interval)
+        } else {
+            rumors
+        }
     }
 }
 
@@ -173,22 +218,25 @@ fn has_timestamps(config: &ClusterConfig) -> bool {
     config.conflict_resolution() == Some(ConflictResolution::Timestamp)
 }
 
-/// Whether wall clocks alone decide which of two values is newer.
+/// Whether only wall clocks decide which of two values is newer.
 fn trusts_clocks(config: &ClusterConfig) -> bool {
     let has_wall_clock_stamps = has_timestamps(config) && config.server.timestamps == Timestamps::WallClock;
-    // With causal delivery, a replica has seen everything that its client has seen, and assigns a later timestamp.
+    // With causal delivery, wall clocks don't decide alone: a replica has seen everything that its client has seen, and
+    // picks a later timestamp.
     has_wall_clock_stamps && !config.replication().delivers_causally()
 }
 
 /// Returns the kind of causal consistency that the store has, if any.
 fn causal_guarantee(config: &ClusterConfig) -> Option<Guarantee> {
-    // Updates of other shards are not delivered, so causal delivery works only without shards.
+    // A replica never gets the updates of other shards, so causal delivery only orders all writes if there are no
+    // shards.
     let delivers_all = config.replication().delivers_causally() && config.sharding.is_none();
     match config.causality_tracking() {
         Some(CausalityTracking::Dependencies) => Some(Guarantee::CausalConvergence),
         None if delivers_all && has_timestamps(config) => Some(Guarantee::CausalConvergence),
-        // Siblings converge without an order of concurrent writes. A put survives each concurrent delete, and if two
-        // clients each put one key and then delete the other's, no order explains that.
+        // These registers keep concurrent values side by side, so they lack the single order of all writes that causal
+        // convergence requires. For example, two clients each put a key and then delete the other's key. Both puts
+        // survive the concurrent deletes, which no order explains.
         Some(CausalityTracking::Dots) if delivers_all => Some(Guarantee::CausalConsistency),
         _ => None,
     }

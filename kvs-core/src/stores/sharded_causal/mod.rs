@@ -1,4 +1,7 @@
-//! Shards of replicas that gossip, with values that carry their dependencies.
+//! A sharded store that is causally consistent across shards.
+//!
+//! A *site* has one replica of every shard. Each value carries the versions that it depends on, and a replica hides the
+//! value until its site has received all of them.
 
 use kvs_process::store::component::sharding::{Misrouted, ShardingOptions};
 use kvs_process::store::{ClusterConfig, Figure, Shards, Store, StoreInfo};
@@ -23,8 +26,17 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let options = ShardingOptions { misrouted: Misrouted::Forwarded, ..ShardingOptions::default() };
-    let shards = Shards { shards: 2, replicas: 3, spares: 1, options, ..Shards::default() };
+    let options = ShardingOptions {
+        misrouted: Misrouted::Forwarded,
+        ..ShardingOptions::default()
+    };
+    let shards = Shards {
+        shards: 2,
+        replicas: 3,
+        spares: 1,
+        options,
+        ..Shards::default()
+    };
     let gossip = GossipConfig {
         direct_mail: true,
         rumor_mongering: false,

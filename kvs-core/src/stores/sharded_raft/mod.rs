@@ -1,8 +1,7 @@
-//! Shards whose servers each agree on an order.
+//! A sharded store in which the servers of each shard keep a replicated log. They use Raft by default, and the option
+//! `ordering` selects another protocol.
 
-pub(super) mod invariants;
-
-use kvs_process::options::{Setting, choices, option};
+use kvs_process::options::{OptionType, choices, option};
 use kvs_process::store::{AnyProtocol, ProtocolChoice, Shards, Store, StoreInfo};
 
 use super::paxos::PaxosConfig;
@@ -27,7 +26,13 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    Store::new(INFO, super::raft::store().config().sharded(Shards { replicas: 3, ..Shards::default() }))
+    Store::new(
+        INFO,
+        super::raft::store().config().sharded(Shards {
+            replicas: 3,
+            ..Shards::default()
+        }),
+    )
 }
 
 /// The protocols that the servers of a shard can use to agree on an order.
@@ -46,13 +51,21 @@ choices! {
     }
 }
 
+/// Returns the protocol for a value of the option `ordering`, or `None` if the name is unknown.
 fn protocol(name: &str) -> Option<AnyProtocol> {
-    Some(match Ordering::from_value(Ordering::KIND.parse(name)?)? {
+    let ordering = Ordering::from_value(Ordering::KIND.parse(name)?)?;
+    Some(match ordering {
         Ordering::Raft => AnyProtocol::new(RaftOptions::default()),
-        // Two proposers are enough, and leave room in the picture.
-        Ordering::MultiPaxos => AnyProtocol::new(PaxosConfig { proposers: 2, ..Default::default() }),
+        // Use only two proposers per shard, so that the drawing of the cluster is less crowded.
+        Ordering::MultiPaxos => AnyProtocol::new(PaxosConfig {
+            proposers: 2,
+            ..Default::default()
+        }),
         Ordering::Rabia => AnyProtocol::new(RabiaOptions::default()),
         Ordering::PrimaryBackup => AnyProtocol::new(primary_backup::Options::default()),
-        Ordering::Chain => AnyProtocol::new(primary_backup::Options { form: Form::Chain, ..Default::default() }),
+        Ordering::Chain => AnyProtocol::new(primary_backup::Options {
+            form: Form::Chain,
+            ..Default::default()
+        }),
     })
 }

@@ -1,4 +1,5 @@
-//! Shards, each stored by replicas that gossip.
+//! A sharded store in which each shard is a [replicated store](super::replicated). Replicas gossip only with the other
+//! replicas of their shard.
 
 use kvs_process::store::{Shards, Store, StoreInfo};
 
@@ -15,6 +16,10 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    let shards = Shards { replicas: 3, spares: 0, ..Shards::default() };
+    let shards = Shards {
+        replicas: 3,
+        spares: 0,
+        ..Shards::default()
+    };
     Store::new(INFO, super::replicated::store().config().sharded(shards))
 }

@@ -1,24 +1,28 @@
 //! The clerk: the client library for versioned values. It decides what a client can conclude from a response.
 //!
-//! After the lab "kvsrv" of MIT 6.5840. A put names the version that it replaces, so a duplicate can't be applied
-//! twice. But after a retry, a version conflict may be caused by the client's own first attempt. So:
+//! The design follows the lab "kvsrv" of MIT 6.5840. A put names the version that it replaces, so a duplicate can't be
+//! applied twice. But after a retry, a version conflict may be caused by the client's own first attempt. What the clerk
+//! can conclude therefore depends on how many *copies* of the request it has put on the network:
 //!
 //! | response | condition | conclusion |
 //! |---|---|---|
 //! | ok | | the write happened |
-//! | version conflict, or the key exists | only one copy was sent, and the server has not restarted | the write did not happen |
-//! | version conflict, or the key exists | an earlier copy may have been executed | unknown, but final: no late copy can succeed |
-//! | the key's version is older than expected | another copy may still arrive | unknown: the key may reach that version first |
+//! | conflict | only one copy was sent, and the server has not restarted | the write did not happen |
+//! | conflict | an earlier copy may have been executed | unknown, but final: no late copy can succeed |
+//! | conflict with an older version | another copy may still arrive | unknown: the key may reach the version first |
 //! | no such key | only one copy was sent, and the server has not restarted | the write did not happen |
 //! | no such key | another copy may still arrive | unknown: the key may be created and reach that version first |
 //! | none, after all retries | | unknown: a late copy can still succeed |
 //!
-//! A request that the client itself drops was never sent. The server executes each copy at most once: it ignores
-//! duplicates made by the network, except after a restart.
+//! A *conflict* means that the key has another version, or that it exists although the put was meant to create it.
+//! "Unknown" is reported as [`Outcome::Maybe`], and "unknown, but final" as [`Outcome::MaybeClosed`].
+//!
+//! A request that the client itself drops doesn't count as a copy. The server executes each copy at most once: it
+//! ignores duplicates made by the network, except after a restart.
 
 use alloc::sync::Arc;
 
-use kvs_process::client::{Client, ClientLibrary, Connection};
+use kvs_process::client::{ClientLibrary, ClientNode, Connection};
 use kvs_process::data::SortedMap;
 use kvs_process::message::Message;
 use kvs_process::model::{
@@ -52,7 +56,7 @@ options! {
         pub create: Create = Create::Fails,
         /// What a client does after a version conflict: report an error, or retry with the new version. Retrying
         /// overwrites a value that the client hasn't read.
-        #[option(SAFETY.named("retry", "Version conflict").marked(PUT_ON_TOP))]
+        #[option(SAFETY.named("retry", "Version conflict").marked(BLIND_OVERWRITE))]
         pub on_mismatch: OnMismatch = OnMismatch::Told,
     }
 }
@@ -88,63 +92,69 @@ choices! {
 }
 
 /// The client has dropped its own request.
-pub const NEVER_LEFT: Mark = Mark("request dropped before it was sent: no copy can arrive");
-/// Only one copy was sent, so the refusal is final.
-pub const FIRST_COPY: Mark = Mark("version conflict on the only attempt: the write did not happen");
-/// An earlier copy may have been executed.
+pub const REQUEST_DROPPED: Mark = Mark("request dropped before it was sent: no copy can arrive");
+/// A put got a version conflict. It was sent only once, so it certainly didn't happen.
+pub const CONFLICT_ON_ONLY_ATTEMPT: Mark = Mark("version conflict on the only attempt: the write did not happen");
+/// A retried put got a version conflict, possibly because an earlier attempt succeeded.
 pub const MAY_HAVE_ARRIVED: Mark = Mark("version conflict on retry: the first attempt may have succeeded (ErrMaybe)");
-/// An earlier copy may have been executed before the server restarted.
-pub const IN_ANOTHER_LIFE: Mark =
+/// A put was refused, but the server has restarted and may have executed a copy of the put before that.
+pub const BEFORE_RESTART: Mark =
     Mark("version conflict after a server restart: an earlier attempt may have succeeded (ErrMaybe)");
-/// The network may have duplicated the request.
+/// A put got a version conflict, possibly because the network duplicated it and the duplicate succeeded.
 pub const COPIES_POSSIBLE: Mark = Mark("version conflict, but the network may have duplicated the request (ErrMaybe)");
-/// Only one copy was sent, so the refusal is final.
-pub const NEVER_THERE: Mark = Mark("no such key on the only attempt: the write did not happen");
-/// Another copy may arrive after the key has reached the expected version.
+/// A put was refused because its key doesn't exist. It was sent only once, so it certainly didn't happen.
+pub const NO_KEY_ON_ONLY_ATTEMPT: Mark = Mark("no such key on the only attempt: the write did not happen");
+/// A put was refused because the key hasn't reached the expected version yet. A delayed copy of the put may still
+/// succeed.
 pub const MAY_STILL_ARRIVE: Mark = Mark("no such version yet: another copy of the request may still succeed");
-/// Not safe: the clerk may mistake another client's write for its own.
+/// The clerk has reported a refused retry as a success. This is unsafe, because the conflict may come from another
+/// client's write.
 pub const TAKEN_FOR_SUCCESS: Mark = Mark("took a refused retry for the success of its write");
-/// Not safe: the clerk overwrites an existing key.
+/// The clerk was asked to create a key, found that it exists, and overwrites it anyway. This is unsafe.
 pub const OVERWRITES: Mark = Mark("found that the key exists, and went on to overwrite it");
-/// Not safe: the clerk overwrites a newer version.
-pub const PUT_ON_TOP: Mark = Mark("got a version conflict, and overwrote the new version unread");
+/// After a version conflict, the clerk overwrites the newer version without reading it. This is unsafe.
+pub const BLIND_OVERWRITE: Mark = Mark("got a version conflict, and overwrote the new version unread");
 
 /// The client library of the versioned store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Clerk {
     #[serde(skip)]
     options: ClerkOptions,
-    /// The latest known incarnation of the server.
+    /// How often the server has crashed, as far as its responses have revealed.
     incarnation: u32,
     /// The version of each key that the client last read or wrote.
-    seen: SortedMap<Key, Version>,
+    known_versions: SortedMap<Key, Version>,
     /// The number of attempts for the current operation, including requests that the client dropped.
     attempt: u32,
-    /// The number of copies that were actually sent.
-    copies: u32,
-    /// The known incarnation of the server when the operation began.
-    incarnation_before: u32,
+    /// The number of attempts for the current operation that reached the network.
+    copies_sent: u32,
+    /// The value of `incarnation` when the current operation began.
+    incarnation_at_start: u32,
 }
 
+/// What a response means for the operation in progress.
 enum Conclusion {
     /// The operation has ended.
-    Over(Outcome),
-    /// Another request is needed first.
-    Ask(KVSOperation),
-    /// Nothing: the clerk keeps waiting.
-    Nothing,
+    Finished(Outcome),
+    /// The clerk must send this request before the operation can end.
+    FollowUp(KVSOperation),
+    /// The response doesn't settle the outcome, so the clerk waits for another one or for its timeout.
+    KeepWaiting,
 }
 
 impl ClientLibrary for Clerk {
-    /// A put without a version gets the version that this client last read or wrote.
-    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
-        let Some(call) = connection.waiting().pop_front() else { return };
+    /// Starts the user's next operation. A put without a version gets the version that this client last read or wrote.
+    fn start(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
+        let Some(call) = connection.waiting_calls_mut().pop_front() else {
+            return;
+        };
         self.attempt = 0;
-        self.copies = 0;
-        self.incarnation_before = self.incarnation;
+        self.copies_sent = 0;
+        self.incarnation_at_start = self.incarnation;
+
         let op = match call.op.clone() {
             KVSOperation::Put(key, value) => {
-                let version = self.seen.get(&key).copied().unwrap_or(Version::ABSENT);
+                let version = self.known_versions.get(&key).copied().unwrap_or(Version::ABSENT);
                 KVSOperation::PutIf(key, value, version)
             }
             other => other,
@@ -154,19 +164,28 @@ impl ClientLibrary for Clerk {
     }
 
     /// Sends a request, unless the client drops it.
-    fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, Client>) {
+    fn transmit(&mut self, server: NodeId, request: &Arc<Request>, cx: &mut Context<'_, ClientNode>) {
         self.attempt += 1;
         if PacketLossWrapper::new(self.options.request_loss).drops(cx) {
-            cx.mark(NEVER_LEFT, u64::from(request.id.sequence));
+            cx.mark(REQUEST_DROPPED, u64::from(request.id.sequence));
             return;
         }
-        self.copies += 1;
-        cx.send(server, ClerkMessage::Ask { request: request.clone(), attempt: self.attempt }.into());
+        self.copies_sent += 1;
+        cx.send(
+            server,
+            ClerkMessage::Ask {
+                request: request.clone(),
+                attempt: self.attempt,
+            }
+            .into(),
+        );
     }
 
-    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, Client>) {
-        if let Some(pending) = connection.retry(self, cx) {
-            let may_take_effect = pending.request.op.is_write() && self.copies > 0;
+    fn on_timeout(&mut self, connection: &mut Connection, cx: &mut Context<'_, ClientNode>) {
+        // `retry` resends the request, or returns it if there are no retries left.
+        let abandoned = connection.retry(self, cx);
+        if let Some(pending) = abandoned {
+            let may_take_effect = pending.request.op.is_write() && self.copies_sent > 0;
             connection.give_up(&pending, may_take_effect, cx);
         }
     }
@@ -176,7 +195,7 @@ impl ClientLibrary for Clerk {
         from: NodeId,
         message: &Message,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         if let Message::PacketLoss(loss) = message {
             self.options.request_loss = loss.requests;
@@ -188,27 +207,39 @@ impl ClientLibrary for Clerk {
 
 impl Clerk {
     pub(super) fn new(options: ClerkOptions) -> Self {
-        Self { options, incarnation: 0, seen: SortedMap::new(), attempt: 0, copies: 0, incarnation_before: 0 }
+        Self {
+            options,
+            incarnation: 0,
+            known_versions: SortedMap::new(),
+            attempt: 0,
+            copies_sent: 0,
+            incarnation_at_start: 0,
+        }
     }
 
-    /// Handles a server's response, with which it names its incarnation.
+    /// Handles a response from a server that has crashed `incarnation` times.
     fn on_answer(
         &mut self,
         from: NodeId,
         response: &Response,
         incarnation: u32,
         connection: &mut Connection,
-        cx: &mut Context<'_, Client>,
+        cx: &mut Context<'_, ClientNode>,
     ) {
         self.incarnation = self.incarnation.max(incarnation);
-        let Some(pending) = connection.pending_for(response.id) else { return };
-        let Some((asked, _)) = pending.sent() else { return };
-        let subject = u64::from(response.id.sequence);
-        match self.conclude(&pending.request.op, &asked.op, &response.result, cx, subject) {
-            Conclusion::Nothing => {}
-            Conclusion::Ask(op) => connection.follow_up(from, op, self, cx),
-            Conclusion::Over(outcome) => {
+        let Some(pending) = connection.pending_for(response.id) else {
+            return;
+        };
+        let Some((sent, _)) = pending.sent() else { return };
+
+        let sequence = u64::from(response.id.sequence);
+        match self.conclude(&pending.request.op, &sent.op, &response.result, sequence, cx) {
+            Conclusion::KeepWaiting => {}
+            Conclusion::FollowUp(op) => connection.follow_up(from, op, self, cx),
+            Conclusion::Finished(outcome) => {
                 connection.take_pending(cx);
+                // A put with an unknown outcome may still take effect after later operations. Operations within a
+                // session must take effect in order, so the client starts a new session.
                 if outcome == Outcome::Maybe {
                     connection.start_session();
                 }
@@ -217,109 +248,151 @@ impl Clerk {
         }
     }
 
-    /// Decides what follows from a response. `asked` is the last operation sent for `op`.
+    /// Decides what follows from a response. `op` is the user's operation, and `sent` is the last request sent on its
+    /// behalf. `sequence` is the request's number, for the [`Mark`]s that explain the decision.
     fn conclude(
         &mut self,
         op: &KVSOperation,
-        asked: &KVSOperation,
+        sent: &KVSOperation,
         result: &KVSResponse,
-        cx: &mut Context<'_, Client>,
-        subject: u64,
+        sequence: u64,
+        cx: &mut Context<'_, ClientNode>,
     ) -> Conclusion {
-        let is_certain = self.incarnation == self.incarnation_before;
-        match (op, asked, result) {
+        match (op, sent, result) {
             (KVSOperation::PutIf(key, ..), KVSOperation::PutIf(..), KVSResponse::PutAt(version)) => {
-                self.seen.insert(key.clone(), *version);
-                Conclusion::Over(Outcome::Ok(result.clone()))
+                self.known_versions.insert(key.clone(), *version);
+                Conclusion::Finished(Outcome::Ok(result.clone()))
             }
             (KVSOperation::Get(key), ..) => {
                 match result {
-                    KVSResponse::GetAt(Versioned { version, .. }) => self.seen.insert(key.clone(), *version),
-                    KVSResponse::GetResult { values, .. } if values.is_empty() => self.seen.remove(key),
-                    _ => None,
-                };
-                Conclusion::Over(Outcome::Ok(result.clone()))
+                    KVSResponse::GetAt(Versioned { version, .. }) => {
+                        self.known_versions.insert(key.clone(), *version);
+                    }
+                    KVSResponse::GetResult { values, .. } if values.is_empty() => {
+                        self.known_versions.remove(key);
+                    }
+                    _ => {}
+                }
+                Conclusion::Finished(Outcome::Ok(result.clone()))
             }
-            // The version was read in order to overwrite it.
+            // With `Create::Overwrites`, the clerk has read the current version, and now overwrites it.
             (
                 KVSOperation::PutIf(key, value, _),
                 KVSOperation::Get(_),
                 KVSResponse::GetAt(Versioned { version, .. }),
-            ) => Conclusion::Ask(KVSOperation::PutIf(key.clone(), value.clone(), *version)),
+            ) => Conclusion::FollowUp(KVSOperation::PutIf(key.clone(), value.clone(), *version)),
             (KVSOperation::PutIf(..), KVSOperation::PutIf(..), KVSResponse::Refused(KVStoreError::KeyNotFound)) => {
-                let (mark, outcome) = if !self.is_only_copy() {
-                    // The key may be created and reach that version before another copy arrives.
-                    (MAY_STILL_ARRIVE, Outcome::Maybe)
-                } else if !is_certain {
-                    (IN_ANOTHER_LIFE, Outcome::MaybeClosed)
-                } else {
-                    (NEVER_THERE, Outcome::Ok(result.clone()))
-                };
-                cx.mark(mark, subject);
-                Conclusion::Over(outcome)
+                self.on_missing_key(sequence, cx)
             }
             (
                 KVSOperation::PutIf(_, _, version),
                 KVSOperation::PutIf(..),
                 KVSResponse::Refused(error @ (KVStoreError::KeyAlreadyExists | KVStoreError::VersionMismatch { .. })),
-            ) => self.on_version_conflict(op, *version, *error, is_certain, cx, subject),
-            // An earlier copy may have succeeded or may still succeed, so this error proves nothing.
-            (KVSOperation::PutIf(..), _, KVSResponse::Refused(KVStoreError::StorageError)) if self.copies > 1 => {
-                Conclusion::Nothing
+            ) => self.on_version_conflict(op, *version, *error, sequence, cx),
+            // The put was sent more than once, and another copy may have succeeded or may still succeed. So this error
+            // proves nothing.
+            (KVSOperation::PutIf(..), _, KVSResponse::Refused(KVStoreError::StorageError)) if self.copies_sent > 1 => {
+                Conclusion::KeepWaiting
             }
-            (.., KVSResponse::Refused(_)) => Conclusion::Over(Outcome::Ok(result.clone())),
+            (.., KVSResponse::Refused(_)) => Conclusion::Finished(Outcome::Ok(result.clone())),
             // A late response to an earlier request.
-            _ => Conclusion::Nothing,
+            _ => Conclusion::KeepWaiting,
         }
     }
 
     /// Whether no other copy of the request can be in flight.
     fn is_only_copy(&self) -> bool {
-        self.copies == 1 && self.options.assumes_no_copies
+        self.copies_sent == 1 && self.options.assumes_no_copies
+    }
+
+    /// Whether the server may have restarted during this operation, and so may have executed a duplicate.
+    fn has_server_restarted(&self) -> bool {
+        self.incarnation != self.incarnation_at_start
+    }
+
+    /// Decides what follows when a put is refused because its key doesn't exist.
+    fn on_missing_key(&self, sequence: u64, cx: &mut Context<'_, ClientNode>) -> Conclusion {
+        let (mark, outcome) = if !self.is_only_copy() {
+            // The key may be created and reach the expected version before another copy arrives.
+            (MAY_STILL_ARRIVE, Outcome::Maybe)
+        } else if self.has_server_restarted() {
+            (BEFORE_RESTART, Outcome::MaybeClosed)
+        } else {
+            (
+                NO_KEY_ON_ONLY_ATTEMPT,
+                Outcome::Ok(KVSResponse::Refused(KVStoreError::KeyNotFound)),
+            )
+        };
+        cx.mark(mark, sequence);
+        Conclusion::Finished(outcome)
     }
 
     /// Decides what follows from a version conflict.
     fn on_version_conflict(
         &self,
         op: &KVSOperation,
-        named: Version,
+        expected: Version,
         error: KVStoreError,
-        is_certain: bool,
-        cx: &mut Context<'_, Client>,
-        subject: u64,
+        sequence: u64,
+        cx: &mut Context<'_, ClientNode>,
     ) -> Conclusion {
-        if let (KVSOperation::PutIf(key, value, _), OnMismatch::Blind, KVStoreError::VersionMismatch { actual, .. }) =
-            (op, self.options.on_mismatch, error)
-        {
-            cx.mark(PUT_ON_TOP, subject);
-            return Conclusion::Ask(KVSOperation::PutIf(key.clone(), value.clone(), actual));
+        if let Some(conclusion) = self.conclude_unsafely(op, expected, error, sequence, cx) {
+            return conclusion;
         }
-        if let (KVSOperation::PutIf(key, ..), Create::Overwrites, KVStoreError::KeyAlreadyExists) =
-            (op, self.options.create, error)
-        {
-            cx.mark(OVERWRITES, subject);
-            return Conclusion::Ask(KVSOperation::Get(key.clone()));
-        }
-        if self.options.recovery == Recovery::TakenForSuccess && self.attempt > 1 {
-            cx.mark(TAKEN_FOR_SUCCESS, subject);
-            return Conclusion::Over(Outcome::Ok(KVSResponse::PutAt(named.next())));
-        }
-        // If the client guessed a version, the key may still reach it before another copy arrives.
-        let is_yet_to_come = matches!(error, KVStoreError::VersionMismatch { actual, .. } if actual < named);
+
+        // The put names a version that the key hasn't reached yet. Other puts may still bring the key to that version,
+        // and a late copy of this put would then succeed.
+        let is_yet_to_come = matches!(error, KVStoreError::VersionMismatch { actual, .. } if actual < expected);
         if is_yet_to_come && !self.is_only_copy() {
-            cx.mark(MAY_STILL_ARRIVE, subject);
-            return Conclusion::Over(Outcome::Maybe);
+            cx.mark(MAY_STILL_ARRIVE, sequence);
+            return Conclusion::Finished(Outcome::Maybe);
         }
+
+        // No copy of the put can succeed from now on. The only question is whether an earlier copy already did.
         let (mark, outcome) = if !self.options.assumes_no_copies {
             (COPIES_POSSIBLE, Outcome::MaybeClosed)
-        } else if self.copies > 1 {
+        } else if self.copies_sent > 1 {
             (MAY_HAVE_ARRIVED, Outcome::MaybeClosed)
-        } else if !is_certain {
-            (IN_ANOTHER_LIFE, Outcome::MaybeClosed)
+        } else if self.has_server_restarted() {
+            (BEFORE_RESTART, Outcome::MaybeClosed)
         } else {
-            (FIRST_COPY, Outcome::Ok(KVSResponse::Refused(error)))
+            (CONFLICT_ON_ONLY_ATTEMPT, Outcome::Ok(KVSResponse::Refused(error)))
         };
-        cx.mark(mark, subject);
-        Conclusion::Over(outcome)
+        cx.mark(mark, sequence);
+        Conclusion::Finished(outcome)
+    }
+
+    /// Handles a version conflict with one of the deliberate mistakes that options can switch on, if any applies.
+    fn conclude_unsafely(
+        &self,
+        op: &KVSOperation,
+        expected: Version,
+        error: KVStoreError,
+        sequence: u64,
+        cx: &mut Context<'_, ClientNode>,
+    ) -> Option<Conclusion> {
+        if self.options.on_mismatch == OnMismatch::Blind
+            && let KVSOperation::PutIf(key, value, _) = op
+            && let KVStoreError::VersionMismatch { actual, .. } = error
+        {
+            cx.mark(BLIND_OVERWRITE, sequence);
+            return Some(Conclusion::FollowUp(KVSOperation::PutIf(
+                key.clone(),
+                value.clone(),
+                actual,
+            )));
+        }
+        if self.options.create == Create::Overwrites
+            && error == KVStoreError::KeyAlreadyExists
+            && let KVSOperation::PutIf(key, ..) = op
+        {
+            cx.mark(OVERWRITES, sequence);
+            return Some(Conclusion::FollowUp(KVSOperation::Get(key.clone())));
+        }
+        if self.options.recovery == Recovery::TakenForSuccess && self.attempt > 1 {
+            cx.mark(TAKEN_FOR_SUCCESS, sequence);
+            return Some(Conclusion::Finished(Outcome::Ok(KVSResponse::PutAt(expected.next()))));
+        }
+        None
     }
 }

@@ -1,14 +1,15 @@
-//! Invariants of versioned values.
+//! Invariants of the [versioned store](super), in which each put names the version that it replaces. A put is
+//! *confirmed* once it is reported as successful, by the server in its reply or by the client library to its caller.
 //!
-//! - **consecutive versions**: the versions of a key go 1, 2, 3, … without gaps within one incarnation, and no key
+//! - **consecutive versions**: the versions of a key go 1, 2, 3, … without gaps between two crashes, and no key
 //!   disappears.
-//! - **one put per version**: of the puts that name one version of a key, at most one is confirmed, by the server and
-//!   to clients.
-//! - **versions count puts** (when quiet): a version counts all confirmed puts, and otherwise only puts with an unknown
-//!   outcome.
-//! - **confirmed puts on disk** (if it survives crashes): a confirmed put is on disk.
-//! - **durable versions** (if it survives crashes): after a crash, a prefix of the writes is left that includes all
-//!   that clients have seen.
+//! - **one put per version**: if several puts expect the same version of a key, at most one is confirmed. This holds
+//!   both for the server's replies and for the outcomes that clients report.
+//! - **versions count puts** (when quiet): a key's version number equals the number of its confirmed puts, plus at most
+//!   the number of puts with an unknown outcome.
+//! - **confirmed puts on disk** (with an engine on disk): a confirmed put is on disk.
+//! - **durable versions** (with an engine on disk): the writes that survive a crash are a prefix of all writes, and
+//!   include every write that a client has seen.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -21,65 +22,90 @@ use kvs_process::model::{
 };
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::StorageRef;
-use kvs_process::store::invariant::{Checked, ClusterView, Facts, Invariant, WorldEvent, check, violated, violated_at};
+use kvs_process::store::invariant::{
+    ClusterView, Invariant, InvariantResult, RunFacts, WorldEvent, check, violated, violated_at,
+};
 
-use crate::stores::shared_invariants::{after_power_loss, shown};
+use crate::stores::shared_invariants::{after_power_loss, format_entries};
 use crate::stores::versioned::VersionedOptions;
 use crate::stores::versioned::storage::KeyValueServer;
 
 type VersionMap = SortedMap<Key, Versioned>;
 
-/// The invariants of one server. With shards, each has its own.
+/// Checks the invariants of one server. In a sharded store, each server has its own instance.
 #[derive(Clone)]
 pub(super) struct VersionedInvariants {
     server: NodeId,
     options: VersionedOptions,
     /// The server's data after the last step.
-    held: VersionMap,
+    stored: VersionMap,
     /// Every write that took effect and was not lost since, oldest first.
     writes: Vec<(Key, Versioned)>,
-    /// The number of these writes that a crash must not erase, because answers depend on them.
-    required: usize,
+    /// How many of the first `writes` must survive a crash, because the server has sent replies that depend on them.
+    required_writes: usize,
     /// The number of crashes so far.
     crashes: u32,
-    has_crashed: bool,
-    /// From each answer of the present step: the key, its version, and whether the answer confirms a put.
-    answers: Vec<(Key, Version, bool)>,
-    /// The number of confirmed puts by the version that they replace: as confirmed by the server, and as received by
-    /// clients.
-    confirmed: SortedMap<(u32, Key, Version), u32>,
-    told: SortedMap<(Key, Version), u32>,
-    /// By key, the number of puts that clients know to have succeeded, and the number of puts with an unknown outcome.
-    done: SortedMap<Key, u64>,
-    unknown: SortedMap<Key, u64>,
+    /// Whether the server has crashed, and its recovered state has yet to be checked.
+    is_recovering: bool,
+    /// The versions that replies have revealed in the current step.
+    revealed: Vec<RevealedVersion>,
+    /// How many puts the server has confirmed for each replaced version.
+    confirmed_by_server: SortedMap<ReplacedVersion, u32>,
+    /// How many puts clients have reported as successful for each replaced version.
+    confirmed_to_clients: SortedMap<(Key, Version), u32>,
+    /// The number of puts of each key that clients know to have succeeded.
+    successful_puts: SortedMap<Key, u64>,
+    /// The number of puts of each key whose outcome is unknown to their clients.
+    uncertain_puts: SortedMap<Key, u64>,
+}
+
+/// A version that the server has mentioned in a reply, so that a client may know of it.
+#[derive(Clone)]
+struct RevealedVersion {
+    key: Key,
+    version: Version,
+    /// Whether the reply confirms the put that created this version.
+    confirms_put: bool,
+}
+
+/// The version that a successful put has replaced.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct ReplacedVersion {
+    /// How many crashes had wiped the store before. Versions start over after each of them.
+    resets: u32,
+    key: Key,
+    version: Version,
 }
 
 impl Invariant for VersionedInvariants {
-    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &Facts) -> Checked {
+    fn on_event(&mut self, event: &WorldEvent<'_>, facts: &RunFacts) -> InvariantResult {
         match event {
             WorldEvent::Crashed { .. } => {
                 self.crashes += 1;
-                self.has_crashed = true;
-                self.answers.clear();
+                self.is_recovering = true;
+                self.revealed.clear();
                 Ok(())
             }
-            WorldEvent::Told { message: Message::Returned(returned), .. } => match facts.requests.get(&returned.id) {
-                Some(request) => self.returned(request, &returned.outcome),
+            WorldEvent::ToOutside {
+                message: Message::Returned(returned),
+                ..
+            } => match facts.requests.get(&returned.id) {
+                Some(request) => self.check_outcome(request, &returned.outcome),
                 None => Ok(()),
             },
             _ => Ok(()),
         }
     }
 
-    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> Checked {
-        self.check_answer(request, &response.result)
+    fn on_reply(&mut self, _server: NodeId, request: &Request, response: &Arc<Response>) -> InvariantResult {
+        self.check_reply(request, &response.result)
     }
 
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         self.check_store(cluster).map_err(|violated| violated.at(self.server))
     }
 
-    fn when_quiet(&self, _world: &dyn ClusterView, _facts: &Facts) -> Checked {
+    fn when_quiet(&self, _cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
         self.check_put_counts()
     }
 }
@@ -89,95 +115,133 @@ impl VersionedInvariants {
         Self {
             server,
             options,
-            held: VersionMap::new(),
+            stored: VersionMap::new(),
             writes: Vec::new(),
-            required: 0,
+            required_writes: 0,
             crashes: 0,
-            has_crashed: false,
-            answers: Vec::new(),
-            confirmed: SortedMap::new(),
-            told: SortedMap::new(),
-            done: SortedMap::new(),
-            unknown: SortedMap::new(),
+            is_recovering: false,
+            revealed: Vec::new(),
+            confirmed_by_server: SortedMap::new(),
+            confirmed_to_clients: SortedMap::new(),
+            successful_puts: SortedMap::new(),
+            uncertain_puts: SortedMap::new(),
         }
     }
 
     fn is_durable(&self) -> bool {
-        self.options.is_to_survive()
+        self.options.is_persistent()
     }
 
     /// Whether a crash has reset the versions, so that they no longer count all puts.
-    fn has_forgotten(&self) -> bool {
+    fn has_reset_versions(&self) -> bool {
         self.crashes > 0 && !self.is_durable()
     }
 
-    /// An answer leaves the server.
-    fn check_answer(&mut self, request: &Request, result: &KVSResponse) -> Checked {
+    /// Records the version that a reply reveals, and checks that the server confirms only one put per version.
+    fn check_reply(&mut self, request: &Request, result: &KVSResponse) -> InvariantResult {
         let Some(key) = request.op.key() else { return Ok(()) };
         match (&request.op, result) {
             (KVSOperation::PutIf(_, _, named), KVSResponse::PutAt(version)) => {
-                self.answers.push((key.clone(), *version, true));
-                let crashes = if self.is_durable() { 0 } else { self.crashes };
-                let puts = self.confirmed.entry((crashes, key.clone(), *named)).or_default();
+                self.revealed.push(RevealedVersion {
+                    key: key.clone(),
+                    version: *version,
+                    confirms_put: true,
+                });
+                let resets = if self.is_durable() { 0 } else { self.crashes };
+                let replaced = ReplacedVersion {
+                    resets,
+                    key: key.clone(),
+                    version: *named,
+                };
+                let puts = self.confirmed_by_server.entry(replaced).or_default();
                 *puts += 1;
                 if *puts > 1 {
                     return violated(
                         "one put per version",
-                        format!("{} is confirmed, but another put of v{named} was already confirmed", request.op),
+                        format!(
+                            "{} is confirmed, but another put of v{named} was already confirmed",
+                            request.op
+                        ),
                     );
                 }
             }
-            (_, KVSResponse::GetAt(Versioned { version, .. })) => self.answers.push((key.clone(), *version, false)),
-            (_, KVSResponse::Refused(KVStoreError::VersionMismatch { actual, .. })) => {
-                self.answers.push((key.clone(), *actual, false));
+            (
+                _,
+                KVSResponse::GetAt(Versioned { version, .. })
+                | KVSResponse::Refused(KVStoreError::VersionMismatch { actual: version, .. }),
+            ) => {
+                self.revealed.push(RevealedVersion {
+                    key: key.clone(),
+                    version: *version,
+                    confirms_put: false,
+                });
             }
             _ => {}
         }
         Ok(())
     }
 
-    /// A client reports the outcome of its operation.
-    fn returned(&mut self, request: &Request, outcome: &Outcome) -> Checked {
-        let KVSOperation::PutIf(key, _, named) = &request.op else { return Ok(()) };
+    /// Counts the outcome that a client reports, and checks that only one put per version is reported as successful.
+    fn check_outcome(&mut self, request: &Request, outcome: &Outcome) -> InvariantResult {
+        let KVSOperation::PutIf(key, _, named) = &request.op else {
+            return Ok(());
+        };
         match outcome {
-            // The key belongs to another shard.
-            Outcome::Ok(_) if !self.confirmed.keys().any(|(_, confirmed, _)| confirmed == key) => {}
+            // Skip keys for which this server has never confirmed a put: they may belong to another shard.
+            Outcome::Ok(_) if !self.confirmed_by_server.keys().any(|replaced| replaced.key == *key) => {}
             Outcome::Ok(KVSResponse::PutAt(_)) => {
-                *self.done.entry(key.clone()).or_default() += 1;
-                let puts = self.told.entry((key.clone(), *named)).or_default();
+                *self.successful_puts.entry(key.clone()).or_default() += 1;
+                let puts = self.confirmed_to_clients.entry((key.clone(), *named)).or_default();
                 *puts += 1;
-                check(*puts <= 1 || self.has_forgotten(), "one put per version", || {
+                check(*puts <= 1 || self.has_reset_versions(), "one put per version", || {
                     format!(
                         "a client got a confirmation of {}, but another put of v{named} was already confirmed",
                         request.op
                     )
                 })?;
             }
-            Outcome::Maybe | Outcome::MaybeClosed => *self.unknown.entry(key.clone()).or_default() += 1,
+            Outcome::Maybe | Outcome::MaybeClosed => *self.uncertain_puts.entry(key.clone()).or_default() += 1,
             Outcome::Ok(_) | Outcome::Unavailable => {}
         }
         Ok(())
     }
 
-    fn check_store(&mut self, cluster: &dyn ClusterView) -> Checked {
-        let server = cluster.server(self.server).filter(|_| cluster.is_up(self.server));
-        if let Some(StorageRef::Versioned(store)) = server.map(Server::storage) {
-            if self.has_crashed {
-                self.has_crashed = false;
-                self.check_recovery(store)?;
+    fn check_store(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
+        if cluster.is_up(self.server)
+            && let Some(StorageRef::Versioned(store)) = cluster.server(self.server).map(Server::storage)
+        {
+            if self.is_recovering {
+                self.is_recovering = false;
+                self.on_recovery(store)?;
             }
             self.check_versions(store)?;
         }
-        for (key, version, confirms) in core::mem::take(&mut self.answers) {
-            let is_it = |(k, versioned): &(Key, Versioned)| *k == key && versioned.version == version;
-            if let Some(index) = self.writes.iter().rposition(is_it) {
-                self.required = self.required.max(index + 1);
+        // Check the replies last, because one can mention a write that `check_versions` has only just recorded.
+        self.check_revealed(cluster)
+    }
+
+    /// Records which writes the replies of this step depend on, and checks that the confirmed puts are on disk.
+    fn check_revealed(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
+        for RevealedVersion {
+            key,
+            version,
+            confirms_put,
+        } in core::mem::take(&mut self.revealed)
+        {
+            // Once a client may have seen a version, that write and all earlier ones must survive a crash.
+            let index = self
+                .writes
+                .iter()
+                .rposition(|(written, value)| *written == key && value.version == version);
+            if let Some(index) = index {
+                self.required_writes = self.required_writes.max(index + 1);
             }
-            check(
-                !confirms || !self.is_durable() || self.is_on_disk(cluster, &key, version),
-                "confirmed puts on disk",
-                || format!("{key} v{version} is confirmed, but not on disk"),
-            )?;
+            if confirms_put && self.is_durable() && !self.is_on_disk(cluster, &key, version) {
+                return violated(
+                    "confirmed puts on disk",
+                    format!("{key} v{version} is confirmed, but not on disk"),
+                );
+            }
         }
         Ok(())
     }
@@ -186,19 +250,23 @@ impl VersionedInvariants {
     fn is_on_disk(&self, cluster: &dyn ClusterView, key: &Key, version: Version) -> bool {
         let mut disk = after_power_loss(cluster.disk(self.server));
         match KeyValueServer::open(&self.options, &mut disk, self.crashes + 1) {
-            Ok(store) => store.values().get(key).is_some_and(|versioned| versioned.version >= version),
-            // The server will notice the damage, and not start.
+            Ok(store) => store
+                .values()
+                .get(key)
+                .is_some_and(|versioned| versioned.version >= version),
+            // Failing to open is only acceptable if the simulator has damaged the disk.
             Err(_) => disk.has_rotted(),
         }
     }
 
-    /// Checks that the versions of each key count 1, 2, 3, ….
-    fn check_versions(&mut self, store: &VersionMap) -> Checked {
-        if *store == self.held {
+    /// Checks that the versions of each key count 1, 2, 3, …, and records each new version as a write.
+    fn check_versions(&mut self, store: &VersionMap) -> InvariantResult {
+        if *store == self.stored {
             return Ok(());
         }
+
         for (key, now) in store {
-            let before = self.held.get(key);
+            let before = self.stored.get(key);
             if before == Some(now) {
                 continue;
             }
@@ -212,57 +280,70 @@ impl VersionedInvariants {
             }
             self.writes.push((key.clone(), now.clone()));
         }
-        if let Some(gone) = self.held.keys().find(|key| !store.contains_key(*key)) {
-            return violated("consecutive versions", format!("{gone} is gone, although no client can delete keys"));
+
+        if let Some(gone) = self.stored.keys().find(|key| !store.contains_key(*key)) {
+            return violated(
+                "consecutive versions",
+                format!("{gone} is gone, although no client can delete keys"),
+            );
         }
-        self.held = store.clone();
+        self.stored = store.clone();
         Ok(())
     }
 
-    /// Checks that the state after a crash is the result of a prefix of the writes, which includes all that answers
-    /// depend on.
-    fn check_recovery(&mut self, store: &VersionMap) -> Checked {
-        let found = store.clone();
+    /// Checks the state that the server has recovered after a crash, and stops tracking the lost writes. With an engine
+    /// on disk, the surviving writes must be a prefix of all writes, and include every write that a reply has
+    /// mentioned.
+    fn on_recovery(&mut self, store: &VersionMap) -> InvariantResult {
         let kept = if self.is_durable() {
-            let mut map = VersionMap::new();
-            let mut kept = (map == found).then_some(0);
-            for (index, (key, versioned)) in (1..).zip(&self.writes) {
-                map.insert(key.clone(), versioned.clone());
-                if map == found {
-                    kept = Some(index);
-                }
-            }
-            let Some(kept) = kept.filter(|kept| *kept >= self.required) else {
-                let what = format!(
-                    "after a crash, the server holds {}, not the result of its first {} to {} writes",
-                    shown(&found),
-                    self.required,
-                    self.writes.len()
-                );
-                return violated("durable versions", what);
-            };
-            kept
+            self.surviving_writes(store)
         } else {
-            0
+            Some(0)
         };
+        let Some(kept) = kept else {
+            let what = format!(
+                "after a crash, the server holds {}, not the result of its first {} to {} writes",
+                format_entries(store),
+                self.required_writes,
+                self.writes.len()
+            );
+            return violated("durable versions", what);
+        };
+
         self.writes.truncate(kept);
-        self.required = self.required.min(kept);
-        self.held = found;
+        self.required_writes = self.required_writes.min(kept);
+        self.stored = store.clone();
         Ok(())
     }
 
-    /// Checks that each version counts all confirmed puts, and at most those with an unknown outcome besides.
-    fn check_put_counts(&self) -> Checked {
-        if self.has_forgotten() {
+    /// Returns how many writes survived a crash: the length of the longest prefix of `writes` that results in `store`.
+    /// Returns `None` if there is no such prefix, or if it is shorter than `required_writes`.
+    fn surviving_writes(&self, store: &VersionMap) -> Option<usize> {
+        let mut map = VersionMap::new();
+        let mut longest = store.is_empty().then_some(0);
+        for (length, (key, versioned)) in (1..).zip(&self.writes) {
+            map.insert(key.clone(), versioned.clone());
+            if map == *store {
+                longest = Some(length);
+            }
+        }
+        longest.filter(|length| *length >= self.required_writes)
+    }
+
+    /// Checks that each key's version lies between the number of puts that certainly succeeded and the number that may
+    /// have succeeded.
+    fn check_put_counts(&self) -> InvariantResult {
+        if self.has_reset_versions() {
             return Ok(());
         }
         let count = |counts: &SortedMap<Key, u64>, key: &Key| counts.get(key).copied().unwrap_or(0);
-        for key in self.held.keys().chain(self.done.keys()) {
-            let version = self.held.get(key).map_or(0, |versioned| versioned.version.number);
-            let (done, unknown) = (count(&self.done, key), count(&self.unknown, key));
-            if version < done || version > done + unknown {
+        for key in self.stored.keys().chain(self.successful_puts.keys()) {
+            let version = self.stored.get(key).map_or(0, |versioned| versioned.version.number);
+            let succeeded = count(&self.successful_puts, key);
+            let unknown = count(&self.uncertain_puts, key);
+            if version < succeeded || version > succeeded + unknown {
                 let what = format!(
-                    "{key} is v{version}, after {done} puts that succeeded and {unknown} that may have succeeded"
+                    "{key} is v{version}, after {succeeded} puts that succeeded and {unknown} that may have succeeded"
                 );
                 return violated_at("versions count puts", self.server, what);
             }

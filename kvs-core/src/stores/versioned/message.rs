@@ -1,3 +1,6 @@
+//! The messages between the versioned server and its clerks (client libraries). They wrap the usual requests and
+//! responses, and add what each side needs to reason about duplicates.
+
 use alloc::sync::Arc;
 use core::{fmt, slice};
 
@@ -9,20 +12,20 @@ use strum::IntoStaticStr;
 /// The messages between clerks and servers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, IntoStaticStr)]
 pub enum ClerkMessage {
-    /// A request.
+    /// Clerk to server: one attempt at a request.
     #[strum(serialize = "Request")]
     Ask {
         /// The request.
         request: Arc<Request>,
-        /// The number of this attempt, from 1.
+        /// The number of this attempt, from 1. It lets the server distinguish a retry from a network duplicate.
         attempt: u32,
     },
-    /// A response.
+    /// Server to clerk: the result of one attempt.
     #[strum(serialize = "Response")]
     Answer {
         /// The response.
         response: Arc<Response>,
-        /// The server's incarnation: how often it has crashed.
+        /// How often the server has crashed. After a crash, it no longer recognizes duplicates of earlier attempts.
         incarnation: u32,
     },
 }
@@ -38,7 +41,8 @@ impl fmt::Display for ClerkMessage {
 
 impl Payload for ClerkMessage {
     fn carries(&self, write: &Write) -> bool {
-        self.request().is_some_and(|request| write.is_among(slice::from_ref(request)))
+        self.request()
+            .is_some_and(|request| write.is_among(slice::from_ref(request)))
     }
 
     fn request(&self) -> Option<&Arc<Request>> {
@@ -58,6 +62,8 @@ impl Payload for ClerkMessage {
 
 impl From<ClerkMessage> for Message {
     fn from(message: ClerkMessage) -> Self {
-        Self::of_library(message, |message| Label::lazy(message.into(), message).among(Self::common_kinds()))
+        Self::from_library(message, |message| {
+            Label::lazy(message.into(), message).among(Self::common_kinds())
+        })
     }
 }

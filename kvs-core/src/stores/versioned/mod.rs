@@ -1,4 +1,9 @@
-//! A single server of versioned values, with conditional puts. Its clients have a library of their own, the [`clerk`].
+//! The versioned store: a single server whose puts name the version that they replace.
+//!
+//! [`VersionedServer`] handles the messages, and keeps its values in a storage engine behind [`KeyValueServer`]. It
+//! doesn't remember its replies, so a retried put can conflict with its own first attempt. The client library, the
+//! [`clerk`], works out what a client can conclude in that case. Both sides can drop messages on purpose to provoke
+//! such retries.
 
 pub mod clerk;
 mod invariants;
@@ -11,7 +16,7 @@ mod storage;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::Client;
+use kvs_process::client::ClientNode;
 use kvs_process::data;
 use kvs_process::message::PacketLoss;
 use kvs_process::model::{OperationKind, OperationKinds};
@@ -20,7 +25,8 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::random::Probability;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
-    Claim, ClusterConfig, Fault, Guarantee, Part, Replication, Store, StoreInfo, StoreProtocol, Survives, Vocabulary,
+    Claim, ClusterConfig, Fault, Guarantee, PartNames, Replication, Store, StoreInfo, StoreProtocol, Survives,
+    Vocabulary,
 };
 
 use self::clerk::{Clerk, ClerkOptions};
@@ -28,7 +34,7 @@ use self::invariants::VersionedInvariants;
 pub use self::message::ClerkMessage;
 pub use self::options::{Insert, Rule, VersionedOptions};
 pub use self::packet_loss::PacketLossWrapper;
-pub use self::server::{ANSWER_DROPPED, CHECKED, COPY_DROPPED, VersionedServer};
+pub use self::server::{CHECKED, COPY_DROPPED, REPLY_DROPPED, VersionedServer};
 pub use self::storage::KeyValueServer;
 use crate::storage::engine::CustomEngine;
 
@@ -49,16 +55,17 @@ pub fn store() -> Store {
     Store::new(INFO, ClusterConfig::new(ConditionalPuts::default()))
 }
 
-/// The protocol of a server of versioned values and its clerks.
+/// The configuration of the versioned store, from which the simulator builds its server and its clients' [`clerk`]s.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConditionalPuts {
     /// The options of the server.
     pub server: VersionedOptions,
     /// The options of the clerks.
     pub clerk: ClerkOptions,
-    /// How likely individual clerks drop a request, from the first one on. The others follow `clerk`.
-    pub own_request_loss: Vec<Probability>,
-    /// A user's engine, in place of the one that the options name.
+    /// The chance that each client drops its own request, by client index. Clients beyond the end of this list use
+    /// [`ClerkOptions::request_loss`].
+    pub request_loss_by_client: Vec<Probability>,
+    /// A user-defined storage engine, which replaces the engine selected in `server`.
     pub engine: Option<data::CustomPart<dyn CustomEngine>>,
 }
 
@@ -68,10 +75,14 @@ impl Options for ConditionalPuts {
     }
 
     fn get(&self, option: &str) -> Option<OptionValue> {
-        self.server.get(option).or_else(|| self.server.engine.get(option)).or_else(|| self.clerk.get(option))
+        self.server
+            .get(option)
+            .or_else(|| self.server.engine.get(option))
+            .or_else(|| self.clerk.get(option))
     }
 
     fn set(&mut self, option: &str, value: OptionValue) {
+        // Offer the option to the server, the engine and the clerk. Each ignores options that aren't its own.
         self.server.set(option, value);
         self.server.engine.set(option, value);
         self.clerk.set(option, value);
@@ -79,8 +90,8 @@ impl Options for ConditionalPuts {
 }
 
 impl StoreProtocol for ConditionalPuts {
-    fn part(&self) -> Part {
-        Part::new("versions", "None")
+    fn part(&self) -> PartNames {
+        PartNames::new("versions", "None")
     }
 
     fn build(&self, _config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
@@ -88,16 +99,29 @@ impl StoreProtocol for ConditionalPuts {
         vec![Server::new::<VersionedServer, _>(options, servers.clone()); servers.len()]
     }
 
-    fn client(&self, _config: &ClusterConfig, index: u32, plain: Client) -> Client {
-        let request_loss = self.own_request_loss.get(index as usize).copied().unwrap_or(self.clerk.request_loss);
-        plain.with_library(Clerk::new(ClerkOptions { request_loss, ..self.clerk.clone() }))
+    fn client(&self, _config: &ClusterConfig, index: u32, plain: ClientNode) -> ClientNode {
+        let request_loss = self
+            .request_loss_by_client
+            .get(index as usize)
+            .copied()
+            .unwrap_or(self.clerk.request_loss);
+        plain.with_library(Clerk::new(ClerkOptions {
+            request_loss,
+            ..self.clerk.clone()
+        }))
     }
 
     fn claims(&self, _config: &ClusterConfig) -> Vec<Claim> {
-        let ended_by: &[Fault] =
-            if self.server.is_to_survive() { &[Fault::Wipe] } else { &[Fault::Crash, Fault::Wipe] };
+        let ended_by: &[Fault] = if self.server.is_persistent() {
+            &[Fault::Wipe]
+        } else {
+            &[Fault::Crash, Fault::Wipe]
+        };
         let lost_by = [ended_by, &[Fault::DamagedDisk]].concat();
-        vec![Claim::new(Guarantee::Linearizability, ended_by), Claim::new(Guarantee::Durability, &lost_by)]
+        vec![
+            Claim::new(Guarantee::Linearizability, ended_by),
+            Claim::new(Guarantee::Durability, &lost_by),
+        ]
     }
 
     fn invariants(&self, config: &ClusterConfig, list: &mut InvariantList) {
@@ -119,14 +143,20 @@ impl StoreProtocol for ConditionalPuts {
     }
 
     fn vocabulary(&self) -> Vocabulary {
-        Vocabulary { timers: &["Insert"], ..Vocabulary::default() }
+        Vocabulary {
+            timers: &["Insert"],
+            ..Vocabulary::default()
+        }
     }
 
     fn recovers_values(&self, _config: &ClusterConfig) -> bool {
-        self.server.is_to_survive()
+        self.server.is_persistent()
     }
 
     fn packet_loss(&self) -> Option<PacketLoss> {
-        Some(PacketLoss { requests: self.clerk.request_loss, replies: self.server.reply_loss })
+        Some(PacketLoss {
+            requests: self.clerk.request_loss,
+            replies: self.server.reply_loss,
+        })
     }
 }

@@ -1,4 +1,7 @@
-//! The server of versioned values. It handles requests from clerks: an engine checks the version and stores the value.
+//! The server of versioned values.
+//!
+//! It ignores duplicates that the network has made, but executes every retry that a clerk (the client library) sends.
+//! That is safe because a put names the version that it replaces, and so can succeed only once.
 
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
@@ -17,14 +20,15 @@ use crate::stores::versioned::storage::KeyValueServer;
 use crate::stores::versioned::{ClerkMessage, Insert, PacketLossWrapper, Rule, VersionedOptions};
 
 /// The server has executed a request and dropped its own response.
-pub const ANSWER_DROPPED: Mark = Mark("executed, but the reply is dropped");
-/// The server has ignored a duplicate request.
+pub const REPLY_DROPPED: Mark = Mark("executed, but the reply is dropped");
+/// The server has ignored a request that is a duplicate or is outdated.
 pub const COPY_DROPPED: Mark = Mark("duplicate request: ignored");
-/// Not safe: the version was checked, but the value will be stored in a later step.
+/// The server has checked a put's version, but stores its value in a later step. This is the deliberate mistake
+/// [`Insert::AfterCheck`].
 pub const CHECKED: Mark = Mark("version checked: stores the value later");
 
-/// The delay between checking the version and storing the value, if these are two steps.
-const INSERTED_AFTER: Span = Span::from_ms(5);
+/// The delay between checking a put's version and storing its value. It only applies with `Insert::AfterCheck`.
+const INSERT_DELAY: Span = Span::from_ms(5);
 
 /// A server of versioned values. A crash loses everything but the engine's files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -32,20 +36,30 @@ pub struct VersionedServer {
     #[serde(skip)]
     options: VersionedOptions,
     store: KeyValueServer,
-    /// The newest request received from each sender: session, sequence number, attempt.
-    heard: SortedMap<Sender, (u32, u32, u32)>,
+    /// The latest request attempt received from each sender. An incoming attempt that isn't newer than this one is a
+    /// duplicate or outdated.
+    latest_attempts: SortedMap<Sender, AttemptId>,
     /// The puts whose versions have been checked and whose values are not stored yet, oldest first.
-    checked: VecDeque<(NodeId, Arc<Request>)>,
+    pending_inserts: VecDeque<(NodeId, Arc<Request>)>,
+}
+
+/// Identifies one attempt at a request. The derived order is the order in which a sender makes its attempts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+struct AttemptId {
+    session: u32,
+    sequence: u32,
+    attempt: u32,
 }
 
 impl Process for VersionedServer {
     type Message = ();
     type Timer = ();
-    /// The options, and a user's engine in place of the one that they name.
+    /// The store's options and, optionally, a user-defined storage engine to use instead of the built-in one.
     type Options = (VersionedOptions, Option<CustomPart<dyn CustomEngine>>);
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        let ((options, custom), incarnation) = (cx.options(), cx.incarnation());
+        let (options, custom) = cx.options();
+        let incarnation = cx.incarnation();
         let store = KeyValueServer::open_with(custom.as_deref(), options, cx.disk(), incarnation);
         let store = store.unwrap_or_else(|fault| {
             cx.refuse_to_start(fault);
@@ -54,10 +68,15 @@ impl Process for VersionedServer {
         if !store.values().is_empty() {
             cx.mark(RECOVERED, store.values().len() as u64);
         }
-        Self { options: *options, store, heard: SortedMap::new(), checked: VecDeque::new() }
+        Self {
+            options: *options,
+            store,
+            latest_attempts: SortedMap::new(),
+            pending_inserts: VecDeque::new(),
+        }
     }
 
-    /// Takes the request of a client without a clerk as a first attempt.
+    /// Handles a plain request, which has no attempt number, as a first attempt.
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
         self.serve(request.id.client.node, &Arc::new(request), 1, cx);
     }
@@ -65,7 +84,7 @@ impl Process for VersionedServer {
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
 
     fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
-        self.on_insert(cx);
+        self.insert_pending(cx);
     }
 
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
@@ -93,21 +112,31 @@ impl VersionedServer {
     /// Handles a request from a clerk.
     fn serve(&mut self, from: NodeId, request: &Arc<Request>, attempt: u32, cx: &mut Context<'_, Self>) {
         let sender = request.id.client.sender();
-        let heard = (request.id.client.session, request.id.sequence, attempt);
-        if cx.rule(Rule::DropCopies, self.heard.get(&sender).is_some_and(|newest| heard <= *newest)) {
+        let received = AttemptId {
+            session: request.id.client.session,
+            sequence: request.id.sequence,
+            attempt,
+        };
+        let is_stale = self
+            .latest_attempts
+            .get(&sender)
+            .is_some_and(|newest| received <= *newest);
+        if cx.rule(Rule::DropCopies, is_stale) {
             cx.mark(COPY_DROPPED, u64::from(request.id.sequence));
             return;
         }
-        self.heard.insert(sender, heard);
+        self.latest_attempts.insert(sender, received);
+
         let result = match &request.op {
             KVSOperation::PutIf(key, _, version) if self.options.insert == Insert::AfterCheck => {
-                let Some(refused) = self.store.check(cx.disk(), key, *version) else {
+                let Some(refusal) = self.store.refusal_of_put(cx.disk(), key, *version) else {
+                    // The version matches. Until the timer fires, another put can pass the same check.
                     cx.mark(CHECKED, u64::from(request.id.sequence));
-                    self.checked.push_back((from, request.clone()));
-                    cx.set_timer((), INSERTED_AFTER);
+                    self.pending_inserts.push_back((from, request.clone()));
+                    cx.set_timer((), INSERT_DELAY);
                     return;
                 };
-                refused
+                refusal
             }
             KVSOperation::PutIf(key, value, version) => self.store.put(cx.disk(), key, value, *version),
             KVSOperation::Get(key) => self.store.get(cx.disk(), key),
@@ -117,8 +146,8 @@ impl VersionedServer {
     }
 
     /// Stores the values whose versions have been checked.
-    fn on_insert(&mut self, cx: &mut Context<'_, Self>) {
-        for (from, request) in core::mem::take(&mut self.checked) {
+    fn insert_pending(&mut self, cx: &mut Context<'_, Self>) {
+        for (from, request) in core::mem::take(&mut self.pending_inserts) {
             if let KVSOperation::PutIf(key, value, _) = &request.op {
                 let result = self.store.insert(cx.disk(), key, value);
                 self.respond(from, &request, result, cx);
@@ -126,16 +155,23 @@ impl VersionedServer {
         }
     }
 
-    /// Sends a response, unless the server drops it. The response waits for synced writes, so that a crash can't undo
-    /// what it says.
+    /// Sends a response, or drops it to simulate packet loss. The response is held back until pending disk syncs have
+    /// finished, so that a crash can't undo a write that it acknowledges.
     fn respond(&self, to: NodeId, request: &Arc<Request>, result: KVSResponse, cx: &mut Context<'_, Self>) {
         if PacketLossWrapper::new(self.options.reply_loss).drops(cx) {
-            cx.mark(ANSWER_DROPPED, u64::from(request.id.sequence));
+            cx.mark(REPLY_DROPPED, u64::from(request.id.sequence));
             return;
         }
-        let (id, incarnation) = (request.id, cx.incarnation());
-        let response = Arc::new(Response { id, result, seen: Seen::default() });
-        // Waits only for what the engine has synced. An engine that forgets to sync can lose acknowledged writes.
-        cx.when_synced().send_common(to, ClerkMessage::Answer { response, incarnation });
+
+        let incarnation = cx.incarnation();
+        let response = Arc::new(Response {
+            id: request.id,
+            result,
+            seen: Seen::default(),
+        });
+        // This only waits for the syncs that the engine has requested, so an engine that forgets to sync can lose
+        // acknowledged writes.
+        cx.when_synced()
+            .send_common(to, ClerkMessage::Answer { response, incarnation });
     }
 }

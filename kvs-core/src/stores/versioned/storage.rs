@@ -6,17 +6,17 @@ use kvs_process::model::{KVSResponse, KVStoreError, Key, Value, Version, Version
 use serde::Serialize;
 
 use crate::storage::engine::{
-    CustomEngine, Engine, ExpectedVersion, Files, Incarnation, KeyRange, Storage as _, StorageError, admit_put,
+    AnyEngine, CustomEngine, ExpectedVersion, Files, Incarnation, KeyRange, Storage as _, StorageError, admit_put,
 };
 use crate::stores::versioned::VersionedOptions;
 
-/// The server of versioned values, on top of any engine.
+/// Executes gets and conditional puts on any storage engine.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct KeyValueServer {
-    /// None before the store is opened.
-    engine: Option<Engine>,
-    /// A copy of the values, for readers that have no access to the engine's files.
-    shown: SortedMap<Key, Versioned>,
+    /// The storage engine, or `None` until the store has been opened successfully.
+    engine: Option<AnyEngine>,
+    /// A copy of all values for the simulator, which displays and checks them without access to the engine's files.
+    values: SortedMap<Key, Versioned>,
 }
 
 impl KeyValueServer {
@@ -34,24 +34,32 @@ impl KeyValueServer {
         incarnation: u32,
     ) -> Result<Self, StorageFault> {
         files.verify()?;
-        let incarnation =
-            if options.counts_generations { Incarnation::counted(incarnation) } else { Incarnation::UNCOUNTED };
-        let engine = match custom {
-            Some(custom) => Engine::Custom(custom.open(files, incarnation)?),
-            None => Engine::open(options.engine, files, incarnation)?,
+        let incarnation = if options.counts_generations {
+            Incarnation::counted(incarnation)
+        } else {
+            Incarnation::UNCOUNTED
         };
-        let shown = engine.scan(files, &KeyRange::all())?.into_iter().collect();
-        Ok(Self { engine: Some(engine), shown })
+        let engine = match custom {
+            Some(custom) => AnyEngine::Custom(custom.open(files, incarnation)?),
+            None => AnyEngine::open(options.engine, files, incarnation)?,
+        };
+        let values = engine.scan(files, &KeyRange::all())?.into_iter().collect();
+        Ok(Self {
+            engine: Some(engine),
+            values,
+        })
     }
 
     /// Returns all keys and their values, from the in-memory copy.
     pub fn values(&self) -> &SortedMap<Key, Versioned> {
-        &self.shown
+        &self.values
     }
 
     /// Reads a key from the engine.
     pub fn get(&self, files: &dyn Files, key: &Key) -> KVSResponse {
-        let Some(engine) = &self.engine else { return KVSResponse::Refused(KVStoreError::StorageError) };
+        let Some(engine) = &self.engine else {
+            return KVSResponse::Refused(KVStoreError::StorageError);
+        };
         match engine.get(files, key) {
             Ok(Some(versioned)) => KVSResponse::GetAt(versioned),
             Ok(None) => KVSResponse::nothing(),
@@ -60,19 +68,20 @@ impl KeyValueServer {
         }
     }
 
-    /// Stores a value if the key has this version: read, check and write in one step.
+    /// Stores `value` if the key's current version is `version`. The check and the write happen in one atomic step.
     pub fn put(&mut self, files: &mut dyn Files, key: &Key, value: &Value, version: Version) -> KVSResponse {
         self.write(files, key, value, version.into())
     }
 
     /// Checks a put without executing it. Returns the refusal, or None if the put would succeed.
-    pub fn check(&self, files: &dyn Files, key: &Key, version: Version) -> Option<KVSResponse> {
+    pub fn refusal_of_put(&self, files: &dyn Files, key: &Key, version: Version) -> Option<KVSResponse> {
         let current = match self.get(files, key) {
             KVSResponse::GetAt(versioned) => Some(versioned.version),
             KVSResponse::Refused(error) => return Some(KVSResponse::Refused(error)),
             _ => None,
         };
-        admit_put(current, version.into(), version.generation).err().as_ref().map(refusal)
+        let error = admit_put(current, version.into(), version.generation).err()?;
+        Some(refusal(&error))
     }
 
     /// Stores a value without a version check.
@@ -81,10 +90,18 @@ impl KeyValueServer {
     }
 
     fn write(&mut self, files: &mut dyn Files, key: &Key, value: &Value, expected: ExpectedVersion) -> KVSResponse {
-        let Some(engine) = &mut self.engine else { return KVSResponse::Refused(KVStoreError::StorageError) };
+        let Some(engine) = &mut self.engine else {
+            return KVSResponse::Refused(KVStoreError::StorageError);
+        };
         match engine.put(files, key, value, expected) {
             Ok(version) => {
-                self.shown.insert(key.clone(), Versioned { value: value.clone(), version });
+                self.values.insert(
+                    key.clone(),
+                    Versioned {
+                        value: value.clone(),
+                        version,
+                    },
+                );
                 KVSResponse::PutAt(version)
             }
             Err(error) => refusal(&error),

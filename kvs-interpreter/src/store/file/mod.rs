@@ -1,7 +1,17 @@
-//! A store that is one file, without a compiled twin. The functions that compose and describe it are interpreted, too.
+//! Standalone stores: a single source file without a compiled version.
+//!
+//! Besides its event handlers, such a file has a `server` function that configures the store, and methods such as
+//! `status` that describe it. These have to be interpreted, too. [`FileHooks`] holds an [`EntryPoint`] for each of
+//! them.
+//!
+//! - `protocol` builds the store from the result of the file's `server` function.
+//! - `settings` handles the file's `rules!` and `options!`.
+//! - `status` describes the store's servers, and `label` describes their messages and timers.
+//! - `reported` has the types into which `status` decodes the results of the file's methods.
 
 mod label;
 mod protocol;
+mod reported;
 mod settings;
 mod status;
 
@@ -10,118 +20,149 @@ use alloc::vec::Vec;
 
 use serde::de::DeserializeOwned;
 
-pub(super) use self::label::Labeled;
+pub(super) use self::label::{FilePayload, PayloadKind};
 pub(super) use self::protocol::compose;
-pub(super) use self::status::Shown;
-use crate::check::Checker;
-use crate::error::{Position, Result, Trap, Trapping};
+pub(super) use self::status::FileState;
+use crate::check::TypeChecker;
+use crate::error::{Result, SourcePosition, Trap, TrapResult};
+use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::machine::{self, NoHost, Outcome};
-use crate::program::{FunctionId, Program};
-use crate::syntax::{File, Function, Setting};
-use crate::value::{Fuel, Value};
+use crate::machine::{self, NoHost};
+use crate::program::{CheckedProgram, FunctionId};
+use crate::syntax::{File, Function, SettingDecl};
+use crate::value::Value;
 use crate::view::shortened;
 
-/// The most characters of a label, a field or a complaint.
+/// The maximum number of characters in a label, a field, or the message of a failed check.
 const TEXT_MAX: usize = 400;
+/// The maximum number of entries in a table of interned values, which are never freed. A limit is needed because the
+/// interpreter doesn't check lifetimes, so a file can use any number of computed strings as `&'static str` names.
+const INTERNED_MAX: usize = 5_000;
 
-/// A function of `library/file.rs`, which calls one of the file.
-struct Entry {
-    function: FunctionId,
-    result: Layout,
-    /// The place of the file's function.
-    at: Position,
+/// What a store without a compiled version defines besides its event handlers: its rules and options, and entry points
+/// for functions such as `server` and `status`.
+pub(super) struct FileHooks {
+    settings: Vec<SettingDecl>,
+
+    // Each of these entry points calls the file's `server` function, and evaluates one part of the `Servers` builder
+    // that it returns.
+    composition: EntryPoint,
+    survives: EntryPoint,
+    invariant: EntryPoint,
+    eventually: EntryPoint,
+
+    // These call optional methods of the file's `impl Process`.
+    status: Option<EntryPoint>,
+    fields: Option<EntryPoint>,
+    values: Option<EntryPoint>,
+    actions: Option<EntryPoint>,
+    describe: Option<EntryPoint>,
+    describe_timer: Option<EntryPoint>,
 }
 
-impl Entry {
-    fn new(name: &str, called: &Function, checker: &mut Checker<'_>) -> Result<Self> {
-        let function = checker.entry_at(&format!("entry_{name}"), called.at)?;
-        Ok(Self { function, result: checker.result_of(function)?, at: called.at })
-    }
-
-    fn call(&self, program: &Program, arguments: Vec<Value>, fuel: &mut Fuel) -> Trapping<Value> {
-        let Outcome { result, fuel: rest, .. } =
-            machine::run(program, self.function, arguments, &mut NoHost::default());
-        let result = result.and_then(|value| fuel.burn(Fuel::full().left() - rest.left()).map(|()| value));
-        result.map_err(|trap| trap.or_at(self.at))
-    }
-
-    fn get<T: DeserializeOwned>(&self, program: &Program, arguments: Vec<Value>, fuel: &mut Fuel) -> Trapping<T> {
-        self.result.to_compiled(&self.call(program, arguments, fuel)?, fuel).map_err(|trap| trap.or_at(self.at))
-    }
-}
-
-/// The parts of a file besides its steps.
-pub(super) struct Description {
-    settings: Vec<Setting>,
-    composition: Entry,
-    survives: Entry,
-    invariant: Entry,
-    eventually: Entry,
-    status: Option<Entry>,
-    fields: Option<Entry>,
-    values: Option<Entry>,
-    actions: Option<Entry>,
-    describe: Option<Entry>,
-    describe_timer: Option<Entry>,
-}
-
-impl Description {
-    /// Checks that a file has what a store needs, and nothing that the interpreter would skip.
+impl FileHooks {
+    /// Checks that `file` defines a complete store, with an `impl Process` and a `server` function, and has no items
+    /// that the interpreter would have to ignore.
     pub(super) fn expect_store(file: &File, text: &str) -> Result<()> {
         if !file.implements("Process") {
-            return Err(Position::START.error("a store needs an `impl Process` for the state of its servers"));
+            return Err(SourcePosition::START.error("a store needs an `impl Process` for the state of its servers"));
         }
-        server_of(file)?;
+        find_server_function(file)?;
         File::expect_imports(text)?;
         file.expect_public_types()?;
-        file.skipped.clone().map_or(Ok(()), Err)
+        file.skipped_item_error.clone().map_or(Ok(()), Err)
     }
 
-    pub(super) fn new(file: &File, checker: &mut Checker<'_>) -> Result<Self> {
-        let server = server_of(file)?;
-        checker.entry("entry_derives")?;
+    pub(super) fn new(file: &File, checker: &mut TypeChecker<'_>) -> Result<Self> {
+        let server = find_server_function(file)?;
+        // `entry_derives` is never called. It is added only because type-checking it verifies that the file's types
+        // have the required derives.
+        checker.add_entry_point("entry_derives")?;
+
         let mut optional = |name, method: &str| {
-            let called = file.functions.iter().find(|function| function.describes && function.name == method);
-            called.map(|called| Entry::new(name, called, checker)).transpose()
+            let called = file
+                .functions
+                .iter()
+                .find(|function| function.is_descriptive && function.name == method);
+            called.map(|called| EntryPoint::new(name, called, checker)).transpose()
         };
         Ok(Self {
             settings: file.settings.clone(),
             status: optional("status", "status")?,
+            // The fields of a `ServerStatus` are computed only on demand, so the `status` method gets a second entry
+            // point for them.
             fields: optional("fields", "status")?,
             values: optional("values", "values")?,
             actions: optional("actions", "actions")?,
             describe: optional("describe", "describe")?,
             describe_timer: optional("describe_timer", "describe_timer")?,
-            composition: Entry::new("composition", server, checker)?,
-            survives: Entry::new("survives", server, checker)?,
-            invariant: Entry::new("invariant", server, checker)?,
-            eventually: Entry::new("eventually", server, checker)?,
+            composition: EntryPoint::new("composition", server, checker)?,
+            survives: EntryPoint::new("survives", server, checker)?,
+            invariant: EntryPoint::new("invariant", server, checker)?,
+            eventually: EntryPoint::new("eventually", server, checker)?,
         })
     }
 }
 
-fn server_of(file: &File) -> Result<&Function> {
+fn find_server_function(file: &File) -> Result<&Function> {
     file.server().ok_or_else(|| {
-        Position::START.error(
+        SourcePosition::START.error(
             "a store needs a function `server` that says what it guarantees, such as `pub fn server() -> \
              Servers<Server> { Servers::new(3).claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe])) }`",
         )
     })
 }
 
-/// Returns a copy of a name that lives as long as the program, as names in compiled code do.
-fn intern(name: &str) -> Trapping<&'static str> {
+/// An `entry_…` function of `library/file.rs`, which wraps a function of the reader's file.
+struct EntryPoint {
+    function: FunctionId,
+    result: Layout,
+    /// The position of the wrapped function. Errors without a position of their own are reported here.
+    at: SourcePosition,
+}
+
+impl EntryPoint {
+    fn new(name: &str, called: &Function, checker: &mut TypeChecker<'_>) -> Result<Self> {
+        let function = checker.add_entry_point_at(&format!("entry_{name}"), called.at)?;
+        Ok(Self {
+            function,
+            result: checker.result_layout(function)?,
+            at: called.at,
+        })
+    }
+
+    /// Calls the function, and charges its work to `fuel`.
+    fn call(&self, program: &CheckedProgram, arguments: Vec<Value>, fuel: &mut Fuel) -> TrapResult<Value> {
+        let outcome = machine::run(program, self.function, arguments, &mut NoHost::default());
+        let value = outcome.result.map_err(|trap| trap.or_at(self.at))?;
+        fuel.burn(outcome.fuel.burned()).map_err(|trap| trap.or_at(self.at))?;
+        Ok(value)
+    }
+
+    /// Calls the function, and converts its result to the compiled type `T`, which must have the same encoding.
+    fn call_as<T: DeserializeOwned>(
+        &self,
+        program: &CheckedProgram,
+        arguments: Vec<Value>,
+        fuel: &mut Fuel,
+    ) -> TrapResult<T> {
+        let value = self.call(program, arguments, fuel)?;
+        self.result
+            .to_compiled(&value, fuel)
+            .map_err(|trap| trap.or_at(self.at))
+    }
+}
+
+/// Interns a name, because the simulator's API takes names as `&'static str`.
+fn intern(name: &str) -> TrapResult<&'static str> {
     static NAMES: boxcar::Vec<String> = boxcar::Vec::new();
     intern_in(&NAMES, shortened(name, TEXT_MAX)).map(String::as_str)
 }
 
-fn intern_in<T: PartialEq>(table: &'static boxcar::Vec<T>, item: T) -> Trapping<&'static T> {
-    // Only a text that rustc rejects can make up ever new names.
-    const ITEMS_MAX: usize = 5_000;
+fn intern_in<T: PartialEq>(table: &'static boxcar::Vec<T>, item: T) -> TrapResult<&'static T> {
     match table.iter().find(|(_, known)| **known == item) {
         Some((_, known)) => Ok(known),
-        None if table.count() >= ITEMS_MAX => Err(Trap::too_much("so many names of fields and messages")),
+        None if table.count() >= INTERNED_MAX => Err(Trap::limit_exceeded("so many names of fields and messages")),
         None => Ok(&table[table.push(item)]),
     }
 }

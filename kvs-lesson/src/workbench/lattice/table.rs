@@ -1,104 +1,135 @@
-//! Numbers the states of a value, so that the exhaustive step compares numbers, and runs no operation twice.
+//! Interns the states of a reader's lattice, and caches the results of its operations.
+//!
+//! The exhaustive search reaches the same few states over and over, and interpreting code is slow. With a
+//! [`StateTable`], it compares [`StateId`]s instead of values, and interprets each successful update or merge only
+//! once.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kvs_interpreter::{Error, Lattice, LineValues, Operation};
+use kvs_interpreter::{Error, Lattice, LatticeOp, LatticeValue, LineValues};
 use kvs_process::store::Names;
 
-/// The [work](Lattice::work) after which all new calls fail: a few seconds.
+/// The total [work](Lattice::work) after which the code is rejected as too slow. It amounts to a few seconds.
 const WORK_MAX: usize = 60_000_000;
 
-/// The number of a value. Equal values have the same one.
+/// Identifies a state in a [`StateTable`]. Equal states have the same ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct State(usize);
+pub(super) struct StateId(usize);
 
-impl State {
-    /// The default value.
+impl StateId {
+    /// The lattice's default value, with which every replica starts.
     pub(super) const BOTTOM: Self = Self(0);
 }
 
-/// A [`Lattice`] with the states that it has had. Once a call has reached a limit, all new ones fail.
-pub(super) struct Table {
+/// A [`Lattice`], with all states that it has produced so far.
+pub(super) struct StateTable {
     pub(super) code: Arc<Lattice>,
-    states: Vec<kvs_interpreter::State>,
-    numbers: BTreeMap<Arc<[u8]>, State>,
-    results: BTreeMap<Operation<State>, (State, bool)>,
+    /// The states, indexed by ID.
+    states: Vec<LatticeValue>,
+    /// The ID of each state, by its encoded bytes.
+    ids: BTreeMap<Arc<[u8]>, StateId>,
+    /// The cached results of [`apply`](Self::apply).
+    results: BTreeMap<LatticeOp<StateId>, (StateId, bool)>,
 }
 
-impl Table {
+impl StateTable {
     pub(super) fn new(code: Lattice) -> Result<Self, Error> {
         let bottom = code.bottom()?;
-        let mut table =
-            Self { code: code.into(), states: Vec::new(), numbers: BTreeMap::new(), results: BTreeMap::new() };
-        table.number(bottom);
+        let mut table = Self {
+            code: code.into(),
+            states: Vec::new(),
+            ids: BTreeMap::new(),
+            results: BTreeMap::new(),
+        };
+        table.intern(bottom);
         Ok(table)
     }
 
-    /// Returns the state after an update or a merge, and the result of `merge`.
-    pub(super) fn apply(&mut self, operation: Operation<State>) -> Result<(State, bool), Error> {
+    /// Applies an update or a merge. Returns the new state, and whether `merge` has reported a change.
+    pub(super) fn apply(&mut self, operation: LatticeOp<StateId>) -> Result<(StateId, bool), Error> {
         if let Some(known) = self.results.get(&operation) {
             return Ok(*known);
         }
+
         let (state, has_changed) = self.within_limits()?.apply(self.resolve(operation))?;
-        let result = (self.number(state), has_changed);
+        let result = (self.intern(state), has_changed);
         self.results.insert(operation, result);
         Ok(result)
     }
 
-    pub(super) fn label(&self, state: State) -> Result<String, Error> {
-        self.within_limits()?.label(&self.states[state.0])
+    /// Returns the lattice's own short description of a state.
+    pub(super) fn label(&self, state: StateId) -> Result<String, Error> {
+        self.within_limits()?.label(self.value(state))
     }
 
-    pub(super) fn answer(&self, state: State) -> Result<Option<String>, Error> {
-        self.within_limits()?.answer(&self.states[state.0])
+    /// Calls the lattice's `answer` method on `state`. `None` means that a replica in this state can't answer yet.
+    pub(super) fn answer(&self, state: StateId) -> Result<Option<String>, Error> {
+        self.within_limits()?.answer(self.value(state))
     }
 
-    pub(super) fn complaint(
+    /// Calls the lattice's `method` to check `state`, and returns its message if the check fails. `all` has the indexes
+    /// of the updates that led to the state. `latest` has only those that no other update in `all` causally follows.
+    pub(super) fn run_check(
         &self,
-        check: &str,
-        state: State,
+        method: &str,
+        state: StateId,
         all: &[usize],
         latest: &[usize],
     ) -> Result<Option<String>, Error> {
-        self.within_limits()?.complaint(check, &self.states[state.0], all, latest)
+        self.within_limits()?.run_check(method, self.value(state), all, latest)
     }
 
-    pub(super) fn contents(&self, state: State, names: &Names) -> String {
-        self.code.contents(&self.states[state.0], names)
+    /// Formats all fields of a state, such as `({B: 1}, {tea})`.
+    pub(super) fn contents(&self, state: StateId, names: &Names) -> String {
+        self.code.contents(self.value(state), names)
     }
 
-    pub(super) fn values(
+    /// Runs `operation`, reads the state `read`, and returns the values that the reader's code has computed along the
+    /// way, for display beside its lines.
+    pub(super) fn line_values(
         &self,
-        operation: Option<Operation<State>>,
-        read: Option<State>,
+        operation: Option<LatticeOp<StateId>>,
+        read: Option<StateId>,
         names: &Names,
     ) -> Vec<LineValues> {
         let operation = operation.map(|operation| self.resolve(operation));
-        self.code.values(operation, read.map(|state| &self.states[state.0]), names)
+        self.code
+            .line_values(operation, read.map(|state| self.value(state)), names)
     }
 
+    /// Returns the code, or an error once it has hit a limit of the interpreter or exceeded [`WORK_MAX`].
     fn within_limits(&self) -> Result<&Lattice, Error> {
-        match self.code.limit() {
-            Some(limit) => Err(limit.clone()),
-            None if self.code.work() > WORK_MAX => Err(self.code.too_slow()),
-            None => Ok(&self.code),
+        if let Some(error) = self.code.limit_error() {
+            return Err(error.clone());
         }
+        if self.code.work() > WORK_MAX {
+            return Err(self.code.too_slow_error());
+        }
+        Ok(&self.code)
     }
 
-    fn resolve(&self, operation: Operation<State>) -> Operation<&kvs_interpreter::State> {
+    fn value(&self, state: StateId) -> &LatticeValue {
+        &self.states[state.0]
+    }
+
+    /// Replaces the IDs in an operation with the states that they identify.
+    fn resolve(&self, operation: LatticeOp<StateId>) -> LatticeOp<&LatticeValue> {
         match operation {
-            Operation::Update { state, update, replica } => {
-                Operation::Update { state: &self.states[state.0], update, replica }
-            }
-            Operation::Merge(mine, theirs) => Operation::Merge(&self.states[mine.0], &self.states[theirs.0]),
+            LatticeOp::Update { state, update, replica } => LatticeOp::Update {
+                state: self.value(state),
+                update,
+                replica,
+            },
+            LatticeOp::Merge(mine, theirs) => LatticeOp::Merge(self.value(mine), self.value(theirs)),
         }
     }
 
-    fn number(&mut self, state: kvs_interpreter::State) -> State {
-        *self.numbers.entry(state.bytes().clone()).or_insert_with(|| {
+    /// Returns the ID of a state, and adds the state to the table if it is new.
+    fn intern(&mut self, state: LatticeValue) -> StateId {
+        *self.ids.entry(state.bytes().clone()).or_insert_with(|| {
             self.states.push(state);
-            State(self.states.len() - 1)
+            StateId(self.states.len() - 1)
         })
     }
 }

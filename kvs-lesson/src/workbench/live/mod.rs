@@ -1,135 +1,169 @@
-//! The cluster that runs a reader's program. A worker holds it: the page sends clicks, and gets pictures back.
+//! An interactive cluster that runs a reader's program.
+//!
+//! The reader's code may only run in a worker, so the cluster lives there. For each frame, the main thread sends a
+//! [`FrameRequest`] with the reader's input, and paints the [`LiveFrame`] that comes back. There are two
+//! [modes](LiveMode): in `stage`, time passes and messages arrive by themselves; in `puzzle`, the reader delivers them.
 
-mod network;
-mod running;
+mod puzzle;
+mod stage;
 
 use std::cell::RefCell;
 
 use kvs_draw::markup::Element;
-use kvs_draw::stage::Part;
+use kvs_draw::stage::StagePart;
 use kvs_interpreter::LineValues;
 use kvs_process::model::KVSOperation;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::moves::Action;
+use kvs_sim::moves::MoveInput;
 use serde::{Deserialize, Serialize};
 
-use self::network::Network;
-use self::running::Running;
-use super::{Submission, Tester, Verdict};
+use self::puzzle::LivePuzzle;
+use self::stage::LiveStage;
+use super::{Submission, TaskError, TestVerdict, Tester};
 use crate::lattice_store::LatticeType;
 use crate::library::Library;
 
+/// The seed of every interactive run.
+const SEED: u64 = 1;
+/// How many of a lattice's updates get a button for each client.
+const UPDATE_BUTTONS_MAX: usize = 3;
+
 thread_local! {
-    static CLUSTERS: RefCell<Option<(Submission, Running, Network)>> = const { RefCell::new(None) };
+    /// The state that this worker keeps between frames.
+    static RUNS: RefCell<Option<LiveRuns>> = const { RefCell::new(None) };
 }
 
-/// A way to play with a store. Each has a run of its own.
+/// A way to play with a store. Each mode has its own run, which is kept when the reader switches modes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Mode {
-    /// Time passes on the stage.
-    Running,
+pub enum LiveMode {
+    /// Time passes, and the stage animates the servers and their messages.
+    Stage,
     /// Time stands still, and the reader makes each move.
-    Network,
+    Puzzle,
 }
 
-/// An action of the reader. A mode ignores those of the other one.
+/// An action of the reader. Actions that don't apply to the current mode are ignored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Click {
-    /// Begins the run anew.
+pub enum LiveAction {
+    /// Starts the run over.
     Restart,
-    /// Asks for the steps of the failure.
+    /// Opens the run's failure in the debugger.
     Explain,
     /// Clicks a part of the stage.
-    Stage(Part),
+    Stage(StagePart),
     /// Plays or pauses.
     TogglePlay,
-    /// Goes on with statements of a schedule.
+    /// Executes statements in the schedule language, such as `Bob: get x`.
     Statements(String),
-    /// Presses a [button](crate::puzzle::Turn::BUTTONS) of the diagram.
+    /// Presses a [button](crate::puzzle::Turn::BUTTONS) in the diagram, given by the name and the value of its
+    /// attribute.
     Board(String, usize),
     /// Makes a move.
-    Move(Action),
+    Move(MoveInput),
     /// Takes a move back.
     Undo,
-    /// Shows the moment that is so many moves later.
+    /// Steps forward by this many moves, or backward if the number is negative.
     Step(isize),
-    /// Shows the moment at a point of the diagram, in pixels.
+    /// Goes to the moment of the run that is drawn at these pixel coordinates of the diagram.
     Point(i32, i32),
 }
 
-/// The request for the next picture.
+/// Asks a worker to advance the interactive cluster and draw its next frame.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Order {
-    /// A file without errors. With a new one, the stage begins anew, and the reader's moves are repeated.
+pub struct FrameRequest {
+    /// The code to run, which must have no errors. When it changes, the stage starts over, and the reader's moves in
+    /// the puzzle are replayed.
     pub code: Submission,
-    /// The run to go on with.
-    pub mode: Mode,
+    /// Whether to advance the run on the stage or the run in the puzzle.
+    pub mode: LiveMode,
     /// The actions since the last picture.
-    pub clicks: Vec<Click>,
-    /// The real time since then. None for a reader who prefers reduced motion: the run skips to its next quiet moment.
+    pub actions: Vec<LiveAction>,
+    /// The wall-clock time since the last picture. `None` if the reader prefers reduced motion, in which case the run
+    /// skips to its next quiet moment.
     pub elapsed_ms: Option<u32>,
-    /// The width and the height of the room, in pixels.
+    /// The available width and height, in pixels.
     pub size: (u32, u32),
 }
 
-/// A moment of the cluster.
+/// One frame of the interactive cluster, which a worker sends in reply to a `FrameRequest`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Frame {
+pub struct LiveFrame {
     /// The stage or the diagram.
     pub picture: Element,
-    /// The texts and buttons around it.
-    pub status: Status,
-    /// The answer to [`Click::Explain`].
-    pub verdict: Option<Verdict>,
+    /// The texts and buttons around the picture.
+    pub status: LiveStatus,
+    /// The answer to [`LiveAction::Explain`].
+    pub verdict: Option<TestVerdict>,
 }
 
-/// The part of a [`Frame`] that seldom changes.
+/// The part of a [`LiveFrame`] that seldom changes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Status {
-    /// Whether time passes.
+pub struct LiveStatus {
+    /// Whether the run is playing rather than paused.
     pub is_playing: bool,
-    /// Whether the picture can change without a click.
+    /// Whether the picture can change without the reader's input.
     pub is_moving: bool,
     /// The violation at which the run has ended, in a sentence or two.
     pub failure: Option<String>,
-    /// The last move, or the reason why a click was refused.
+    /// The last move, or the reason why an action was refused.
     pub caption: String,
-    /// Each person's name and buttons, if the picture lacks them.
-    pub people: Vec<(String, Vec<(String, Action)>)>,
-    /// For each of them, the [outcome](crate::words::outcome) of the last request.
-    pub outcomes: Vec<Option<String>>,
-    /// The name of the server that has taken the last step, and the values of its lines.
+    /// The clients and their buttons. Empty in `LiveMode::Stage`, where the buttons are part of the picture.
+    pub clients: Vec<ClientControls>,
+    /// The name of the server that has taken the last step, and the values to show beside the code for that step.
     pub values: Option<(String, Vec<LineValues>)>,
 }
 
-impl Order {
-    /// Fails if the file has an error.
-    pub(super) fn execute(self, library: &Library) -> Result<Frame, String> {
-        let tester = Tester::of_valid(&self.code, library)?;
-        let (mut running, mut network) = match CLUSTERS.take() {
-            Some((code, running, network)) if code == self.code => (running, network),
-            old => {
-                let moves = old.map(|(.., network)| network.moves()).unwrap_or_default();
-                (Running::new(&tester), Network::new(&tester, &moves))
+/// A client's row of buttons, shown next to the diagram.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClientControls {
+    /// The client's name, such as `Alice`.
+    pub name: String,
+    /// The label of each button, and the move that it makes.
+    pub buttons: Vec<(String, MoveInput)>,
+    /// The outcome of the client's last request, if it has sent one.
+    pub outcome: Option<String>,
+}
+
+impl FrameRequest {
+    /// Applies the actions, advances the run, and draws it. Fails if the code has an error.
+    pub(super) fn execute(self, library: &Library) -> Result<LiveFrame, TaskError> {
+        let tester = Tester::load(&self.code, library)?;
+        let mut runs = match RUNS.take() {
+            Some(runs) if runs.code == self.code => runs,
+            outdated => {
+                let moves = outdated.map(|runs| runs.puzzle.moves()).unwrap_or_default();
+                LiveRuns {
+                    code: self.code.clone(),
+                    stage: LiveStage::new(&tester),
+                    puzzle: LivePuzzle::new(&tester, &moves),
+                }
             }
         };
-        let ((picture, status), failure) = match self.mode {
-            Mode::Running => (running.go_on(&self, &tester), &running.failure),
-            Mode::Network => (network.go_on(&self, &tester), &network.failure),
+
+        let (mut frame, failure) = match self.mode {
+            LiveMode::Stage => (runs.stage.next_frame(&self, &tester), &runs.stage.failure),
+            LiveMode::Puzzle => (runs.puzzle.next_frame(&self, &tester), &runs.puzzle.failure),
         };
-        let mut frame = Frame { picture, status, verdict: None };
-        if let Some(case) = failure {
-            frame.status.failure = Some(case.headline());
-            frame.verdict = self.clicks.contains(&Click::Explain).then(|| case.verdict(&tester));
+        if let Some(failure) = failure {
+            frame.status.failure = Some(failure.headline());
+            if self.actions.contains(&LiveAction::Explain) {
+                frame.verdict = Some(failure.verdict(&tester));
+            }
         }
-        CLUSTERS.set(Some((self.code, running, network)));
+
+        RUNS.set(Some(runs));
         Ok(frame)
     }
 }
 
-/// Returns the updates that get buttons, each with its label. None unless the store keeps a reader's value.
-fn updates_of(config: &ClusterConfig) -> Option<Vec<(Option<String>, KVSOperation)>> {
-    const BUTTONS_MAX: usize = 3;
-    let requests = LatticeType::of_store(config)?.requests(BUTTONS_MAX);
-    Some(requests.into_iter().map(|(name, op)| (Some(name), op)).collect())
+/// The run on the stage and the run in the puzzle, for one version of the reader's code.
+struct LiveRuns {
+    code: Submission,
+    stage: LiveStage,
+    puzzle: LivePuzzle,
+}
+
+/// Returns the label and the request of each update button, or `None` if the store doesn't hold a reader's lattice.
+fn lattice_updates(config: &ClusterConfig) -> Option<Vec<(String, KVSOperation)>> {
+    Some(LatticeType::from_config(config)?.requests(UPDATE_BUTTONS_MAX))
 }

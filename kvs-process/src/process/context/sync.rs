@@ -1,10 +1,11 @@
-use super::Context;
-use crate::process::{Effect, Leaves, Protocol};
+//! Finer control over how messages and timers wait for the disk.
 
-/// Other ways to wait for the disk than [`Context::durably`], for code that syncs its files by itself, or that must
-/// know when they are durable.
+use super::Context;
+use crate::process::{Effect, Protocol, SendWhen};
+
+/// Alternatives to [`Context::durably`], for code that syncs its own files or must know when they are durable.
 pub trait SyncContext<P: Protocol<M>, M> {
-    /// Like [`durably`](Context::durably) if `waits`; otherwise the context is unchanged.
+    /// Like [`durably`](Context::durably) if `waits` is true. Otherwise, returns a context that behaves like this one.
     fn durably_if(&mut self, waits: bool) -> Context<'_, P, M>;
 
     /// Returns a context whose messages wait only for writes that have been [synced](crate::disk::Disk::sync) so far.
@@ -12,19 +13,21 @@ pub trait SyncContext<P: Protocol<M>, M> {
     /// sent.
     fn when_synced(&mut self) -> Context<'_, P, M>;
 
-    /// Syncs the disk, and fires a timer when everything written by the end of this step is durable. It is for code
-    /// that must know that moment; to delay a message, use [`durably`](Context::durably). The sync can't be canceled.
+    /// Syncs the disk, and fires `timer` once everything written by the end of this step is durable. Use this to run
+    /// code at that moment. If you only need to delay a message, use [`durably`](Context::durably) instead. The sync
+    /// can't be canceled.
     fn sync_then(&mut self, timer: P::Timer);
 }
 
 impl<P: Protocol<M>, M> SyncContext<P, M> for Context<'_, P, M> {
     fn durably_if(&mut self, waits: bool) -> Context<'_, P, M> {
-        self.leaving(if waits { Leaves::WhenWritten } else { self.leaves })
+        self.with_send_when(if waits { SendWhen::WhenWritten } else { self.send_when })
     }
 
     fn when_synced(&mut self) -> Context<'_, P, M> {
+        // Flush the shared disks first, so that syncs made through them count, too.
         self.saved.write_shared(self.host.disk);
-        self.leaving(Leaves::WhenSynced(self.host.disk.asked()))
+        self.with_send_when(SendWhen::WhenSynced(self.host.disk.sync_target()))
     }
 
     fn sync_then(&mut self, timer: P::Timer) {

@@ -1,11 +1,16 @@
+//! The view that invariants have of a running cluster.
+//!
+//! Unlike a node, an invariant can see everything: the state, the disk and the clocks of all nodes. The simulator
+//! implements [`ClusterView`], so that stores can define invariants without depending on it.
+
 use crate::disk::Disk;
 use crate::process::{NodeId, Server};
 use crate::store::Node;
-use crate::time::{Instant, Time, go_alike};
+use crate::time::{Instant, Time, is_drift_tolerable};
 
 /// A read-only view of all nodes of a simulation, between two steps.
 pub trait ClusterView: 'static {
-    /// Returns the true time.
+    /// Returns the true simulated time, which the clocks of nodes may deviate from.
     fn now(&self) -> Time;
 
     /// Returns the number of nodes: servers first, then clients.
@@ -14,13 +19,13 @@ pub trait ClusterView: 'static {
     /// Returns the state of a node. A server that is down has no process.
     fn node(&self, node: NodeId) -> &Node;
 
-    /// Returns the disk of a node, also while the node is down.
+    /// Returns the disk of a node, even if the node is down.
     fn disk(&self, node: NodeId) -> &Disk;
 
     /// Whether the node is running. A paused node is still up.
     fn is_up(&self, node: NodeId) -> bool;
 
-    /// Returns how often the node has crashed.
+    /// Returns how many times the node has crashed.
     fn incarnation(&self, node: NodeId) -> u32;
 
     /// Returns how far the node's wall clock is ahead of true time, in microseconds.
@@ -30,7 +35,7 @@ pub trait ClusterView: 'static {
     fn clock_speed(&self, node: NodeId) -> u32;
 
     /// Returns the reading of the node's monotonic clock.
-    fn stopwatch(&self, node: NodeId) -> Instant;
+    fn monotonic_clock(&self, node: NodeId) -> Instant;
 }
 
 impl dyn ClusterView {
@@ -46,6 +51,6 @@ impl dyn ClusterView {
 
     /// Whether all clocks run at nearly the same speed, as leases assume.
     pub fn has_bounded_drift(&self) -> bool {
-        go_alike(self.node_ids().map(|node| self.clock_speed(node)))
+        is_drift_tolerable(self.node_ids().map(|node| self.clock_speed(node)))
     }
 }

@@ -1,4 +1,6 @@
-//! The events of a simulated world.
+//! The events that the simulator reports to invariants and other observers of a run.
+//!
+//! An event that makes a node take a step, such as the delivery of a message, is reported before that step runs.
 
 use serde::{Deserialize, Serialize};
 
@@ -38,7 +40,7 @@ pub enum WorldEvent<'a> {
         /// The content.
         message: &'a Message,
         /// Why it is lost.
-        why: Loss,
+        why: LossReason,
     },
     /// A message arrives. The receiver's step follows.
     Delivered {
@@ -51,15 +53,15 @@ pub enum WorldEvent<'a> {
         /// The content.
         message: &'a Message,
     },
-    /// A node receives a message from outside the world. Its step follows.
-    Asked {
+    /// A node receives a message from outside the simulation, such as a user's command. The node's step follows.
+    FromOutside {
         /// The receiver.
         node: NodeId,
         /// The content.
         message: &'a Message,
     },
-    /// A node sends a message to the outside of the world.
-    Told {
+    /// A node sends a message out of the simulation, such as a client's result for its user.
+    ToOutside {
         /// The sender.
         node: NodeId,
         /// The content.
@@ -87,13 +89,13 @@ pub enum WorldEvent<'a> {
         /// The node.
         node: NodeId,
     },
-    /// A node reports a fact about its protocol.
+    /// A node records a mark: a note about its step, such as "ignored a stale vote".
     Marked {
         /// The node.
         node: NodeId,
-        /// The fact.
+        /// The note that the node recorded.
         mark: Mark,
-        /// The subject of the fact, such as a slot or a term.
+        /// The number of the item that the note is about, such as a slot or a term.
         subject: u64,
     },
 }
@@ -104,8 +106,8 @@ impl WorldEvent<'_> {
         match *self {
             Self::Sent { from, .. } | Self::Lost { from, .. } => from,
             Self::Delivered { to, .. } => to,
-            Self::Asked { node, .. }
-            | Self::Told { node, .. }
+            Self::FromOutside { node, .. }
+            | Self::ToOutside { node, .. }
             | Self::Fired { node, .. }
             | Self::Booted { node }
             | Self::Crashed { node }
@@ -117,7 +119,7 @@ impl WorldEvent<'_> {
 
 /// Why a message is lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Loss {
+pub enum LossReason {
     /// Random loss on the link.
     Random,
     /// The link is cut.

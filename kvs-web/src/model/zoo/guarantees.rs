@@ -1,18 +1,22 @@
-//! The guarantees that a store gives, those that it lacks, and the run that shows a lack.
+//! Lists the guarantees that a store gives, and those that it lacks.
+//!
+//! Each missing guarantee has a "Show me" button, which plays an [`Example`] of a violation. If none of the
+//! [handwritten examples](super::examples) fits the store, [`search_against`] looks for one among random runs.
 
 use kvs_lesson::share::{self, ShareError};
 use kvs_lesson::words::sentence;
-use kvs_lesson::work::{FoundRun, Search};
+use kvs_lesson::work::{FoundRun, SearchJob};
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Catalog, CausalityTracking, Claim, ClusterConfig, Fault, Guarantee, Survives};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::explore::Hunt;
+use kvs_sim::explore::RandomRuns;
 
-/// How many random runs "Show me" tries.
-const RUNS: u32 = 2_000;
+/// How many random runs the search for an example tries.
+const SEARCH_RUNS: u32 = 2_000;
 
-/// The guarantees whose lack the page points out, the strongest first. The others are variants of these.
+/// The guarantees worth pointing out when a store lacks them, strongest first. The remaining guarantees are only
+/// variants of these.
 const WELL_KNOWN: [Guarantee; 7] = [
     Guarantee::StrictSerializability,
     Guarantee::SnapshotIsolation,
@@ -23,9 +27,10 @@ const WELL_KNOWN: [Guarantee; 7] = [
     Guarantee::Durability,
 ];
 
-/// Returns the claims of a store, without those that follow from others. Durability counts only if it survives a crash.
+/// Returns the guarantees to list as given by a store. Omits those that follow from a stronger one, and omits
+/// durability if the store only claims it for runs without crashes.
 pub fn given(config: &ClusterConfig) -> Vec<Claim> {
-    let mut claims = config.own_claims();
+    let mut claims = config.strongest_claims();
     claims.retain(|claim| match claim.guarantee {
         Guarantee::Convergence => true,
         Guarantee::Durability if claim.ended_by.contains(&Fault::Crash) => false,
@@ -37,59 +42,91 @@ pub fn given(config: &ClusterConfig) -> Vec<Claim> {
 /// Returns the well-known guarantees that a store doesn't give, and that a search can check.
 pub fn lacking(config: &ClusterConfig) -> Vec<Guarantee> {
     let claims = given(config);
-    let is_given = |goal| claims.iter().any(|it| it.guarantee == goal || it.guarantee.implied().contains(&goal));
-    Hunt::goals(config).filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal)).collect()
+    let is_given = |goal| {
+        claims
+            .iter()
+            .any(|claim| claim.guarantee == goal || claim.guarantee.implied().contains(&goal))
+    };
+    RandomRuns::goals(config)
+        .filter(|goal| WELL_KNOWN.contains(goal) && !is_given(*goal))
+        .collect()
 }
 
-/// Says in a few words who is answered while servers are cut off, and then in full. The search demands this.
-pub fn availability(config: &ClusterConfig) -> Option<(&'static str, &'static str)> {
-    match config.protocol.survives(config)? {
-        _ if config.sites() == 1 => None,
-        Survives::AllBut(1) => {
-            Some(("Each replica answers alone", "A client is served by any replica that it reaches."))
-        }
-        Survives::AllButOwnSite => Some((
-            "Each site answers alone",
-            "A client that stays at its site is served, even while the site is cut off. This guarantee holds if no \
-             server of that site crashes, and no shard moves.",
-        )),
-        Survives::AnyMinority => {
-            Some(("A majority answers", "It works while a majority of each shard's replicas can reach each other."))
-        }
+/// Describes which clients a store serves during a partition.
+pub struct AvailabilityClaim {
+    /// The claim in a few words.
+    pub title: &'static str,
+    /// The claim in full, with its conditions.
+    pub meaning: &'static str,
+}
+
+/// Describes the availability that a store claims. Returns `None` if there is no such claim worth listing.
+pub fn availability(config: &ClusterConfig) -> Option<AvailabilityClaim> {
+    let survives = config.protocol.survives(config)?;
+    if config.sites() == 1 {
+        return None;
+    }
+    match survives {
+        Survives::AllBut(1) => Some(AvailabilityClaim {
+            title: "Each replica answers alone",
+            meaning: "A client is served by any replica that it reaches.",
+        }),
+        Survives::AllButOwnSite => Some(AvailabilityClaim {
+            title: "Each site answers alone",
+            meaning: "A client that stays at its site is served, even while the site is cut off. This guarantee holds \
+                      if no server of that site crashes, and no shard moves.",
+        }),
+        Survives::AnyMinority => Some(AvailabilityClaim {
+            title: "A majority answers",
+            meaning: "It works while a majority of each shard's replicas can reach each other.",
+        }),
         Survives::AllBut(_) | Survives::TransientFaults => None,
     }
 }
 
-/// Says what a claim means, and which faults end it.
-pub fn fine_print(claim: &Claim) -> String {
+/// Describes a claimed guarantee for the reader: what it means, and under which conditions it holds.
+pub fn describe_claim(claim: &Claim) -> String {
     let conditions: Vec<&str> = claim.ended_by.iter().map(|fault| fault.condition()).collect();
     let meaning = claim.guarantee.meaning();
-    if conditions.is_empty() { meaning.into() } else { format!("{meaning} It holds if {}.", conditions.join(", and ")) }
+    if conditions.is_empty() {
+        meaning.into()
+    } else {
+        format!("{meaning} It holds if {}.", conditions.join(", and "))
+    }
 }
 
-/// Returns the search for a run that shows that a store lacks a guarantee.
-pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> Search {
-    // A crash that erases a write breaks all guarantees alike, and shows nothing about this one. So can keys that move.
-    let mut without = vec![Fault::Crash, Fault::Resharding];
-    let claims = config.claims();
-    without.retain(|fault| guarantee != Guarantee::Durability && claims.iter().any(|it| it.ended_by.contains(fault)));
-    // Clients go where the router in the type sends them.
-    without.push(Fault::Roaming);
+/// Returns a job that searches for a run in which the store violates `guarantee`.
+pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> SearchJob {
+    // In some stores, a crash or resharding can erase a write, which breaks nearly any guarantee. Such a run is only a
+    // good example for durability. For other guarantees, exclude each of the two faults if it voids one of the store's
+    // claims.
+    let mut excluded_faults = Vec::new();
+    if guarantee != Guarantee::Durability {
+        let claims = config.claims();
+        for fault in [Fault::Crash, Fault::Resharding] {
+            if claims.iter().any(|claim| claim.ended_by.contains(&fault)) {
+                excluded_faults.push(fault);
+            }
+        }
+    }
+    // Don't let clients roam between servers, because that would bypass the router that the reader has chosen.
+    excluded_faults.push(Fault::Roaming);
+
     let run = share::encode(&Recording::new(config.clone(), 1), Time::ZERO);
-    Search {
+    SearchJob {
         run,
         seed: 1,
-        runs: RUNS,
+        runs: SEARCH_RUNS,
         goal: Some(guarantee),
-        watches_inside: false,
-        without,
-        story: Vec::new(),
+        checks_invariants: false,
+        excluded_faults,
+        scene_requests: Vec::new(),
         code: None,
         lab: None,
     }
 }
 
-/// A run that shows the lack of a guarantee, which the page plays with its steps as captions.
+/// A run that violates a guarantee. The playground plays it with a caption for each step.
 pub struct Example {
     found: FoundRun,
     /// The run.
@@ -105,7 +142,7 @@ impl Example {
         Ok(Self { found, recording, end })
     }
 
-    /// Whether a search has found the run. Otherwise, it is a written one.
+    /// Whether the run was found by a search, rather than written by hand.
     pub fn is_from_search(&self) -> bool {
         self.found.runs > 0
     }
@@ -115,26 +152,37 @@ impl Example {
         self.recording.inputs().first().map_or(Time::ZERO, |(at, _)| at.time)
     }
 
-    /// Iterates over the steps that have begun by an instant.
+    /// Returns the captions of the steps that have ended by `now`, followed by that of the step in progress.
     pub fn steps(&self, now: Time) -> impl Iterator<Item = &str> {
-        let ended = self.found.steps.iter().filter(|step| step.at.min(self.end) <= now).count();
+        let ended = self
+            .found
+            .steps
+            .iter()
+            .filter(|step| step.at.min(self.end) <= now)
+            .count();
         self.found.steps.iter().take(ended + 1).map(|step| step.text.as_str())
     }
 
-    /// Tells the step that is going on, or at the end what is wrong.
+    /// Describes the current step or, once the run has ended, the violation.
     pub fn caption(&self, now: Time) -> String {
         match self.steps(now).last() {
             Some(step) if now < self.end => step.into(),
-            _ => format!("**“{}” doesn't hold.** {}{}", self.found.name, sentence(&self.found.outcome), self.reason()),
+            _ => format!(
+                "**“{}” doesn't hold.** {}{}",
+                self.found.name,
+                sentence(&self.found.outcome),
+                self.siblings_note()
+            ),
         }
     }
 
-    /// Siblings have vector clocks, so readers expect them to be causal.
-    fn reason(&self) -> &'static str {
+    /// Returns a sentence that explains why a store with vector clocks and siblings can still violate causal
+    /// consistency, which may surprise the reader. Returns an empty string for any other store or guarantee.
+    fn siblings_note(&self) -> &'static str {
         let config = &self.recording.config;
-        let stays_with_siblings =
+        let looks_causal =
             config.causality_tracking() == Some(CausalityTracking::Dots) && config.routing == RoutingOptions::Sticky;
-        if stays_with_siblings && self.found.name == Guarantee::CausalConsistency.title() {
+        if looks_causal && self.found.name == Guarantee::CausalConsistency.title() {
             " Each key has its own clock, which doesn't track dependencies on other keys."
         } else {
             ""

@@ -1,50 +1,68 @@
-//! The run with which the page of a store opens, so that it shows what the store is about.
+//! The prepared run with which a store opens, to show what is special about that store.
 //!
-//! It is the store's [`opening`](kvs_process::store::StoreInfo::opening), up to its captions. From there on, the run is
-//! the reader's.
+//! A store's [`opening`](kvs_process::store::StoreInfo::opening) is a schedule. It is played up to its first caption,
+//! which typically invites the reader to do something, such as healing a partition. From there on, the reader is in
+//! control. The schedule also defines the buttons for requests and experiments.
 
 use kvs_draw::player::Player;
-use kvs_draw::stage::{Button, Direction};
+use kvs_draw::stage::{RequestButton, StageOptions};
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, ObjectType, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, Names, Store};
+use kvs_process::time::Time;
 use kvs_sim::check::play_within;
-use kvs_sim::schedule::{Front, RunLimits, Schedule, Statement};
+use kvs_sim::schedule::{RunLimits, SceneHeader, Schedule, Statement};
 use kvs_sim::{Input, Recording};
 
-use super::retell::request;
-use crate::model::embed::Start;
+use super::translate::translate_request;
+use crate::model::start::{DEFAULT_SEED, Start};
 
-/// A button that puts one of these offers the next one after each press, so that each put changes the cart.
+/// The values that put buttons cycle through, so that every press changes the stored value. For example, a button that
+/// the schedule defines as a put of `milk` writes `tea` on its second press.
 const GROCERIES: [[&str; 4]; 2] = [["milk", "tea", "jam", "oats"], ["eggs", "rice", "figs", "nuts"]];
 
-/// The opening of a store's page.
+/// Returns the run with which the zoo opens a store: its opening, or a new run if it has none.
+pub fn preset_start(store: &Store, catalog: &Catalog) -> Start {
+    let start = match Opening::new(store, catalog) {
+        Some(opening) => opening.into_start(),
+        None => Start::new(Recording::new(store.page_config(), DEFAULT_SEED), Time::ZERO),
+    };
+    Start { is_zoo: true, ..start }
+}
+
+/// A store's opening, played up to the point where the reader takes over.
 pub struct Opening {
     start: Start,
-    front: Front,
+    header: SceneHeader,
     caption: String,
-    /// The inputs after the captions. They do what the captions ask for.
+    /// The inputs that come after the first caption in the schedule. They are the actions that the caption asks the
+    /// reader to take.
     solution: Vec<Input>,
 }
 
-/// A button of an opening that is no single request.
+/// A button of an opening that plays something other than a single request, such as a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Experiment {
-    /// Its text.
+pub struct ExperimentButton {
+    /// The text on the button.
     pub label: String,
-    /// Its statements, one in each line.
+    /// The schedule statements to play, one per line.
     pub statements: String,
 }
 
 impl Opening {
-    /// Plays the opening of a store up to its caption. None if the store has none.
-    pub fn of(store: &Store, catalog: &Catalog) -> Option<Self> {
+    /// Plays a store's opening up to its first caption. `None` if the store has no opening, or if the opening fails.
+    pub fn new(store: &Store, catalog: &Catalog) -> Option<Self> {
         let mut schedule = Schedule::parse(store.opening, catalog).ok()?;
-        let first = schedule.lines.iter().position(|line| matches!(line.statement, Statement::Say(_)))?;
+        let first_caption = schedule
+            .lines
+            .iter()
+            .position(|line| matches!(line.statement, Statement::Say(_)))?;
+
+        // Cut the schedule at its first caption. The rest isn't played, and only supplies the text and the solution.
         let mut captions = Vec::new();
         let mut solution = Vec::new();
-        for line in schedule.lines.split_off(first) {
+        for line in schedule.lines.split_off(first_caption) {
             match line.statement {
                 Statement::Say(caption) => captions.push(caption),
                 Statement::Act(input) => solution.push(input),
@@ -52,47 +70,72 @@ impl Opening {
                 _ => {}
             }
         }
+
         schedule.config.name_by_site();
-        let outcome = play_within(RunLimits::PAGE, &schedule, &mut ());
+        let outcome = play_within(RunLimits::BROWSER, &schedule, &mut ());
         if outcome.failure.is_some() {
             return None;
         }
-        let start =
-            Start { figure: schedule.front.figure, autoplay: true, ..Start::new(outcome.recording, outcome.end) };
-        Some(Self { start, front: schedule.front, caption: captions.join(" "), solution })
-    }
-
-    /// Returns the opening whose story a run tells: that of its store or of the default store, if the run has its first
-    /// write. So a run keeps its buttons after a reload and in a link, also with other parts and options.
-    pub fn told_by(run: &Recording, catalog: &Catalog) -> Option<Self> {
-        writes(run).next()?;
-        let stores = run.config.store.clone().into_iter().chain([catalog.default_store()]);
-        stores.filter_map(|store| Self::of(&store, catalog)).find(|opening| {
-            let own = &opening.start.recording;
-            let first = writes(own).next().map(|(client, op)| request(op, client, &own.config, &run.config));
-            writes(run).any(|(_, op)| Some(op) == first.as_ref())
+        let start = Start {
+            figure: schedule.header.figure,
+            autoplay: true,
+            ..Start::new(outcome.recording, outcome.end)
+        };
+        Some(Self {
+            start,
+            header: schedule.header,
+            caption: captions.join(" "),
+            solution,
         })
     }
 
-    /// Returns the run at the moment at which the page opens.
+    /// Finds the opening that `run` began with. The candidates are the openings of the run's own store and of the
+    /// default store.
+    ///
+    /// An opening is recognized by its first write. This way, a run keeps its buttons after a reload or in a shared
+    /// link, even if the reader has changed the store's parts or options.
+    pub fn recognize(run: &Recording, catalog: &Catalog) -> Option<Self> {
+        // Return early if the run has no writes. No opening can match then, so there is no need to simulate them.
+        writes(run).next()?;
+
+        let stores = run.config.store.clone().into_iter().chain([catalog.default_store()]);
+        stores
+            .filter_map(|store| Self::new(&store, catalog))
+            .find(|opening| opening.has_first_write_in(run))
+    }
+
+    /// Whether `run` contains this opening's first write, translated for the run's store.
+    fn has_first_write_in(&self, run: &Recording) -> bool {
+        let original = &self.start.recording;
+        let Some((client, op)) = writes(original).next() else {
+            return false;
+        };
+        let first_write = translate_request(op, client, &original.config, &run.config);
+        writes(run).any(|(_, op)| *op == first_write)
+    }
+
+    /// Returns the run at the moment at which the reader takes over.
     pub fn into_start(self) -> Start {
         self.start
     }
 
-    /// Returns the caption, unless the reader has changed the run. If it asks for several faults, it stays while she is
-    /// halfway through them.
+    /// Returns the caption, or `None` once the reader has changed the run.
+    ///
+    /// A caption may ask for several faults in a row. While the reader is partway through exactly those faults, the
+    /// caption stays, so that the remaining instructions can still be read.
     pub fn caption(&self, run: &Recording) -> Option<&str> {
-        let own = &self.start.recording;
-        if run.config != own.config || run.seed != own.seed {
+        let original = &self.start.recording;
+        if run.config != original.config || run.seed != original.seed {
             return None;
         }
-        let added = run.inputs().strip_prefix(own.inputs())?;
+
+        let added = run.inputs().strip_prefix(original.inputs())?;
         let is_asked_for = added
             .iter()
             .zip(&self.solution)
             .all(|((_, input), wanted)| input == wanted && !matches!(input, Input::Call { .. }));
-        let is_halfway = is_asked_for && added.len() < self.solution.len();
-        (added.is_empty() || is_halfway).then_some(&self.caption)
+        let is_partway = is_asked_for && added.len() < self.solution.len();
+        (added.is_empty() || is_partway).then_some(&self.caption)
     }
 
     /// Whether a run is this opening, without a change.
@@ -100,66 +143,106 @@ impl Opening {
         *run == self.start.recording
     }
 
-    /// Returns the experiments. A run of another store has none, because they need what this one can do.
-    pub fn experiments(&self, run: &Recording) -> Vec<Experiment> {
-        let own = &self.start.recording.config;
-        if own.name() != run.config.name() {
+    /// Returns the opening's experiment buttons. Returns none if `run` uses a different store than the opening, because
+    /// the experiments rely on that store's features.
+    pub fn experiments(&self, run: &Recording) -> Vec<ExperimentButton> {
+        let original = &self.start.recording.config;
+        if original.name() != run.config.name() {
             return Vec::new();
         }
-        let names = Names::new(own);
+
+        let names = Names::new(original);
         let mut experiments = Vec::new();
-        for button in &self.front.buttons {
+        for button in &self.header.buttons {
             if let Some(label) = button.label.clone()
                 && !matches!(button.statements[..], [Statement::Call { .. }])
             {
-                let lines: Vec<String> = button.statements.iter().map(|statement| statement.text(&names)).collect();
-                experiments.push(Experiment { label, statements: lines.join("\n") });
+                let lines: Vec<String> = button
+                    .statements
+                    .iter()
+                    .map(|statement| statement.text(&names))
+                    .collect();
+                experiments.push(ExperimentButton {
+                    label,
+                    statements: lines.join("\n"),
+                });
             }
         }
         experiments
     }
 
-    /// Returns the direction of the stage, with the buttons translated to the values of the player's store.
-    pub fn direction(&self, player: &Player) -> Direction {
-        let own = &self.start.recording.config;
-        let config = player.config();
-        let mut buttons = Vec::new();
-        for button in &self.front.buttons {
-            let [Statement::Call { client: own_client, call, .. }] = &button.statements[..] else { continue };
-            // Clients are numbered after the servers, whose number the reader can change.
-            let client = NodeId(own_client.0 - own.servers + config.servers);
-            let (own_op, own_label) = match next_grocery(&call.op, client, player) {
-                Some((op, grocery)) => (op, Some(format!("put {grocery}"))),
-                None => (call.op.clone(), button.label.clone()),
-            };
-            let op = request(&own_op, *own_client, own, config);
-            let label = if op == own_op { own_label } else { None };
-            buttons.push(Button { client, call: Call { op, to: None }.into(), label });
-        }
+    /// Returns the options of the stage, with the request buttons translated for the player's current store.
+    pub fn stage_options(&self, player: &Player) -> StageOptions {
+        let buttons = self.request_buttons(player);
+
+        // If all buttons use the same key, the stage shows values without repeating that key.
         let mut keys: Vec<_> = buttons.iter().map(|button| button.call.op.key()).collect();
         keys.dedup();
         let key = match &keys[..] {
-            [None] => config.workload().object().map(ObjectType::key),
+            // Requests without a key go to a single object, such as a counter.
+            [None] => player.config().workload().object().map(ObjectType::key),
             [only] => only.cloned(),
             _ => None,
         };
-        Direction { buttons, key, shows_quorums: self.front.shows_quorums, ..Direction::default() }
+        StageOptions {
+            buttons,
+            key,
+            shows_quorums: self.header.shows_quorums,
+            ..StageOptions::default()
+        }
+    }
+
+    fn request_buttons(&self, player: &Player) -> Vec<RequestButton> {
+        let original = &self.start.recording.config;
+        let config = player.config();
+        let mut buttons = Vec::new();
+        for button in &self.header.buttons {
+            let [
+                Statement::Call {
+                    client: original_client,
+                    call,
+                    ..
+                },
+            ] = &button.statements[..]
+            else {
+                continue;
+            };
+            // Client IDs follow the server IDs, so they shift when the reader changes the number of servers.
+            let client = NodeId(original_client.0 - original.servers + config.servers);
+            let (original_op, original_label) = match next_grocery(&call.op, client, player) {
+                Some((op, grocery)) => (op, Some(format!("put {grocery}"))),
+                None => (call.op.clone(), button.label.clone()),
+            };
+
+            let op = translate_request(&original_op, *original_client, original, config);
+            // A label such as "put milk" would be wrong for a request that now increments a counter.
+            let label = if op == original_op { original_label } else { None };
+            buttons.push(RequestButton {
+                client,
+                call: Call { op, to: None }.into(),
+                label,
+            });
+        }
+        buttons
     }
 }
 
-/// If a request puts a grocery, returns the one that its client puts next, with the request for that.
+/// Picks the value for the next press of a put button, and returns the put along with that value. For example, if `op`
+/// puts `milk` and `client` has written that key once, the next value is `tea`. `None` unless `op` puts the first item
+/// of a list in [`GROCERIES`].
 fn next_grocery(op: &KVSOperation, client: NodeId, player: &Player) -> Option<(KVSOperation, &'static str)> {
     let KVSOperation::Put(key, value) = op else { return None };
     let list = GROCERIES.iter().find(|list| list[0] == value.as_str())?;
     let done = &player.recording().inputs()[..player.inputs_done()];
     let is_own_put = |input: &Input| match input {
         Input::Call { client: caller, call } => {
-            // The request of a set or a counter has no key.
+            // The put may have been translated into an update of a set or a counter, which has no key.
             *caller == client && call.op.is_write() && call.op.key().is_none_or(|written| written == key)
         }
         _ => false,
     };
-    let grocery = list[done.iter().filter(|(_, input)| is_own_put(input)).count() % list.len()];
+    let puts_done = done.iter().filter(|(_, input)| is_own_put(input)).count();
+    let grocery = list[puts_done % list.len()];
     Some((KVSOperation::Put(key.clone(), Value::abridged(grocery)), grocery))
 }
 

@@ -1,20 +1,26 @@
-//! The menus for the type of a store: the other choices for each of its parts, and why a choice doesn't fit.
+//! The menus with which the reader changes the parts of a `KVSServer<V, Storage, Router>`.
 //!
-//! The parts are those that `KVSServer` has. A link has to name the store, so each choice leads to a store of the
-//! catalog with some options.
+//! Each menu lists all choices for one part. A choice that fits the other parts carries the resulting configuration,
+//! and one that doesn't carries the reason. Configurations are always expressed as a store from the catalog plus
+//! options, because shared links refer to stores by name.
 
-use kvs_core::catalog::parts::{Backend, Composition, Values};
+use kvs_core::catalog::parts::{BackendKind, Composition, ValueKind};
 use kvs_lesson::words::sentence;
-use kvs_process::options::{Kind, OptionValue, Setting as _};
+use kvs_process::options::{OptionKind, OptionType as _, OptionValue};
 use kvs_process::routing::RoutingOptions;
-use kvs_process::store::{Catalog, ClusterConfig, MenuEntry};
+use kvs_process::store::{Catalog, ClusterConfig, MenuEntry, OptionError};
 
-/// A place in the type.
+/// The numbers of shards in the menu. `None` is a store without sharding.
+const SHARD_COUNTS: [Option<u32>; 4] = [None, Some(2), Some(3), Some(4)];
+/// The values of the `replicas` option in the menu.
+const REPLICA_COUNTS: [&str; 4] = ["2", "3", "4", "5"];
+
+/// A part of the store's type that the reader can change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Slot {
-    /// The values.
+pub enum TypeSlot {
+    /// The type of the stored values.
     Values,
-    /// `Sharded` around the backend, or nothing.
+    /// Whether the backend is wrapped in `Sharded`, and with how many shards.
     Shards,
     /// The backend.
     Storage,
@@ -24,19 +30,58 @@ pub enum Slot {
     Router,
 }
 
-/// A part that a slot offers.
-pub struct Choice {
-    /// Its name in Rust, or a number.
+/// One choice in the menu for a part of the store, such as its backend or router.
+pub struct PartChoice {
+    /// The part's name in Rust, or a number of shards or replicas.
     pub name: String,
-    /// A sentence about it. Empty for a number.
-    pub about: String,
-    /// Whether the store has it now.
+    /// A sentence that describes the part. Empty for a number.
+    pub description: String,
+    /// Whether this is the store's current part.
     pub is_chosen: bool,
-    /// The store with this part, or why it doesn't fit.
-    pub store: Result<ClusterConfig, String>,
+    /// The store that results from choosing this part, or the reason why the part doesn't fit the others.
+    pub store: Result<ClusterConfig, PartError>,
 }
 
-/// A store as `KVSServer<V, Storage, Router>`.
+/// Why a part doesn't fit the other parts of a store. The menu shows the message below the part's name.
+#[derive(Debug, thiserror::Error)]
+pub enum PartError {
+    /// The values are CRDTs, but the backend doesn't merge.
+    #[error("Needs Gossip: only its replicas merge values.")]
+    NeedsGossip,
+    /// The backend merges, but the values are not CRDTs.
+    #[error("Gossip needs values that merge.")]
+    NeedsCrdt,
+    /// The values are versioned, but the backend is not a storage engine.
+    #[error("Needs InMemory, FlatFile or EmbeddedDb.")]
+    NeedsEngine,
+    /// The backend is a storage engine, but the values have no versions.
+    #[error("This engine stores versions.")]
+    NeedsVersions,
+    /// The values need a backend that orders requests.
+    #[error("Needs servers that agree on an order.")]
+    NeedsOrder,
+    /// The router chooses among replicas, but there is only one.
+    #[error("Needs replicas: only one server has each key.")]
+    NeedsReplicas,
+    /// The router looks for a leader, but the named backend has none.
+    #[error("{0} has no leader.")]
+    NeedsLeader(&'static str),
+    /// The router is a proxy, but the store is not sharded.
+    #[error("Needs shards: this router finds the shard of each key.")]
+    NeedsShards,
+    /// The router is a proxy, which doesn't support shards that order their requests.
+    #[error("Needs shards of Local or Gossip.")]
+    NeedsUnorderedShards,
+    /// No store in the catalog has these parts.
+    #[error("This playground doesn't include that store.")]
+    NotInCatalog,
+    /// The resulting options are invalid.
+    #[error("{}", sentence(&.0.to_string()))]
+    Option(#[from] OptionError),
+}
+
+/// Views a store's configuration as the Rust type `KVSServer<V, Storage, Router>`, in order to name its parts and to
+/// offer alternatives for each of them.
 #[derive(Clone, Copy, Debug)]
 pub struct StoreType<'a> {
     pub(super) config: &'a ClusterConfig,
@@ -46,166 +91,220 @@ pub struct StoreType<'a> {
 }
 
 impl<'a> StoreType<'a> {
-    /// Returns the type of a store. None if it is not composed of the built-in parts.
-    pub fn of(config: &'a ClusterConfig, catalog: &'a Catalog) -> Option<Self> {
-        Some(Self { config, catalog, parts: Composition::of(config)? })
+    /// Returns the type of a store. `None` if it is not composed of the built-in parts.
+    pub fn from_config(config: &'a ClusterConfig, catalog: &'a Catalog) -> Option<Self> {
+        Some(Self {
+            config,
+            catalog,
+            parts: Composition::from_config(config)?,
+        })
     }
 
     /// Returns how many servers have a copy of each key.
     pub fn replicas(&self) -> u32 {
-        count(self.config, "replicas").unwrap_or(1)
+        self.config.option("replicas").and_then(u32::from_value).unwrap_or(1)
     }
 
     /// Returns the name of the part in a slot.
-    pub fn name(&self, slot: Slot) -> String {
+    pub fn name(&self, slot: TypeSlot) -> String {
         match slot {
-            Slot::Values => self.parts.values.menu().type_name.into(),
-            Slot::Shards => shards_name(self.parts.shards),
-            Slot::Storage => self.parts.backend.menu.type_name.into(),
-            Slot::Replicas => self.replicas().to_string(),
-            Slot::Router => format!("{:?}", self.config.routing),
+            TypeSlot::Values => self.parts.values.menu().type_name.into(),
+            TypeSlot::Shards => shards_name(self.parts.shards),
+            TypeSlot::Storage => self.parts.backend.menu.type_name.into(),
+            TypeSlot::Replicas => self.replicas().to_string(),
+            TypeSlot::Router => format!("{:?}", self.config.routing),
         }
     }
 
-    /// Returns all parts for a slot, also those that don't fit the other parts.
-    pub fn choices(&self, slot: Slot) -> Vec<Choice> {
+    /// Returns all choices for a slot, including those that don't fit the other parts.
+    pub fn choices(&self, slot: TypeSlot) -> Vec<PartChoice> {
         let mut choices = Vec::new();
-        let mut offer = |name: &str, about: &str, store| {
-            let is_chosen = name == self.name(slot);
-            let store = if is_chosen { Ok(self.config.clone()) } else { store };
-            choices.push(Choice { name: name.into(), about: about.into(), is_chosen, store });
-        };
         match slot {
-            Slot::Values => {
-                for values in Values::in_menu() {
-                    let MenuEntry { type_name, about } = values.menu();
-                    offer(type_name, about, self.with_values(values));
+            TypeSlot::Values => {
+                for values in ValueKind::in_menu() {
+                    let MenuEntry { type_name, description } = values.menu();
+                    choices.push(self.choice(slot, type_name, Some(description), self.with_values(values)));
                 }
             }
-            Slot::Shards => {
-                for shards in [None, Some(2), Some(3), Some(4)] {
-                    offer(&shards_name(shards), "", self.build(Composition { shards, ..self.parts }));
+            TypeSlot::Shards => {
+                for shards in SHARD_COUNTS {
+                    let store = self.build(Composition { shards, ..self.parts });
+                    choices.push(self.choice(slot, &shards_name(shards), None, store));
                 }
             }
-            Slot::Storage => {
-                for &backend in Backend::ALL {
-                    offer(backend.menu.type_name, backend.menu.about, self.with_backend(backend));
+            TypeSlot::Storage => {
+                for &backend in BackendKind::ALL {
+                    let MenuEntry { type_name, description } = backend.menu;
+                    choices.push(self.choice(slot, type_name, Some(description), self.with_backend(backend)));
                 }
             }
-            Slot::Replicas if self.config.option("replicas").is_none() => {}
-            Slot::Replicas => {
-                for replicas in ["2", "3", "4", "5"] {
-                    offer(replicas, "", self.with_option("replicas", replicas));
+            TypeSlot::Replicas if self.config.option("replicas").is_none() => {}
+            TypeSlot::Replicas => {
+                for replicas in REPLICA_COUNTS {
+                    choices.push(self.choice(slot, replicas, None, self.with_option("replicas", replicas)));
                 }
             }
-            Slot::Router => {
-                let Kind::Choice(routers) = RoutingOptions::KIND else { return choices };
-                for router in
-                    routers.iter().filter_map(|(name, _)| RoutingOptions::from_value(OptionValue::Choice(name)))
-                {
-                    offer(&format!("{router:?}"), about_router(router), self.with_router(router));
+            TypeSlot::Router => {
+                for router in all_routers() {
+                    let name = format!("{router:?}");
+                    choices.push(self.choice(slot, &name, Some(describe_router(router)), self.with_router(router)));
                 }
             }
         }
         choices
     }
 
-    /// Names what this store has in place of another one: the part that matters most among those that differ.
+    /// Creates a menu entry that switches to `store` when chosen. If `name` is already the part in `slot`, the entry
+    /// keeps the current configuration instead.
+    fn choice(
+        &self,
+        slot: TypeSlot,
+        name: &str,
+        description: Option<&str>,
+        store: Result<ClusterConfig, PartError>,
+    ) -> PartChoice {
+        let is_chosen = name == self.name(slot);
+        PartChoice {
+            name: name.into(),
+            description: description.unwrap_or_default().into(),
+            is_chosen,
+            store: if is_chosen { Ok(self.config.clone()) } else { store },
+        }
+    }
+
+    /// Finds the most important part in which this store differs from `other`, and returns the name of that part in
+    /// this store. `None` if all parts are the same.
     pub fn difference_from(&self, other: &Self) -> Option<String> {
-        let slots = [Slot::Storage, Slot::Shards, Slot::Values, Slot::Router, Slot::Replicas];
+        let slots = [
+            TypeSlot::Storage,
+            TypeSlot::Shards,
+            TypeSlot::Values,
+            TypeSlot::Router,
+            TypeSlot::Replicas,
+        ];
         match slots.into_iter().find(|slot| self.name(*slot) != other.name(*slot))? {
-            Slot::Replicas => Some(format!("{} replicas", self.replicas())),
-            Slot::Storage if self.parts.shards.is_some() => {
+            TypeSlot::Replicas => Some(format!("{} replicas", self.replicas())),
+            TypeSlot::Storage if self.parts.shards.is_some() => {
                 Some(format!("Sharded<{}>", self.parts.backend.menu.type_name))
             }
             slot => Some(self.name(slot)),
         }
     }
 
-    fn with_values(&self, values: Values) -> Result<ClusterConfig, String> {
-        if self.parts.backend.takes(values) {
+    fn with_values(&self, values: ValueKind) -> Result<ClusterConfig, PartError> {
+        if self.parts.backend.supports(values) {
             return self.build(Composition { values, ..self.parts });
         }
-        let reason = match (values, self.parts.values) {
-            (Values::Crdt(_), _) => "Needs Gossip: only its replicas merge values.",
-            (_, Values::Crdt(_)) => "Gossip needs values that merge.",
-            (Values::Versioned, _) => "Needs InMemory, FlatFile or EmbeddedDb.",
-            (_, Values::Versioned) => "This engine stores versions.",
-            _ => "Needs servers that agree on an order.",
-        };
-        Err(reason.into())
+        Err(match (values, self.parts.values) {
+            (ValueKind::Crdt(_), _) => PartError::NeedsGossip,
+            (_, ValueKind::Crdt(_)) => PartError::NeedsCrdt,
+            (ValueKind::Versioned, _) => PartError::NeedsEngine,
+            (_, ValueKind::Versioned) => PartError::NeedsVersions,
+            _ => PartError::NeedsOrder,
+        })
     }
 
-    /// A backend that can't keep the values brings the first ones that it takes.
-    fn with_backend(&self, backend: Backend) -> Result<ClusterConfig, String> {
-        let mut candidates = [self.parts.values].into_iter().chain(Values::in_menu());
-        let values = candidates.find(|values| backend.takes(*values)).unwrap_or(self.parts.values);
-        self.build(Composition { values, backend, ..self.parts })
+    /// Returns the store with `backend` swapped in. If `backend` doesn't support the current value type, the store also
+    /// gets the first value type in the menu that is supported.
+    fn with_backend(&self, backend: BackendKind) -> Result<ClusterConfig, PartError> {
+        let mut candidates = [self.parts.values].into_iter().chain(ValueKind::in_menu());
+        let values = candidates
+            .find(|values| backend.supports(*values))
+            .unwrap_or(self.parts.values);
+        self.build(Composition {
+            values,
+            backend,
+            ..self.parts
+        })
     }
 
-    fn with_router(&self, router: RoutingOptions) -> Result<ClusterConfig, String> {
+    fn with_router(&self, router: RoutingOptions) -> Result<ClusterConfig, PartError> {
         match router {
             RoutingOptions::RoundRobin | RoutingOptions::Leader if self.replicas() == 1 => {
-                Err("Needs replicas: only one server has each key.".into())
+                Err(PartError::NeedsReplicas)
             }
             RoutingOptions::Leader if !self.config.replication().may_have_leader() => {
-                Err(format!("{} has no leader.", self.parts.backend.menu.type_name))
+                Err(PartError::NeedsLeader(self.parts.backend.menu.type_name))
             }
-            RoutingOptions::Proxy if self.parts.shards.is_none() => {
-                Err("Needs shards: this router finds the shard of each key.".into())
-            }
-            RoutingOptions::Proxy if self.config.is_ordered() => Err("Needs shards of Local or Gossip.".into()),
+            RoutingOptions::Proxy if self.parts.shards.is_none() => Err(PartError::NeedsShards),
+            RoutingOptions::Proxy if self.config.is_ordered() => Err(PartError::NeedsUnorderedShards),
             _ => self.with_option("routing", &router.to_value().to_string()),
         }
     }
 
-    fn with_option(&self, option: &str, value: &str) -> Result<ClusterConfig, String> {
+    fn with_option(&self, option: &str, value: &str) -> Result<ClusterConfig, PartError> {
         let mut store = self.config.clone();
-        set(&mut store, option, value)?;
-        validated(store)
+        store.set(option, value)?;
+        store.validate()?;
+        Ok(store)
     }
 
     /// Builds the store that has these parts.
-    fn build(&self, parts: Composition) -> Result<ClusterConfig, String> {
-        validated(parts.config())?;
-        let mut config = parts.find_in(self.catalog).ok_or("This playground doesn't include that store.")?;
+    fn build(&self, parts: Composition) -> Result<ClusterConfig, PartError> {
+        parts.config().validate()?;
+        let mut config = parts.find_in(self.catalog).ok_or(PartError::NotInCatalog)?;
+
+        // If the parts lead to the same catalog entry, keep the options that the reader has set.
         let is_same_store = config.name() == self.config.name();
-        // The same store keeps the reader's options.
         if is_same_store && let Some(changed) = parts.select_in(self.config.clone()) {
             config = changed;
         }
         if !is_same_store || config.protocol.part() != self.config.protocol.part() {
-            self.carry_over(&mut config);
+            config = self.carry_over(config);
         }
-        validated(config)
+
+        config.validate()?;
+        Ok(config)
     }
 
-    /// Gives another store the clients, the network, the size and the router of this one, as far as they fit.
-    fn carry_over(&self, other: &mut ClusterConfig) {
+    /// Copies this store's clients, network, number of replicas and router to `other`, skipping any that `other`
+    /// doesn't support.
+    fn carry_over(&self, mut other: ClusterConfig) -> ClusterConfig {
         other.clients = self.config.clients;
         other.links.clone_from(&self.config.links);
-        // The picture has only the shards that the type names.
+
+        // Leave out the spare servers that wait to become a new shard, so that the picture shows exactly as many shards
+        // as the menu says.
         let mut wanted = vec![("spares", "0".into())];
         if other.sharding.is_some() {
-            // With a server for each role of Paxos in each shard, it would be too crowded.
+            // A separate server for each Paxos role in each shard would crowd the picture.
             wanted.push(("roles", "together".into()));
         }
         if self.replicas() > 1 {
-            wanted.push(("replicas", self.name(Slot::Replicas)));
+            wanted.push(("replicas", self.name(TypeSlot::Replicas)));
         }
-        let has_choice = other.option("replicas").is_some() || self.config.routing == RoutingOptions::Proxy;
-        if has_choice && self.config.routing != self.config.with_defaults().routing {
+        // Keep the router if the reader has changed it from the default, and if it matters in the new store: either it
+        // is the proxy, or there are replicas to route among.
+        let router_matters = other.option("replicas").is_some() || self.config.routing == RoutingOptions::Proxy;
+        if router_matters && self.config.routing != self.config.store_defaults().routing {
             wanted.push(("routing", self.config.routing.to_value().to_string()));
         }
+
+        // Skip any option that the other store rejects.
         for (option, value) in wanted {
-            if let Ok(changed) = (StoreType { config: other, ..*self }).with_option(option, &value) {
-                *other = changed;
+            let other_type = StoreType {
+                config: &other,
+                ..*self
+            };
+            if let Ok(changed) = other_type.with_option(option, &value) {
+                other = changed;
             }
         }
+        other
     }
 }
 
-fn about_router(router: RoutingOptions) -> &'static str {
+fn all_routers() -> impl Iterator<Item = RoutingOptions> {
+    let choices = match RoutingOptions::KIND {
+        OptionKind::Choice(choices) => choices,
+        _ => &[],
+    };
+    choices
+        .iter()
+        .filter_map(|(name, _)| RoutingOptions::from_value(OptionValue::Choice(name)))
+}
+
+fn describe_router(router: RoutingOptions) -> &'static str {
     match router {
         RoutingOptions::Sticky => "Each client stays with one replica.",
         RoutingOptions::RoundRobin => "Each request goes to the next replica.",
@@ -220,17 +319,4 @@ fn shards_name(shards: Option<u32>) -> String {
         Some(1) => "1 shard".into(),
         Some(count) => format!("{count} shards"),
     }
-}
-
-fn count(config: &ClusterConfig, option: &str) -> Option<u32> {
-    u32::from_value(config.option(option)?)
-}
-
-fn set(config: &mut ClusterConfig, option: &str, value: &str) -> Result<(), String> {
-    config.set(option, value).map_err(|error| sentence(&error.to_string()))
-}
-
-fn validated(config: ClusterConfig) -> Result<ClusterConfig, String> {
-    config.validate().map_err(|error| sentence(&error.to_string()))?;
-    Ok(config)
 }

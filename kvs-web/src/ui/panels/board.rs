@@ -1,4 +1,8 @@
-//! The picture of a puzzle or a failure: it turns clicks, keys and drags of “now” into turns.
+//! The board: the interactive diagram of a puzzle, or of a failure that a search has found.
+//!
+//! The diagram is painted outside of Yew, so its container listens to all events, and recognizes the controls by their
+//! `data-` attributes. The reader can press buttons in the diagram, and move through the run with the arrow keys or by
+//! dragging the handle of the “now” line. Each such action is reported as a [`Turn`].
 
 use gloo_events::{EventListener, EventListenerOptions};
 use kvs_draw::board::Board;
@@ -8,23 +12,27 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, SvgElement};
 use yew::prelude::*;
 
-use crate::ui::canvas::Canvas;
+use crate::ui::canvas::DomCanvas;
 
-/// `on_turn` is new in every render, so the picture is painted again when the window changes its size.
 #[derive(PartialEq, Properties)]
 pub struct BoardProps {
     pub board: Board,
+    /// Called with each action that the reader takes on the board.
+    ///
+    /// The parent creates a new callback in every render, so the properties never compare equal. As a result, the board
+    /// is repainted whenever its parent renders, for example after the window is resized.
     pub on_turn: Callback<Turn>,
 }
 
+/// The reader's input on the board.
 pub enum BoardEvent {
     Click(Element),
     Key(Element, String),
-    /// A pointer is pressed on the handle of “now”.
+    /// A pointer was pressed on the handle of the “now” line.
     Grab {
         pointer: i32,
     },
-    /// A pointer has moved to a point of the window.
+    /// A pointer has moved to this position in the window.
     Drag {
         x: f64,
         y: f64,
@@ -32,15 +40,19 @@ pub enum BoardEvent {
     Release,
 }
 
+/// Paints a [`Board`], and reports the reader's clicks, keys and drags to the parent as `Turn`s.
 pub struct BoardView {
-    canvas: Canvas,
-    /// The board of the properties, with the inbox that the reader has turned.
+    canvas: DomCanvas,
+    /// A local copy of the board. The reader can page through the messages that wait at a node, and this copy tracks
+    /// the current pages.
     board: Board,
-    /// The axis of the picture. It stays the same during a drag.
+    /// The diagram's time axis. It is frozen during a drag, so that a position keeps meaning the same time.
     axis: Option<Axis>,
     is_dragging: bool,
-    /// Whether a key has pressed a button, which may vanish with the focus.
+    /// Whether to restore the focus after the next paint. Set when a button is pressed with the keyboard, because the
+    /// paint may remove that button.
     needs_focus: bool,
+    /// The listener from [`keep_from_scrolling`]. It is attached after the first render.
     on_touch: Option<EventListener>,
 }
 
@@ -50,7 +62,14 @@ impl Component for BoardView {
 
     fn create(ctx: &Context<Self>) -> Self {
         let board = ctx.props().board.clone();
-        Self { canvas: Canvas::default(), board, axis: None, is_dragging: false, needs_focus: false, on_touch: None }
+        Self {
+            canvas: DomCanvas::default(),
+            board,
+            axis: None,
+            is_dragging: false,
+            needs_focus: false,
+            on_touch: None,
+        }
     }
 
     fn changed(&mut self, ctx: &Context<Self>, old: &BoardProps) -> bool {
@@ -63,9 +82,9 @@ impl Component for BoardView {
     fn update(&mut self, ctx: &Context<Self>, event: BoardEvent) -> bool {
         let turn = match event {
             BoardEvent::Click(target) => self.press(&target),
-            BoardEvent::Key(target, key) => self.key(&target, &key),
+            BoardEvent::Key(target, key) => self.handle_key(&target, &key),
             BoardEvent::Grab { pointer } => {
-                // This fails only if the pointer is up again.
+                // Capturing fails only if the pointer has already been released.
                 let board = self.canvas.node.cast::<Element>();
                 self.is_dragging = board.is_some_and(|board| board.set_pointer_capture(pointer).is_ok());
                 return false;
@@ -76,31 +95,42 @@ impl Component for BoardView {
                 }
                 return false;
             }
+            // Repaint at the end of a drag, to update the axis that was frozen during it.
             BoardEvent::Release => return core::mem::take(&mut self.is_dragging),
         };
-        turn.map(|turn| ctx.props().on_turn.emit(turn)).is_none()
+
+        // If the input produced a `Turn`, the parent handles it and renders the board again. Other input, such as
+        // paging through a node's waiting messages, never reaches the parent, so we request the render ourselves.
+        let Some(turn) = turn else { return true };
+        ctx.props().on_turn.emit(turn);
+        false
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
         let link = ctx.link();
         let onclick = link.batch_callback(|event: MouseEvent| target(&event).map(BoardEvent::Click));
         let onkeydown = link.batch_callback(|event: KeyboardEvent| {
-            let (target, key) = (target(&event)?, event.key());
-            let is_own = matches!(key.as_str(), "Enter" | " " | "Home" | "End") || key.starts_with("Arrow");
-            is_own.then(|| {
-                event.prevent_default();
-                event.stop_propagation();
-                BoardEvent::Key(target, key)
-            })
+            let target = target(&event)?;
+            let key = event.key();
+            let is_handled = matches!(key.as_str(), "Enter" | " " | "Home" | "End") || key.starts_with("Arrow");
+            if !is_handled {
+                return None;
+            }
+            event.prevent_default();
+            event.stop_propagation();
+            Some(BoardEvent::Key(target, key))
         });
         let onpointerdown = link.batch_callback(|event: PointerEvent| {
-            is_on_handle(&event).then(|| BoardEvent::Grab { pointer: event.pointer_id() })
+            is_on_handle(&event).then(|| BoardEvent::Grab {
+                pointer: event.pointer_id(),
+            })
         });
         let onpointermove = link.callback(|event: PointerEvent| BoardEvent::Drag {
             x: event.client_x().into(),
             y: event.client_y().into(),
         });
         let release = link.callback(|_| BoardEvent::Release);
+
         html! {
             <div class="board" data-testid="board" ref={self.canvas.node.clone()} {onclick} {onkeydown}
                 {onpointerdown} {onpointermove} onpointerup={release.clone()} onpointercancel={release}></div>
@@ -111,8 +141,9 @@ impl Component for BoardView {
         if self.on_touch.is_none() {
             self.on_touch = self.canvas.node.cast::<Element>().as_ref().map(keep_from_scrolling);
         }
+
         let painted = self.canvas.paint(|width, height| {
-            // The height may have been rounded up.
+            // Subtract one pixel, since the browser may have rounded the height up.
             let drawing = self.board.draw(width, height - 1.0);
             if !self.is_dragging {
                 self.axis = drawing.axis;
@@ -120,6 +151,7 @@ impl Component for BoardView {
             drawing.root
         });
         debug_assert!(painted.is_ok(), "the board has only valid names");
+
         if core::mem::take(&mut self.needs_focus) {
             keep_focus(&self.canvas);
         }
@@ -127,13 +159,15 @@ impl Component for BoardView {
 }
 
 impl BoardView {
+    /// Presses `target` if it is a button, and returns the action to report to the parent. Returns `None` for the
+    /// button that pages through a node's waiting messages, because that only changes `self.board`.
     fn press(&mut self, target: &Element) -> Option<Turn> {
-        let (attribute, index) = button_of(target)?;
+        let (attribute, index) = diagram_button(target)?;
         Turn::press(&mut self.board, attribute, index)
     }
 
-    fn key(&mut self, target: &Element, key: &str) -> Option<Turn> {
-        let (shown, all) = self.board.progress();
+    fn handle_key(&mut self, target: &Element, key: &str) -> Option<Turn> {
+        let (shown, total) = self.board.progress();
         match key {
             "Enter" | " " => {
                 self.needs_focus = true;
@@ -142,41 +176,70 @@ impl BoardView {
             "ArrowLeft" | "ArrowUp" => Some(Turn::Show(shown.saturating_sub(1))),
             "ArrowRight" | "ArrowDown" => Some(Turn::Show(shown + 1)),
             "Home" => Some(Turn::Show(0)),
-            _ => Some(Turn::Show(all)),
+            // This must be End, the only other key that `view` forwards.
+            _ => Some(Turn::Show(total)),
         }
     }
 
+    /// Returns the action that moves the “now” line to the pointer. `None` if the line isn't being dragged, or is
+    /// already there.
     fn drag(&self, x: f64, y: f64) -> Option<Turn> {
-        let axis = self.axis.as_ref().filter(|_| self.is_dragging)?;
-        let bounds = self.canvas.node.cast::<Element>()?.first_element_child()?.get_bounding_client_rect();
-        let position = if axis.runs_down { y - bounds.top() } else { x - bounds.left() };
-        let steps = self.board.steps_by(axis.nearest(position));
-        (steps != self.board.progress().0).then_some(Turn::Show(steps))
+        if !self.is_dragging {
+            return None;
+        }
+
+        let axis = self.axis.as_ref()?;
+        let bounds = self
+            .canvas
+            .node
+            .cast::<Element>()?
+            .first_element_child()?
+            .get_bounding_client_rect();
+        let position = if axis.runs_down {
+            y - bounds.top()
+        } else {
+            x - bounds.left()
+        };
+        let steps = self.board.steps_ended_by(axis.nearest_time(position));
+        let (shown, _) = self.board.progress();
+        (steps != shown).then_some(Turn::Show(steps))
     }
 }
 
-/// Returns the attribute and the index of a button in the picture.
-pub(super) fn button_of(target: &Element) -> Option<(&'static str, usize)> {
-    Turn::BUTTONS.into_iter().find_map(|name| Some((name, target.get_attribute(name)?.parse().ok()?)))
+/// If `target` is a button in the diagram, returns the name of the attribute that says which kind of button it is, and
+/// the index stored in that attribute.
+pub(super) fn diagram_button(target: &Element) -> Option<(&'static str, usize)> {
+    Turn::BUTTONS
+        .into_iter()
+        .find_map(|name| Some((name, target.get_attribute(name)?.parse().ok()?)))
 }
 
-/// Moves the focus to another control of the picture, if it has vanished with its button.
-pub(super) fn keep_focus(canvas: &Canvas) {
+/// If the focused button has been removed from the diagram, focuses another control.
+pub(super) fn keep_focus(canvas: &DomCanvas) {
     let find = |selector| canvas.node.cast::<Element>()?.query_selector(selector).ok()?;
     let next = [":focus", "[data-deliver]", "[data-now]"].into_iter().find_map(find);
-    // Any element with a `tabindex` takes the focus.
-    let _focused = next.and_then(|next| next.dyn_into::<SvgElement>().ok()).map(|next| next.focus());
+    if let Some(next) = next.and_then(|next| next.dyn_into::<SvgElement>().ok()) {
+        // The controls have a `tabindex`, so they accept the focus.
+        let _ = next.focus();
+    }
 }
 
-/// Lets a finger on the handle drag it, and not the page. Browsers ignore `touch-action` on a shape of a picture.
+/// Keeps the page from scrolling while a finger drags the handle of the “now” line. CSS can't do this, because browsers
+/// ignore `touch-action` on SVG shapes.
 fn keep_from_scrolling(board: &Element) -> EventListener {
-    EventListener::new_with_options(board, "touchstart", EventListenerOptions::enable_prevent_default(), |event| {
-        if is_on_handle(event) {
-            event.prevent_default();
-        }
-    })
+    EventListener::new_with_options(
+        board,
+        "touchstart",
+        EventListenerOptions::enable_prevent_default(),
+        |event| {
+            if is_on_handle(event) {
+                event.prevent_default();
+            }
+        },
+    )
 }
 
+/// Whether the event happened on the handle of the “now” line.
 pub(super) fn is_on_handle(event: &Event) -> bool {
     target(event).is_some_and(|target| target.has_attribute("data-now"))
 }

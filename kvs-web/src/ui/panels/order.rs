@@ -1,110 +1,167 @@
-//! The game of orders in the frame of a scene: its task, its board, and what the checker says.
+//! The ordering game, in which the reader checks a history of operations by hand.
+//!
+//! Each operation is drawn as a bar from its call to its reply, with a point where it takes effect. The reader drags
+//! the points until every read returns the right value, or claims that no such order exists. The rules are in
+//! [`OrderGame`]; this module renders the game and reports the reader's moves.
 
 use kvs_draw::figure::order::{draw_with_sliders, fraction_at};
-use kvs_draw::order::{Game, Move, Outcome};
-use kvs_lesson::reading::SceneStep;
+use kvs_draw::order::{ClientOrder, OrderGame, OrderMove, OrderStatus};
+use kvs_lesson::playthrough::SceneAction;
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::emphasis::with_people;
-use crate::ui::canvas::Canvas;
+use super::emphasis::rich_text_with_clients;
+use crate::ui::canvas::DomCanvas;
 
-/// Renders the frame. After the last game of a scene comes its stage.
-pub fn frame(game: &Game, is_last: bool, clients: &[String], on_step: &Callback<SceneStep>) -> Html {
-    let button = |step: SceneStep, testid: &'static str, label: String, is_pressed: Option<bool>, disabled: bool| {
-        html! {
-            <button class={(step == SceneStep::Next && !disabled).then_some("primary")} data-testid={testid} {disabled}
-                aria-pressed={is_pressed.map(|is_pressed| is_pressed.to_string())}
-                onclick={on_step.reform(move |_: MouseEvent| step.clone())}>{ label }</button>
-        }
-    };
-    let mut readers = Vec::new();
-    for (index, (name, is_right)) in game.readers().into_iter().enumerate() {
-        let label = format!("{} {name}'s order", if is_right { '✓' } else { '✕' });
-        readers.push(button(SceneStep::Order(Move::Turn(index)), "reader", label, Some(index == game.shown()), false));
-    }
-    let (class, state) = match game.complaint() {
-        Some(complaint) => ("trouble", complaint),
-        None if game.is_legal() => ("fine", "Every read is right.".into()),
-        None => ("", "This order is right. Now try the next one.".into()),
-    };
-    let verdict = match (game.outcome(), game.has_order()) {
-        (Outcome::Open, _) => "",
-        (Outcome::Refuted, _) => "✕ The checker found an order. Keep looking.",
-        (Outcome::Solved, true) => "✓ You did it. ",
-        (Outcome::Solved, false) => "✓ The checker agrees: no order exists. ",
-        (Outcome::Shown, true) => "✓ ",
-        (Outcome::Shown, false) => "✓ No order exists. ",
-    };
-    let (next, is_over) = (if is_last { "Look inside" } else { "Next" }, game.is_over());
+/// Renders an ordering game with its task and buttons. `is_last` is true for the scene's last game, after which the
+/// stage is shown.
+pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_action: &Callback<SceneAction>) -> Html {
+    let is_over = game.is_over();
+    let on_move = on_action.reform(SceneAction::Order);
+    let claim_no_order = on_move.reform(|_| OrderMove::ClaimNoOrder);
+    let show_solution = on_move.reform(|_| OrderMove::ShowSolution);
+    let next = on_action.reform(|_| SceneAction::Next);
+    let next_label = if is_last { "Look inside" } else { "Next" };
+
     html! {
         <div class="scene-box scene-order">
             <header>
-                <div class="scene-texts"><p aria-live="polite">{ with_people(&game.task().text, clients) }</p></div>
+                <div class="scene-texts">
+                    <p aria-live="polite">{ rich_text_with_clients(&game.task().text, clients) }</p>
+                </div>
                 <div class="scene-verbs">
-                    { button(SceneStep::Order(Move::Deny), "order-deny", "No order exists".into(), None, is_over) }
-                    { button(SceneStep::Order(Move::Show), "scene-show", "Show me".into(), None, false) }
-                    { button(SceneStep::Next, "scene-next", next.into(), None, !is_over) }
+                    <button data-testid="order-deny" disabled={is_over} onclick={claim_no_order}>
+                        { "No order exists" }
+                    </button>
+                    <button data-testid="scene-show" onclick={show_solution}>{ "Show me" }</button>
+                    <button class={is_over.then_some("primary")} data-testid="scene-next" disabled={!is_over}
+                        onclick={next}>{ next_label }</button>
                 </div>
             </header>
-            <div class="scene-choice">{ for readers }</div>
-            <Board game={game.clone()} on_move={on_step.reform(SceneStep::Order)} />
-            <div class="state" role="status" data-testid="order-state"><p {class}>{ state }</p></div>
-            <div role="status" data-testid="order-verdict">
-                <p class={if is_over { "scene-done" } else { "trouble" }}>
-                    <b>{ verdict }</b>{ with_people(if is_over { &game.task().done } else { "" }, clients) }
-                </p>
-            </div>
+            <div class="scene-choice">{ for client_buttons(game, &on_move) }</div>
+            <OrderBoard game={game.clone()} {on_move} />
+            <div class="state" role="status" data-testid="order-state">{ feedback(game) }</div>
+            <div role="status" data-testid="order-verdict">{ verdict(game, clients) }</div>
         </div>
     }
 }
 
-/// `on_move` is new in every render, so the board is painted again when the window changes its size.
-#[derive(PartialEq, Properties)]
-struct BoardProps {
-    game: Game,
-    on_move: Callback<Move>,
+/// Renders one button per client, which shows the operations in the order that this client sees. Returns no buttons if
+/// the game's guarantee requires all clients to see the same order.
+fn client_buttons(game: &OrderGame, on_move: &Callback<OrderMove>) -> Vec<Html> {
+    let mut buttons = Vec::new();
+    for (index, ClientOrder { name, is_valid }) in game.client_orders().into_iter().enumerate() {
+        let icon = if is_valid { '✓' } else { '✕' };
+        let is_selected = index == game.selected();
+        let onclick = on_move.reform(move |_| OrderMove::SelectClient(index));
+        buttons.push(html! {
+            <button data-testid="reader" aria-pressed={is_selected.to_string()} {onclick}>
+                { format!("{icon} {name}'s order") }
+            </button>
+        });
+    }
+    buttons
 }
 
+/// Says whether the reads are right in the order that is currently shown.
+fn feedback(game: &OrderGame) -> Html {
+    let (class, text) = match game.describe_wrong_read() {
+        Some(description) => ("trouble", description),
+        None if game.is_valid() => ("fine", "Every read is right.".into()),
+        None => ("", "This order is right. Now try the next one.".into()),
+    };
+    html! { <p {class}>{ text }</p> }
+}
+
+/// Says whether the reader has solved the game.
+fn verdict(game: &OrderGame, clients: &[String]) -> Html {
+    let verdict = match (game.status(), game.has_order()) {
+        (OrderStatus::Open, _) => "",
+        (OrderStatus::Refuted, _) => "✕ The checker found an order. Keep looking.",
+        (OrderStatus::Solved, true) => "✓ You did it. ",
+        (OrderStatus::Solved, false) => "✓ The checker agrees: no order exists. ",
+        (OrderStatus::SolutionShown, true) => "✓ ",
+        (OrderStatus::SolutionShown, false) => "✓ No order exists. ",
+    };
+    let (class, conclusion) = if game.is_over() {
+        ("scene-done", game.task().done.as_str())
+    } else {
+        ("trouble", "")
+    };
+    html! { <p {class}><b>{ verdict }</b>{ rich_text_with_clients(conclusion, clients) }</p> }
+}
+
+#[derive(PartialEq, Properties)]
+struct OrderBoardProps {
+    game: OrderGame,
+    /// Called when the reader moves the point at which an operation takes effect.
+    ///
+    /// The parent creates a new callback in every render, so the properties never compare equal. As a result, the board
+    /// is repainted whenever its parent renders, for example after the window is resized.
+    on_move: Callback<OrderMove>,
+}
+
+/// Paints each operation as a bar, with a point where it takes effect. The reader can move these points with a pointer
+/// or the arrow keys.
 #[derive(Default)]
-struct Board {
-    canvas: Canvas,
-    /// The bar whose point is being dragged.
+struct OrderBoard {
+    canvas: DomCanvas,
+    /// The index of the operation whose point the reader is dragging.
     dragged: Option<usize>,
 }
 
-impl Component for Board {
-    type Message = PointerEvent;
-    type Properties = BoardProps;
+enum PointDrag {
+    /// The reader has grabbed the point of the operation with this index.
+    Start(usize),
+    Move {
+        client_x: i32,
+    },
+    End,
+}
+
+impl Component for OrderBoard {
+    type Message = PointDrag;
+    type Properties = OrderBoardProps;
 
     fn create(_ctx: &Context<Self>) -> Self {
         Self::default()
     }
 
-    fn update(&mut self, ctx: &Context<Self>, event: PointerEvent) -> bool {
-        match (event.type_().as_str(), self.dragged, self.canvas.node.cast::<Element>()) {
-            ("pointermove", Some(bar), Some(board)) => {
+    fn update(&mut self, ctx: &Context<Self>, drag: PointDrag) -> bool {
+        match drag {
+            PointDrag::Start(bar) => self.dragged = Some(bar),
+            PointDrag::Move { client_x } => {
+                let Some(bar) = self.dragged else { return false };
+                let Some(board) = self.canvas.node.cast::<Element>() else {
+                    return false;
+                };
                 let bounds = board.get_bounding_client_rect();
-                let fraction = fraction_at(f64::from(event.client_x()) - bounds.left(), bounds.width());
-                ctx.props().on_move.emit(Move::Drag(bar, fraction));
+                let fraction = fraction_at(f64::from(client_x) - bounds.left(), bounds.width());
+                ctx.props().on_move.emit(OrderMove::Drag(bar, fraction));
             }
-            ("pointermove", ..) => {}
-            ("pointerdown", ..) if let Some((point, bar)) = point_of(&event) => {
-                // This fails only if the pointer is up again.
-                self.dragged = point.set_pointer_capture(event.pointer_id()).is_ok().then_some(bar);
-            }
-            _ => self.dragged = None,
+            PointDrag::End => self.dragged = None,
         }
         false
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
-        let (pointer, on_move) = (ctx.link().callback(|event: PointerEvent| event), ctx.props().on_move.clone());
+        let onpointerdown = ctx.link().batch_callback(|event: PointerEvent| {
+            let (point, bar) = point_of(&event)?;
+            // Capturing fails only if the pointer has already been released.
+            point.set_pointer_capture(event.pointer_id()).ok()?;
+            Some(PointDrag::Start(bar))
+        });
+        let onpointermove = ctx.link().callback(|event: PointerEvent| PointDrag::Move {
+            client_x: event.client_x(),
+        });
+        let on_end = ctx.link().callback(|_| PointDrag::End);
+        let on_move = ctx.props().on_move.clone();
         let onkeydown = move |event: KeyboardEvent| {
-            let action = match (event.key().as_str(), point_of(&event)) {
-                ("ArrowLeft" | "ArrowDown", Some((_, bar))) => Move::Earlier(bar),
-                ("ArrowRight" | "ArrowUp", Some((_, bar))) => Move::Later(bar),
+            let Some((_, bar)) = point_of(&event) else { return };
+            let action = match event.key().as_str() {
+                "ArrowLeft" | "ArrowDown" => OrderMove::Earlier(bar),
+                "ArrowRight" | "ArrowUp" => OrderMove::Later(bar),
                 _ => return,
             };
             event.prevent_default();
@@ -112,18 +169,19 @@ impl Component for Board {
         };
         html! {
             <div class="board" data-testid="order" ref={self.canvas.node.clone()} {onkeydown}
-                onpointerdown={pointer.clone()} onpointermove={pointer.clone()} onpointerup={pointer.clone()}
-                onpointercancel={pointer}></div>
+                {onpointerdown} {onpointermove} onpointerup={on_end.clone()} onpointercancel={on_end}></div>
         }
     }
 
     fn rendered(&mut self, ctx: &Context<Self>, _first_render: bool) {
-        let painted = self.canvas.paint(|width, _| draw_with_sliders(&ctx.props().game, width));
+        let painted = self
+            .canvas
+            .paint(|width, _| draw_with_sliders(&ctx.props().game, width));
         debug_assert!(painted.is_ok(), "the board has only valid names");
     }
 }
 
-/// Returns the point that an event comes from, and the index of its bar.
+/// If the event's target is the draggable point on an operation's bar, returns that element and the index of the bar.
 fn point_of(event: &Event) -> Option<(Element, usize)> {
     let point = event.target()?.dyn_into::<Element>().ok()?;
     let bar = point.get_attribute("data-point")?.parse().ok()?;

@@ -1,43 +1,51 @@
-//! The tab of the request that is followed: its steps, and its price beside that in other stores.
+//! The tab that follows one request through the store, message by message.
+//!
+//! It lists the steps of the request's path, and explains the current step. Below that, it compares the number of
+//! message hops with what the same kind of request needs in well-known stores.
 
 use std::cell::OnceCell;
 
 use kvs_draw::command::Command;
-use kvs_draw::player::Followed;
+use kvs_draw::player::FollowedRequest;
 use kvs_draw::stage::Stage;
-use kvs_sim::path::{RequestPath, Urgency};
+use kvs_process::store::Names;
+use kvs_sim::path::{PathStep, RequestPath, Urgency};
 use kvs_sim::words::counted;
 use yew::prelude::*;
 
-use super::emphasis::with_terms;
-use crate::model::guide::{GuideStep, GuidedPlayer};
-use crate::model::zoo::cost::{Cost, RequestKind};
+use super::emphasis::rich_text;
+use crate::model::guide::{GuideEvent, GuidedPlayer};
+use crate::model::zoo::cost::{RequestCost, RequestKind};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 
-/// The width and the height of the stage whose words the list has. They are the same in all sizes.
-const ANY_SIZE: f64 = 600.0;
-/// The most squares in a row. The number beside them is always right.
+/// A dummy size for the [`Stage`] that is only created to get the labels of a request's steps. The labels don't depend
+/// on the size.
+const ARBITRARY_STAGE_SIZE: f64 = 600.0;
+/// A request's cost is drawn as one square per message hop, but with at most this many squares. The number beside them
+/// always shows the full count.
 const SQUARES_MAX: usize = 12;
 
 thread_local! {
-    /// The costs of a put and of a get in the well-known stores. They take some simulations, and never change.
-    static COSTS: [OnceCell<Vec<(&'static str, Cost)>>; 2] = const { [OnceCell::new(), OnceCell::new()] };
+    // The cost of a put and of a get in each well-known store, paired with the store's title. The costs are cached
+    // because measuring them takes several simulations.
+    static PUT_COSTS: OnceCell<Vec<(&'static str, RequestCost)>> = const { OnceCell::new() };
+    static GET_COSTS: OnceCell<Vec<(&'static str, RequestCost)>> = const { OnceCell::new() };
 }
 
 #[derive(Properties, PartialEq)]
 pub struct RequestPanelProps {
-    pub store: SharedPlayer,
+    pub player: SharedPlayer,
     pub send: Callback<Command>,
-    pub on_step: Callback<GuideStep>,
+    pub on_event: Callback<GuideEvent>,
 }
 
-/// Shows the steps of the request that is followed. A click on one plays it.
+/// Shows the steps of the request being followed. Clicking a step plays it.
 #[component]
 pub fn RequestPanel(props: &RequestPanelProps) -> Html {
-    let headline = props.store.guided_mut(GuidedPlayer::headline);
-    props.store.guided(|run| {
-        let follows = run.player.follows();
+    let headline = props.player.guided_mut(GuidedPlayer::headline);
+    props.player.guided(|run| {
+        let follows = run.player.follows_requests();
         let followed = run.player.followed();
         html! {
             <div class="overview request-panel" data-testid="request">
@@ -49,7 +57,7 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
                 }
                 { comparison(followed.map(|followed| followed.path)) }
                 <button class="switch" role="switch" aria-checked={follows.to_string()} data-testid="follow"
-                    onclick={props.on_step.reform(move |_: MouseEvent| GuideStep::Follow(!follows))}>
+                    onclick={props.on_event.reform(move |_: MouseEvent| GuideEvent::FollowRequests(!follows))}>
                     <i aria-hidden="true"></i>{ "Follow each request step by step" }
                 </button>
             </div>
@@ -57,65 +65,85 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
     })
 }
 
-fn steps(run: &GuidedPlayer, followed: Followed<'_>, send: &Callback<Command>) -> Html {
+fn steps(run: &GuidedPlayer, followed: FollowedRequest<'_>, send: &Callback<Command>) -> Html {
     let names = run.player.names();
-    let words = Stage::new(&run.player, &run.direction(), ANY_SIZE, ANY_SIZE).words_of_steps();
+    let options = run.stage_options();
+    let labels = Stage::new(&run.player, &options, ARBITRARY_STAGE_SIZE, ARBITRARY_STAGE_SIZE).step_labels();
     let before_reply = followed.path.steps_before_reply().count();
-    let rows = followed.path.steps.iter().zip(words).enumerate().map(|(index, (step, words))| {
+
+    let mut rows = Vec::new();
+    for (index, (step, label)) in followed.path.steps.iter().zip(labels).enumerate() {
         let class = classes!(
-            (index > followed.position).then_some("ahead"),
+            (index > followed.step_index).then_some("ahead"),
             step.loss.map(|_| "failed"),
             (step.urgency == Urgency::Background).then_some("background"),
         );
-        let onclick = send.reform(move |_: MouseEvent| Command::ShowStep(index));
-        let others = match step.other_receivers[..] {
-            _ if step.other_receivers.is_empty() || step.urgency == Urgency::Background => String::new(),
-            [other] => format!(" and {}", names.name(other)),
-            ref others => format!(" and {} more", others.len()),
-        };
-        html! {
+        let onclick = send.reform(move |_: MouseEvent| Command::ShowPathStep(index));
+        rows.push(html! {
             <li {class}>
                 if index == before_reply { <small>{ "After the reply" }</small> }
-                <button aria-current={(index == followed.position).then_some("step")} {onclick}>
+                <button aria-current={(index == followed.step_index).then_some("step")} {onclick}>
                     <i>{ index + 1 }</i>
                     <span>
                         { names.name(step.from) }{ " → " }{ names.name(step.to) }
-                        { others }
-                        { ": " }<b>{ words }</b>
+                        { other_receivers(step, names) }
+                        { ": " }<b>{ label }</b>
                         if step.loss.is_some() { { ", lost" } }
-                        if let Some(count) = step.answers { { format!(" ({} of {})", count.got, count.of) } }
+                        if let Some(count) = step.answers { { format!(" ({} of {})", count.received, count.total) } }
                     </span>
                 </button>
             </li>
-        }
-    });
+        });
+    }
     html! { <ol class="hops" data-testid="hops">{ for rows }</ol> }
 }
 
-/// Returns the purpose of the step that is shown, or at the end why the request has waited. That follows the
-/// conclusion, unless the line above the stage has it.
-fn explanation(followed: Followed<'_>, headline: &str) -> Html {
+/// Describes who else receives the message of a step, such as " and 2 more". Empty for background messages.
+fn other_receivers(step: &PathStep, names: &Names) -> String {
+    if step.urgency == Urgency::Background {
+        return String::new();
+    }
+    match &step.other_receivers[..] {
+        [] => String::new(),
+        [other] => format!(" and {}", names.name(*other)),
+        others => format!(" and {} more", others.len()),
+    }
+}
+
+/// Explains the current step. After the last step, gives the conclusion and the reason why the request had to wait.
+/// The conclusion is left out if it would repeat the `headline` above the stage.
+fn explanation(followed: FollowedRequest<'_>, headline: &str) -> Html {
     let RequestPath { conclusion, reason, .. } = followed.path;
     html! {
         <p class="explanation" data-testid="explanation">
             if let Some(step) = followed.step() {
-                { with_terms(&step.detail) }
+                { rich_text(&step.detail) }
             } else {
-                if conclusion != headline { { with_terms(conclusion) }{ " " } }
-                if !reason.is_empty() { <b>{ "Why? " }</b>{ with_terms(reason) } }
+                if conclusion != headline { { rich_text(conclusion) }{ " " } }
+                if !reason.is_empty() { <b>{ "Why? " }</b>{ rich_text(reason) } }
             }
         </p>
     }
 }
 
-/// Returns a row of squares for this request, and for the same kind of request in each well-known store.
+/// Renders a chart that compares the message hops of this request with those of the same kind of request in each
+/// well-known store.
 fn comparison(path: Option<&RequestPath>) -> Html {
     let is_read = path.is_some_and(|path| !path.op.is_write());
-    let (kind, title) =
-        if is_read { (RequestKind::Get, "A read in each store") } else { (RequestKind::Put, "A put in each store") };
-    let measure = || Cost::of_well_known(kind, library().catalog());
-    let costs = COSTS.with(|costs| costs[usize::from(is_read)].get_or_init(measure).clone());
-    let own = path.filter(|path| path.latency().is_some()).map(Cost::of_path);
+    let (kind, title) = if is_read {
+        (RequestKind::Get, "A read in each store")
+    } else {
+        (RequestKind::Put, "A put in each store")
+    };
+    let cache = if is_read { &GET_COSTS } else { &PUT_COSTS };
+    let costs = cache.with(|costs| {
+        costs
+            .get_or_init(|| RequestCost::measure_well_known(kind, library().catalog()))
+            .clone()
+    });
+
+    // A request that never got a reply has no cost to compare.
+    let own = path.filter(|path| path.latency().is_some()).map(RequestCost::from_path);
     html! { <>
         <h2>{ title }<small>{ "message hops before the reply" }</small></h2>
         <dl class="costs" data-testid="costs">
@@ -125,7 +153,7 @@ fn comparison(path: Option<&RequestPath>) -> Html {
     </> }
 }
 
-fn cost_row(title: &'static str, cost: Cost, class: Option<&'static str>) -> Html {
+fn cost_row(title: &'static str, cost: RequestCost, class: Option<&'static str>) -> Html {
     html! {
         <div {class}>
             <dt>{ title }</dt>

@@ -1,3 +1,5 @@
+//! The messages of the subscription protocol, and how the playground labels them.
+
 use core::fmt;
 
 use kvs_process::message::{self, Color, Label, MessageKind, Notice, Payload};
@@ -5,7 +7,7 @@ use kvs_process::model::{ChangePosition, Key};
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
-/// The kinds of [`Message`].
+/// The name, color and description of each variant of [`Message`].
 pub const KINDS: &[MessageKind] = &[
     MessageKind::new("Subscribe", Color::Request, "a client subscribes to changes"),
     MessageKind::new("Unsubscribe", Color::Request, "a client unsubscribes"),
@@ -31,13 +33,13 @@ pub enum Message {
         /// The subscription's ID.
         id: u32,
     },
-    /// Replica to client: a notice.
+    /// Replica to client: the next notice of a subscription.
     Notify {
         /// The subscription's ID.
         id: u32,
-        /// The notice's number.
+        /// The number with which the client acknowledges the notice and detects duplicates.
         number: NoticeNumber,
-        /// The content.
+        /// A change, a report of missed changes, or the confirmation of the subscription.
         notice: Notice,
     },
 }
@@ -53,16 +55,27 @@ pub struct NoticeNumber {
 }
 
 impl NoticeNumber {
-    /// Before the first notice of any incarnation.
-    pub const NONE: Self = Self { incarnation: 0, index: 0 };
+    /// The number that means "no notice yet". It is lower than that of any notice.
+    pub const NONE: Self = Self {
+        incarnation: 0,
+        index: 0,
+    };
 }
 
 impl fmt::Display for Message {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Subscribe { prefix, heard, .. } => {
-                f.write_str(if *heard == NoticeNumber::NONE { "changes" } else { "next change" })?;
-                if prefix.as_str().is_empty() { Ok(()) } else { write!(f, " under {prefix}…") }
+                f.write_str(if *heard == NoticeNumber::NONE {
+                    "changes"
+                } else {
+                    "next change"
+                })?;
+                if prefix.as_str().is_empty() {
+                    Ok(())
+                } else {
+                    write!(f, " under {prefix}…")
+                }
             }
             Self::Unsubscribe { .. } => Ok(()),
             Self::Notify { notice, .. } => notice.fmt(f),
@@ -74,6 +87,6 @@ impl Payload for Message {}
 
 impl From<Message> for message::Message {
     fn from(message: Message) -> Self {
-        Self::of_library(message, |message| Label::lazy(message.into(), message).among(KINDS))
+        Self::from_library(message, |message| Label::lazy(message.into(), message).among(KINDS))
     }
 }

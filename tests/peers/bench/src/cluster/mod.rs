@@ -8,8 +8,8 @@ use std::error::Error;
 use std::sync::Arc;
 use std::{env, thread};
 
-use kvs_cli::client::{Client, Witness, connect};
-use kvs_cli::cluster::{Cluster, Settings};
+use kvs_cli::client::{BlockingClient, HistoryHook, connect};
+use kvs_cli::cluster::{ClusterSettings, LocalCluster};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use tempfile::TempDir;
 
@@ -41,7 +41,11 @@ trait Caller: Send {
 pub fn rows() -> Vec<Row> {
     match etcd::version() {
         Some(version) => measure(&format!("etcd {version}")).expect("both clusters start"),
-        None => vec![Row { task: "puts and gets".into(), peer: "etcd".into(), figures: Figures::NotInstalled }],
+        None => vec![Row {
+            task: "puts and gets".into(),
+            peer: "etcd".into(),
+            figures: Figures::NotInstalled,
+        }],
     }
 }
 
@@ -49,20 +53,28 @@ fn measure(peer: &str) -> Result<Vec<Row>> {
     // The system's temporary folder may be in memory.
     let folder = TempDir::new_in(env!("CARGO_TARGET_TMPDIR"))?;
     let (program, data) = (env::current_exe()?, folder.path().join("raft"));
-    let our_cluster = Cluster::start(
+    let our_cluster = LocalCluster::start(
         &program,
         &RAFT.map(String::from),
         SERVERS,
         &data,
-        Settings::default(),
+        ClusterSettings::default(),
         &kvs_core::catalog::built_in(),
     )?;
     let their_cluster = etcd::Cluster::start(folder.path())?;
     let leader = their_cluster.leader()?;
 
-    let no_history: Witness = Arc::new(|_, _| {});
-    let mut ours = connect(&our_cluster.addresses(), None, CLIENTS, &no_history, &kvs_core::catalog::built_in())?;
-    let mut theirs = (0..CLIENTS).map(|_| etcd::Client::connect(leader)).collect::<Result<Vec<_>>>()?;
+    let no_history: HistoryHook = Arc::new(|_, _| {});
+    let mut ours = connect(
+        &our_cluster.addresses(),
+        None,
+        CLIENTS,
+        &no_history,
+        &kvs_core::catalog::built_in(),
+    )?;
+    let mut theirs = (0..CLIENTS)
+        .map(|_| etcd::Client::connect(leader))
+        .collect::<Result<Vec<_>>>()?;
     // Our clients find the leader with their first request.
     ours.iter_mut().try_for_each(|client| client.put("first", "1"))?;
 
@@ -77,7 +89,11 @@ fn measure(peer: &str) -> Result<Vec<Row>> {
             || elapsed_time(|| run(&mut ours[..clients], operation)),
             || elapsed_time(|| run(&mut theirs[..clients], operation)),
         );
-        Row { task: task.into(), peer: peer.into(), figures }
+        Row {
+            task: task.into(),
+            peer: peer.into(),
+            figures,
+        }
     });
     Ok(rows.into())
 }
@@ -99,7 +115,7 @@ fn run(clients: &mut [impl Caller], operation: Operation) {
     });
 }
 
-impl Caller for Client {
+impl Caller for BlockingClient {
     fn put(&mut self, key: &str, value: &str) -> Result<()> {
         match self.call(KVSOperation::Put(Key::new(key)?, Value::new(value)?)) {
             Outcome::Ok(KVSResponse::PutOk) => Ok(()),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-use kvs_sim::explore::exhaustive::{SearchLimits, Space, search};
+use kvs_sim::explore::exhaustive::{SearchLimits, StateSpace, search};
 use stateright::{Checker, Model, Property};
 
 pub(crate) mod paxos;
@@ -13,7 +13,7 @@ pub(crate) mod rabia;
 
 /// A state of a model, with a safety check.
 pub(crate) trait Core:
-    Space<Choice: Clone + fmt::Debug + PartialEq + Send + Sync + 'static> + Clone + Send + Sync + 'static
+    StateSpace<Choice: Clone + fmt::Debug + PartialEq + Send + Sync + 'static> + Clone + Send + Sync + 'static
 {
     fn broken(&self) -> Option<&'static str>;
 }
@@ -28,15 +28,23 @@ pub(crate) enum Verdict {
 }
 
 /// Explores all states, the nearest first.
-const ALL: SearchLimits = SearchLimits { states: u64::MAX, breadth: usize::MAX };
+const ALL: SearchLimits = SearchLimits {
+    states: u64::MAX,
+    breadth: usize::MAX,
+};
 
 /// Runs our own search.
 pub(crate) fn ours<C: Core>(first: &C) -> Verdict {
-    let first = Way { core: first.clone(), steps: 0 };
+    let first = Way {
+        core: first.clone(),
+        steps: 0,
+    };
     let searched = search(first, ALL, |way| way.core.broken(), &mut |_| true);
     match searched.found {
         Some((way, what)) => Verdict::Broken { steps: way.steps, what },
-        None => Verdict::Holds { states: searched.states },
+        None => Verdict::Holds {
+            states: searched.states,
+        },
     }
 }
 
@@ -58,7 +66,7 @@ struct Way<C> {
     steps: usize,
 }
 
-impl<C: Core> Space for Way<C> {
+impl<C: Core> StateSpace for Way<C> {
     type Choice = C::Choice;
 
     fn fingerprint(&self) -> u128 {
@@ -70,7 +78,10 @@ impl<C: Core> Space for Way<C> {
     }
 
     fn after(self, choice: &C::Choice) -> Self {
-        Self { core: self.core.after(choice), steps: self.steps + 1 }
+        Self {
+            core: self.core.after(choice),
+            steps: self.steps + 1,
+        }
     }
 }
 
@@ -78,11 +89,16 @@ impl<C: Core> Space for Way<C> {
 pub(crate) fn theirs<C: Core>(first: &C) -> Verdict {
     let checker = Checked(first.clone()).checker().spawn_bfs().join();
     match checker.discovery("safe") {
-        None => Verdict::Holds { states: checker.unique_state_count() as u64 },
+        None => Verdict::Holds {
+            states: checker.unique_state_count() as u64,
+        },
         Some(path) => {
             let states = path.into_states();
             let last = states.last().and_then(|Here(core)| core.broken());
-            Verdict::Broken { steps: states.len() - 1, what: last.expect("the last state shows it") }
+            Verdict::Broken {
+                steps: states.len() - 1,
+                what: last.expect("the last state shows it"),
+            }
         }
     }
 }
@@ -93,19 +109,19 @@ struct Checked<C>(C);
 #[derive(Clone)]
 struct Here<C>(C);
 
-impl<C: Space> fmt::Debug for Here<C> {
+impl<C: StateSpace> fmt::Debug for Here<C> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:032x}", self.0.fingerprint())
     }
 }
 
-impl<C: Space> Hash for Here<C> {
+impl<C: StateSpace> Hash for Here<C> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.0.fingerprint().hash(hasher);
     }
 }
 
-impl<C: Space> PartialEq for Here<C> {
+impl<C: StateSpace> PartialEq for Here<C> {
     fn eq(&self, other: &Self) -> bool {
         self.0.fingerprint() == other.0.fingerprint()
     }
@@ -128,6 +144,8 @@ impl<C: Core> Model for Checked<C> {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("safe", |_: &Self, Here(core): &Here<C>| core.broken().is_none())]
+        vec![Property::always("safe", |_: &Self, Here(core): &Here<C>| {
+            core.broken().is_none()
+        })]
     }
 }

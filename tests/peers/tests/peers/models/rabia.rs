@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvs_core::stores::rabia::agreement::{Awaited, Parameters, Said, SlotAgreement, Turn};
+use kvs_core::stores::rabia::agreement::{AgreementStage, AgreementStep, Parameters, SlotAgreement, SlotMessage};
 use kvs_core::stores::rabia::{Coin, RabiaOptions, Rule, WithoutMajority};
 use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
 use kvs_process::process::NodeId;
 use kvs_process::replication::LogCommand;
-use kvs_sim::explore::exhaustive::{Space, fingerprint_of};
+use kvs_sim::explore::exhaustive::{StateSpace, fingerprint_of};
 
 use super::Core;
 
@@ -20,16 +20,32 @@ const REPLICAS: u32 = 3;
 /// Returns a command that differs from others by its client.
 pub(crate) fn command(client: u32) -> LogCommand {
     let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new("v").expect("short"));
-    let id = RequestId { client: ClientId { node: NodeId(client), session: 0 }, sequence: 1 };
+    let id = RequestId {
+        client: ClientId {
+            node: NodeId(client),
+            session: 0,
+        },
+        sequence: 1,
+    };
     let (called, context, seen) = Default::default();
-    LogCommand::Op(Request { id, op, called, context, seen, epoch: 1 }.into())
+    LogCommand::Op(
+        Request {
+            id,
+            op,
+            called,
+            context,
+            seen,
+            epoch: 1,
+        }
+        .into(),
+    )
 }
 
 #[derive(Clone)]
 struct Replica {
     agreement: SlotAgreement,
     /// The messages that the replica has sent since its last restart, or has on disk.
-    said: Vec<Said>,
+    said: Vec<SlotMessage>,
     decided: Option<bool>,
 }
 
@@ -38,7 +54,7 @@ struct Replica {
 struct Envelope {
     from: u32,
     to: u32,
-    said: Said,
+    said: SlotMessage,
     /// The request that comes with a state of 1.
     request: Option<LogCommand>,
 }
@@ -67,25 +83,33 @@ pub(crate) struct Slot {
 /// A possible next step. If a replica tosses a private coin, `toss` is the result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Choice {
-    Deliver { to: u32, place: usize, along: Option<usize>, toss: bool },
-    Crash { replica: u32, proposes: u32 },
+    Deliver {
+        to: u32,
+        place: usize,
+        along: Option<usize>,
+        toss: bool,
+    },
+    Crash {
+        replica: u32,
+        proposes: u32,
+    },
 }
 
 /// Orders stages. A message for an earlier stage than the replica's own has no effect.
-fn order(stage: Awaited) -> u32 {
+fn order(stage: AgreementStage) -> u32 {
     match stage {
-        Awaited::Proposals => 0,
-        Awaited::States(phase) => 2 * phase - 1,
-        Awaited::Votes(phase) => 2 * phase,
-        Awaited::Decided(_) => u32::MAX,
+        AgreementStage::Proposals => 0,
+        AgreementStage::States(phase) => 2 * phase - 1,
+        AgreementStage::Votes(phase) => 2 * phase,
+        AgreementStage::Decided(_) => u32::MAX,
     }
 }
 
-fn order_of(said: &Said) -> u32 {
+fn order_of(said: &SlotMessage) -> u32 {
     match said {
-        Said::Proposal(_) => 0,
-        Said::State { phase, .. } => 2 * phase - 1,
-        Said::Vote { phase, .. } => 2 * phase,
+        SlotMessage::Proposal(_) => 0,
+        SlotMessage::State { phase, .. } => 2 * phase - 1,
+        SlotMessage::Vote { phase, .. } => 2 * phase,
     }
 }
 
@@ -95,11 +119,19 @@ impl Slot {
     pub(crate) fn new(options: RabiaOptions, proposed: [u32; 3], coin: &[bool], phases_max: u32, crashes: u8) -> Self {
         let options = Arc::new(options);
         let shows = |slot: &u64| {
-            let rules = Parameters { options: &options, replicas: REPLICAS, slot: *slot };
+            let rules = Parameters {
+                options: &options,
+                replicas: REPLICAS,
+                slot: *slot,
+            };
             (1..).zip(coin).all(|(phase, wanted)| rules.coin(phase) == *wanted)
         };
         let number = (0..).find(shows).expect("some slot has these coin values");
-        let fresh = Replica { agreement: SlotAgreement::default(), said: Vec::new(), decided: None };
+        let fresh = Replica {
+            agreement: SlotAgreement::default(),
+            said: Vec::new(),
+            decided: None,
+        };
         let replicas = vec![fresh; REPLICAS as usize];
         let (envelopes, votes) = (Vec::new(), BTreeMap::new());
         let mut slot = Self {
@@ -117,7 +149,7 @@ impl Slot {
             fingerprint: 0,
         };
         for (replica, client) in (0..).zip(proposed) {
-            slot.say(replica, &Said::Proposal(command(client)));
+            slot.say(replica, &SlotMessage::Proposal(command(client)));
         }
         slot.seal()
     }
@@ -125,14 +157,23 @@ impl Slot {
     /// Computes the fingerprint of the state. Earlier messages of a replica matter only if it may crash and have to
     /// restore them.
     fn seal(mut self) -> Self {
-        let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters {
+            options: &self.options,
+            replicas: REPLICAS,
+            slot: self.number,
+        };
         let replica = |replica: &Replica| {
             let said = if self.crashes > 0 {
                 &replica.said[..]
             } else {
                 replica.said.last().map_or(&[][..], std::slice::from_ref)
             };
-            fingerprint_of(&(replica.agreement.stage(), replica.agreement.most_proposed(rules), said, replica.decided))
+            fingerprint_of(&(
+                replica.agreement.stage(),
+                replica.agreement.majority_request(rules),
+                said,
+                replica.decided,
+            ))
         };
         let replicas: Vec<u128> = self.replicas.iter().map(replica).collect();
         let mut envelopes: Vec<u128> = self.envelopes.iter().map(fingerprint_of).collect();
@@ -148,11 +189,15 @@ impl Slot {
         self
     }
 
-    fn say(&mut self, replica: u32, said: &Said) {
-        if let Said::Proposal(command) = said {
+    fn say(&mut self, replica: u32, said: &SlotMessage) {
+        if let SlotMessage::Proposal(command) = said {
             self.proposed.insert((replica, fingerprint_of(command)));
         }
-        if let Said::Vote { phase, vote: Some(vote) } = said {
+        if let SlotMessage::Vote {
+            phase,
+            vote: Some(vote),
+        } = said
+        {
             let votes = self.votes.entry(*phase).or_default();
             if !votes.contains(vote) {
                 votes.push(*vote);
@@ -162,33 +207,52 @@ impl Slot {
             }
         }
         let options = self.options.clone();
-        let rules = Parameters { options: &options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters {
+            options: &options,
+            replicas: REPLICAS,
+            slot: self.number,
+        };
         let speaker = &mut self.replicas[replica as usize];
         speaker.said.push(said.clone());
-        speaker.agreement.hear(NodeId(replica), said.clone(), rules);
+        speaker.agreement.record(NodeId(replica), said.clone(), rules);
         for to in (0..REPLICAS).filter(|to| *to != replica) {
             self.envelopes.push(self.envelope(replica, to, said));
         }
     }
 
-    fn envelope(&self, from: u32, to: u32, said: &Said) -> Envelope {
-        let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
+    fn envelope(&self, from: u32, to: u32, said: &SlotMessage) -> Envelope {
+        let rules = Parameters {
+            options: &self.options,
+            replicas: REPLICAS,
+            slot: self.number,
+        };
         let request = match said {
-            Said::State { value: true, .. } => self.replicas[from as usize].agreement.most_proposed(rules).cloned(),
+            SlotMessage::State { value: true, .. } => {
+                self.replicas[from as usize].agreement.majority_request(rules).cloned()
+            }
             _ => None,
         };
-        Envelope { from, to, said: said.clone(), request }
+        Envelope {
+            from,
+            to,
+            said: said.clone(),
+            request,
+        }
     }
 
     /// Lets a replica continue as far as it can after a message.
     fn go_on(&mut self, replica: u32, toss: bool) {
         let options = self.options.clone();
-        let rules = Parameters { options: &options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters {
+            options: &options,
+            replicas: REPLICAS,
+            slot: self.number,
+        };
         loop {
             let agreement = &mut self.replicas[replica as usize].agreement;
-            match agreement.turn(rules, &mut || toss) {
-                Some(Turn::Say { said, .. }) => self.say(replica, &said),
-                Some(Turn::Decide(value)) => {
+            match agreement.advance(rules, &mut || toss) {
+                Some(AgreementStep::Broadcast { message, .. }) => self.say(replica, &message),
+                Some(AgreementStep::Decide(value)) => {
                     self.replicas[replica as usize].decided = Some(value);
                     self.decides(replica, value, rules);
                 }
@@ -196,7 +260,8 @@ impl Slot {
             }
         }
         let least = order(self.replicas[replica as usize].agreement.stage());
-        self.envelopes.retain(|envelope| envelope.to != replica || order_of(&envelope.said) >= least);
+        self.envelopes
+            .retain(|envelope| envelope.to != replica || order_of(&envelope.said) >= least);
     }
 
     fn decides(&mut self, replica: u32, value: bool, rules: Parameters<'_>) {
@@ -209,8 +274,12 @@ impl Slot {
         if !value {
             return;
         }
-        let Some(own) = self.replicas[replica as usize].agreement.request(NodeId(replica), rules) else {
-            self.broken.get_or_insert("a decision for a request that the replica lacks");
+        let Some(own) = self.replicas[replica as usize]
+            .agreement
+            .request(NodeId(replica), rules)
+        else {
+            self.broken
+                .get_or_insert("a decision for a request that the replica lacks");
             return;
         };
         let own = fingerprint_of(own);
@@ -225,28 +294,39 @@ impl Slot {
     /// Crashes and restarts a replica. The others resend their messages to it.
     fn crash(&mut self, replica: u32, proposes: u32) {
         let options = self.options.clone();
-        let rules = Parameters { options: &options, replicas: REPLICAS, slot: self.number };
+        let rules = Parameters {
+            options: &options,
+            replicas: REPLICAS,
+            slot: self.number,
+        };
         let before = self.replicas[replica as usize].clone();
         self.envelopes.retain(|envelope| envelope.to != replica);
         if options.rules.is_on(Rule::PersistVotes) {
-            let held = before.agreement.most_proposed(rules).cloned();
-            let agreement = SlotAgreement::restored(NodeId(replica), &before.said, held, rules);
+            let held = before.agreement.majority_request(rules).cloned();
+            let agreement = SlotAgreement::restore(NodeId(replica), &before.said, held, rules);
             self.replicas[replica as usize] = Replica { agreement, ..before };
         } else {
             let agreement = SlotAgreement::default();
-            self.replicas[replica as usize] = Replica { agreement, said: Vec::new(), decided: None };
-            self.say(replica, &Said::Proposal(command(proposes)));
+            self.replicas[replica as usize] = Replica {
+                agreement,
+                said: Vec::new(),
+                decided: None,
+            };
+            self.say(replica, &SlotMessage::Proposal(command(proposes)));
         }
         let least = order(self.replicas[replica as usize].agreement.stage());
         for other in (0..REPLICAS).filter(|other| *other != replica) {
-            let said = self.replicas[other as usize].said.iter().filter(|said| order_of(said) >= least);
+            let said = self.replicas[other as usize]
+                .said
+                .iter()
+                .filter(|said| order_of(said) >= least);
             let envelopes = said.map(|said| self.envelope(other, replica, said));
             self.envelopes.extend(envelopes.collect::<Vec<_>>());
         }
     }
 }
 
-impl Space for Slot {
+impl StateSpace for Slot {
     type Choice = Choice;
 
     fn fingerprint(&self) -> u128 {
@@ -260,12 +340,24 @@ impl Space for Slot {
         let is_due = |envelope: &Envelope| {
             order_of(&envelope.said) == order(self.replicas[envelope.to as usize].agreement.stage())
         };
-        let due = self.envelopes.iter().enumerate().filter(|(_, envelope)| is_bounded(envelope) && is_due(envelope));
+        let due = self
+            .envelopes
+            .iter()
+            .enumerate()
+            .filter(|(_, envelope)| is_bounded(envelope) && is_due(envelope));
         let due: Vec<(usize, u32)> = due.map(|(place, envelope)| (place, envelope.to)).collect();
         for (at, (place, to)) in due.iter().enumerate() {
-            let others = due[at + 1..].iter().filter(|(_, other)| other == to).map(|(other, _)| Some(*other));
+            let others = due[at + 1..]
+                .iter()
+                .filter(|(_, other)| other == to)
+                .map(|(other, _)| Some(*other));
             for along in others.chain([None]) {
-                choices.extend(coin.iter().map(|toss| Choice::Deliver { to: *to, place: *place, along, toss: *toss }));
+                choices.extend(coin.iter().map(|toss| Choice::Deliver {
+                    to: *to,
+                    place: *place,
+                    along,
+                    toss: *toss,
+                }));
             }
         }
         if self.crashes > 0 {
@@ -277,14 +369,20 @@ impl Space for Slot {
     fn after(mut self, choice: &Choice) -> Self {
         match *choice {
             Choice::Deliver { to, place, along, toss } => {
-                let rules = Parameters { options: &self.options, replicas: REPLICAS, slot: self.number };
+                let rules = Parameters {
+                    options: &self.options,
+                    replicas: REPLICAS,
+                    slot: self.number,
+                };
                 // Remove the later index first, so that the earlier one stays valid.
                 for place in along.into_iter().chain([place]) {
-                    let Envelope { from, said, request, .. } = self.envelopes.remove(place);
+                    let Envelope {
+                        from, said, request, ..
+                    } = self.envelopes.remove(place);
                     let agreement = &mut self.replicas[to as usize].agreement;
-                    agreement.hear(NodeId(from), said, rules);
+                    agreement.record(NodeId(from), said, rules);
                     if let Some(request) = request {
-                        agreement.hold(request);
+                        agreement.record_request(request);
                     }
                 }
                 self.go_on(to, toss);

@@ -1,0 +1,252 @@
+//! `kvs run`: replays schedules, and explains what went wrong in them.
+//!
+//! The output lists the steps of the run, then the [`findings`] of the checkers, and finally whether the schedule's
+//! expectations hold.
+
+mod findings;
+
+use std::path::Path;
+
+use clap::ValueEnum;
+use kvs_lesson::library::Library;
+use kvs_process::data::quotes::quoted;
+use kvs_process::store::ClusterConfig;
+use kvs_process::time::Time;
+use kvs_sim::check::play;
+use kvs_sim::explore::verify;
+use kvs_sim::schedule::{Narration, Schedule, ScheduleOutcome};
+use kvs_sim::{Trace, describe, export};
+use serde::Serialize;
+use serde_json::json;
+
+use super::output::{BAD, BOLD, DIM, GOOD, OutputFormat, Status, paint, print_error, progress, say};
+use super::schedules;
+use crate::{Result, error, print};
+
+const AFTER_HELP: &str = "\
+A schedule is a text file that says what clients do, what fails, and what to expect:
+
+  zoo gossip replicas=3
+  cut R1 | R2 R3
+  C1: put k=x -> R1
+  C2: get k -> R3 expect none
+
+Examples:
+  kvs run raft                           run the built-in schedule of a store
+  kvs run gossip values=lww              the same with another option
+  kvs run raft --source > mine.kvs       copy it, to change its steps
+  kvs run mine.kvs --export jepsen | kvs check -
+
+Exits with 1 if an expectation doesn't hold, or at a violation that no line expects.";
+
+/// Simulate a schedule step by step, and explain the first anomaly
+#[derive(clap::Args)]
+#[command(after_help = AFTER_HELP)]
+pub(super) struct Arguments {
+    /// A schedule file, - for standard input, or a store or FILE.rs for its built-in schedule; NAME=VALUE sets an
+    /// option of the store
+    #[arg(required = true, value_name = "SCHEDULE", value_hint = clap::ValueHint::FilePath)]
+    schedules: Vec<String>,
+    /// Print only the result, without the steps
+    #[arg(short, long, group = "detail")]
+    quiet: bool,
+    /// Print every message and timer, too
+    #[arg(long, group = "detail")]
+    all: bool,
+    /// Print only the run, for another tool
+    #[arg(long, group = "detail", value_name = "FORMAT")]
+    export: Option<Export>,
+    /// Print the text of the schedule, and don't run it
+    #[arg(long, group = "detail")]
+    source: bool,
+}
+
+#[derive(Clone, Copy, ValueEnum)]
+enum Export {
+    /// The history of the clients, which `kvs check` reads
+    Jepsen,
+}
+
+impl Arguments {
+    pub(super) fn execute(self, format: OutputFormat, library: &Library) -> Result<Status> {
+        let is_option = |word: &String| word.contains('=') && !Path::new(word).exists();
+        let (options, schedules): (Vec<_>, Vec<_>) = self.schedules.iter().cloned().partition(is_option);
+        if schedules.is_empty() || (self.source && !options.is_empty()) {
+            return Err(error(format!(
+                "`{}` needs a schedule to run, as in: kvs run raft reads=lease",
+                options[0]
+            )));
+        }
+
+        if self.export.is_some() || self.source {
+            let option = if self.source { "--source" } else { "--export" };
+            if schedules.len() != 1 || format == OutputFormat::Json {
+                return Err(error(format!("{option} takes one schedule, and no --json")));
+            }
+            let name = &schedules[0];
+            return match self.export {
+                Some(export) => print_export(name, &options, export, library),
+                None => print(schedules::read(name, library)?).map(|()| Status::Success),
+            };
+        }
+
+        let mut worst = Status::Success;
+        for name in &schedules {
+            match schedules::load(name, &options, library) {
+                Ok(schedule) => {
+                    // A `fix` or `instead` line starts a second part of the schedule, which is a run of its own.
+                    for part in schedule.parts() {
+                        worst = worst.max(self.replay(name, part, format, library)?);
+                    }
+                }
+                Err(why) => worst = worst.max(format.fail(Some(name), why)),
+            }
+        }
+        Ok(worst)
+    }
+
+    /// Runs one part of a schedule, and prints the result under `name`.
+    fn replay(&self, name: &str, schedule: &Schedule, format: OutputFormat, library: &Library) -> Result<Status> {
+        let schedule = &mut schedule.clone();
+        // Make a panic in the store fail the run instead of ending the program.
+        kvs_process::store::guard::protect(&mut schedule.config);
+
+        let (outcome, steps) = self.simulate(schedule);
+
+        let store = describe_store(&schedule.config, library);
+        if format == OutputFormat::Json {
+            let findings = findings::collect(&outcome, library);
+            let failure = outcome.failure.as_ref().map(ToString::to_string);
+            let object = json!({
+                "schedule": name,
+                "store": store,
+                "steps": steps,
+                "findings": findings,
+                "failure": failure,
+                "end_us": outcome.end.as_us(),
+            });
+            say!("{object}")?;
+            return Ok(Status::success_if(failure.is_none()));
+        }
+
+        if !self.quiet {
+            say!("{}", paint(BOLD, format_args!("== {name}: zoo {store}")))?;
+        }
+        for step in &steps {
+            step.print()?;
+        }
+        for finding in findings::collect(&outcome, library) {
+            finding.print(name)?;
+        }
+        match &outcome.failure {
+            None => say!(
+                "{name}: {}; ended at {}",
+                paint(GOOD, "all expectations hold"),
+                outcome.end
+            )?,
+            Some(failure) => say!("{name}: {}", paint(BAD, failure))?,
+        }
+        Ok(Status::success_if(outcome.failure.is_none()))
+    }
+
+    /// Runs a schedule. Returns its outcome and the steps to print, of which there are none with `--quiet`.
+    fn simulate(&self, schedule: &Schedule) -> (ScheduleOutcome, Vec<PrintedStep>) {
+        let _spinner = progress(0, "{spinner} simulating, {elapsed}");
+        if self.quiet {
+            return (verify(schedule, &mut ()), Vec::new());
+        }
+
+        let mut trace = Trace::default();
+        let outcome = verify(schedule, &mut trace);
+        let steps = self.steps(schedule, &trace, &outcome);
+        (outcome, steps)
+    }
+
+    /// Returns the events and captions of a run, in order.
+    fn steps(&self, schedule: &Schedule, trace: &Trace, outcome: &ScheduleOutcome) -> Vec<PrintedStep> {
+        let names = schedule.names();
+        let mut steps = Vec::new();
+        for (at, narration) in &outcome.narration {
+            steps.push(PrintedStep {
+                at_us: at.as_us(),
+                is_caption: true,
+                text: caption(narration),
+            });
+        }
+        for entry in trace.entries().iter().filter(|entry| self.all || entry.is_key_event()) {
+            if let Some(description) = describe(entry, &names) {
+                steps.push(PrintedStep {
+                    at_us: entry.time.as_us(),
+                    is_caption: false,
+                    text: description.to_string(),
+                });
+            }
+        }
+
+        // The sort is stable, so a caption stays ahead of the events that happen at the same time.
+        steps.sort_by_key(|step| step.at_us);
+        steps
+    }
+}
+
+/// One line in the printed timeline of a run: either a simulated event, or a caption from the schedule's author.
+#[derive(Serialize)]
+struct PrintedStep {
+    at_us: u64,
+    is_caption: bool,
+    text: String,
+}
+
+impl PrintedStep {
+    fn print(&self) -> Result<()> {
+        if self.is_caption {
+            return say!("    {}", paint(BOLD, &self.text));
+        }
+        let time = Time::from_us(self.at_us).to_string();
+        say!("{}  {}", paint(DIM, format_args!("{time:>12}")), self.text)
+    }
+}
+
+/// Formats the name of a store and the options that differ from its defaults, as in `raft reads=local`.
+fn describe_store(config: &ClusterConfig, library: &Library) -> String {
+    let options = config
+        .changes()
+        .map(|(option, value)| format!(" {}={value}", option.name));
+    let name = library
+        .file(config.name())
+        .map_or(config.info().common_name(), |file| &file.path);
+    quoted(name).into_owned() + &options.collect::<String>()
+}
+
+fn print_export(name: &str, options: &[String], export: Export, library: &Library) -> Result<Status> {
+    let schedule = schedules::load(name, options, library)?;
+    let ScheduleOutcome {
+        recording,
+        history,
+        failure,
+        ..
+    } = play(&schedule, &mut ());
+
+    let mut text = String::new();
+    let written = match export {
+        Export::Jepsen => export::jepsen(&mut text, &recording.config, &history),
+    };
+    written.map_err(|why| error(format!("{name}: can't export this run: {why}")))?;
+    print(text)?;
+
+    if let Some(failure) = &failure {
+        print_error(format_args!("{name}: {failure}"));
+    }
+    Ok(Status::success_if(failure.is_none()))
+}
+
+/// Returns the text to print for a caption or a quiz question. For a question, the correct answer is appended.
+fn caption(narration: &Narration) -> String {
+    match narration {
+        Narration::Caption(caption) => caption.clone(),
+        Narration::Question { question, answers, .. } => {
+            let right = answers.iter().find(|answer| answer.is_right);
+            format!("{question} {}", right.map_or("", |answer| &answer.text))
+        }
+    }
+}

@@ -1,0 +1,173 @@
+//! Describes servers in words: briefly for the stage, and fully for screen readers.
+
+use kvs_process::process::{NodeId, Server};
+use kvs_process::status::{EntryState, LogEntry, ShardStatus, StatusSnapshot};
+use kvs_process::store::ClusterConfig;
+
+use crate::disk_view;
+use crate::player::{Player, term_or_activity};
+
+/// If a server has more keys than this, screen readers hear only how many there are.
+const LISTED_MAX: usize = 12;
+
+/// Says in a few words what a server is busy with, if anything.
+pub(super) fn describe_activity(player: &Player, server: NodeId) -> Option<String> {
+    let status = player.world().node(server).status();
+    if let Some(shards) = status.shards
+        && let Some(words) = describe_resharding(player.config(), server, shards)
+    {
+        return Some(words);
+    }
+    (status.waiting > 0).then(|| format!("{} waiting", status.waiting))
+}
+
+/// Describes a server that is moving keys after a change of the shard map, or that is not in the map at all.
+fn describe_resharding(config: &ClusterConfig, server: NodeId, shards: ShardStatus<'_>) -> Option<String> {
+    if shards.waits_for.is_some() {
+        return Some("waits for keys".into());
+    }
+    if shards.is_handing_over {
+        return Some("hands keys over".into());
+    }
+
+    let view = shards.map.view();
+    // A server is a spare if it isn't in the shard map. But if each shard is a consensus group, the map lists only the
+    // servers that clients talk to, so look for the server's shard in the map instead.
+    let shard = if config.has_groups() {
+        view.shard(&config.home_shard(server)?)
+    } else {
+        view.shard_of(server)
+    };
+    shard.is_none().then(|| "spare".into())
+}
+
+/// Describes a server in sentences, for screen readers.
+pub(super) fn describe_server(player: &Player, server: NodeId) -> String {
+    let world = player.world();
+    let name = player.names().name(server);
+    let role = player.config().role(server).title();
+    if !world.is_up(server) {
+        return format!("{name}, {role}, down. Its memory is gone.");
+    }
+
+    let node = world.node(server);
+    let state = if world.is_paused(server) { "paused" } else { "up" };
+    let values = node
+        .as_server()
+        .map_or_else(|| "It keeps no values.".into(), describe_values);
+    let mut words = format!("{name}, {role}, {state}. {values}");
+    if let Some(status) = node.status().snapshot() {
+        words += &describe_protocol(&status);
+    }
+    if let Some(unsynced) = disk_view::describe_unsynced(world.disk(server)) {
+        words += &format!(" On its disk: {unsynced}.");
+    }
+    if world.queue_length(server) > 0 {
+        words += &format!(" Messages to handle: {}.", world.queue_length(server));
+    }
+    words
+}
+
+fn describe_values(server: &Server) -> String {
+    if server.hides_values() {
+        return "It doesn't show its values.".into();
+    }
+    let lines = stored_lines(server);
+    match lines.len() {
+        0 => "It stores nothing.".into(),
+        1..=LISTED_MAX => format!("It stores {}.", lines.join(", ")),
+        count => format!("It stores {count} keys."),
+    }
+}
+
+/// Returns a line such as `x = 1` for each key. Concurrent values ("siblings") get a line each, if there are few enough
+/// to list.
+fn stored_lines(server: &Server) -> Vec<String> {
+    match server.siblings() {
+        Some(siblings) if siblings.len() <= LISTED_MAX => {
+            siblings.iter().map(|(key, value)| format!("{key} = {value}")).collect()
+        }
+        _ => server.lines(),
+    }
+}
+
+/// Describes a server's role, votes and log. The text starts with a space, ready to be appended.
+fn describe_protocol(status: &StatusSnapshot) -> String {
+    let mut words = match term_or_activity(status) {
+        Some(term) => format!(" It is {}, {term}.", status.role.name()),
+        None => format!(" It is {}.", status.role.name()),
+    };
+    if let Some((has, needs)) = status.votes {
+        words += &format!(" It has {has} of the {needs} votes that it needs.");
+    }
+    if !status.log.is_empty() {
+        let slots: Vec<String> = status.log.iter().map(describe_entry).collect();
+        words += &format!(" Its log: {}.", slots.join("; "));
+    }
+    words
+}
+
+fn describe_entry(entry: &LogEntry) -> String {
+    let LogEntry {
+        index,
+        command,
+        term,
+        state,
+    } = entry;
+    let Some(command) = command else {
+        return format!("slot {index} is not known");
+    };
+    let state = match state {
+        EntryState::Hole => "missing",
+        EntryState::Proposed => "proposed",
+        EntryState::Accepted => "accepted",
+        EntryState::Chosen => "chosen",
+        EntryState::Applied => "applied",
+    };
+    match term {
+        Some(term) => format!("slot {index}: {command}, {state} under {term}"),
+        None => format!("slot {index}: {command}, {state}"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use kvs_process::replication::LogCommand;
+    use kvs_process::status::{Ballot, ServerRole, ServerStatus, Term};
+
+    use super::*;
+
+    #[test]
+    fn a_log_is_described_for_screen_readers() {
+        let term = Some(Term::Ballot(Ballot { num: 2, proposer_id: 1 }));
+        let entry = |index, state| LogEntry {
+            index,
+            command: Some(LogCommand::Noop),
+            term,
+            state,
+        };
+        let hole = LogEntry {
+            command: None,
+            ..entry(2, EntryState::Hole)
+        };
+        let log = vec![entry(1, EntryState::Applied), hole, entry(3, EntryState::Accepted)];
+        let leader = StatusSnapshot {
+            term,
+            log,
+            ..ServerStatus::new(ServerRole::Leader).snapshot().unwrap()
+        };
+        let words = " It is leader, 2.1. Its log: slot 1: no-op, applied under 2.1; slot 2 is not known; \
+                     slot 3: no-op, accepted under 2.1.";
+        assert_eq!(describe_protocol(&leader), words);
+    }
+
+    #[test]
+    fn a_candidate_has_votes() {
+        let candidate = ServerStatus {
+            votes: Some((1, 2)),
+            ..ServerStatus::new(ServerRole::Candidate).in_term(2_u8)
+        };
+        let words = " It is candidate, term 2. It has 1 of the 2 votes that it needs.";
+        assert_eq!(describe_protocol(&candidate.snapshot().unwrap()), words);
+    }
+}

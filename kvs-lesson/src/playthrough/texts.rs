@@ -1,0 +1,175 @@
+//! Selects the texts that appear above and below the stage.
+//!
+//! A [`Playthrough`] provides the texts of its current passage. The playground also needs the texts of all other
+//! passages: it reserves room for the tallest, so that the layout doesn't jump while the scene plays.
+
+use super::{PassageState, Playthrough, Success};
+use crate::scene::{FIRST_PASSAGE, PassageText, Question, Scene};
+
+/// The text above the stage.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct TextAbove<'a> {
+    /// Whether the reader has reached the scene's second run, which shows a fix or an alternative ending.
+    pub is_second_part: bool,
+    /// Whether the scene's second run shows an alternative ending rather than a fix.
+    pub is_other_ending: bool,
+    /// The caption of the current passage. A question or a task keeps the caption of the passage before it.
+    pub caption: Option<&'a str>,
+    /// The question that the passage asks.
+    pub question: Option<&'a str>,
+    /// The instruction of the passage's task.
+    pub task: Option<&'a str>,
+}
+
+/// The texts below the stage.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct TextBelow<'a> {
+    /// Who has completed the task, and the author's success message.
+    pub done: Option<(Success, &'a str)>,
+    /// Why the reader's actions haven't completed the task.
+    pub miss: Option<&'a str>,
+    /// Whether the task had been completed before the reader changed a setting. If so, `miss` describes the effect of
+    /// that change rather than a failure.
+    pub was_won: bool,
+    /// The question whose answers are shown. If it follows a task, the question itself appears below the stage, too.
+    pub question: Option<&'a Question>,
+    /// The index of the reader's answer.
+    pub chosen: Option<usize>,
+    /// Whether the explanations of the answers are shown in place of their buttons.
+    pub shows_explanations: bool,
+    /// The scene's conclusion, which appears at the very end.
+    pub conclusion: Option<&'a str>,
+}
+
+/// Identifies a passage by its indices in the scene.
+#[derive(Clone, Copy)]
+struct PassageId {
+    part: usize,
+    index: usize,
+}
+
+impl Playthrough {
+    /// Returns the text above the stage.
+    pub fn text_above(&self) -> TextAbove<'_> {
+        TextAbove::new(&self.scene, self.passage_id())
+    }
+
+    /// Returns the texts below the stage.
+    pub fn text_below(&self) -> TextBelow<'_> {
+        let is_over = matches!(self.state, PassageState::Waiting | PassageState::End) || self.success.is_some();
+        let below = if is_over {
+            let success = self.success.unwrap_or(Success::Author);
+            TextBelow::after_passage(&self.scene, self.passage_id(), self.chosen_answer, success)
+        } else {
+            TextBelow::during_passage(&self.current_passage().text, self.chosen_answer)
+        };
+        TextBelow {
+            miss: self.miss.as_deref(),
+            was_won: self.was_won,
+            ..below
+        }
+    }
+
+    fn passage_id(&self) -> PassageId {
+        PassageId {
+            part: self.part,
+            index: self.passage,
+        }
+    }
+}
+
+/// Returns every text that can appear above the stage.
+pub fn reserved_texts_above(scene: &Scene) -> Vec<TextAbove<'_>> {
+    visible_passages(scene)
+        .into_iter()
+        .map(|id| TextAbove::new(scene, id))
+        .collect()
+}
+
+/// Returns the texts for which room is reserved below the stage.
+///
+/// This leaves out the explanations of answers and the question after a task. Both appear in response to the reader's
+/// action, so the layout may grow for them.
+pub fn reserved_texts_below(scene: &Scene) -> Vec<TextBelow<'_>> {
+    let mut texts = Vec::new();
+    for id in visible_passages(scene) {
+        let mut below = TextBelow::after_passage(scene, id, None, Success::Reader);
+        if below.done.is_some() {
+            below.question = None;
+        }
+        if below != TextBelow::default() {
+            texts.push(below);
+        }
+    }
+    texts
+}
+
+/// Returns the passages that the reader sees. That excludes passage 0 of each run, which only sets the run up.
+fn visible_passages(scene: &Scene) -> Vec<PassageId> {
+    let mut ids = Vec::new();
+    for (part_index, part) in scene.parts.iter().enumerate() {
+        for index in FIRST_PASSAGE..part.passages.len() {
+            ids.push(PassageId {
+                part: part_index,
+                index,
+            });
+        }
+    }
+    ids
+}
+
+impl<'a> TextAbove<'a> {
+    fn new(scene: &'a Scene, id: PassageId) -> Self {
+        let passages = &scene.parts[id.part].passages;
+        let mut above = Self {
+            is_second_part: id.part > 0,
+            is_other_ending: scene.has_other_ending(),
+            ..Self::default()
+        };
+        if let PassageText::Say(caption) = &passages[id.index - 1].text {
+            above.caption = Some(caption);
+        }
+        match &passages[id.index].text {
+            PassageText::None => {}
+            PassageText::Say(caption) => above.caption = Some(caption),
+            PassageText::Ask(question) => above.question = Some(&question.text),
+            PassageText::Task(task) => above.task = Some(&task.text),
+        }
+        above
+    }
+}
+
+impl<'a> TextBelow<'a> {
+    fn during_passage(text: &'a PassageText, chosen: Option<usize>) -> Self {
+        let question = match text {
+            PassageText::Ask(question) => Some(question),
+            _ => None,
+        };
+        Self {
+            question,
+            chosen,
+            ..Self::default()
+        }
+    }
+
+    /// Returns the texts once a passage has played, or once its task is completed.
+    fn after_passage(scene: &'a Scene, id: PassageId, chosen: Option<usize>, success: Success) -> Self {
+        let part = &scene.parts[id.part];
+        let text = &part.passages[id.index].text;
+        let mut below = Self {
+            shows_explanations: chosen.is_some(),
+            ..Self::during_passage(text, chosen)
+        };
+        if let PassageText::Task(task) = text {
+            below.done = Some((success, task.done.as_deref().unwrap_or_default()));
+            below.question = part.last_question.as_ref();
+        }
+
+        let ends_scene = id.part + 1 == scene.parts.len() && id.index == part.last_index();
+        let awaits_answer = below.question.is_some() && chosen.is_none();
+        if ends_scene && !awaits_answer {
+            below.conclusion = scene.header.rule.as_deref();
+        }
+        below
+    }
+}

@@ -1,0 +1,331 @@
+//! Finds what prevents an anomaly: a change to one of the store's options, or else another store.
+//!
+//! A change must pass two tests. The anomaly must not recur in replays with several seeds, and the changed store must
+//! claim the broken guarantee under the faults of the run.
+//!
+//! The exception is a *correction*: a new value for an option that the run had changed from its default, such as
+//! switching a safety rule back on. A correction may be accepted on the replays alone, but changes that also gain a
+//! guarantee are tried first.
+
+use alloc::string::ToString;
+use alloc::vec::Vec;
+
+use kvs_process::options::{OptionSpec, OptionValue};
+use kvs_process::store::{ClusterConfig, CustomParts, Guarantee, Store};
+
+use super::experiments::{Experimenter, Randomness, RunVariant, SEEDS};
+use super::options::{SuspectOption, alternatives, is_count, suspect_options, with_option};
+use super::{Experiment, ExperimentResult, Fix, FixKind, faults_ending_claim};
+use crate::check::{AnomalyKind, CheckedRun};
+use crate::edit::ScriptStep;
+use crate::{Input, Pattern, Sim};
+
+/// Why a store may have had an anomaly.
+struct Diagnosis {
+    /// The options that the run has moved away from their defaults in a way that may weaken the store.
+    suspects: Vec<SuspectOption>,
+    /// The options in `suspects` that are blamed for the anomaly. In a small run, these are the ones whose reset makes
+    /// the anomaly disappear.
+    faulty: Vec<&'static OptionSpec>,
+    /// Whether a store with stronger guarantees is needed: this store doesn't promise the broken guarantee under the
+    /// run's faults, and no option was shown to be at fault.
+    needs_stronger_store: bool,
+}
+
+/// A change of an option that may prevent the anomaly.
+struct ProposedChange {
+    option: &'static OptionSpec,
+    value: OptionValue,
+    is_correction: bool,
+}
+
+/// Returns the first change that prevents the anomaly.
+pub(super) fn find(experimenter: &mut Experimenter<'_>) -> Option<Fix> {
+    let config = experimenter.config();
+    if !is_built_in(config) {
+        return None;
+    }
+    // Give up if the anomaly doesn't recur even on the unchanged store, because then every change would look like a
+    // fix.
+    if experimenter.is_small && !experimenter.recurs(config) {
+        return None;
+    }
+
+    let run = experimenter.original.run.checked_run();
+    let diagnosis = Diagnosis::by_experiment(experimenter, &run);
+    if let Some(fix) = find_option(experimenter, &run, &diagnosis) {
+        return Some(fix);
+    }
+    if diagnosis.needs_stronger_store {
+        find_other_store(experimenter, &run)
+    } else {
+        None
+    }
+}
+
+impl Diagnosis {
+    fn by_experiment(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -> Self {
+        let guarantee = experimenter.anomaly.guarantee;
+        let suspects = suspect_options(run.config, guarantee);
+
+        // Reset the suspect options to their defaults, one at a time. If the anomaly still recurs, the option isn't to
+        // blame and stays reset. Otherwise, it is faulty. A long run is too expensive to replay that often, so all its
+        // suspects count as faulty.
+        let mut config = run.config.clone();
+        let mut faulty = Vec::new();
+        for &SuspectOption { option, default } in suspects.iter().rev() {
+            // Resetting another option may have removed this one.
+            let Some(reset) = with_option(&config, option, default) else {
+                continue;
+            };
+            if experimenter.is_small && experimenter.recurs(&reset) {
+                config = reset;
+            } else {
+                faulty.push(option);
+            }
+        }
+
+        // If an option is known to be at fault, don't suggest a stronger store, because that would distract from the
+        // real cause.
+        let is_cause_known = experimenter.is_small && !faulty.is_empty();
+        let needs_stronger_store = !guarantees(run, run.config, guarantee) && !is_cause_known;
+        Self {
+            suspects,
+            faulty,
+            needs_stronger_store,
+        }
+    }
+
+    /// Returns the option changes to try. Changes to the options that are blamed for the anomaly come first.
+    fn proposals(&self, config: &ClusterConfig) -> Vec<ProposedChange> {
+        let should_vary_counts = self.needs_stronger_store || self.faulty.iter().any(|option| is_count(option));
+        let mut proposals = Vec::new();
+        for &SuspectOption { option, default } in &self.suspects {
+            let correction = |value| ProposedChange {
+                option,
+                value,
+                is_correction: true,
+            };
+            if is_count(option) && should_vary_counts {
+                // Try larger values as well as the default, because numeric options depend on each other. For example,
+                // the default read quorum may be too small for the chosen write quorum, and raising either of them can
+                // help.
+                let current = config.option(option.name);
+                let larger = alternatives(option)
+                    .into_iter()
+                    .skip_while(|value| Some(*value) != current);
+                proposals.extend(larger.map(correction));
+                proposals.push(correction(default));
+            } else if self.is_faulty(option) {
+                proposals.push(correction(default));
+            }
+        }
+        proposals.sort_by_key(|proposal| !self.is_faulty(proposal.option));
+
+        if self.needs_stronger_store {
+            for (option, _) in config.options().filter(|(option, _)| !is_count(option)) {
+                for value in alternatives(option) {
+                    proposals.push(ProposedChange {
+                        option,
+                        value,
+                        is_correction: false,
+                    });
+                }
+            }
+        }
+        proposals
+    }
+
+    fn is_faulty(&self, option: &OptionSpec) -> bool {
+        self.faulty.iter().any(|faulty| faulty.name == option.name)
+    }
+}
+
+/// Finds an option whose change prevents the anomaly. Tries the changes that gain a guarantee first.
+fn find_option(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>, diagnosis: &Diagnosis) -> Option<Fix> {
+    let config = run.config;
+    let guarantee = experimenter.anomaly.guarantee;
+    // A store makes the same claims even if safety rules are off. So if several options are suspect, the claims can't
+    // tell us whether we corrected the right one. A small run is replayed often enough to catch a wrong choice, but a
+    // long run is replayed only once.
+    let can_trust_claims = experimenter.is_small || diagnosis.faulty.len() < 2;
+
+    let mut preferred = Vec::new();
+    let mut fallbacks = Vec::new();
+    for ProposedChange {
+        option,
+        value,
+        is_correction,
+    } in diagnosis.proposals(config)
+    {
+        let Some(changed) = with_option(config, option, value).filter(|changed| changed != config) else {
+            continue;
+        };
+        let is_guaranteed = can_trust_claims && guarantees(run, &changed, guarantee);
+        let is_testable_correction = is_correction && experimenter.is_small;
+        if is_guaranteed || (is_testable_correction && guarantees_more(run, &changed)) {
+            preferred.push((FixKind::Option(option, value), changed));
+        } else if is_testable_correction && !is_count(option) {
+            fallbacks.push((FixKind::Option(option, value), changed));
+        }
+    }
+
+    for (change, changed) in preferred.into_iter().chain(fallbacks) {
+        if let Some(experiment) = test_change(experimenter, &RunVariant::with_all_steps(&changed)) {
+            return Some(Fix {
+                change,
+                experiment,
+                claim_ended_by: faults_ending_claim(run, &changed, guarantee),
+            });
+        }
+    }
+    None
+}
+
+/// Tests whether a [comparable store](comparable_store) that claims the broken guarantee prevents the anomaly.
+fn find_other_store(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -> Option<Fix> {
+    let guarantee = experimenter.anomaly.guarantee;
+    let other = comparable_store(run.config).filter(|other| guarantees(run, other, guarantee))?;
+
+    // The replay may skip faults that make no sense for the other store, but it must have all the requests.
+    let sim = Sim::new(&other, 0, &mut ());
+    let mut skipped = Vec::new();
+    let mut left_out = 0;
+    for (index, step) in experimenter
+        .steps
+        .iter()
+        .enumerate()
+        .filter(|(_, step)| !is_portable(step, &sim))
+    {
+        if step.input.makes_requests() {
+            return None;
+        }
+        skipped.push(index);
+        if step.input.fault().is_some() || matches!(step.input, Input::View { .. }) {
+            left_out += 1;
+        }
+    }
+
+    let variant = RunVariant {
+        config: &other,
+        skipped_steps: &skipped,
+    };
+    let experiment = test_change(experimenter, &variant)?;
+    Some(Fix {
+        change: FixKind::Store {
+            store: *other.info(),
+            left_out,
+        },
+        experiment,
+        claim_ended_by: faults_ending_claim(run, &other, guarantee),
+    })
+}
+
+/// Replays a variant of the run with several seeds. If none of the replays has the anomaly, returns the one with the
+/// original seed, to be shown to the user.
+fn test_change(experimenter: &mut Experimenter<'_>, variant: &RunVariant<'_>) -> Option<Experiment> {
+    let anomaly = experimenter.anomaly;
+    // Replay a long run with only one seed, because the event budget isn't enough for many replays.
+    let seeds = if experimenter.is_small { SEEDS } else { 1 };
+
+    let mut shown = None;
+    for seed_offset in 0..seeds {
+        let replay = experimenter.replay(variant, Randomness::SeedOffset(seed_offset));
+        let result = experimenter.compare(&replay);
+        if experimenter.is_exhausted || result == ExperimentResult::Recurs {
+            return None;
+        }
+
+        // The original anomaly is gone, but the replay may have a different wrong answer. If so, reject the change in
+        // two cases: the changed store claims the guarantee under these faults, or this is the replay that the user
+        // will see.
+        let is_shown = seed_offset == 0;
+        let must_keep_guarantee = anomaly.kind == AnomalyKind::WrongAnswer
+            && (is_shown || guarantees(&replay.checked_run(), variant.config, anomaly.guarantee));
+        if must_keep_guarantee && experimenter.breaks_guarantee(&replay) {
+            return None;
+        }
+        if is_shown {
+            shown = Some(Experiment {
+                at: replay.world().now(),
+                recording: replay.runner.finish().0,
+                result,
+            });
+        }
+    }
+    shown
+}
+
+/// Whether the store with this `config` claims a guarantee even under the faults of `run`.
+fn guarantees(run: &CheckedRun<'_>, config: &ClusterConfig, guarantee: Guarantee) -> bool {
+    faults_ending_claim(run, config, guarantee).is_some_and(|faults| faults.is_empty())
+}
+
+/// Whether the `changed` store has a guarantee that the store of `run` lacks.
+fn guarantees_more(run: &CheckedRun<'_>, changed: &ClusterConfig) -> bool {
+    changed
+        .claims()
+        .iter()
+        .any(|claim| guarantees(run, changed, claim.guarantee) && !guarantees(run, run.config, claim.guarantee))
+}
+
+/// Picks a recommended store, and gives it the same nodes, links, disks and load as `config`, so that each replayed
+/// fault hits the same node. Returns `None` if no store is suitable.
+fn comparable_store(config: &ClusterConfig) -> Option<ClusterConfig> {
+    let mut recommended = config.store.as_ref()?.recommended().iter().map(Store::config);
+    let defaults = recommended.find(|other| other.sharding.is_some() == config.sharding.is_some())?;
+
+    let ClusterConfig {
+        clients,
+        links,
+        disks,
+        load,
+        ..
+    } = *config;
+    let names = config.names.clone();
+    let mut other = ClusterConfig {
+        clients,
+        links,
+        disks,
+        load,
+        names,
+        ..defaults
+    };
+    for size in ["shards", "spares", "replicas"] {
+        if let Some(value) = config.option(size)
+            && other.option(size).is_some()
+        {
+            other.set(size, &value.to_string()).ok()?;
+        }
+    }
+
+    let is_comparable = other.servers == config.servers && other.workload() == config.workload();
+    (is_comparable && !config.acts_as_one_copy() && other.validate().is_ok()).then_some(other)
+}
+
+/// Whether the input in `step` can be replayed on the store `other` with the same meaning. For example, firing one of
+/// the original protocol's timers can't.
+fn is_portable(step: &ScriptStep, other: &Sim) -> bool {
+    let applies_to_any_store =
+        |pattern: &Pattern| matches!(pattern.kind.as_deref(), None | Some("Request" | "Response"));
+    match &step.input {
+        Input::Hold(pattern) | Input::Release(pattern) | Input::DropNext(pattern) => applies_to_any_store(pattern),
+        Input::Message { .. } => step
+            .message
+            .as_ref()
+            .is_some_and(|message| applies_to_any_store(&message.pattern)),
+        Input::Fire { .. } | Input::FlipBit { .. } | Input::DamageFile { .. } | Input::View { .. } => false,
+        input => other.check(input).is_ok(),
+    }
+}
+
+/// Whether a store has no custom parts, so that its options fully describe its behavior.
+fn is_built_in(config: &ClusterConfig) -> bool {
+    let CustomParts {
+        has_own_storage,
+        router,
+        specification,
+        ..
+    } = &config.custom;
+    !has_own_storage && specification.is_none() && router.is_none()
+}

@@ -1,0 +1,196 @@
+//! The inspector, which shows the internal state of the cluster.
+//!
+//! A table compares the value of each key across the servers. Below it are the details of whatever is selected on the
+//! stage. The state of a node appears as a tree, in which the fields that the last step changed are marked.
+
+mod table;
+
+use kvs_draw::Selection;
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
+use kvs_process::options::OptionValue;
+use kvs_process::process::NodeId;
+use kvs_process::store::Node;
+use kvs_process::store::invariant::Sequence;
+use kvs_sim::world::MessageStatus;
+use kvs_sim::{Fate, Input, Links};
+use yew::prelude::*;
+
+use self::table::data_table;
+use super::operations::client_reasoning;
+use super::rabia_summary::rabia_summary;
+use crate::model::inspect;
+use crate::model::inspect::{FieldChange, Tree};
+use crate::ui::shared_player::SharedPlayer;
+
+/// Shows the data on every server, and the state of the selected node, link or message.
+pub fn inspector(
+    player: &SharedPlayer,
+    send: &Callback<Command>,
+    selected: Selection,
+    on_select: &Callback<Selection>,
+) -> Html {
+    player.read(|player| {
+        let details = match selected {
+            Selection::Nothing => {
+                html! { <p class="hint">{ "Select a server, a client or a message in the picture to inspect it." }</p> }
+            }
+            Selection::Node(node) => node_details(player, node),
+            Selection::Link(a, b) => link_details(player, a, b, send),
+            Selection::Message(id) => message_details(player, id, send),
+        };
+        html! {
+            <section class="panel inspector" aria-labelledby="inspector-title">
+                <h2 id="inspector-title">{ "Inspector" }</h2>
+                { data_table(player, on_select) }
+                { details }
+            </section>
+        }
+    })
+}
+
+fn node_exists(player: &Player, node: NodeId) -> bool {
+    node.index() < player.world().node_ids().len()
+}
+
+fn node_details(player: &Player, node: NodeId) -> Html {
+    if !node_exists(player, node) {
+        return html! {};
+    }
+
+    let names = player.names();
+    let state: &Node = player.world().node(node);
+    let tree = inspect::tree(names.name(node), state, names);
+    let before = player
+        .node_before_last_step(node)
+        .map(|before| inspect::tree(names.name(node), &*before, names));
+    let timers = player.world().timers(node);
+    let last_operation = player.last_operation_of(node);
+    let clock_offset_us = player.world().clock_offset_us(node);
+    html! {
+        <div class="inside" data-testid="inside">
+            <h3>{ names.name(node) }{ ": its state" }<small>{ " ● marks what the last step changed" }</small></h3>
+            { last_operation.and_then(|operation| client_reasoning(player, operation)) }
+            { rabia_summary(player, node) }
+            { state_tree(&tree, before.as_ref()) }
+            if !timers.is_empty() {
+                <h4>{ "Timers" }</h4>
+                <ul class="plain">
+                    { for timers.iter().map(|(timer, due)| html! {
+                        <li>{ timer.name() }{ " at " }{ due.to_string() }</li>
+                    }) }
+                </ul>
+            }
+            if clock_offset_us != 0 {
+                <p>{ format!("Its clock is off by {} ms.", clock_offset_us / 1_000) }</p>
+            }
+        </div>
+    }
+}
+
+/// Renders the fields of a node or a message. If its earlier state is given, the fields that have changed are marked.
+fn state_tree(tree: &Tree, before: Option<&Tree>) -> Html {
+    // Without an earlier state, compare the tree with itself, so that no field is marked as changed.
+    field_tree(tree, Some(before.unwrap_or(tree)), 0)
+}
+
+/// Renders a field and its children. `before` is the field's earlier value, or `None` if the field is new. The root and
+/// all fields that have changed are expanded.
+fn field_tree(tree: &Tree, before: Option<&Tree>, depth: usize) -> Html {
+    let change = inspect::change(tree, before);
+    let class = match change {
+        FieldChange::Same => "same",
+        FieldChange::Changed => "changed",
+        FieldChange::Added => "added",
+    };
+    let mark =
+        html! { if change != FieldChange::Same { <i class="mark" title="changed by the last step">{ "●" }</i> } };
+    if tree.children.is_empty() {
+        return html! {
+            <div class={classes!("leaf", class)}>
+                { mark }<span>{ &tree.label }</span><bdi title={tree.value.clone()}>{ &tree.value }</bdi>
+            </div>
+        };
+    }
+
+    let children = tree.children.iter().map(|child| {
+        let child_before = before.and_then(|before| before.child(&child.label));
+        field_tree(child, child_before, depth + 1)
+    });
+    html! {
+        <details class={class} open={depth == 0 || change != FieldChange::Same}>
+            <summary>{ mark }<span>{ &tree.label }</span><bdi>{ &tree.value }</bdi></summary>
+            { for children }
+        </details>
+    }
+}
+
+fn link_details(player: &Player, a: NodeId, b: NodeId, send: &Callback<Command>) -> Html {
+    if !node_exists(player, a) || !node_exists(player, b) {
+        return html! {};
+    }
+
+    let names = player.names();
+    let one_way = |from: NodeId, to: NodeId| {
+        let links = Links::OneWay {
+            from: vec![from],
+            to: vec![to],
+        };
+        let is_cut = player.world().is_cut(from, to);
+        let input = if is_cut { Input::Heal(links) } else { Input::Cut(links) };
+        let onclick = send.reform(move |_: MouseEvent| Command::Input(input.clone()));
+        let verb = if is_cut { "Heal" } else { "Cut" };
+        html! {
+            <button {onclick}>{ verb }{ " " }{ names.name(from) }{ " → " }{ names.name(to) }</button>
+        }
+    };
+    let options = player.world().link_options(a, b);
+    let description = format!(
+        "A message takes {} to {}. Loss {}, duplication {}.",
+        options.latency_min,
+        options.latency_max,
+        OptionValue::Percent(options.loss),
+        OptionValue::Percent(options.duplication)
+    );
+
+    html! {
+        <div class="inside" data-testid="inside">
+            <h3>{ "Link " }{ names.name(a) }{ " – " }{ names.name(b) }</h3>
+            <p>{ description }</p>
+            <div class="verbs">{ one_way(a, b) }{ one_way(b, a) }</div>
+        </div>
+    }
+}
+
+fn message_details(player: &Player, id: Sequence, send: &Callback<Command>) -> Html {
+    let envelopes = player.world().in_flight();
+    let Some((_, status, envelope)) = envelopes.into_iter().find(|(each, _, _)| *each == id) else {
+        return html! {
+            <div class="inside" data-testid="inside">
+                <p class="hint">{ "That message has arrived or was lost." }</p>
+            </div>
+        };
+    };
+
+    let names = player.names();
+    let state = match status {
+        MessageStatus::Traveling(due) => format!("arrives at {due}"),
+        MessageStatus::Held => "held back".into(),
+        MessageStatus::Parked => "waits until its sender's disk has the data".into(),
+    };
+    let tree = inspect::tree(&envelope.message.kind(), &envelope.message, names);
+    let drop = send.reform(move |_: MouseEvent| Command::Input(Input::Message { id, fate: Fate::Drop }));
+    html! {
+        <div class="inside" data-testid="inside">
+            <h3>
+                { envelope.message.kind() }{ " from " }{ names.name(envelope.from) }{ " to " }
+                { names.name(envelope.to) }
+            </h3>
+            <p>{ format!("Sent at {}, {state}.", envelope.sent) }</p>
+            { state_tree(&tree, None) }
+            <div class="verbs">
+                <button onclick={drop} disabled={status == MessageStatus::Parked}>{ "Drop it" }</button>
+            </div>
+        </div>
+    }
+}
