@@ -80,7 +80,7 @@ fn each_failure_shows_in_the_replicas_and_the_books_answer_survives_the_run_that
             .suggestions
             .iter()
             .filter(|suggestion| !suggestion.answer.is_right)
-            .map(|it| exercise.with_suggestion(it));
+            .map(|suggestion| exercise.with_suggestion(suggestion));
         for draft in wrong.chain([exercise.start.clone()]).collect::<Vec<_>>() {
             page.bench.edit(draft);
             assert!(page.failed().is_some() && page.view().violation.is_some(), "{name}");

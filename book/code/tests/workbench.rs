@@ -441,7 +441,8 @@ fn the_cluster_of_an_ending_runs_the_readers_rules() {
     for (code, fails) in [(VOTE_ONCE, false), ("", true)] {
         let code = with_rules("raft/your_raft", &[(2, typed(code))]).bench.submission();
         let attack = "cut Berlin | Lima; fire Election Berlin; fire Election Lima";
-        let (mut clicks, mut failure) = (vec![LiveAction::Statements(attack.into())], None);
+        let mut clicks = vec![LiveAction::Statements(attack.into())];
+        let mut failure = None;
         for _ in 0..20 {
             let clicks = std::mem::take(&mut clicks);
             let order = FrameRequest {
