@@ -1,10 +1,15 @@
 //! Tests the searches: a counterexample must replay, and a shrunk one must be minimal.
 
+use std::sync::Arc;
+
 use kvs_check::{Budget, Verdict};
+use kvs_core::stores::local::Unreplicated;
 use kvs_process::message::Call;
-use kvs_process::model::{KVSOperation, Key, Value};
-use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, Fault, Faults, Guarantee};
+use kvs_process::model::{KVSOperation, Key, Request, Response, Value};
+use kvs_process::options::Options;
+use kvs_process::process::{NodeId, Server};
+use kvs_process::store::invariant::{Invariant, InvariantList, InvariantResult, check};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Faults, Guarantee, PartNames, StoreProtocol};
 use kvs_process::time::Time;
 use kvs_sim::check::{CheckedRun, Judge};
 use kvs_sim::explore::exhaustive::{
@@ -257,6 +262,56 @@ fn every_run_of_a_small_single_server_is_linearizable() {
     let explored = explore(&config("local", &[]), &calls, bounds, &mut |_| true);
     assert!(explored.is_complete && explored.found.is_none(), "{explored:?}");
     assert!(explored.states > 500, "{}", explored.states);
+}
+
+/// A single server with an invariant that forbids answering two clients in this order.
+#[derive(Clone, Debug, PartialEq)]
+struct ForbiddenOrder {
+    clients: [NodeId; 2],
+    answered: Vec<NodeId>,
+}
+
+impl Options for ForbiddenOrder {}
+
+impl StoreProtocol for ForbiddenOrder {
+    fn part(&self) -> PartNames {
+        Unreplicated.part()
+    }
+
+    fn build(&self, config: &ClusterConfig, servers: &Arc<[NodeId]>) -> Vec<Server> {
+        Unreplicated.build(config, servers)
+    }
+
+    fn claims(&self, config: &ClusterConfig) -> Vec<Claim> {
+        Unreplicated.claims(config)
+    }
+
+    fn invariants(&self, _config: &ClusterConfig, list: &mut InvariantList) {
+        list.add(self.clone());
+    }
+}
+
+impl Invariant for ForbiddenOrder {
+    fn on_reply(&mut self, _server: NodeId, request: &Request, _response: &Arc<Response>) -> InvariantResult {
+        self.answered.push(request.id.client.node);
+        check(self.answered != self.clients, "order", || {
+            "the order is forbidden".into()
+        })
+    }
+}
+
+/// Two reads lead to the same state in either order, so one of the orders ends in a state that the search has seen.
+#[test]
+fn a_violation_is_found_even_if_its_step_ends_in_a_known_state() {
+    let calls = [get(1, "k", 0), get(2, "k", 0)];
+    for clients in [[1, 2], [2, 1]] {
+        let config = ClusterConfig::new(ForbiddenOrder {
+            clients: clients.map(NodeId),
+            answered: Vec::new(),
+        });
+        let explored = explore(&config, &calls, Bounds::default(), &mut |_| true);
+        assert!(explored.found.is_some(), "{clients:?}");
+    }
 }
 
 /// A state that is explored in every order of steps.

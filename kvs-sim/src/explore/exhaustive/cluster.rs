@@ -3,6 +3,9 @@
 //! Two states are the same if they agree on the nodes, the messages in flight, what clients have observed, and the
 //! remaining [`Bounds`]. A step changes only one node, so the fingerprints of the other parts are cached. There is no
 //! symmetry reduction: servers are not interchangeable, because some protocols compare their IDs.
+//!
+//! Some invariants remember earlier steps, such as who has led each term. That memory is not part of the state, so they
+//! only check the steps after a state against the first path that reached it.
 
 use alloc::string::String;
 use alloc::sync::Arc;
@@ -305,6 +308,8 @@ impl StateSpace for ClusterState {
             &self.node_fingerprints,
             messages,
             self.history_fingerprint,
+            // A step can violate an invariant and still end in a known state. The search must not skip that step.
+            self.violated_invariant.is_some(),
             drops,
             duplicates,
             crashes,
