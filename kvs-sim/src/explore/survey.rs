@@ -9,6 +9,7 @@
 //! store.
 
 use alloc::vec::Vec;
+use core::iter;
 
 use kvs_check::{Budget, Verdict};
 use kvs_process::message::Traffic;
@@ -160,41 +161,41 @@ pub struct ScenarioRun {
 }
 
 impl ScenarioRun {
-    /// Whether this run reached a weaker consistency level than `other`. At the same level, a run that has lost a write
-    /// is worse than one that hasn't.
-    fn is_worse_than(&self, other: &Self) -> bool {
-        if self.level != other.level {
-            return self.level < other.level;
+    /// Combines two runs as [`worst_run`] describes.
+    fn combine(self, other: Self) -> Self {
+        let served = iter::zip(&self.served, &other.served)
+            .map(|(one, other)| ServedTime {
+                total: one.total + other.total,
+                served: one.served + other.served,
+            })
+            .collect();
+        let durable = match (self.durable, other.durable) {
+            (Some(false), _) | (_, Some(false)) => Some(false),
+            (None, _) | (_, None) => None,
+            (Some(true), Some(true)) => Some(true),
+        };
+        let weaker = if other.level < self.level { other } else { self };
+        Self {
+            served,
+            durable,
+            ..weaker
         }
-        self.durable == Some(false) && other.durable != Some(false)
     }
 }
 
-/// Runs a scenario with several seeds, because a single run may be lucky. Returns the worst run, but with the served
-/// time of all runs added up. Returns `None` if there are no seeds.
+/// Runs a scenario with several seeds, because a single run may be lucky. Returns `None` if there are no seeds.
+///
+/// The result is the run with the weakest consistency level. But its served time is the sum over all runs, and it is
+/// only durable if all runs are.
 pub fn worst_run(
     config: &ClusterConfig,
     scenario: FaultScenario,
     seeds: impl IntoIterator<Item = u64>,
 ) -> Option<ScenarioRun> {
-    let mut runs = seeds.into_iter().map(|seed| run_scenario(config, scenario, seed));
-    let mut worst = runs.next()?;
-    for run in runs {
-        let served = worst
-            .served
-            .iter()
-            .zip(&run.served)
-            .map(|(sum, time)| ServedTime {
-                total: sum.total + time.total,
-                served: sum.served + time.served,
-            })
-            .collect();
-        if run.is_worse_than(&worst) {
-            worst = run;
-        }
-        worst.served = served;
-    }
-    Some(worst)
+    seeds
+        .into_iter()
+        .map(|seed| run_scenario(config, scenario, seed))
+        .reduce(ScenarioRun::combine)
 }
 
 /// Runs a store under a fault scenario, and checks which guarantees it has kept.
@@ -254,5 +255,31 @@ fn is_durable(judgments: &[Judgment]) -> Option<bool> {
         Verdict::Holds => Some(true),
         Verdict::Broken(_) => Some(false),
         Verdict::Undecided(_) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn run(level: ConsistencyLevel, durable: Option<bool>) -> ScenarioRun {
+        ScenarioRun {
+            recording: Recording::new(kvs_core::stores::local::store().config(), 0),
+            level,
+            is_sure: true,
+            served: Vec::new(),
+            durable,
+        }
+    }
+
+    #[test]
+    fn a_less_consistent_run_does_not_hide_a_lost_write() {
+        for durable in [Some(false), None] {
+            let weak = run(ConsistencyLevel::Eventual, Some(true));
+            let strong = run(ConsistencyLevel::Causal, durable);
+            let expected = run(ConsistencyLevel::Eventual, durable);
+            assert_eq!(weak.clone().combine(strong.clone()), expected);
+            assert_eq!(strong.combine(weak), expected);
+        }
     }
 }
