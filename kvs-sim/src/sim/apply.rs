@@ -70,8 +70,8 @@ impl Sim {
         }
     }
 
-    /// Restarts a server, and tells it what it may have missed or forgotten. If an input has changed the packet loss,
-    /// the server is sent the new rates. Otherwise, it is sent the announced shard maps and lost shards.
+    /// Restarts a server, and tells it what it may have missed or forgotten: a change of the packet loss, and the
+    /// announced shard maps and lost shards.
     fn restart(&mut self, server: NodeId, observer: &mut dyn Observer) -> Result<(), Refusal> {
         let changed_loss = self.changed_loss;
         self.with_rules(observer, |world, observer| -> Result<(), Refusal> {
@@ -83,9 +83,7 @@ impl Sim {
             Ok(())
         })?;
 
-        if changed_loss.is_none() {
-            self.repeat_announcements(server, observer);
-        }
+        self.repeat_announcements(server, observer);
         Ok(())
     }
 }
