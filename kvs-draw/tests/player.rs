@@ -305,3 +305,19 @@ fn replaced_runs_are_restored_one_by_one() {
     apply(&mut player, Command::Load(Box::new(first.0), first.1));
     assert!(!player.can_restore_replaced());
 }
+
+#[test]
+fn an_input_cancels_the_steps_back_that_wait_for_a_seek() {
+    let mut player = player(0);
+    apply(&mut player, put(1, "a"));
+    player.set_step_limit(1);
+    apply(&mut player, Command::Seek(Time::from_us(1_000_000)));
+    apply(&mut player, Command::StepsBack(2));
+    assert!(player.is_seeking());
+    apply(&mut player, put(2, "b"));
+
+    let start = player.now();
+    apply(&mut player, Command::Play);
+    let _changes = player.advance_by(Span::from_ms(10), || true);
+    assert_eq!(player.now(), start + Span::from_ms(10));
+}

@@ -9,7 +9,7 @@ use kvs_process::time::Time;
 /// The maximum number of keys that are read from a server's storage.
 const KEYS_MAX: usize = 8;
 
-/// What a server stores under one key.
+/// A key and its value on one server, prepared for display.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct StoredValue {
     pub(crate) key: String,

@@ -38,9 +38,7 @@ pub(super) struct Timeline {
     state_recorder: RefCell<StateRecorder>,
     /// The latest time that has been simulated.
     horizon: Time,
-    seek_target: Option<SeekTarget>,
-    /// How many steps to go back once the current seek has reached its target.
-    queued_steps_back: u32,
+    seek: Option<Seek>,
     /// The anomaly, such as a stale read, that the last executed step caused, if any. Always `None` right after a jump
     /// to a keyframe.
     last_step_anomaly: Option<Anomaly>,
@@ -52,6 +50,20 @@ pub(super) enum SeekTarget {
     Time(Time),
     /// The moment after this many steps.
     Step(u64),
+}
+
+/// A seek in progress.
+#[derive(Clone, Copy)]
+struct Seek {
+    target: SeekTarget,
+    /// How many steps to go back once the target is reached.
+    steps_back: u32,
+}
+
+impl Seek {
+    fn to(target: SeekTarget) -> Self {
+        Self { target, steps_back: 0 }
+    }
 }
 
 impl Timeline {
@@ -66,8 +78,7 @@ impl Timeline {
             stats: RunStats::default(),
             state_recorder: RefCell::default(),
             horizon: Time::ZERO,
-            seek_target: None,
-            queued_steps_back: 0,
+            seek: None,
             last_step_anomaly: None,
         }
     }
@@ -257,7 +268,7 @@ impl Timeline {
     }
 
     pub(super) fn seek_target(&self) -> Option<SeekTarget> {
-        self.seek_target
+        self.seek.map(|seek| seek.target)
     }
 
     /// Starts a seek from the last keyframe before the target, or from the current moment if that is nearer.
@@ -273,19 +284,18 @@ impl Timeline {
         if is_backward || keyframe.progress() > self.progress() {
             self.restore(keyframe.clone());
         }
-        self.seek_target = Some(target);
-        self.queued_steps_back = 0;
+        self.seek = Some(Seek::to(target));
     }
 
     /// Starts a seek forward by `span` that executes every step on the way, instead of jumping to a keyframe.
     pub(super) fn start_advancing(&mut self, span: Span) {
-        self.seek_target = Some(SeekTarget::Time(self.now() + span));
+        self.seek = Some(Seek::to(SeekTarget::Time(self.now() + span)));
     }
 
     /// Starts a seek back by this many steps. If another seek is in progress, that one finishes first.
     pub(super) fn seek_back(&mut self, steps: u32) {
-        if self.seek_target.is_some() {
-            self.queued_steps_back = steps;
+        if let Some(seek) = &mut self.seek {
+            seek.steps_back = steps;
         } else {
             self.start_seek(SeekTarget::Step(self.progress().saturating_sub(steps.into())));
         }
@@ -303,7 +313,8 @@ impl Timeline {
                 .at_or_before(step.saturating_sub(WINDOW_LEAD_STEPS))
                 .clone();
             let totals = &self.current.totals;
-            self.window = TraceWindow::starting_after(self.progress(), totals.entries, totals.operations);
+            self.window
+                .restart_after(self.progress(), totals.entries, totals.operations);
             // Record the keyframe's own step as the first one in the window.
             self.window.finish_step();
         }
@@ -312,19 +323,19 @@ impl Timeline {
 
     /// Executes one step of the current seek. Returns false when the seek has ended.
     pub(super) fn seek_step(&mut self) -> bool {
-        let has_stepped = match self.seek_target {
-            None => return false,
-            Some(SeekTarget::Step(step)) if self.progress() >= step => false,
-            Some(SeekTarget::Step(_)) => self.step(),
-            Some(SeekTarget::Time(time)) => self.step_toward(time),
+        let Some(seek) = self.seek else { return false };
+        let has_stepped = match seek.target {
+            SeekTarget::Step(step) if self.progress() >= step => false,
+            SeekTarget::Step(_) => self.step(),
+            SeekTarget::Time(time) => self.step_toward(time),
         };
         if !has_stepped {
-            self.seek_target = None;
-            if self.queued_steps_back > 0 {
-                self.seek_back(self.queued_steps_back);
+            self.seek = None;
+            if seek.steps_back > 0 {
+                self.seek_back(seek.steps_back);
             }
         }
-        self.seek_target.is_some()
+        self.seek.is_some()
     }
 
     /// Executes the next step if it is due by `time`, and otherwise moves the clock to `time`. Returns whether it
@@ -343,7 +354,7 @@ impl Timeline {
     }
 
     pub(super) fn stop_seek(&mut self) {
-        self.seek_target = None;
+        self.seek = None;
     }
 
     // ---- changing the run
@@ -356,7 +367,7 @@ impl Timeline {
         self.discard_future();
         self.horizon = self.now();
         self.current.apply_input(&mut self.recording, input, &mut self.window)?;
-        self.seek_target = None;
+        self.seek = None;
         self.finish_step();
         Ok(())
     }
@@ -378,7 +389,7 @@ impl Timeline {
         }
 
         self.recording = recording;
-        self.seek_target = Some(SeekTarget::Time(now));
+        self.seek = Some(Seek::to(SeekTarget::Time(now)));
     }
 
     fn discard_future(&mut self) {

@@ -39,19 +39,26 @@ pub(super) struct TraceLengths {
 impl TraceWindow {
     /// Creates an empty window at the beginning of a run.
     pub(super) fn new() -> Self {
-        Self::starting_after(0, 0, 0)
-    }
-
-    /// Creates an empty window that starts after the given numbers of steps, trace entries and client operations.
-    pub(super) fn starting_after(step: u64, entries: usize, operations: usize) -> Self {
         Self {
             trace: Trace::default(),
-            history: RecentHistory::after(operations),
+            history: RecentHistory::after(0),
             steps: Vec::new(),
-            first_step: step,
-            dropped_entries: entries,
+            first_step: 0,
+            dropped_entries: 0,
             capacity: INITIAL_CAPACITY,
         }
+    }
+
+    /// Empties the window, and lets it start after the given numbers of steps, trace entries and client operations.
+    pub(super) fn restart_after(&mut self, step: u64, entries: usize, operations: usize) {
+        *self = Self {
+            history: RecentHistory::after(operations),
+            first_step: step,
+            dropped_entries: entries,
+            // The capacity may have been lowered because memory is short.
+            capacity: self.capacity,
+            ..Self::new()
+        };
     }
 
     pub(super) fn history(&self) -> &RecentHistory {
