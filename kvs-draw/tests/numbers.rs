@@ -314,6 +314,26 @@ fn versions_count_the_writes_at_each_replica() {
 }
 
 #[test]
+fn versions_show_the_version_that_was_sent_and_not_the_latest_of_its_sender() {
+    // When "a" reaches R2, R1 has already replaced it with "b".
+    let player = run("
+        zoo replicated replicas=2
+        links R1 -> R2 latency-min=2s latency-max=2s
+        links R2 -> R1 loss=100%
+        C2: put x=c -> R2 expect ok
+        C1: put x=a -> R1 expect ok
+        run 1500ms
+        C1: put x=b -> R1 expect ok
+        run 1500ms
+    ");
+    let description = roomy(Figure::Versions, &player).description;
+    assert!(
+        description.contains("“c” [0,1] and “a” [1,0] are concurrent"),
+        "{description}"
+    );
+}
+
+#[test]
 fn lineage_is_figure_3_of_the_dynamo_paper() {
     let player = run_on_page(include_str!("../../book/src/reference/gallery/dynamo_figure_3.kvs"));
     let of_paper = [

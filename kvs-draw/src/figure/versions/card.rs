@@ -32,7 +32,7 @@ const BLOCK_WIDTH: f64 = 10.0;
 const BLOCK_HEIGHT: f64 = 7.5;
 const BLOCK_GAP: f64 = 1.0;
 
-/// What the store keeps with each value to order its versions.
+/// The kind of metadata by which a store orders the versions of a value.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum VersionMetadata {
     VectorClocks,

@@ -94,12 +94,17 @@ pub(super) fn collect_cards<'a>(run: RunView<'_>, states: &'a [RecordedState], k
 
 /// Returns the index of the card for the version that `sender` sent. `stored` is what the receiver stored as a result.
 fn find_source(cards: &[VersionCard<'_>], sender: NodeId, stored: &StoredValue) -> Option<usize> {
-    // Prefer the sender's card with the same version, because the sender may have a newer version by the time its
-    // message arrives. If there is none, use the sender's latest card.
+    // The sender may have a newer version by the time its message arrives, so its latest card can be the wrong one.
     let same_version = cards
         .iter()
         .rposition(|card| card.node == sender && card.stored.is_same_version(stored));
-    same_version.or_else(|| cards.iter().rposition(|card| card.node == sender))
+    // If the receiver has merged the version with its own, the clock of the result includes the clock that was sent.
+    let is_included = |clock: &VectorClock| *clock == stored.clock || clock.happened_before(&stored.clock);
+    same_version.or_else(|| {
+        cards
+            .iter()
+            .rposition(|card| card.node == sender && is_included(&card.stored.clock))
+    })
 }
 
 /// Returns the index of the latest card, on any replica, that must appear to the left of a newly written version.
