@@ -220,18 +220,14 @@ impl<'a> OrderFigure<'a> {
             center.x
         };
         let verb = if bar.is_write { "put" } else { "get" };
-        let key = if self.puzzle.keys.len() > 1 {
-            &self.puzzle.keys[bar.key]
-        } else {
-            ""
-        };
-        let reply = if bar.is_answered { "" } else { "(no reply)" };
-        canvas.text(
-            "muted",
-            point(x, center.y - LABEL_OFFSET),
-            MIDDLE,
-            format!("{verb} {key}{reply}").trim_end(),
-        );
+        let mut words = vec![verb];
+        if self.puzzle.keys.len() > 1 {
+            words.push(&self.puzzle.keys[bar.key]);
+        }
+        if !bar.is_answered {
+            words.push("(no reply)");
+        }
+        canvas.text("muted", point(x, center.y - LABEL_OFFSET), MIDDLE, &words.join(" "));
         canvas.text(
             &format!("strong {tone}"),
             point(x, center.y + LABEL_OFFSET),

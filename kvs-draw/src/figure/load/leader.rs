@@ -3,6 +3,7 @@
 //! All lengths are in pixels, and offsets are measured from the top of this part of the load figure.
 
 use kvs_process::process::NodeId;
+use kvs_sim::words::counted;
 
 use super::{busy_percent, percent_of_second, rate};
 use crate::figure::RunView;
@@ -45,8 +46,8 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, leader: NodeId, sample
         },
         TimeShare {
             percent: busy - for_clients,
-            name: &format!("messages of {peers} other servers"),
-            short_name: &format!("{peers} servers"),
+            name: &format!("messages of {}", counted(peers, "other server")),
+            short_name: &counted(peers, "server"),
             shape: "tint",
             hue: "hue3",
         },
