@@ -22,6 +22,7 @@ enum CopyStatus {
 #[hook]
 pub fn use_clipboard() -> (Html, Callback<(String, &'static str)>) {
     let status = use_state(|| CopyStatus::Idle);
+    let hide_timer = use_mut_ref(|| None);
     let status_line = html! { <>
         <p class="hint" role="status">
             if let CopyStatus::Copied { confirmation } = *status { { confirmation } }
@@ -31,12 +32,16 @@ pub fn use_clipboard() -> (Html, Callback<(String, &'static str)>) {
 
     let copy = Callback::from(move |(text, confirmation): (String, &'static str)| {
         let status = status.clone();
+        let hide_timer = hide_timer.clone();
+        // Dropping the timer of an earlier copy cancels it, so that it can't hide the result of this one.
+        hide_timer.take();
         status.set(CopyStatus::Idle);
         spawn_local(async move {
             let is_copied = copy_text(&text).await;
             if is_copied {
                 status.set(CopyStatus::Copied { confirmation });
-                Timeout::new(CONFIRMATION_MS, move || status.set(CopyStatus::Idle)).forget();
+                let timer = Timeout::new(CONFIRMATION_MS, move || status.set(CopyStatus::Idle));
+                hide_timer.replace(Some(timer));
             } else {
                 status.set(CopyStatus::Denied { text });
             }
