@@ -209,6 +209,7 @@ fn each_line_shows_its_values_up_to_a_trap() {
             "dbg!(candidate); println!(\"{candidate:?}\");",
             "candidate = S2 | NodeId(1)",
         ),
+        ("println!(\"{:x} {:04b}\", 255, 5);", "ff 0101"),
         ("VOTE", "Vote to S2"),
         ("let span = Span::from_us(1500); todo!();", "span: 1.5 ms"),
         ("v.clear();", "skipped"),

@@ -48,11 +48,15 @@ impl Parser<'_> {
             })
     }
 
-    /// Expands `println!` or a similar macro. The output is only shown beside the code in the editor, so nothing is
-    /// formatted at run time. Instead, each value is paired with a format name such as `"debug"`, and is formatted when
-    /// it is shown.
+    /// Expands `println!` or a similar macro. The output is only shown beside the code in the editor, so most values
+    /// aren't formatted at run time. Instead, each is paired with a format name such as `"debug"`, and is formatted
+    /// when it is shown.
     pub(super) fn expand_print(&mut self, at: SourcePosition, closing: char) -> Result<Expr> {
-        let pair = |value, spec: &str| {
+        let pair = |mut value, spec: &str| {
+            // The editor can do without padding, but a number in another radix would look like a different number.
+            if spec.ends_with(['b', 'o', 'x', 'X']) {
+                value = format_value(value, spec)?.borrowed();
+            }
             let format = Expr::new(at, ExprKind::Text(formatter(spec).into()));
             Ok(Expr::new(at, ExprKind::Tuple(vec![format, value])))
         };
