@@ -1,6 +1,6 @@
 //! Converts the text of a single number, word or string in EDN or JSON into its value.
 //!
-//! The [`Scanner`](super::syntax::Scanner) finds where such a token ends. Different spellings of an integer, such as
+//! The [`Scanner`](super::syntax::Scanner) finds where such a token ends. Different spellings of a number, such as
 //! `1` and `1.0`, become the same [`Datum`], so that a history gets the same verdict in both notations.
 
 use alloc::string::String;
@@ -15,6 +15,7 @@ const UNICODE_ESCAPE_DIGITS: usize = 4;
 
 /// Parses a number or a word. The keyword `:x` and the symbol `x` become the same value.
 pub(super) fn parse_atom(syntax: Syntax, word: &str) -> Result<Datum, ScanError> {
+    let word = trim_trailing_zeros(word);
     if let Some(number) = parse_integer(syntax, word) {
         return Ok(number);
     }
@@ -34,21 +35,35 @@ pub(super) fn parse_atom(syntax: Syntax, word: &str) -> Result<Datum, ScanError>
     }
 }
 
-/// Parses an integer of any length into a canonical form, so that `1`, `+1`, `1N` and `1.0` are all equal.
+/// Shortens `1.50` to `1.5`, and `1.0` to `1`. Returns words other than decimal fractions unchanged.
+///
+/// JSON has only one type of number, so 1.0 equals 1. We treat EDN the same way.
+fn trim_trailing_zeros(word: &str) -> &str {
+    match without_sign(word).split_once('.') {
+        Some((whole, decimals)) if is_digits(whole) && is_digits(decimals) => {
+            word.trim_end_matches('0').trim_end_matches('.')
+        }
+        _ => word,
+    }
+}
+
+fn without_sign(word: &str) -> &str {
+    word.strip_prefix(['+', '-']).unwrap_or(word)
+}
+
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Parses an integer of any length into a canonical form, so that `1`, `+1` and `1N` are all equal.
 fn parse_integer(syntax: Syntax, word: &str) -> Option<Datum> {
     let word = if syntax == Syntax::Edn {
         word.strip_suffix('N').unwrap_or(word)
     } else {
         word
     };
-    // JSON has only one type of number, so 1.0 equals 1. We treat EDN the same way, so that both formats get the same
-    // verdicts.
-    let word = match word.split_once('.') {
-        Some((whole, decimals)) if !decimals.is_empty() && decimals.bytes().all(|digit| digit == b'0') => whole,
-        _ => word,
-    };
-    let digits = word.strip_prefix(['+', '-']).unwrap_or(word);
-    if digits.is_empty() || !digits.bytes().all(|digit| digit.is_ascii_digit()) {
+    let digits = without_sign(word);
+    if !is_digits(digits) {
         return None;
     }
 

@@ -21,7 +21,8 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
     (
         "a vector of maps with tags, comments, commas and line breaks",
         "linearizable",
-        "; a history\n[#jepsen.history.Op{:index 0, :time 1.5, :process 0, :type :invoke, :f :cas, :value [nil 1], :error [:a {:b #{1}}]},
+        "; a history\n[#jepsen.history.Op{:index 0, :time 1.5, :process 0, :type :invoke, :f :cas, :value [nil 1], \
+         :error [:a {:b #{1}}]},
          {:process 0 :type :ok
           :f :cas ; it worked
           :value [nil 1]}, #_{:process 9} {:process :nemesis :type :info :f :start :value nil}]",
@@ -47,7 +48,8 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
     (
         "a log with unrelated lines, and a read that timed out",
         "linearizable",
-        "INFO  jepsen.core - Worker 0 starting\n2024-02-02 15:57:22,123 INFO jepsen worker 1 - jepsen.util 0 :invoke :write 1
+        "INFO  jepsen.core - Worker 0 starting\n\
+         2024-02-02 15:57:22,123 INFO jepsen worker 1 - jepsen.util 0 :invoke :write 1
          INFO  jepsen.util - :nemesis\t:info\t:start\tnil\nINFO  jepsen.util - 1\t:invoke\t:read\tnil
          INFO  jepsen.util - 1\t:fail\t:read\t:timed-out\nINFO  jepsen.util - 0\t:ok\t:write\t1",
     ),
@@ -74,7 +76,8 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
     (
         "texts; a missing key reads as the empty text",
         "linearizable",
-        "{:process 0, :type :invoke, :f :get, :key \"0\", :value nil}\n{:process 0, :type :ok, :f :get, :key \"0\", :value \"\"}
+        "{:process 0, :type :invoke, :f :get, :key \"0\", :value nil}\n\
+         {:process 0, :type :ok, :f :get, :key \"0\", :value \"\"}
          {:process 0, :type :invoke, :f :append, :key \"0\", :value \"x 0 0 y\"}
          {:process 0, :type :ok, :f :append, :key \"0\", :value \"x 0 0 y\"}
          {:process 1, :type :invoke, :f :append, :key \"0\", :value \"x 1 0 y\"}
@@ -85,8 +88,10 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
     (
         "keys are independent",
         "not linearizable",
-        "{:process 0, :type :invoke, :f :put, :key \"a\", :value \"1\"}\n{:process 0, :type :ok, :f :put, :key \"a\", :value \"1\"}
-         {:process 0, :type :invoke, :f :get, :key \"b\", :value nil}\n{:process 0, :type :ok, :f :get, :key \"b\", :value \"1\"}",
+        "{:process 0, :type :invoke, :f :put, :key \"a\", :value \"1\"}\n\
+         {:process 0, :type :ok, :f :put, :key \"a\", :value \"1\"}
+         {:process 0, :type :invoke, :f :get, :key \"b\", :value nil}\n\
+         {:process 0, :type :ok, :f :get, :key \"b\", :value \"1\"}",
     ),
     (
         "the same in JSON, and a key that was deleted",
@@ -146,9 +151,16 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
     (
         "keys in JSON, which are texts",
         "not linearizable",
-        r#"[{"process":0,"type":"invoke","f":"write","value":["x",1]}, {"process":0,"type":"ok","f":"write","value":["x",1]},
-            {"process":0,"type":"invoke","f":"cas","value":["x",[1,2]]}, {"process":0,"type":"ok","f":"cas","value":["x",[1,2]]},
-            {"process":1,"type":"invoke","f":"read","value":["x",null]}, {"process":1,"type":"ok","f":"read","value":["x",1]}]"#,
+        concat!(
+            r#"[{"process":0,"type":"invoke","f":"write","value":["x",1]}, "#,
+            r#"{"process":0,"type":"ok","f":"write","value":["x",1]},"#,
+            "\n",
+            r#"{"process":0,"type":"invoke","f":"cas","value":["x",[1,2]]}, "#,
+            r#"{"process":0,"type":"ok","f":"cas","value":["x",[1,2]]},"#,
+            "\n",
+            r#"{"process":1,"type":"invoke","f":"read","value":["x",null]}, "#,
+            r#"{"process":1,"type":"ok","f":"read","value":["x",1]}]"#,
+        ),
     ),
     (
         "Maelstrom's lin-kv; what failed has an error",
@@ -156,7 +168,8 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
         "2021-02-26 23:39:01,300{GMT}\tINFO\t[jepsen worker 1] jepsen.util: 1\t:invoke\t:write\t[0 2]
          2021-02-26 23:39:01,303{GMT}\tINFO\t[jepsen worker 1] jepsen.util: 1\t:ok\t:write\t[0 2]
          2021-02-26 23:39:01,526{GMT}\tINFO\t[jepsen worker 0] jepsen.util: 0\t:invoke\t:cas\t[0 [2 1]]
-         2021-02-26 23:39:01,527{GMT}\tINFO\t[jepsen worker 0] jepsen.util: 0\t:fail\t:cas\t[0 [2 1]]\t[11 \"no leader\"]
+         2021-02-26 23:39:01,527{GMT}\tINFO\t[jepsen worker 0] jepsen.util: 0\t:fail\t:cas\t[0 [2 1]]\t\
+         [11 \"no leader\"]
          2021-02-26 23:39:01,526{GMT}\tINFO\t[jepsen worker 0] jepsen.util: 0\t:invoke\t:read\t[0 nil]
          2021-02-26 23:39:01,527{GMT}\tINFO\t[jepsen worker 0] jepsen.util: 0\t:ok\t:read\t[0 2]",
     ),
@@ -231,11 +244,26 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
         "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 1.0",
     ),
     (
+        "1.50 is 1.5",
+        "linearizable",
+        "0 :invoke :write 1.5\n0 :ok :write 1.5\n0 :invoke :read nil\n0 :ok :read 1.50",
+    ),
+    (
+        "10.0 is not 1",
+        "not linearizable",
+        "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read 10.0",
+    ),
+    (
         "a log as JSON",
         "not linearizable",
-        r#"{"@timestamp":"2025-03-02T11:20:02Z","message":"Relative time begins now","logger_name":"jepsen.core","level":"INFO"}
-           {"message":"0\t:invoke\t:read\tnil","logger_name":"jepsen.util","thread_name":"jepsen worker 0"}
-           {"message":"0\t:ok\t:read\t4","logger_name":"jepsen.util","thread_name":"jepsen worker 0"}"#,
+        concat!(
+            r#"{"@timestamp":"2025-03-02T11:20:02Z","message":"Relative time begins now","#,
+            r#""logger_name":"jepsen.core","level":"INFO"}"#,
+            "\n",
+            r#"{"message":"0\t:invoke\t:read\tnil","logger_name":"jepsen.util","thread_name":"jepsen worker 0"}"#,
+            "\n",
+            r#"{"message":"0\t:ok\t:read\t4","logger_name":"jepsen.util","thread_name":"jepsen worker 0"}"#,
+        ),
     ),
     (
         "history.txt; a comment of several lines",
@@ -249,20 +277,29 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
     (
         "numbers that are longer than 64 bits",
         "not linearizable",
-        "{:process 0, :type :invoke, :f :write, :value 18446744073709551617} {:process 0, :type :ok, :f :write, :value 18446744073709551617}
-         {:process 0, :type :invoke, :f :read, :value nil} {:process 0, :type :ok, :f :read, :value 18446744073709551618}",
+        "{:process 0, :type :invoke, :f :write, :value 18446744073709551617} \
+         {:process 0, :type :ok, :f :write, :value 18446744073709551617}
+         {:process 0, :type :invoke, :f :read, :value nil} \
+         {:process 0, :type :ok, :f :read, :value 18446744073709551618}",
     ),
     (
         "the same number, written in two ways",
         "linearizable",
-        "{:process 0, :type :invoke, :f :write, :value 18446744073709551617N} {:process 0, :type :ok, :f :write, :value nil}
-         {:process 0, :type :invoke, :f :read, :value nil} {:process 0, :type :ok, :f :read, :value 18446744073709551617}",
+        "{:process 0, :type :invoke, :f :write, :value 18446744073709551617N} \
+         {:process 0, :type :ok, :f :write, :value nil}
+         {:process 0, :type :invoke, :f :read, :value nil} \
+         {:process 0, :type :ok, :f :read, :value 18446744073709551617}",
     ),
     (
         "long numbers in JSON",
         "not linearizable",
-        r#"{"process":0,"type":"invoke","f":"write","value":18446744073709551617} {"process":0,"type":"ok","f":"write","value":18446744073709551617}
-           {"process":0,"type":"invoke","f":"read"} {"process":0,"type":"ok","f":"read","value":18446744073709551618}"#,
+        concat!(
+            r#"{"process":0,"type":"invoke","f":"write","value":18446744073709551617} "#,
+            r#"{"process":0,"type":"ok","f":"write","value":18446744073709551617}"#,
+            "\n",
+            r#"{"process":0,"type":"invoke","f":"read"} "#,
+            r#"{"process":0,"type":"ok","f":"read","value":18446744073709551618}"#,
+        ),
     ),
     (
         "a number is not its text",
@@ -285,13 +322,19 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
          {:process :nemesis, :type :info, :f :start, :value {:a {:b {:c {:d {:e {:f {:g {:h {:i 1}}}}}}}}}}
          {:process :nemesis, :type :log, :f [1 2], :value #<Thread x>, :value 7}
          {:process 0, :type :invoke, :f :write, :value 1}
-         {:process 0, :type :ok, :f :write, :value 1, :exception {:via [{:type java.net.SocketTimeoutException :at [x$y invoke \"y.clj\" 12]}]},
-          :debug #object[clojure.lang.Agent 0x1f \"a\\\"b\"], :re #\"\\d+\", :c \\{, :error #<Timeout java.lang.X: <a> b>}",
+         {:process 0, :type :ok, :f :write, :value 1, \
+         :exception {:via [{:type java.net.SocketTimeoutException :at [x$y invoke \"y.clj\" 12]}]},
+          :debug #object[clojure.lang.Agent 0x1f \"a\\\"b\"], :re #\"\\d+\", :c \\{, \
+          :error #<Timeout java.lang.X: <a> b>}",
     ),
     (
-        "the nemesis in JSON, as different tools period it",
+        "the nemesis in JSON, as different tools spell it",
         "linearizable",
-        r#"{"process":":nemesis","type":"info","f":null} {"process":"Nemesis","type":"info"} {"type":":invoke","process":0,"f":":read"}"#,
+        concat!(
+            r#"{"process":":nemesis","type":"info","f":null} "#,
+            r#"{"process":"Nemesis","type":"info"} "#,
+            r#"{"type":":invoke","process":0,"f":":read"}"#,
+        ),
     ),
     (
         "a history in a field, with other fields around it",
@@ -305,16 +348,21 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
     (
         "a history in a field, in EDN",
         "not linearizable",
-        "{:valid? false, :history (#jepsen.history.Op{:index 0, :time -1, :process 0, :type :invoke, :f :read, :value nil}
-                                   #jepsen.history.Op{:index 1, :time -1, :process 0, :type :ok, :f :read, :value 3}), :end nil}",
+        "{:valid? false, :history (#jepsen.history.Op{:index 0, :time -1, :process 0, :type :invoke, \
+         :f :read, :value nil}
+                                   #jepsen.history.Op{:index 1, :time -1, :process 0, :type :ok, \
+                                   :f :read, :value 3}), :end nil}",
     ),
     // ---- several keys in one operation
     (
         "batches are atomic",
         "not linearizable",
-        "{:process 0, :type :invoke, :f :batch, :value [[:put 1 1] [:put 2 1]]} {:process 0, :type :ok, :f :batch, :value [[:put 1 1] [:put 2 1]]}
-         {:process 1, :type :invoke, :f :batch, :value [[:put 1 2] [:put 2 2]]} {:process 2, :type :invoke, :f :batch, :value [[:get 1 nil] [:get 2 nil]]}
-         {:process 2, :type :ok, :f :batch, :value [[:get 1 2] [:get 2 1]]} {:process 1, :type :ok, :f :batch, :value [[:put 1 2] [:put 2 2]]}",
+        "{:process 0, :type :invoke, :f :batch, :value [[:put 1 1] [:put 2 1]]} \
+         {:process 0, :type :ok, :f :batch, :value [[:put 1 1] [:put 2 1]]}
+         {:process 1, :type :invoke, :f :batch, :value [[:put 1 2] [:put 2 2]]} \
+         {:process 2, :type :invoke, :f :batch, :value [[:get 1 nil] [:get 2 nil]]}
+         {:process 2, :type :ok, :f :batch, :value [[:get 1 2] [:get 2 1]]} \
+         {:process 1, :type :ok, :f :batch, :value [[:put 1 2] [:put 2 2]]}",
     ),
     (
         "a read of several keys need not be atomic by default",
