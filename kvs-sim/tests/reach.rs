@@ -50,9 +50,12 @@ fn limits_of_protocols_can_be_made_small() {
                 .split_once(" = ")
                 .and_then(|(_, number)| number.trim_end_matches(';').parse::<u32>().ok());
             if number.is_some_and(|number| number >= 16) && !OTHERS.contains(&name) {
-                let mut siblings = files.iter().filter(|(other, _)| other.parent() == path.parent());
+                // A use in a sibling file counts, unless that file has its own constant of this name.
+                let mut users = files.iter().filter(|(other, text)| {
+                    other == path || (other.parent() == path.parent() && !text.contains(&format!("const {name}:")))
+                });
                 assert!(
-                    siblings.any(|(_, text)| text.contains(&format!("records({name})"))),
+                    users.any(|(_, text)| text.contains(&format!("records({name})"))),
                     "{}: {name} is out of reach of tests",
                     path.display()
                 );
