@@ -13,6 +13,7 @@ use kvs_process::store::Names;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Time;
 
+use super::facts::EventNumber;
 use super::words::{CONTENT_MAX, debug_text, term_words};
 use crate::words::time;
 
@@ -32,8 +33,8 @@ pub(super) struct MessageOrigin {
     /// The ID of the original message.
     pub(super) id: Sequence,
     pub(super) at: Time,
-    /// The [position in the run](crate::Replay::progress) of the step that sent the message.
-    pub(super) progress: u64,
+    /// The event in which the message was sent.
+    pub(super) event_number: EventNumber,
     /// The sender's term.
     pub(super) term: Option<Term>,
 }

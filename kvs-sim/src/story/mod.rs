@@ -18,6 +18,7 @@ mod collector;
 mod data;
 mod display;
 mod facts;
+mod fields;
 mod lines;
 mod logs;
 mod messages;
@@ -201,8 +202,8 @@ impl Story {
 /// step, provided that the violation names a node.
 fn find_culprit(facts: &[StoryFact], steps: &[StoryStep], counterexample: &Counterexample) -> Option<Culprit> {
     for fact in facts.iter().rev() {
-        if let FactKind::MissedRule { server, mark, .. } = fact.kind
-            && let Some(step) = steps.iter().position(|step| step.progress >= fact.progress)
+        if let FactKind::Unguarded { server, mark, .. } = fact.kind
+            && let Some(step) = steps.iter().position(|step| step.progress >= fact.event_number)
         {
             return Some(Culprit {
                 step,

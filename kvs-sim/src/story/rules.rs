@@ -1,16 +1,17 @@
 //! Chooses where the story of a timed run points out a safety rule that is switched off.
 //!
 //! A disabled rule leaves a mark in the trace wherever it would have acted. Some rules would act all the time, so
-//! [`MissedRules`] collects all these steps during the replay, and then mentions only the few most relevant ones.
+//! [`UnguardedSteps`] collects all these steps during the replay, and then mentions only the few most relevant ones.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::data::SortedSet;
+use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::process::{Mark, NodeId, SourceLine};
 use kvs_process::store::Names;
+use kvs_process::store::invariant::Sequence;
 
-use super::facts::{FactKind, StoryFact};
+use super::facts::{EventNumber, FactKind, StoryFact};
 use crate::world::Moment;
 
 /// If a disabled rule would have acted in many equally relevant steps, the story mentions this many of the earliest.
@@ -28,8 +29,7 @@ pub(super) struct UnguardedStep {
     pub(super) cause: Option<String>,
     pub(super) line: SourceLine,
     pub(super) at: Moment,
-    /// The [position in the run](crate::Replay::progress).
-    pub(super) progress: u64,
+    pub(super) event_number: EventNumber,
     /// Whether a later crash has lost a write that the server made in or before this step.
     pub(super) is_undone: bool,
 }
@@ -47,26 +47,38 @@ enum Relevance {
 /// Collects the steps in which a disabled safety rule would have acted, so that the story can mention the most relevant
 /// ones.
 #[derive(Default)]
-pub(super) struct MissedRules {
+pub(super) struct UnguardedSteps {
     steps: Vec<UnguardedStep>,
-    /// The positions of the steps that appear in the story, or that sent a message whose effect appears there.
-    visible: SortedSet<u64>,
+    /// The events that appear in the story, or that sent a message whose effect appears there.
+    visible: SortedSet<EventNumber>,
+    /// For each message of an unguarded step that had to wait for a disk sync, the event number of that step.
+    parked_by: SortedMap<Sequence, EventNumber>,
 }
 
-impl MissedRules {
+impl UnguardedSteps {
     pub(super) fn add(&mut self, step: UnguardedStep) {
         self.steps.push(step);
     }
 
-    /// Records that the step at position `progress` has an effect that the story shows.
-    pub(super) fn note_visible_effect(&mut self, progress: u64) {
-        self.visible.insert(progress);
+    /// Records that an unguarded step has created `message`, which is *parked*: it only leaves after a disk sync.
+    pub(super) fn note_parked(&mut self, message: Sequence, event_number: EventNumber) {
+        self.parked_by.insert(message, event_number);
     }
 
-    /// Records that a crash has lost the writes that `server` made at or after the position `since`.
-    pub(super) fn note_lost_writes(&mut self, server: NodeId, since: u64) {
+    /// If an unguarded step has [parked](Self::note_parked) `message`, returns the event number of that step.
+    pub(super) fn parked_by(&self, message: Sequence) -> Option<EventNumber> {
+        self.parked_by.get(&message).copied()
+    }
+
+    /// Records that an event has an effect that the story shows.
+    pub(super) fn note_visible_effect(&mut self, event_number: EventNumber) {
+        self.visible.insert(event_number);
+    }
+
+    /// Records that a crash has lost the writes that `server` made in or after the event `since`.
+    pub(super) fn note_lost_writes(&mut self, server: NodeId, since: EventNumber) {
         for step in &mut self.steps {
-            if step.server == server && step.progress >= since {
+            if step.server == server && step.event_number >= since {
                 step.is_undone = true;
             }
         }
@@ -94,7 +106,7 @@ impl MissedRules {
     }
 
     fn relevance(&self, step: &UnguardedStep) -> Relevance {
-        if !self.visible.contains(&step.progress) {
+        if !self.visible.contains(&step.event_number) {
             Relevance::NoVisibleEffect
         } else if step.is_undone {
             Relevance::Undone
@@ -106,11 +118,11 @@ impl MissedRules {
 
 impl UnguardedStep {
     fn insert_fact(&self, facts: &mut Vec<StoryFact>, names: &Names) {
-        let index = facts.partition_point(|fact| fact.progress <= self.progress);
+        let index = facts.partition_point(|fact| fact.event_number <= self.event_number);
         // If the previous fact is about the same step, it may already have mentioned the cause.
         let continues_step = facts[..index]
             .last()
-            .is_some_and(|previous| previous.progress == self.progress);
+            .is_some_and(|previous| previous.event_number == self.event_number);
 
         let rule = self.rule_name;
         let server = names.name(self.server);
@@ -119,7 +131,7 @@ impl UnguardedStep {
             Some(cause) if !continues_step => format!("After {cause}, without the rule `{rule}`, {server} {action}"),
             _ => format!("Without the rule `{rule}`, {server} {action}"),
         };
-        let kind = FactKind::MissedRule {
+        let kind = FactKind::Unguarded {
             line: self.line,
             server: self.server,
             mark: self.mark,
@@ -130,7 +142,7 @@ impl UnguardedStep {
                 kind,
                 text,
                 at: self.at,
-                progress: self.progress,
+                event_number: self.event_number,
             },
         );
     }

@@ -57,7 +57,7 @@ fn describe_first_event(facts: &[StoryFact], names: &Names) -> (StoryStep, usize
         text,
         started_at: facts[0].at.time,
         at: last.at,
-        progress: last.progress,
+        progress: last.event_number,
         missed_rule_line: rule,
     };
     (step, end)
@@ -65,7 +65,7 @@ fn describe_first_event(facts: &[StoryFact], names: &Names) -> (StoryStep, usize
 
 fn is_same_event(fact: &StoryFact, next: &StoryFact) -> bool {
     // A client can start a call in the very event that ends its previous call. We treat these as two events.
-    fact.progress == next.progress && fact.at == next.at && !matches!(next.kind, FactKind::Call { .. })
+    fact.event_number == next.event_number && fact.at == next.at && !matches!(next.kind, FactKind::Call { .. })
 }
 
 /// Whether `next` may join the step of the previous fact. Faults, calls and elections usually start a new step.
@@ -131,17 +131,18 @@ fn is_simple(sentence: &str) -> bool {
 /// Returns the sentence that starts with the first fact, and the number of facts that the sentence covers.
 fn first_sentence(facts: &[StoryFact], names: &Names) -> (String, usize) {
     let first = &facts[0];
-    if matches!(first.kind, FactKind::Copy(_)) {
+    if let FactKind::Copy { entries, .. } = &first.kind {
         let servers: Vec<String> = facts
             .iter()
-            .map_while(|fact| match fact.kind {
-                FactKind::Copy(server) if fact.text == first.text => Some(names.name(server).into()),
+            .map_while(|fact| match &fact.kind {
+                FactKind::Copy { server, entries: other } if other == entries => Some(names.name(*server).into()),
                 _ => None,
             })
             .collect();
         let count = servers.len();
-        let verb = if count == 1 { "stores" } else { "store" };
-        return (format!("{} {verb} {}", list(servers), first.text), count);
+        if count > 1 {
+            return (format!("{} store {entries}", list(servers)), count);
+        }
     }
 
     match facts.get(1).and_then(|second| combine(first, second)) {

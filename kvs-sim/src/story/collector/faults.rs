@@ -41,9 +41,9 @@ impl Collector<'_> {
         };
 
         let others: SortedSet<NodeId> = others.iter().copied().collect();
-        let peers = self.config.server_ids().filter(|server| *server != isolated);
+        let peers = self.config().server_ids().filter(|server| *server != isolated);
         let cuts_all_peers = others.iter().copied().eq(peers);
-        (cuts_all_peers && self.config.is_server(isolated)).then_some(isolated)
+        (cuts_all_peers && self.config().is_server(isolated)).then_some(isolated)
     }
 
     /// Adds a fact about the crash of `server`. `durable` is its last write that was synced to disk. If there are later
@@ -56,7 +56,7 @@ impl Collector<'_> {
             .find(|write| write.server == server && write.number > durable)
         {
             text += &format!(" before its write from {} reaches the disk", time(first_lost.time));
-            self.missed_rules.note_lost_writes(server, first_lost.progress);
+            self.unguarded_steps.note_lost_writes(server, first_lost.event_number);
         }
         self.writes.retain(|write| write.server != server);
         self.add_fact(FactKind::Fault, text);

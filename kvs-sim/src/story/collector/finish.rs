@@ -6,7 +6,8 @@ use kvs_process::process::NodeId;
 
 use super::{CollectedFacts, Collector, is_aborted};
 use crate::Runner;
-use crate::story::facts::{FactKind, count_repeats, describe_rare_fields};
+use crate::story::facts::{FactKind, collapse_repeats};
+use crate::story::fields::omit_frequent_fields;
 use crate::world::{Moment, World};
 
 /// The maximum number of messages that are printed in full below the story.
@@ -17,23 +18,23 @@ impl Collector<'_> {
     /// reaches the moment of the violation.
     pub(super) fn finish(mut self, runner: &Runner) -> CollectedFacts {
         let world = runner.world();
-        // `count_repeats` must come after the other three passes. It compares the final texts, and must not merge
+        // `collapse_repeats` must come after the other three passes. It compares the final texts, and must not merge
         // repetitions that have a fact about a disabled rule between them.
         self.point_out_lost_replies(runner);
-        describe_rare_fields(&mut self.facts, self.names);
-        self.missed_rules.insert_facts(&mut self.facts, self.names);
-        count_repeats(&mut self.facts);
+        omit_frequent_fields(&mut self.draft.facts, self.names);
+        self.unguarded_steps.insert_facts(&mut self.draft.facts, self.names);
+        self.draft.facts = collapse_repeats(self.draft.facts);
         self.add_ending(world);
 
         let servers = self
-            .config
+            .config()
             .server_ids()
             .map(|server| self.final_state(server, world))
             .collect();
-        let first_shown = self.unusual_messages.len().saturating_sub(FULL_MESSAGES_MAX);
-        let messages = self.unusual_messages.split_off(first_shown);
+        let first_shown = self.draft.unusual_messages.len().saturating_sub(FULL_MESSAGES_MAX);
+        let messages = self.draft.unusual_messages.split_off(first_shown);
         CollectedFacts {
-            facts: self.facts,
+            facts: self.draft.facts,
             messages,
             servers,
         }
@@ -43,12 +44,13 @@ impl Collector<'_> {
     /// "Time passes". Then moves the last fact to the end of the run.
     fn add_ending(&mut self, world: &World) {
         let reaches_violation = self
+            .draft
             .facts
             .last()
             .is_some_and(|last| last.at.time == self.counterexample.at);
         if !reaches_violation && !is_aborted(world) {
             let is_at_server = self.counterexample.violation.node.is_some();
-            match self.fallback_ending.take() {
+            match self.draft.fallback_ending.take() {
                 Some(text) if is_at_server => self.add_fact(FactKind::Change, text),
                 _ => {
                     self.at = self.at.max(Moment {
@@ -59,9 +61,9 @@ impl Collector<'_> {
                 }
             }
         }
-        if let Some(last) = self.facts.last_mut() {
+        if let Some(last) = self.draft.facts.last_mut() {
             last.at = self.at;
-            last.progress = self.progress;
+            last.event_number = self.event_number;
         }
     }
 

@@ -46,8 +46,8 @@ impl Collector<'_> {
         self.replies.insert(response.id, response.result.clone());
         // If the reply had to wait for the disk, an earlier step created it. Record that this earlier step has had an
         // effect that the story shows.
-        if let Some(progress) = self.parked_by.get(&id) {
-            self.missed_rules.note_visible_effect(*progress);
+        if let Some(event_number) = self.unguarded_steps.parked_by(id) {
+            self.unguarded_steps.note_visible_effect(event_number);
         }
 
         let name = self.names.name(server);
@@ -93,10 +93,10 @@ impl Collector<'_> {
     /// when exactly the reply arrives.
     fn has_call_since_reply(&self, id: RequestId) -> bool {
         let is_reply = |fact: &StoryFact| matches!(fact.kind, FactKind::Reply { request, .. } if request == id);
-        let Some(reply) = self.facts.iter().rposition(is_reply) else {
+        let Some(reply) = self.draft.facts.iter().rposition(is_reply) else {
             return false;
         };
-        self.facts[reply..]
+        self.draft.facts[reply..]
             .iter()
             .any(|fact| matches!(fact.kind, FactKind::Call { .. }))
     }
@@ -104,7 +104,7 @@ impl Collector<'_> {
     /// Appends a remark such as ", which Alice never gets" to each fact about a reply whose client ended the request
     /// without a response.
     pub(super) fn point_out_lost_replies(&mut self, runner: &Runner) {
-        for fact in &mut self.facts {
+        for fact in &mut self.draft.facts {
             if let FactKind::Reply { request, .. } = fact.kind
                 && let Some((_, operation)) = find_operation(runner, request)
                 && operation

@@ -97,11 +97,12 @@ impl ServerTracker<'_> {
             ..
         } = *step;
         let Some(first) = copies.first() else { return };
-        let mut text = self.known_entries[self.group(server)].name(copies);
+        let mut entries = self.known_entries[self.group(server)].name(copies);
         if cause.is_stale_message() {
-            text += &step.take_cause_clause(self.names, Quoting::Kind);
+            entries += &step.take_cause_clause(self.names, Quoting::Kind);
         }
-        step.add(FactKind::Copy(server), text);
+        let text = format!("{name} stores {entries}");
+        step.add(FactKind::Copy { server, entries }, text);
 
         // If the new entries were copied from the sender's log, the two logs should also agree on all earlier entries.
         // Point out any that differ.

@@ -17,8 +17,10 @@ use kvs_process::store::{ClusterConfig, Names};
 
 use super::data::key_of;
 use super::facts::FactKind;
+use super::fields::FieldChanges;
 use super::logs::{self, KnownEntries};
 use super::messages::{Quoting, StepCause};
+use super::repeats::without_digits;
 use super::snapshot::ServerSnapshot;
 use super::words::term_words;
 use crate::world::World;
@@ -204,17 +206,18 @@ impl<'a> ServerTracker<'a> {
             .collect();
         if now.has_debug_fields {
             if !changed.is_empty() {
-                // Leave the fact's text empty for now. It is written at the end of the run, when we know which fields
-                // change too often to be worth mentioning.
                 let cause = cause.describe(self.names, Quoting::Content);
-                step.add(FactKind::Fields { server, changed, cause }, String::new());
+                let changes = FieldChanges::new(server, &changed, cause);
+                let text = changes.sentence(self.names);
+                step.add(FactKind::Fields(changes), text);
             }
             return;
         }
 
         if !changed.is_empty() {
             let kind = if matches!(cause, StepCause::Timer(_)) {
-                FactKind::Tick(server)
+                let pattern = without_digits(&changed.join(", "));
+                FactKind::Tick { server, pattern }
             } else {
                 FactKind::Change
             };
