@@ -8,8 +8,9 @@ use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::story::Culprit;
 
+use super::Diagram;
 use super::events::MarkEvent;
-use super::{Diagram, label_nearby};
+use super::nearby::NearbyLabel;
 use crate::figure::canvas::{Canvas, MARGIN, text_width};
 use crate::geometry::{Area, Point, point};
 use crate::player::Stamp;
@@ -104,6 +105,7 @@ impl Diagram<'_> {
 
     /// Returns the exact moment of the circled step.
     fn circled_stamp(&self, circle: &Circle, marks: &[MarkEvent]) -> Stamp {
+        // The debugger says exactly which step to circle, whereas `circle` only has its time.
         if let Some(stop) = self.run.options.mode.cursor().and_then(|cursor| cursor.circled) {
             return stop.stamp();
         }
@@ -138,8 +140,15 @@ impl Diagram<'_> {
         } else {
             "strong inverse"
         };
-        let mut spots = self.spots_around(center, CIRCLE_RADIUS + MARGIN, text_width(look, text) + MARGIN);
-        spots.retain(|spot| spot.at.y != center.y);
-        label_nearby(canvas, "solid bad", look, text, &spots);
+        let label = NearbyLabel {
+            text,
+            look,
+            background: "solid bad",
+            width: text_width(look, text) + MARGIN,
+            target: center,
+            gap: CIRCLE_RADIUS + MARGIN,
+            may_go_sideways: false,
+        };
+        self.draw_nearby_label(canvas, &label);
     }
 }

@@ -4,9 +4,10 @@
 //! [`real_time`] draws any other run along an axis of simulated time. Both read their [`events`] from the trace, lay
 //! out a [`Diagram`], and fill it with shared parts:
 //!
-//! - [`bands`] and [`signs`] show a server's terms and what happens to it, and [`cards`] show its current state.
+//! - [`bands`] show a server's terms, [`signs`] show events such as a won election, and [`cards`] show its state.
 //! - [`people`] draws the clients' requests as bars.
 //! - [`circle`] marks the step where the run goes wrong, and [`cursor`] the step that is selected in the debugger.
+//! - [`nearby`] finds room for a label near the event that it describes.
 //!
 //! Time usually runs to the right, but may run down in a narrow figure. So positions are given *along* the time axis
 //! and *across* it, instead of as x and y. All lengths are in pixels.
@@ -19,6 +20,7 @@ mod cursor;
 mod events;
 mod fields;
 mod moves;
+mod nearby;
 mod people;
 mod real_time;
 mod signs;
@@ -33,9 +35,8 @@ pub use self::cursor::{CursorStop, StepCursor, draw_margins};
 use self::events::TracedFlight;
 pub use self::events::is_redundant_mark;
 pub use self::moves::{Controls, MoveOptions, TurnedPages};
-use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
+use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
 use super::faults::FaultSpan;
-use super::labels::{Spot, spot};
 use super::{FigureGeometry, RunView};
 use crate::geometry::{Area, Extent, Point, point};
 use crate::player::Stamp;
@@ -47,9 +48,6 @@ const LABEL_OFFSET: f64 = HALF_STRIP + 8.0;
 /// The room at the top of a diagram of moves. If time runs down, it holds the nodes' names.
 const HEADER_HEIGHT: f64 = 20.0;
 const NAME_WIDTH_MIN: f64 = 16.0;
-/// The number of candidate spots for a label at each distance from a point. [`Diagram::spots_around`] returns the spots
-/// in groups of this size, called *rings*, nearest first.
-const SPOTS_PER_RING: usize = 6;
 
 pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> FigureGeometry {
     let states = run.player.server_states();
@@ -144,57 +142,11 @@ impl Diagram<'_> {
         }
     }
 
-    /// Writes a remark near a point on a node's line, if there is room.
-    fn draw_remark(&self, canvas: &mut Canvas, look: &str, text: &str, at: Point) {
-        let spots = self.spots_around(at, HALF_STRIP + MARGIN, text_width(look, text));
-        label_nearby(canvas, "plate", look, text, &spots);
-    }
-
-    /// Returns the spots for a label of this width, at least `gap` away from a point, best first.
-    ///
-    /// The spots don't reach past the current moment, because the inboxes and cards are drawn there.
-    fn spots_around(&self, Point { x, y }: Point, gap: f64, width: f64) -> Vec<Spot> {
-        let mut spots = Vec::new();
-        for offset in [gap + LINE / 2.0, gap + 1.5 * LINE, gap + 2.5 * LINE] {
-            for anchor in [MIDDLE, END, START] {
-                let x_max = self.now_along - MARGIN - width * (1.0 - anchor);
-                let x = if self.axis.runs_down { x } else { x.min(x_max) };
-                spots.extend([spot(x, y - offset, anchor), spot(x, y + offset, anchor)]);
-            }
-        }
-
-        // If the lines are vertical, also offer spots to the left and right. A label there may seem to belong to the
-        // neighboring line, so these spots rank after the nearest ones above and below.
-        if self.axis.runs_down {
-            let sideways = [HALF_STRIP, 2.0 * HALF_STRIP, 3.0 * HALF_STRIP]
-                .map(|offset| [spot(x + gap + offset, y, START), spot(x - gap - offset, y, END)]);
-            spots.splice(SPOTS_PER_RING..SPOTS_PER_RING, sideways.concat());
-        }
-
-        let bottom = if self.axis.runs_down {
-            self.now_along - LINE / 2.0
-        } else {
-            self.height - LINE
-        };
-        spots.retain(|spot| spot.at.y < bottom);
-        spots
-    }
-
     /// Returns the axis together with the order of the lines, which [`draw_margins`] needs.
     fn into_axis(self) -> Axis {
         Axis {
             nodes: self.nodes,
             ..self.axis
-        }
-    }
-}
-
-/// Places a label in the nearest group of `spots` that has room, even if a line crosses it there. Farther away, the
-/// label would seem to describe something else. `spots` must be sorted nearest first, in groups of `SPOTS_PER_RING`.
-fn label_nearby(canvas: &mut Canvas, plate: &str, look: &str, text: &str, spots: &[Spot]) {
-    for ring in spots.chunks(SPOTS_PER_RING) {
-        if canvas.label_on(plate, look, text, ring) {
-            return;
         }
     }
 }

@@ -4,7 +4,7 @@
 //! states of all servers together, oldest first.
 
 use kvs_process::process::NodeId;
-use kvs_process::status::Term;
+use kvs_process::status::{ServerRole, Term};
 
 use crate::player::{RecordedState, Stamp};
 
@@ -34,9 +34,9 @@ impl RecordedState {
         self.status.as_ref()?.term
     }
 
-    /// Returns a name such as `follower`, or an empty string if the server reports no status.
-    pub(super) fn role_name(&self) -> &'static str {
-        self.status.as_ref().map_or("", |status| status.role.name())
+    /// Returns the server's role, or None if it is down or reports no status.
+    pub(super) fn role(&self) -> Option<ServerRole> {
+        self.status.as_ref().map(|status| status.role)
     }
 
     pub(super) fn is_leader(&self) -> bool {
@@ -44,11 +44,15 @@ impl RecordedState {
     }
 
     pub(super) fn has_same_role(&self, other: &Self) -> bool {
-        self.role_name() == other.role_name() && self.is_leader() == other.is_leader()
+        self.role() == other.role() && self.is_leader() == other.is_leader()
     }
 
     fn has_same_values(&self, other: &Self) -> bool {
         self.values.len() == other.values.len()
-            && self.values.iter().zip(&other.values).all(|(a, b)| a.value == b.value)
+            && self
+                .values
+                .iter()
+                .zip(&other.values)
+                .all(|(a, b)| a.key == b.key && a.value == b.value)
     }
 }

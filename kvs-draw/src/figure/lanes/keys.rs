@@ -44,7 +44,7 @@ impl LanesFigure<'_> {
         }
 
         for (index, key) in layout.keys.iter().enumerate() {
-            let across = layout.keys_start + layout.key_pitch * (index as f64 + 0.5);
+            let across = layout.key_start(index) + layout.key_pitch / 2.0;
             if layout.axis.runs_down {
                 canvas.text("", point(across, NAMES_Y), MIDDLE, key.as_str());
             } else {

@@ -5,7 +5,7 @@
 //!
 //! - Messages become [`arrows`] with [`arrow_labels`], and [`mod@faults`] are shaded in red.
 //! - A server's line shows its terms as [status bands](super::bands), with [signs](super::signs) for events such as a
-//!   won election. If the server has no such status to show, the line shows its [`values`].
+//!   won election. If the server has no such status to show, the line shows its [`roles`] and [`values`].
 //! - [`annotations`] adds times and notes, and [`cards`] show the servers' current state.
 //!
 //! All lengths are in pixels.
@@ -15,6 +15,8 @@ mod arrow_labels;
 mod arrows;
 mod faults;
 mod layout;
+mod periods;
+mod roles;
 mod selection;
 mod values;
 
@@ -159,7 +161,9 @@ impl Diagram<'_> {
                 self.draw_signs(canvas, &state_change_signs(self.run, node, states), None);
                 self.label_status_bands(canvas, &bands);
             } else {
-                self.draw_values(canvas, node, changes, events.since);
+                let periods = self.state_periods(node, changes, events.since);
+                self.draw_roles(canvas, node, &periods);
+                self.draw_values(canvas, node, &periods);
             }
         }
         self.draw_arrows(canvas, arrows, events, changes);

@@ -1,16 +1,16 @@
-//! Extends [`Diagram`] to show a server's values and roles on its line, unless the line has
-//! [status bands](crate::figure::diagram::bands).
+//! Extends [`Diagram`] to show a server's values on its line.
 //!
-//! Whenever the server stores a new value, a band begins in the color of the client that wrote it. The server's role is
-//! written above the line where it changes. All lengths are in pixels.
+//! Whenever the server stores a new value, a band begins in the color of the client that wrote it. All lengths are in
+//! pixels.
 
 use kvs_process::process::{NodeId, Server};
 
+use super::periods::StatePeriod;
 use crate::figure::canvas::{Canvas, END, MARGIN, START, text_width};
 use crate::figure::diagram::{Diagram, HALF_STRIP, LABEL_OFFSET};
 use crate::figure::labels::spot;
-use crate::geometry::{Area, point};
-use crate::player::{RecordedState, Stamp, StoredValue};
+use crate::geometry::Area;
+use crate::player::StoredValue;
 
 /// The distance between the start of a band and its label.
 const LABEL_INDENT: f64 = 6.0;
@@ -18,50 +18,36 @@ const LABEL_INDENT: f64 = 6.0;
 const SHIFT_MAX: f64 = 80.0;
 /// The shifts to try for a value's label, as fractions of the largest possible shift.
 const VALUE_SHIFTS: [f64; 5] = [0.0, 0.25, 0.5, 0.75, 1.0];
-/// The shifts to try for a role's label, as fractions of [`SHIFT_MAX`].
-const ROLE_SHIFTS: [f64; 3] = [0.0, 0.3, 0.6];
-/// The length of line that a role must cover to get a label. The label of a shorter-lived role would leave no room for
-/// the next role's label.
-const ROLE_LENGTH_MIN: f64 = 45.0;
-/// The ordinary roles. They get no label, unless the server's line already has a label for another role.
-const DEFAULT_ROLES: [&str; 3] = ["follower", "replica", "proxy"];
+/// The room that a band leaves free above, below and after itself.
+const BAND_INSET: f64 = 1.0;
 
-/// A state of a server, with the part of its line during which the state lasts.
-struct StatePeriod<'a> {
-    state: &'a RecordedState,
-    area: Area,
-}
-
+/// The part of a server's line from one change of its values to the next.
 struct ValueBand<'a> {
     /// The values to name on the band. Never empty.
     values: Vec<&'a StoredValue>,
     area: Area,
 }
 
-impl Diagram<'_> {
-    /// Draws a server's values and roles from `since` to the current moment.
-    pub(super) fn draw_values(&self, canvas: &mut Canvas, node: NodeId, changes: &[&RecordedState], since: Stamp) {
-        let Some(y) = self.across(node) else { return };
-        let progress = self.run.player.progress();
-        let mut states = changes
-            .iter()
-            .filter(|state| state.node == node && state.step <= progress)
-            .peekable();
-        let mut periods = Vec::new();
-        while let Some(state) = states.next() {
-            let until = states.peek().map_or(self.now, |next| next.stamp());
-            if until >= since {
-                let area = self.strip(
-                    y,
-                    self.axis.position(state.stamp().max(since)),
-                    self.axis.position(until),
-                );
-                periods.push(StatePeriod { state, area });
-            }
+impl ValueBand<'_> {
+    /// Returns a text that names all values if they fit on the band, and otherwise only the first.
+    fn text(&self) -> String {
+        let lines: Vec<_> = self.values.iter().map(|value| value.line()).collect();
+        let all = lines.join(", ");
+        if text_width("strong", &all) + 2.0 * MARGIN < self.area.width() {
+            all
+        } else {
+            self.values[0].line()
         }
+    }
+}
 
-        self.draw_roles(canvas, &periods);
-        for band in value_bands(&periods).iter().rev() {
+impl Diagram<'_> {
+    /// Draws the values that a server holds during `periods`, and says so if it ends up with none.
+    pub(super) fn draw_values(&self, canvas: &mut Canvas, node: NodeId, periods: &[StatePeriod<'_>]) {
+        let Some(y) = self.across(node) else { return };
+
+        // Start with the newest band, so that its label gets the first choice of spots.
+        for band in value_bands(periods).iter().rev() {
             self.draw_value_band(canvas, band);
         }
 
@@ -79,65 +65,27 @@ impl Diagram<'_> {
         shows_clients && run.world.is_up(node) && run.world.node(node).as_server().is_some_and(Server::has_storage)
     }
 
-    /// Names each role where it begins, and draws a thick line along the periods in which the server leads.
-    fn draw_roles(&self, canvas: &mut Canvas, periods: &[StatePeriod<'_>]) {
-        let mut last_label = "";
-        let mut tenures = periods
-            .chunk_by(|one, next| one.state.has_same_role(next.state))
-            .peekable();
-        while let Some(tenure) = tenures.next() {
-            let state = tenure[0].state;
-            let area = Area {
-                right: tenure[tenure.len() - 1].area.right,
-                ..tenure[0].area
-            };
-            let role = state.role_name();
-            if state.is_leader() {
-                canvas.line(
-                    "stroke thick",
-                    &[point(area.left, area.top), point(area.right, area.top)],
-                );
-                label_role(canvas, "strong", &format!("★ {role}"), area);
-                last_label = role;
-                continue;
-            }
-
-            // A role in which the server doesn't lead only gets a label if that tells the reader something new. For
-            // example, if the server is about to lead under the same role name, the starred label that follows is
-            // enough.
-            let next_state = tenures.peek().map(|next| next[0].state);
-            let is_labeled_next = next_state.is_some_and(|next| next.is_leader() && next.role_name() == role);
-            let is_default = last_label.is_empty() && DEFAULT_ROLES.contains(&role);
-            let is_informative = role != last_label && !is_labeled_next && !is_default;
-            if is_informative && area.width() > ROLE_LENGTH_MIN && self.run.config.takes_requests(state.node) {
-                label_role(canvas, "muted", role, area);
-                last_label = role;
-            }
-        }
-    }
-
-    fn draw_value_band(&self, canvas: &mut Canvas, ValueBand { values, area }: &ValueBand<'_>) {
-        let hue = self.run.hue_of_value(&values[0].key, &values[0].value);
+    fn draw_value_band(&self, canvas: &mut Canvas, band: &ValueBand<'_>) {
+        let first = band.values[0];
+        let hue = self.run.hue_of_value(&first.key, &first.value);
         let shape = Area {
-            left: area.left,
-            ..area.shrunk(1.0)
+            left: band.area.left,
+            ..band.area.shrunk(BAND_INSET)
         };
         canvas.rounded("paper", shape, HALF_STRIP / 2.0);
         canvas.rounded(&format!("band {hue}"), shape, HALF_STRIP / 2.0);
+        self.label_value_band(canvas, band, hue);
+    }
 
-        // If several values changed in one step, name them all if they fit, and otherwise only the first.
-        let all = values.iter().map(|value| value.line()).collect::<Vec<_>>().join(", ");
-        let text = if text_width("strong", &all) + 2.0 * MARGIN < area.width() {
-            all
+    /// Names a band's values, preferably inside the band if the text fits there, and otherwise below it.
+    fn label_value_band(&self, canvas: &mut Canvas, band: &ValueBand<'_>, hue: &str) {
+        let area = band.area;
+        let text = band.text();
+        let look = if text_width("strong", &text) < area.width() {
+            format!("{hue} strong")
         } else {
-            values[0].line()
+            hue.to_owned()
         };
-        let font = if text_width("strong", &text) < area.width() {
-            "strong"
-        } else {
-            ""
-        };
-        let look = format!("{hue} {font}");
 
         let x = area.left + LABEL_INDENT;
         let y = area.middle().y;
@@ -156,19 +104,11 @@ impl Diagram<'_> {
             [&below, &inside]
         };
         for spots in choices {
-            if canvas.label(&look, &text, spots) {
+            let is_placed = canvas.label(&look, &text, spots);
+            if is_placed {
                 return;
             }
         }
-    }
-}
-
-/// Writes a role above the start of an area, or inside the area if there is no room above.
-fn label_role(canvas: &mut Canvas, look: &str, text: &str, area: Area) {
-    let y = area.middle().y;
-    let above = ROLE_SHIFTS.map(|fraction| spot(area.left + fraction * SHIFT_MAX, y - LABEL_OFFSET, START));
-    if !canvas.label(look, text, &above) {
-        canvas.label(look, text, &[spot(area.left, y, START)]);
     }
 }
 
