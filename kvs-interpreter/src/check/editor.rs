@@ -19,7 +19,7 @@ use crate::syntax::{self, CURSOR, File};
 /// checker gives up on a function after at most 100 errors.
 const ERROR_WORK: u32 = 5_000;
 
-/// What a check is meant to produce.
+/// The output that the type checker should produce.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum CheckMode {
     /// A program to run.

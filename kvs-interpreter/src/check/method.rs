@@ -1,11 +1,11 @@
 //! The part of the [`TypeChecker`] that looks up methods and associated functions (The Rust Reference, "Method-call
 //! expressions").
 //!
-//! A lookup first collects all visible functions with the right name as candidates, inherent methods before trait
-//! methods. It then dereferences the receiver step by step, and picks the first candidate whose `self` fits.
+//! A lookup first collects all visible functions with the right name as candidates, in the order that
+//! [`method_order`](super::method_order) defines. It then dereferences the receiver step by step (*autoderef*), and
+//! picks the first candidate whose `self` fits the receiver or a reference to it (*autoref*).
 //!
-//! Generic code is checked with concrete types, but must call the same methods as under rustc, which sees only the
-//! bounds of a type parameter. So several rules differ if the receiver's type stands for a type parameter.
+//! The *library* is the interpreter's own version of `std` and `kvs-zoo`. All other code is *user* code.
 
 use alloc::vec::Vec;
 
@@ -17,7 +17,7 @@ use super::types::{ITERATOR, MUT_REF, RANGE, SLICE, STR, Type, TypeHead};
 use super::{FnInstance, TypeChecker};
 use crate::error::{Result, SourcePosition};
 use crate::program::Expr;
-use crate::syntax::{self, Bound, ExprKind, Function, FunctionKind, ImplKind, Mutability, PathSegment};
+use crate::syntax::{self, Bound, ExprKind, Function, Mutability, PathSegment};
 
 /// The adapters whose result is not an `ExactSizeIterator`, and so has no `len`.
 const INEXACT_ADAPTERS: [&str; 8] = [
@@ -31,9 +31,24 @@ const INEXACT_ADAPTERS: [&str; 8] = [
     "take_while",
 ];
 
+/// The adapters whose result is an `ExactSizeIterator` only if their receiver is one.
+const EXACTNESS_PRESERVING_ADAPTERS: [&str; 11] = [
+    "cloned",
+    "copied",
+    "enumerate",
+    "inspect",
+    "map",
+    "peekable",
+    "rev",
+    "skip",
+    "step_by",
+    "take",
+    "zip",
+];
+
 /// The syntax with which a call names its function.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum LookupMode {
+pub(super) enum LookupMode {
     /// `receiver.name(…)`
     MethodCall,
     /// `Type::name(…)`
@@ -48,14 +63,11 @@ struct MethodCandidate<'a> {
     ty: Type,
 }
 
-/// The kinds of methods, in the order in which method lookup tries them.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum MethodRank {
-    /// A method of an `impl Process` or an `impl Crdt`, when called from the library. It ranks first so that an
-    /// inherent method with the same name cannot take its place.
-    Handler,
-    Inherent,
-    Trait,
+/// The method that a lookup has chosen for a receiver.
+struct MethodPick<'a> {
+    instance: FnInstance<'a>,
+    /// How the receiver must be borrowed to become `self`, or `None` if it is passed as it is.
+    autoref: Option<Mutability>,
 }
 
 /// Method calls and lookup.
@@ -135,7 +147,7 @@ impl<'a> TypeChecker<'a> {
 
     /// Looks up `receiver.name`, and returns the method with the code for its `self` argument.
     ///
-    /// Tries `receiver`, `&receiver` and `&mut receiver`, then dereferences the receiver and starts over.
+    /// The receiver is dereferenced until a method fits. For a `&Vec<u8>`, the search goes on to `Vec<u8>` and `[u8]`.
     pub(super) fn lookup_method(
         &mut self,
         mut receiver: TypedExpr<'a>,
@@ -147,42 +159,68 @@ impl<'a> TypeChecker<'a> {
         // `&Vec<u8>`, even though the search goes on to `[u8]`.
         let mut reported_type = None;
         let mut is_stored_range = false;
-        loop {
+        let pick = loop {
             let ty = self.resolve_type(&receiver.ty, at)?;
-            for borrow in [None, Some(Mutability::Shared), Some(Mutability::Mutable)] {
-                let adjusted = match borrow {
-                    Some(mutability) => TypeHead::Reference(mutability).wrap(&ty),
-                    None => ty.clone(),
-                };
-                let Some(instance) = self.pick_candidate(&candidates, &adjusted, LookupMode::MethodCall)? else {
-                    continue;
-                };
-                // Reject a `&mut self` method such as `next` on a range that is stored in a variable. It would advance
-                // a temporary iterator, and leave the range itself unchanged.
-                if is_stored_range && borrow == Some(Mutability::Mutable) {
-                    return Err(at.not_covered("advancing a range in a variable: add `.into_iter()` to the range"));
-                }
-                match borrow {
-                    Some(mutability) => receiver = self.borrow(receiver, mutability, at)?,
-                    None => self.consume(&receiver),
-                }
-                return Ok((self.instantiate(instance)?, receiver.expr));
+            if let Some(pick) = self.pick_with_autoref(&candidates, &ty)? {
+                break pick;
             }
 
             if !matches!(ty.head, TypeHead::Reference(_)) {
                 reported_type.get_or_insert(ty.clone());
             }
-            if ty.head == RANGE {
-                is_stored_range = receiver.base != PlaceBase::Temporary;
-                // Convert the range to an iterator without recording a move, because in Rust a range already is an
-                // iterator.
-                receiver = self.iterator_over(receiver.untracked(), at)?;
-            } else if self.is_user_iterator(&ty) {
-                receiver = self.wrap_user_iterator(receiver, &candidates, at)?;
-            } else if !self.dereference(&mut receiver) {
+            is_stored_range |= ty.head == RANGE && receiver.base != PlaceBase::Temporary;
+            let Some(next) = self.autoderef_step(receiver, &ty, &candidates, at)? else {
                 return Err(self.missing_item_error(&reported_type.unwrap_or(ty), "method", name, at));
+            };
+            receiver = next;
+        };
+
+        match pick.autoref {
+            // The search has converted the range to a temporary iterator. A `&mut self` method such as `next` would
+            // advance that iterator, and leave the range in its variable unchanged.
+            Some(Mutability::Mutable) if is_stored_range => {
+                return Err(at.not_covered("advancing a range in a variable: add `.into_iter()` to the range"));
+            }
+            Some(mutability) => receiver = self.borrow(receiver, mutability, at)?,
+            None => self.consume(&receiver),
+        }
+        Ok((self.instantiate(pick.instance)?, receiver.expr))
+    }
+
+    /// Picks a method whose `self` has the type `ty`, `&ty` or `&mut ty`, in that order of preference.
+    fn pick_with_autoref(&mut self, candidates: &[MethodCandidate<'a>], ty: &Type) -> Result<Option<MethodPick<'a>>> {
+        for autoref in [None, Some(Mutability::Shared), Some(Mutability::Mutable)] {
+            let self_type = match autoref {
+                Some(mutability) => TypeHead::Reference(mutability).wrap(ty),
+                None => ty.clone(),
+            };
+            if let Some(instance) = self.pick_candidate(candidates, &self_type, LookupMode::MethodCall)? {
+                return Ok(Some(MethodPick { instance, autoref }));
             }
         }
+        Ok(None)
+    }
+
+    /// Returns the next receiver to try when no method fits `receiver` of type `ty`, or `None` if the search is over.
+    ///
+    /// That is usually `*receiver`. A range or a user's iterator is instead converted to the built-in iterator type,
+    /// because only that type has the methods of `Iterator`, such as `map`.
+    fn autoderef_step(
+        &mut self,
+        mut receiver: TypedExpr<'a>,
+        ty: &Type,
+        candidates: &[MethodCandidate<'a>],
+        at: SourcePosition,
+    ) -> Result<Option<TypedExpr<'a>>> {
+        if ty.head == RANGE {
+            // The conversion must not count as a move, because in Rust a range already is an iterator.
+            return self.iterator_over(receiver.untracked(), at).map(Some);
+        }
+        if self.is_user_iterator(ty) {
+            return self.wrap_user_iterator(receiver, candidates, at).map(Some);
+        }
+        let is_dereferenced = self.dereference(&mut receiver);
+        Ok(is_dereferenced.then_some(receiver))
     }
 
     /// Wraps a receiver that has an `impl Iterator` in the built-in iterator type, which has the methods such as `map`.
@@ -204,7 +242,7 @@ impl<'a> TypeChecker<'a> {
 
 /// Collecting and choosing candidates.
 impl<'a> TypeChecker<'a> {
-    /// Returns a candidate for each of the [ranked functions](Self::ranked_functions), in the same order.
+    /// Returns a candidate for each of the [functions to try](Self::functions_to_try), in the same order.
     fn collect_candidates(
         &mut self,
         owner: &Type,
@@ -213,7 +251,7 @@ impl<'a> TypeChecker<'a> {
         at: SourcePosition,
     ) -> Result<Vec<MethodCandidate<'a>>> {
         let mut candidates = Vec::new();
-        for (_, function) in self.ranked_functions(owner, name, mode) {
+        for function in self.functions_to_try(owner, name, mode) {
             let instance = self.fresh_instance(function, at);
             let scope = self.scope_of(&instance)?;
             let ty = match scope.parameter("Self") {
@@ -226,67 +264,6 @@ impl<'a> TypeChecker<'a> {
             candidates.push(MethodCandidate { instance, ty });
         }
         Ok(candidates)
-    }
-
-    /// Returns the visible functions called `name`, in the order in which to try them for the type `owner`.
-    fn ranked_functions(&self, owner: &Type, name: &str, mode: LookupMode) -> Vec<(MethodRank, ItemRef<'a, Function>)> {
-        self.types.charge_for_search(self.items.functions.len());
-        let is_generic = self.is_generic(owner);
-        let mut ranked: Vec<(MethodRank, ItemRef<'a, Function>)> = Vec::new();
-        for function in self.items.functions_named(name) {
-            if let Some(rank) = self.rank(function, is_generic)
-                && (function.syntax.kind == FunctionKind::Method || mode == LookupMode::Path)
-            {
-                let index = ranked.partition_point(|(earlier, _)| *earlier <= rank);
-                ranked.insert(index, (rank, function));
-            }
-        }
-
-        // If `owner` is a type parameter, and one of the current function's bounds names a user trait with this method,
-        // ignore library methods of the same name.
-        let is_from_bound = |function| {
-            Trait::declaring(function).is_some_and(|trait_ref| !trait_ref.is_library && self.is_assumed(trait_ref))
-        };
-        if is_generic && ranked.iter().any(|(_, function)| is_from_bound(*function)) {
-            ranked.retain(|(_, function)| !function.is_library);
-        } else if is_generic && ranked.iter().any(|(_, function)| !function.is_library) {
-            // The method may come from a supertrait of a bound, so try traits first. The library's inherent methods
-            // remain candidates, because they stand in for the methods of the trait `Iterator`.
-            let inherent = ranked.partition_point(|(rank, _)| *rank == MethodRank::Inherent);
-            ranked.rotate_left(inherent);
-        }
-        ranked
-    }
-
-    /// Returns the priority of `function` in method lookup, or `None` if the code being checked can't call it.
-    /// `is_generic` says whether the method is called on a type parameter.
-    fn rank(&self, function: ItemRef<'a, Function>, is_generic: bool) -> Option<MethodRank> {
-        let is_called_by_library = self.body.scope.is_library;
-        let rank = match function.syntax.owner.as_ref()?.kind {
-            // A call resolves to the declaration in the trait, and is dispatched to an `impl` later.
-            ImplKind::OfTrait(_) => return None,
-            ImplKind::Entry(_) if is_called_by_library => return Some(MethodRank::Handler),
-            ImplKind::Entry(_) => return Some(MethodRank::Trait),
-            ImplKind::Inherent => MethodRank::Inherent,
-            ImplKind::Trait { .. } => MethodRank::Trait,
-        };
-
-        let is_visible = if function.is_library {
-            function.syntax.is_public || is_called_by_library
-        } else if rank == MethodRank::Inherent {
-            // Hide a user type's inherent methods from generic code and from the library, except for its entry points.
-            // There, a call such as `max` means the trait method, even if the concrete type has an inherent `max`.
-            self.body.is_entry || !(is_called_by_library || is_generic)
-        } else {
-            !is_called_by_library
-        };
-        is_visible.then_some(rank)
-    }
-
-    /// Whether a type is a type parameter, or a reference to one.
-    fn is_generic(&self, ty: &Type) -> bool {
-        let ty = self.types.shallow_resolve(ty);
-        ty.parameter.is_some() || (matches!(ty.head, TypeHead::Reference(_)) && self.is_generic(ty.inner()))
     }
 
     /// Picks the candidate that can be called on `ty`, and unifies its type with `ty`. In a method call, `ty` is the
@@ -415,11 +392,13 @@ pub(super) fn is_blanket(function: &Function) -> bool {
         .any(|name| Some(name.as_str()) == function.owner_name())
 }
 
-/// Whether a chain of calls makes an iterator that doesn't know its length.
+/// Whether a chain of calls makes an iterator that doesn't know its length, such as `items.filter(…).skip(1)`.
+///
+/// Only the chain itself is examined. This misses an adapter behind a variable, or in the argument of `zip`.
 fn has_inexact_adapter(chain: &syntax::Expr) -> bool {
     let ExprKind::Method(receiver, method, _) = &*chain.kind else {
         return false;
     };
-    let keeps_length = matches!(method.name.as_str(), "map" | "cloned" | "copied" | "enumerate" | "rev");
-    INEXACT_ADAPTERS.contains(&method.name.as_str()) || (keeps_length && has_inexact_adapter(receiver))
+    let name = method.name.as_str();
+    INEXACT_ADAPTERS.contains(&name) || (EXACTNESS_PRESERVING_ADAPTERS.contains(&name) && has_inexact_adapter(receiver))
 }

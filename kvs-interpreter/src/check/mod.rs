@@ -40,6 +40,7 @@ mod layout;
 mod lookup;
 mod lowering;
 mod method;
+mod method_order;
 mod moves;
 mod operator;
 mod path;

@@ -72,7 +72,7 @@ impl PartialEq for Type {
     }
 }
 
-/// What a concrete type stands for in the generic function that is being checked.
+/// The type parameter or associated type that a concrete type stands for while a generic function is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Parameter {
     /// The type parameter with this index.

@@ -99,6 +99,13 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
         ("node().term;", "no field `term` on type"),
         ("node().len();", "no method named `len` found for"),
         ("[1].iter().filter(|_| true).map(|n| n).len();", "`len`"),
+        ("[1].iter().filter(|_| true).skip(1).len();", "`len`"),
+        ("[1].iter().filter(|_| true).take(1).len();", "`len`"),
+        ("[1].iter().filter(|_| true).zip([2]).len();", "`len`"),
+        (
+            "[1].iter().chain(&[2]).step_by(2).inspect(|_| ()).peekable().len();",
+            "`len`",
+        ),
         ("Node::new();", " named `new` found for"),
         ("enum E { A } E::B;", " named `B` found for"),
         ("entry() == entry();", "binary operation `==` cannot be applied to type"),
