@@ -29,73 +29,89 @@ pub(super) fn function_name<B>(op: &OperationOf<B>) -> &str {
         OperationOf::Cas(..) => "cas",
         OperationOf::Keyless(Keyless::Update { verb, .. }) => verb.as_str(),
         OperationOf::Keyless(Keyless::Read) => "read",
-        OperationOf::Transaction(TransactionOp::Commit) => "commit",
         OperationOf::Move(_) => "move",
         OperationOf::Custom(_) => "custom",
         OperationOf::Transaction(TransactionOp::Begin) => "begin",
         OperationOf::Transaction(TransactionOp::Transfer { .. }) => "transfer",
-        OperationOf::Transaction(_) => "abort",
+        OperationOf::Transaction(TransactionOp::Commit) => "commit",
+        OperationOf::Transaction(TransactionOp::Abort) => "abort",
+        // These are a client's internal requests to servers, not a user's operations, so Jepsen has no name for them.
+        OperationOf::Transaction(TransactionOp::Timestamp | TransactionOp::Command(_)) => "abort",
     }
 }
 
 /// Returns the `:value` field for a line of a Jepsen history. Pass `None` as the `response` if the line is the call of
 /// `op`, or if `op` ended without a response.
+///
+/// A write shows what it writes, such as `"v"` for a put. A read shows what it has read, such as `{"a" "v"}` for a
+/// multi-get, or a placeholder such as `{"a" nil}` if it has no result.
 pub(super) fn operation_value(op: &KVSOperation, response: Option<&KVSResponse>, workload: Workload) -> Datum {
-    // A counter's values are stored as text, but checkers expect numbers.
-    let is_counter = workload.model() == Some(ObjectModel::Counter);
+    let result = || response.and_then(returned_data);
     match op {
-        KVSOperation::Keyless(Keyless::Update { argument: amount, .. }) if is_counter => {
-            integer(amount).unwrap_or(Datum::Nil)
-        }
-        KVSOperation::Keyless(Keyless::Read) => match response {
-            Some(KVSResponse::GetResult { values, .. }) if is_counter => {
-                values.first().and_then(integer).unwrap_or_else(|| read_result(values))
-            }
-            Some(KVSResponse::GetResult { values, .. }) => value_list(values),
-            _ => Datum::Nil,
+        KVSOperation::Put(_, value) | KVSOperation::PutFor(_, value, _) => text(value.as_str()),
+        KVSOperation::PutIf(_, value, expected_version) => match response {
+            Some(KVSResponse::PutAt(new_version)) => versioned_value(value, *new_version),
+            _ => versioned_value(value, *expected_version),
         },
-        _ => argument_or_result(op, response),
+        KVSOperation::Cas(_, expected, value) => Datum::List([text(expected.as_str()), text(value.as_str())].into()),
+        KVSOperation::Keyless(op) if workload.model() == Some(ObjectModel::Counter) => counter_value(op, response),
+        KVSOperation::Keyless(Keyless::Update { argument, .. }) => result().unwrap_or_else(|| text(argument.as_str())),
+        KVSOperation::Keyless(Keyless::Read) => values_read(response).map_or(Datum::Nil, value_list),
+        KVSOperation::MGet(keys) => result().unwrap_or_else(|| keys_without_values(keys)),
+        KVSOperation::GetAll => result().unwrap_or_else(|| Datum::Map(Vec::new())),
+        KVSOperation::Batch(commands) => result().unwrap_or_else(|| batch_value(commands, response)),
+        KVSOperation::Get(_)
+        | KVSOperation::Delete(_)
+        | KVSOperation::Exists(_)
+        | KVSOperation::ListKeys
+        | KVSOperation::Clear
+        | KVSOperation::Size
+        | KVSOperation::Move(_)
+        | KVSOperation::Transaction(_)
+        | KVSOperation::Custom(_) => result().unwrap_or(Datum::Nil),
     }
 }
 
-/// Returns what an operation writes or has read: for example, `"v"` for a put, or `{"a" "v"}` for a multi-get.
-fn argument_or_result(op: &KVSOperation, response: Option<&KVSResponse>) -> Datum {
-    match (op, response) {
-        (KVSOperation::PutIf(_, value, _), Some(KVSResponse::PutAt(new_version))) => {
-            versioned_value(value, *new_version)
-        }
-        (KVSOperation::PutIf(_, value, version), _) => versioned_value(value, *version),
-        (KVSOperation::Put(_, value) | KVSOperation::PutFor(_, value, _), _) => text(value.as_str()),
-        (KVSOperation::Cas(_, expected, value), _) => {
-            Datum::List([text(expected.as_str()), text(value.as_str())].into())
-        }
-        (_, Some(KVSResponse::GetResult { values, .. })) => read_result(values),
-        (_, Some(KVSResponse::GetAt(Versioned { value, version }))) => versioned_value(value, *version),
-        (_, Some(KVSResponse::Exists(exists))) => Datum::Bool(*exists),
-        (_, Some(KVSResponse::Size(size))) => Datum::Other(size.to_string()),
-        (_, Some(KVSResponse::Keys(keys))) => key_list(keys),
-        (_, Some(KVSResponse::Items(items) | KVSResponse::All { items, .. })) => Datum::Map(
+/// Returns the data in a response to a read, or `None` for any other response.
+fn returned_data(response: &KVSResponse) -> Option<Datum> {
+    Some(match response {
+        KVSResponse::GetResult { values, .. } => read_result(values),
+        KVSResponse::GetAt(Versioned { value, version }) => versioned_value(value, *version),
+        KVSResponse::Exists(exists) => Datum::Bool(*exists),
+        KVSResponse::Size(size) => Datum::Other(size.to_string()),
+        KVSResponse::Keys(keys) => key_list(keys),
+        KVSResponse::Items(items) | KVSResponse::All { items, .. } => Datum::Map(
             items
                 .iter()
                 .map(|item| (text(item.key.as_str()), read_result(&item.values)))
                 .collect(),
         ),
-        (KVSOperation::Keyless(Keyless::Update { argument: value, .. }), _) => text(value.as_str()),
-        (KVSOperation::MGet(keys), _) => Datum::Map(keys.iter().map(|key| (text(key.as_str()), Datum::Nil)).collect()),
-        (KVSOperation::GetAll, _) => Datum::Map(Vec::new()),
-        (KVSOperation::Batch(commands), response) => {
-            let results = if let Some(KVSResponse::Batch(results)) = response {
-                &results[..]
-            } else {
-                &[]
-            };
-            let commands = commands
-                .iter()
-                .enumerate()
-                .map(|(index, command)| batch_command(command, results.get(index)));
-            Datum::List(commands.collect())
+        KVSResponse::PutOk
+        | KVSResponse::PutAt(_)
+        | KVSResponse::DeleteOk
+        | KVSResponse::Cleared
+        | KVSResponse::Batch(_)
+        | KVSResponse::Refused(_)
+        | KVSResponse::Transaction(_)
+        | KVSResponse::Custom(_) => return None,
+    })
+}
+
+/// Returns the `:value` of an operation on a counter. A counter is stored as text, but checkers expect numbers.
+fn counter_value(op: &Keyless, response: Option<&KVSResponse>) -> Datum {
+    match op {
+        Keyless::Update { argument: amount, .. } => integer(amount).unwrap_or(Datum::Nil),
+        Keyless::Read => {
+            let values = values_read(response).unwrap_or_default();
+            values.first().and_then(integer).unwrap_or_else(|| read_result(values))
         }
-        _ => Datum::Nil,
+    }
+}
+
+fn values_read(response: Option<&KVSResponse>) -> Option<&[Value]> {
+    match response? {
+        KVSResponse::GetResult { values, .. } => Some(values.as_slice()),
+        _ => None,
     }
 }
 
@@ -129,20 +145,40 @@ fn version_number(version: Version) -> Datum {
     }
 }
 
+/// Returns the `:value` of a batch, such as `[[:put "a" "v"] [:get "b" nil]]`.
+fn batch_value(commands: &[BatchOperation], response: Option<&KVSResponse>) -> Datum {
+    let results = match response {
+        Some(KVSResponse::Batch(results)) => &results[..],
+        _ => &[],
+    };
+    let commands = commands
+        .iter()
+        .enumerate()
+        .map(|(index, command)| batch_command(command, results.get(index)));
+    Datum::List(commands.collect())
+}
+
 /// Returns a command of a batch as a vector: operation, key and value.
 fn batch_command(command: &BatchOperation, result: Option<&BatchResult>) -> Datum {
-    let value = match (command, result) {
-        (BatchOperation::Put(_, value) | BatchOperation::PutFor(_, value, _), _)
-        | (_, Some(BatchResult::Success(BatchData::Value(value)))) => text(value.as_str()),
-        (_, Some(BatchResult::Success(BatchData::Answer(answer)))) => Datum::Bool(*answer),
-        // A deletion returns whether the key existed.
-        (BatchOperation::Delete(_), Some(BatchResult::Success(_))) => Datum::Bool(true),
-        (BatchOperation::Delete(_), Some(BatchResult::NotFound)) => Datum::Bool(false),
-        (_, Some(BatchResult::Success(BatchData::Count(count)))) => Datum::Other(count.to_string()),
-        (_, Some(BatchResult::Success(BatchData::Keys(keys)))) => key_list(keys),
-        _ => Datum::Nil,
+    let value = match command {
+        BatchOperation::Put(_, value) | BatchOperation::PutFor(_, value, _) => text(value.as_str()),
+        _ => result.map_or(Datum::Nil, |result| batch_result(command, result)),
     };
     Datum::List([keyword(function_name(command)), optional_key(command.key()), value].into())
+}
+
+/// Returns the result of a command in a batch. For a deletion, that is whether the key existed.
+fn batch_result(command: &BatchOperation, result: &BatchResult) -> Datum {
+    let is_deletion = matches!(command, BatchOperation::Delete(_));
+    match result {
+        BatchResult::Success(BatchData::Value(value)) => text(value.as_str()),
+        BatchResult::Success(BatchData::Answer(answer)) => Datum::Bool(*answer),
+        BatchResult::Success(_) if is_deletion => Datum::Bool(true),
+        BatchResult::NotFound if is_deletion => Datum::Bool(false),
+        BatchResult::Success(BatchData::Count(count)) => Datum::Other(count.to_string()),
+        BatchResult::Success(BatchData::Keys(keys)) => key_list(keys),
+        BatchResult::Success(BatchData::Done) | BatchResult::NotFound | BatchResult::Error(_) => Datum::Nil,
+    }
 }
 
 /// Returns what a read found: `nil`, a string, or a vector of concurrent values.
@@ -170,6 +206,10 @@ fn value_list(values: &[Value]) -> Datum {
 
 fn key_list(keys: &[Key]) -> Datum {
     Datum::List(keys.iter().map(|key| text(key.as_str())).collect())
+}
+
+fn keys_without_values(keys: &[Key]) -> Datum {
+    Datum::Map(keys.iter().map(|key| (text(key.as_str()), Datum::Nil)).collect())
 }
 
 pub(super) fn optional_key(key: Option<&Key>) -> Datum {
