@@ -1,4 +1,4 @@
-//! What a [`PrimaryBackup`] server does as a backup in its [view](super::PrimaryView).
+//! The methods of a [`PrimaryBackup`] server that is a backup in its [view](super::PrimaryView).
 //!
 //! At the start of each view, a backup replaces its state with the primary's. It then applies the primary's operations
 //! in the order of their numbers (`opn`), and acknowledges each one. It doesn't buffer operations that arrive early,
@@ -46,15 +46,14 @@ impl PrimaryBackup {
     /// Handles the primary's report that all members have applied the operations up to `opn`.
     pub(super) fn on_completed(&mut self, from: NodeId, view: u32, opn: u64) {
         if view == self.view.number && self.view.primary.is_some_and(|primary| primary.node == from) {
-            let completed = self.acked_ops.entry(from).or_insert(opn);
-            *completed = opn.max(*completed);
+            self.per_view.acks.record(from, opn);
         }
     }
 
     /// Asks `from` to resend the operations after `last_op`, unless this server has already asked for them.
     pub(super) fn request_missing(&mut self, from: NodeId, cx: &mut Cx<'_>) {
-        if self.gap_reported_at != Some(self.last_op) {
-            self.gap_reported_at = Some(self.last_op);
+        if self.per_view.gap_reported_at != Some(self.last_op) {
+            self.per_view.gap_reported_at = Some(self.last_op);
             cx.mark(GAP, self.last_op + 1);
             cx.durably().send(
                 from,
@@ -83,7 +82,7 @@ impl PrimaryBackup {
             return;
         }
 
-        if self.leads() && self.state_view < view && !self.is_in_place {
+        if self.leads() && self.state_view < view && !self.replication.is_in_place {
             // This server is a new primary that lacked the state, and has requested it in `ask_for_state`.
             if self.has_state_for(&self.view) {
                 return;
@@ -133,7 +132,7 @@ impl PrimaryBackup {
 
         self.state_view = state_view;
         self.last_op = opn;
-        self.gap_reported_at = None;
+        self.per_view.gap_reported_at = None;
         self.recent.clear();
         self.checkpoint(cx);
         self.ping(cx);

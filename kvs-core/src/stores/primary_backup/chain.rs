@@ -67,7 +67,8 @@ impl PrimaryBackup {
 
     /// Returns the last operation that the tail is known to have.
     pub(super) fn last_op_at_tail(&self) -> u64 {
-        self.pending
+        self.replication
+            .pending
             .first_key_value()
             .map_or(self.last_op, |(opn, _)| opn.saturating_sub(1))
     }
@@ -80,7 +81,7 @@ impl PrimaryBackup {
             self.redirect(request.id, cx);
             return;
         }
-        if self.pending.values().any(|sent| sent.id == request.id) {
+        if self.replication.pending.values().any(|sent| sent.id == request.id) {
             return;
         }
 
@@ -88,12 +89,13 @@ impl PrimaryBackup {
         // A crash can undo a `Move` that hasn't reached the tail, so don't answer retries from stored responses while
         // one is pending.
         let is_moving = || {
-            self.pending
+            self.replication
+                .pending
                 .values()
                 .any(|sent| matches!(sent.op, KVSOperation::Move(_)))
         };
         match cx.machine.request_status(request) {
-            RequestStatus::Repeated(response) if self.is_in_place && !is_moving() => {
+            RequestStatus::Repeated(response) if self.replication.is_in_place && !is_moving() => {
                 cx.mark(REPEATED, u64::from(request.id.sequence));
                 cx.answer(response);
             }
@@ -108,8 +110,8 @@ impl PrimaryBackup {
         if self.is_tail() {
             return;
         }
-        self.pending.insert(opn, request.clone());
-        for next in self.receivers().filter(|next| self.acked_ops.contains_key(next)) {
+        self.replication.pending.insert(opn, request.clone());
+        for next in self.receivers().filter(|next| self.per_view.acks.contains(*next)) {
             self.forward(next, opn - 1, cx);
         }
         self.arm_resend_timer(cx);
@@ -122,7 +124,7 @@ impl PrimaryBackup {
             Message::Replicate { view, opn, request } => self.on_chain_replicate(from, view, opn, &request, cx),
             Message::ReplicateAck { view, opn } => self.on_chain_ack(from, view, opn, cx),
             Message::GetOperations { view, opn } => {
-                if self.acked_ops.contains_key(&from) && self.accepts_view(view, cx) {
+                if self.per_view.acks.contains(from) && self.accepts_view(view, cx) {
                     self.forward(from, opn, cx);
                 }
             }
@@ -166,16 +168,13 @@ impl PrimaryBackup {
     /// Handles an acknowledgment: the tail has everything up to `opn`. Removes these operations from `pending` and
     /// passes the acknowledgment on.
     fn on_chain_ack(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
-        if !self.accepts_view(view, cx) {
+        if !self.accepts_view(view, cx) || !self.per_view.acks.contains(from) {
             return;
         }
-        let Some(acked_op) = self.acked_ops.get_mut(&from) else {
-            return;
-        };
-        *acked_op = opn.max(*acked_op);
+        self.per_view.acks.record(from, opn);
 
         let before = self.last_op_at_tail();
-        self.pending = self.pending.split_off(&opn.saturating_add(1));
+        self.replication.pending = self.replication.pending.split_off(&opn.saturating_add(1));
         if self.last_op_at_tail() == before {
             return;
         }
@@ -217,7 +216,7 @@ impl PrimaryBackup {
             self.transfer_state(cx);
             self.try_activate(cx);
             self.arm_resend_timer(cx);
-        } else if self.is_in_place {
+        } else if self.replication.is_in_place {
             cx.durably().send(from, Message::StateTransferAck { view });
         }
     }
@@ -225,10 +224,10 @@ impl PrimaryBackup {
     /// Handles the confirmation that the next server and all after it have the state.
     fn on_chain_transfer_ack(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
         let is_next = self.receivers().any(|next| next == from);
-        if view == self.view.number && self.state_view == view && is_next && !self.is_in_place {
-            // An entry in `acked_ops` means that the successor has the state. Start at 0, because the successor has
+        if view == self.view.number && self.state_view == view && is_next && !self.replication.is_in_place {
+            // An entry in `acks` means that the successor has the state. Start at 0, because the successor has
             // acknowledged no operation in this view yet.
-            self.acked_ops.insert(from, 0);
+            self.per_view.acks.start_at(from, 0);
             self.try_activate(cx);
         }
     }
@@ -246,7 +245,7 @@ impl PrimaryBackup {
             self.forward(next, 0, cx);
         }
         if self.is_tail() {
-            for request in core::mem::take(&mut self.pending).into_values() {
+            for request in core::mem::take(&mut self.replication.pending).into_values() {
                 if let RequestStatus::Repeated(response) = cx.machine.request_status(&request) {
                     cx.answer(response);
                 }

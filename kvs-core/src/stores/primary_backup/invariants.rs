@@ -57,7 +57,7 @@ impl ObservedReplica {
     }
 }
 
-/// What the checks remember about one group of servers over the course of a run.
+/// The invariant checker for one primary-backup group, with the history that it collects during a run.
 #[derive(Clone, Default)]
 pub(super) struct PrimaryBackupInvariants {
     /// The node IDs of the group.

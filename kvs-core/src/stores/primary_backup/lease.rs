@@ -25,7 +25,7 @@ impl PrimaryBackup {
         self.on_views(views, cx);
         let is_current_view = views.last().is_some_and(|view| view.number == self.view.number);
         if is_current_view && self.serves_reads() {
-            self.leased_at = self.leased_at.max(asked_at);
+            self.per_view.leased_at = self.per_view.leased_at.max(asked_at);
         }
     }
 
@@ -41,7 +41,7 @@ impl PrimaryBackup {
     /// this server's monotonic clock.
     pub(super) fn has_lease(&self, now: Instant) -> bool {
         let is_held = |at: Instant| now < at + self.options.trusted_lease();
-        self.options.reads == Reads::Lease && self.serves_reads() && self.leased_at.is_some_and(is_held)
+        self.options.reads == Reads::Lease && self.serves_reads() && self.per_view.leased_at.is_some_and(is_held)
     }
 
     /// Whether this server may answer a read from its own state.

@@ -29,6 +29,7 @@
 //! primary and backup, because a server can be either over time. With [`Form::Chain`] the same servers, views and
 //! messages make a *chain*: see `chain.rs`.
 
+mod acks;
 mod backup;
 mod chain;
 mod durable;
@@ -62,6 +63,7 @@ use serde::Serialize;
 pub use view::{Member, PrimaryView};
 pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
 
+use self::acks::Acks;
 use self::durable::{Checkpoint, Record};
 pub use self::store::store;
 use crate::consensus::{Agreement, ReplicaContext};
@@ -97,56 +99,75 @@ pub struct PrimaryBackup {
     #[serde(skip)]
     options: Arc<Options>,
     #[serde(skip)]
-    servers: Arc<[NodeId]>,
-    #[serde(skip)]
-    service: Option<NodeId>,
-    /// Whether clients can subscribe to changes, so that backups must know which operations are done.
-    #[serde(skip)]
-    has_subscriptions: bool,
+    cluster: Cluster,
     me: NodeId,
-    // With a journal, these are also on disk, together with the machine:
-    /// The newest view for which this server has the complete state.
+    /// The newest view for which this server has the complete state, or 0 if it has no state.
     state_view: u32,
     /// The number of the last operation applied here.
     last_op: u64,
-    // In memory:
     /// The number of crashes so far.
     incarnation: u32,
+    /// The view that this server is in. It is ahead of `state_view` until the server has this view's state.
     view: Arc<PrimaryView>,
-    /// All known views, in order, if views come from an administrator. The server enters them one by one.
-    known_views: Vec<Arc<PrimaryView>>,
-    /// The number of the newest view that an administrator had announced before this server last started. None after a
-    /// restart, until the next announcement.
+    external_views: ExternalViews,
+    replication: Replication,
+    per_view: PerViewState,
+    /// The most recently applied operations, for display and for the invariants.
+    recent: Vec<AppliedOperation>,
+    /// Keeps `state_view`, `last_op` and the store's data through a crash, if the options enable it.
+    journal: Journal<Checkpoint, Record>,
+}
+
+/// The facts about a server's cluster that never change during a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Cluster {
+    /// All servers that a view can name, including this one.
+    servers: Arc<[NodeId]>,
+    view_service: Option<NodeId>,
+    /// Whether clients can subscribe to changes, so that backups must know which operations are done.
+    has_subscriptions: bool,
+}
+
+/// What a server knows about the views that an administrator has announced. Only matters with [`Views::External`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+struct ExternalViews {
+    /// All known views, in order. The server enters them one by one.
+    known: Vec<Arc<PrimaryView>>,
+    /// The number of the newest view that was announced before this server last started. None after a restart, until
+    /// the next announcement.
     ///
     /// An administrator's views don't say which incarnation of a server they mean, so the server only considers itself
     /// a member of views after this one.
-    view_at_boot: Option<u32>,
-    /// The last in a run of views after `state_view` that are known to have completed no operations. This server's
-    /// state is still current up to that view. Only used if views come from an administrator.
+    newest_at_boot: Option<u32>,
+    /// The views after [`PrimaryBackup::state_view`], up to and including this one, are known to have completed no
+    /// operations, so they haven't made this server's state outdated.
     ///
     /// The server knows that a view completed nothing if it was a member and never received the state, because a view
     /// answers no request until all members have the state.
-    unused_views_until: u32,
+    unused_until: u32,
+}
+
+/// The progress of a primary, or of a server in a chain, in sending to its [receivers](PrimaryBackup::receivers).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+struct Replication {
     /// At the primary: whether all backups have the state. In a chain: whether all later servers have it.
     is_in_place: bool,
-    /// At the primary: the number of the next operation.
+    /// The number that the primary gives to the next request. Not used in a chain.
     next_op: u64,
     /// Unfinished operations, by number. A primary has not applied them yet. A server in a chain has applied them, but
     /// doesn't know yet that they have reached the tail (*Sent* in the chain replication paper).
     pending: SortedMap<u64, Arc<Request>>,
-    /// The last operation that other servers are known to have applied.
-    ///
-    /// - A primary has an entry for each backup that has confirmed the state transfer.
-    /// - A server in a chain stores the tail's progress under its successor's ID.
-    /// - A backup stores the primary's progress, if clients can subscribe to changes.
-    acked_ops: SortedMap<NodeId, u64>,
+}
+
+/// State that a server discards whenever it enters a new view.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+struct PerViewState {
+    /// The last operation that each peer has acknowledged to this server.
+    acks: Acks,
     /// With leases: when this server sent the ping that last renewed its lease. None without a lease in this view.
     leased_at: Option<Instant>,
-    /// The value of `last_op` when this backup last asked for missing operations, so that it asks only once per gap.
+    /// The last operation that this backup had applied when it asked for missing ones, so that it asks once per gap.
     gap_reported_at: Option<u64>,
-    /// The most recently applied operations, for display and for the invariants.
-    recent: Vec<AppliedOperation>,
-    journal: Journal<Checkpoint, Record>,
 }
 
 /// An operation with its number, and the number of the view in which this server applied it.
@@ -199,23 +220,23 @@ impl PrimaryBackup {
     pub fn new(options: Arc<Options>, servers: Arc<[NodeId]>, service: Option<NodeId>, me: NodeId) -> Self {
         Self {
             options,
-            servers,
-            service,
-            has_subscriptions: false,
+            cluster: Cluster {
+                servers,
+                view_service: service,
+                has_subscriptions: false,
+            },
             me,
             state_view: 0,
             last_op: 0,
             incarnation: 0,
             view: Arc::new(PrimaryView::none()),
-            known_views: Vec::new(),
-            view_at_boot: None,
-            unused_views_until: 0,
-            is_in_place: false,
-            next_op: 1,
-            pending: SortedMap::new(),
-            acked_ops: SortedMap::new(),
-            leased_at: None,
-            gap_reported_at: None,
+            external_views: ExternalViews::default(),
+            replication: Replication {
+                is_in_place: false,
+                next_op: 1,
+                pending: SortedMap::new(),
+            },
+            per_view: PerViewState::default(),
             recent: Vec::new(),
             journal: Journal::default(),
         }
@@ -260,24 +281,24 @@ impl PrimaryBackup {
 
     /// Enters the first view. It needs no state transfer, because all its members start with the same empty state.
     fn enter_first_view(&mut self) {
+        let servers = &self.cluster.servers[..];
         let members = match self.options.views {
-            Views::Service => self
-                .servers
-                .get(..=self.options.backups as usize)
-                .unwrap_or(&self.servers),
-            Views::External => &self.servers,
+            Views::Service => servers.get(..=self.options.backups as usize).unwrap_or(servers),
+            Views::External => servers,
         };
         self.view = Arc::new(PrimaryView::first(members));
-        self.known_views = [self.view.clone()].into();
-        self.view_at_boot = Some(0);
+        self.external_views.known = [self.view.clone()].into();
+        self.external_views.newest_at_boot = Some(0);
 
         self.state_view = if self.is_member() { self.view.number } else { 0 };
-        self.is_in_place = match self.options.form {
+        self.replication.is_in_place = match self.options.form {
             Form::PrimaryBackup => self.leads(),
             Form::Chain => self.is_member(),
         };
-        if self.is_in_place {
-            self.acked_ops = self.receivers().map(|receiver| (receiver, 0)).collect();
+        if self.replication.is_in_place {
+            for receiver in self.receivers() {
+                self.per_view.acks.start_at(receiver, 0);
+            }
         }
     }
 
@@ -321,7 +342,7 @@ impl PrimaryBackup {
 
     /// Whether the server is primary and all its backups have the state, so that it replies to clients.
     fn is_active_primary(&self) -> bool {
-        self.leads() && self.is_in_place
+        self.leads() && self.replication.is_in_place
     }
 
     /// Returns the servers to which this one sends operations. A primary sends to all its backups, and a server in a
@@ -362,7 +383,7 @@ impl PrimaryBackup {
 
     /// Returns the newest view up to which this server has all completed operations.
     fn up_to_date_view(&self) -> u32 {
-        self.state_view.max(self.unused_views_until)
+        self.state_view.max(self.external_views.unused_until)
     }
 
     /// Whether the server has the state with which a view starts.
@@ -372,7 +393,8 @@ impl PrimaryBackup {
 
     /// Returns the view that an administrator has announced under this number, if the server knows it.
     fn known_view(&self, number: u32) -> Option<&PrimaryView> {
-        self.known_views
+        self.external_views
+            .known
             .iter()
             .find(|view| view.number == number)
             .map(|view| &**view)
@@ -380,7 +402,7 @@ impl PrimaryBackup {
 
     /// Whether this incarnation of the server was already running when the administrator announced view `number`.
     fn was_up_before(&self, number: u32) -> bool {
-        self.view_at_boot.is_some_and(|view_at_boot| view_at_boot < number)
+        self.external_views.newest_at_boot.is_some_and(|newest| newest < number)
     }
 
     fn is_me(&self, member: Member) -> bool {

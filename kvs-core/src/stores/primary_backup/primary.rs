@@ -1,4 +1,4 @@
-//! What a [`PrimaryBackup`] server does as the primary of its [view](PrimaryView).
+//! The methods of a [`PrimaryBackup`] server that is the primary of its [view](PrimaryView).
 //!
 //! A new primary first transfers its state to all backups. Once they have confirmed it, the view is *in place*. From
 //! then on, the primary gives each request an operation number (`opn`) and forwards it to the backups. When all of them
@@ -39,7 +39,7 @@ impl PrimaryBackup {
             return;
         }
 
-        if self.is_in_place {
+        if self.replication.is_in_place {
             match cx.machine.request_status(request) {
                 RequestStatus::Repeated(response) => {
                     cx.mark(REPEATED, u64::from(request.id.sequence));
@@ -51,14 +51,19 @@ impl PrimaryBackup {
             }
         }
         // A retry of a pending request needs no new operation, because the first one will produce the reply.
-        if self.pending.values().any(|pending| pending.id == request.id) {
+        if self
+            .replication
+            .pending
+            .values()
+            .any(|pending| pending.id == request.id)
+        {
             return;
         }
 
-        let opn = self.next_op;
-        self.next_op += 1;
-        self.pending.insert(opn, request.clone());
-        if self.is_in_place {
+        let opn = self.replication.next_op;
+        self.replication.next_op += 1;
+        self.replication.pending.insert(opn, request.clone());
+        if self.replication.is_in_place {
             for backup in self.receivers() {
                 self.forward(backup, opn - 1, cx);
             }
@@ -86,9 +91,9 @@ impl PrimaryBackup {
         self.state_view = self.view.number;
         self.checkpoint(cx);
         if self.options.form == Form::PrimaryBackup {
-            let pending = core::mem::take(&mut self.pending);
-            self.pending = (self.last_op + 1..).zip(pending.into_values()).collect();
-            self.next_op = self.last_op + 1 + self.pending.len() as u64;
+            let pending = core::mem::take(&mut self.replication.pending);
+            self.replication.pending = (self.last_op + 1..).zip(pending.into_values()).collect();
+            self.replication.next_op = self.last_op + 1 + self.replication.pending.len() as u64;
         }
 
         self.transfer_state(cx);
@@ -108,7 +113,7 @@ impl PrimaryBackup {
         let state = self.options.transfers_state.then(|| Arc::new(cx.machine.snapshot()));
         for receiver in self
             .receivers()
-            .filter(|receiver| !self.acked_ops.contains_key(receiver))
+            .filter(|receiver| !self.per_view.acks.contains(*receiver))
         {
             let transfer = Message::StateTransfer {
                 view: self.view.number,
@@ -121,19 +126,19 @@ impl PrimaryBackup {
 
     /// Handles a backup's confirmation that it has the state.
     pub(super) fn on_state_transfer_ack(&mut self, from: NodeId, view: u32, cx: &mut Cx<'_>) {
-        if view == self.view.number && self.leads() && self.view.is_backup(from) && !self.is_in_place {
-            self.acked_ops.insert(from, self.last_op);
+        if view == self.view.number && self.leads() && self.view.is_backup(from) && !self.replication.is_in_place {
+            self.per_view.acks.start_at(from, self.last_op);
             self.try_activate(cx);
         }
     }
 
     /// Activates the view if all backups have the state: tells the view service, and forwards the waiting operations.
     pub(super) fn try_activate(&mut self, cx: &mut Cx<'_>) {
-        if self.is_in_place || self.acked_ops.len() < self.receivers().count() {
+        if self.replication.is_in_place || self.per_view.acks.peer_count() < self.receivers().count() {
             return;
         }
 
-        self.is_in_place = true;
+        self.replication.is_in_place = true;
         if self.leads() {
             cx.mark(IN_PLACE, u64::from(self.view.number));
         }
@@ -151,7 +156,7 @@ impl PrimaryBackup {
 
     /// Sends a server all pending operations after `after`.
     pub(super) fn forward(&self, to: NodeId, after: u64, cx: &mut Cx<'_>) {
-        for (opn, request) in self.pending.range(after.saturating_add(1)..) {
+        for (opn, request) in self.replication.pending.range(after.saturating_add(1)..) {
             let next = Message::Replicate {
                 view: self.view.number,
                 opn: *opn,
@@ -166,15 +171,15 @@ impl PrimaryBackup {
         if !self.is_active_primary() || !self.accepts_view(view, cx) {
             return;
         }
-        if let Some(acked_op) = self.acked_ops.get_mut(&from) {
-            *acked_op = opn.max(*acked_op);
+        if self.per_view.acks.contains(from) {
+            self.per_view.acks.record(from, opn);
             self.apply_acknowledged(cx);
         }
     }
 
     /// Resends operations that a backup is missing.
     pub(super) fn on_get_operations(&mut self, from: NodeId, view: u32, opn: u64, cx: &mut Cx<'_>) {
-        if self.is_active_primary() && self.acked_ops.contains_key(&from) && self.accepts_view(view, cx) {
+        if self.is_active_primary() && self.per_view.acks.contains(from) && self.accepts_view(view, cx) {
             self.forward(from, opn, cx);
         }
     }
@@ -182,12 +187,13 @@ impl PrimaryBackup {
     /// Applies the operations that all backups have applied, and replies to the clients.
     fn apply_acknowledged(&mut self, cx: &mut Cx<'_>) {
         // Without backups, every operation counts as acknowledged.
-        let acknowledged_by_all = self.acked_ops.values().min().copied().unwrap_or(u64::MAX);
+        let acknowledged_by_all = self.per_view.acks.lowest().unwrap_or(u64::MAX);
         while self
+            .replication
             .pending
             .first_key_value()
             .is_some_and(|(opn, _)| *opn <= acknowledged_by_all)
-            && let Some((opn, request)) = self.pending.pop_first()
+            && let Some((opn, request)) = self.replication.pending.pop_first()
         {
             self.apply(opn, &request, cx);
             self.report_completed(cx);
@@ -197,7 +203,7 @@ impl PrimaryBackup {
     /// Tells the backups which operations all members have applied, so that they can notify their subscribers. A lost
     /// report isn't resent, because the next report covers it.
     fn report_completed(&self, cx: &mut Cx<'_>) {
-        if self.has_subscriptions {
+        if self.cluster.has_subscriptions {
             for backup in self.receivers() {
                 cx.durably().send(
                     backup,
@@ -231,14 +237,14 @@ impl PrimaryBackup {
 
         if self.leads() && !self.may_lead() {
             self.ask_for_state(cx);
-        } else if !self.is_in_place {
+        } else if !self.replication.is_in_place {
             self.transfer_state(cx);
         } else if self.options.resends == Resends::Never {
-            for opn in core::mem::take(&mut self.pending).into_keys() {
+            for opn in core::mem::take(&mut self.replication.pending).into_keys() {
                 cx.mark(ABANDONED, opn);
             }
         } else {
-            for (backup, acked_op) in self.acked_ops.clone() {
+            for (backup, acked_op) in self.per_view.acks.iter() {
                 self.forward(backup, acked_op, cx);
             }
         }
@@ -247,7 +253,7 @@ impl PrimaryBackup {
 
     /// Sets the resend timer if a backup may lack the state or an operation.
     pub(super) fn arm_resend_timer(&self, cx: &mut Cx<'_>) {
-        if !self.is_in_place || !self.pending.is_empty() {
+        if !self.replication.is_in_place || !self.replication.pending.is_empty() {
             cx.set_timer(Timer::Resend, PING_INTERVAL);
         }
     }
@@ -264,7 +270,7 @@ impl PrimaryBackup {
         if self.options.form == Form::Chain {
             return;
         }
-        for request in core::mem::take(&mut self.pending).into_values() {
+        for request in core::mem::take(&mut self.replication.pending).into_values() {
             self.redirect(request.id, cx);
         }
     }

@@ -29,18 +29,18 @@ impl AgreementProgress for PrimaryBackup {
     }
 
     fn undecided(&self) -> Option<u64> {
-        if self.is_in_place {
+        if self.replication.is_in_place {
             // A primary has no undecided operations, because it applies each one after its backups. In a chain, the
             // pending operations are undecided, because the tail may still lack them.
             return Some(if self.options.form == Form::Chain {
-                self.pending.len() as u64
+                self.replication.pending.len() as u64
             } else {
                 0
             });
         }
         // A backup knows which operations all members have applied only from its primary's reports.
-        let completed = self.acked_ops.get(&self.view.primary?.node)?;
-        Some(self.last_op.saturating_sub(*completed))
+        let completed = self.per_view.acks.get(self.view.primary?.node)?;
+        Some(self.last_op.saturating_sub(completed))
     }
 
     fn orders_requests(&self) -> bool {
@@ -93,7 +93,9 @@ impl PrimaryBackup {
         let completed = self
             .recent
             .iter()
-            .filter(|applied| self.options.form == Form::PrimaryBackup || !self.pending.contains_key(&applied.opn))
+            .filter(|applied| {
+                self.options.form == Form::PrimaryBackup || !self.replication.pending.contains_key(&applied.opn)
+            })
             .map(|applied| log_entry(applied.opn, applied.view, &applied.request, EntryState::Applied));
 
         let state = match self.options.form {
@@ -101,6 +103,7 @@ impl PrimaryBackup {
             Form::Chain => EntryState::Accepted,
         };
         let pending = self
+            .replication
             .pending
             .iter()
             .map(move |(opn, request)| log_entry(*opn, self.view.number, request, state));

@@ -74,7 +74,7 @@ impl StoreProtocol for Options {
         let mut nodes = Vec::with_capacity(servers.len());
         for me in replicas.iter().copied() {
             let mut replica = PrimaryBackup::new(options.clone(), replicas.clone(), service, me);
-            replica.has_subscriptions = config.supports(OperationKind::Subscribe);
+            replica.cluster.has_subscriptions = config.supports(OperationKind::Subscribe);
             nodes.push(replicated_log(config, me, servers, replica));
         }
         if service.is_some() {

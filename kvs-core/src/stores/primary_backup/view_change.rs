@@ -11,7 +11,7 @@ use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::routing::view::ShardView;
 
 use super::options::PING_INTERVAL;
-use super::{BEHIND, Cx, ENTERED, Form, Message, PrimaryBackup, PrimaryView, Timer, Views};
+use super::{BEHIND, Cx, ENTERED, Form, Message, PerViewState, PrimaryBackup, PrimaryView, Timer, Views};
 
 impl PrimaryBackup {
     /// Sends a heartbeat to the view service and rearms the timer.
@@ -25,13 +25,13 @@ impl PrimaryBackup {
     /// Sends a heartbeat to the view service. A new primary keeps reporting the previous view until all its backups
     /// have the state, because reporting the new view tells the service that the state transfer is done.
     pub(super) fn ping(&self, cx: &mut Cx<'_>) {
-        let is_waiting = self.leads() && !self.is_in_place;
+        let is_waiting = self.leads() && !self.replication.is_in_place;
         let view = if is_waiting {
             self.state_view.min(self.view.from)
         } else {
             self.state_view
         };
-        if let Some(service) = self.service {
+        if let Some(service) = self.cluster.view_service {
             let at = cx.now();
             cx.durably().send(
                 service,
@@ -51,12 +51,12 @@ impl PrimaryBackup {
             .iter()
             .map(|view| Arc::new(PrimaryView::announced(view)))
             .collect();
-        if self.view_at_boot.is_none()
+        if self.external_views.newest_at_boot.is_none()
             && let Some(newest) = views.last()
         {
-            self.view_at_boot = Some(newest.number);
+            self.external_views.newest_at_boot = Some(newest.number);
             self.view = newest.clone();
-            self.known_views = views;
+            self.external_views.known = views;
         } else {
             self.on_views(&views, cx);
         }
@@ -71,14 +71,15 @@ impl PrimaryBackup {
                     self.enter_view(newest.clone(), cx);
                 }
             }
-            Views::External if self.view_at_boot.is_some() => {
+            Views::External if self.external_views.newest_at_boot.is_some() => {
                 for view in views {
                     if self
-                        .known_views
+                        .external_views
+                        .known
                         .last()
                         .is_none_or(|newest| newest.number + 1 == view.number)
                     {
-                        self.known_views.push(view.clone());
+                        self.external_views.known.push(view.clone());
                     }
                 }
                 self.enter_known_views(cx);
@@ -114,7 +115,8 @@ impl PrimaryBackup {
     }
 
     fn next_known_view(&self) -> Option<Arc<PrimaryView>> {
-        self.known_views
+        self.external_views
+            .known
             .iter()
             .find(|view| view.number == self.view.number + 1)
             .cloned()
@@ -125,14 +127,12 @@ impl PrimaryBackup {
         let was_primary = self.leads();
         // If a member leaves a view without ever getting its state, no operation can have completed in that view.
         if self.options.views == Views::External && self.is_member() && self.up_to_date_view() + 1 == self.view.number {
-            self.unused_views_until = self.view.number;
+            self.external_views.unused_until = self.view.number;
         }
 
         self.view = view;
-        self.is_in_place = false;
-        self.leased_at = None;
-        self.acked_ops.clear();
-        self.gap_reported_at = None;
+        self.replication.is_in_place = false;
+        self.per_view = PerViewState::default();
         cx.cancel_timer(Timer::Resend);
 
         if self.leads() {
@@ -142,7 +142,7 @@ impl PrimaryBackup {
         }
         if self.options.form == Form::Chain && !self.leads() {
             // The predecessor is about to replace this server's state, which makes the pending operations obsolete.
-            self.pending.clear();
+            self.replication.pending.clear();
         }
     }
 
@@ -163,7 +163,7 @@ impl PrimaryBackup {
                 cx.send(
                     from,
                     Message::GetView {
-                        view: self.known_views.last().map_or(0, |view| view.number),
+                        view: self.external_views.known.last().map_or(0, |view| view.number),
                     },
                 );
             }
@@ -187,7 +187,8 @@ impl PrimaryBackup {
         match self.options.views {
             Views::Service => Arc::new([self.view.clone()]),
             Views::External => self
-                .known_views
+                .external_views
+                .known
                 .iter()
                 .filter(|known| known.number > view)
                 .cloned()
@@ -199,7 +200,7 @@ impl PrimaryBackup {
     /// an administrator.
     pub(super) fn ask_for_state(&self, cx: &mut Cx<'_>) {
         if self.options.views == Views::External {
-            for server in self.servers.iter().filter(|server| **server != self.me) {
+            for server in self.cluster.servers.iter().filter(|server| **server != self.me) {
                 cx.send(*server, Message::GetViewState { view: self.view.number });
             }
         }
