@@ -74,7 +74,8 @@ fn all_configuration_errors_are_reported_with_their_paths() {
         "server_packet_loss_rate": 101,
         "max_retries": 3,
         "clients": [
-            { "name": "a", "keys": ["x", 7, "x"], "client_packet_loss_rate": "1", "success_sleep_ms": -1, "error_sleep_ms": 1.5 },
+            { "name": "a", "keys": ["x", 7, "x"], "client_packet_loss_rate": "1",
+              "success_sleep_ms": -1, "error_sleep_ms": 1.5 },
             { "name": "a", "keys": [], "client_packet_loss_rate": 0.00001, "success_sleep_ms": 1 },
             3
         ]

@@ -1,4 +1,4 @@
-//! What a user can do to a simulation, and why that may be refused.
+//! The inputs to a simulation, and the reasons for which it may refuse one.
 //!
 //! Every request, fault and repair is an [`Input`], whether it comes from a click, a test or a random search. Inputs
 //! are plain data, so they can be recorded and replayed. [`Links`] and [`Pattern`] select the links and messages that
@@ -66,7 +66,7 @@ pub enum Input {
     Message {
         /// The message.
         id: Sequence,
-        /// What happens to it.
+        /// The action to apply to the message.
         fate: Fate,
     },
     /// All matching messages are held, both those in flight and those sent later.
@@ -128,7 +128,7 @@ pub enum Input {
     DamageFile {
         /// The server.
         node: NodeId,
-        /// What happens to the file.
+        /// The kind of damage to the file.
         how: FileDamage,
         /// Selects the file and the position in it, by an offset across all files as in [`Self::FlipBit`].
         byte: u32,

@@ -18,9 +18,12 @@ fn findings(page: &Page) -> Vec<String> {
                      ? / from .+ to /.test(ariaLabel) : dataset.node && ariaLabel.startsWith(dataset.node + ',');
                  axe.run(document, { resultTypes: ['violations'], elementRef: true }).then(({ violations }) => {
                      const left = violations.map(({ id, impact, help, nodes }) => ({ id, impact, help,
-                         nodes: id === 'label-content-name-mismatch' ? nodes.filter((node) => !isNamed(node)) : nodes }));
-                     window.found = left.filter(({ impact, nodes }) => nodes.length && (impact === 'serious' || impact === 'critical')).map(
-                         ({ id, help, nodes }) => `${id}: ${help}: ${nodes.slice(0, 3).map(({ html }) => html).join(' ')}`);
+                         nodes: id === 'label-content-name-mismatch'
+                             ? nodes.filter((node) => !isNamed(node)) : nodes }));
+                     window.found = left
+                         .filter(({ impact, nodes }) => nodes.length && (impact === 'serious' || impact === 'critical'))
+                         .map(({ id, help, nodes }) =>
+                             `${id}: ${help}: ${nodes.slice(0, 3).map(({ html }) => html).join(' ')}`);
                  });
                  return true";
     page.script(began);
@@ -182,8 +185,10 @@ fn jumped(page: &Page) -> (f64, String) {
                   observer.observe({ type: 'layout-shift', buffered: true });
                   const moved = observer.takeRecords().filter(({ hadRecentInput }) => !hadRecentInput);
                   const name = ({ node, previousRect: from, currentRect: to }) =>
-                      `${node?.className?.baseVal ?? node?.className ?? node?.nodeName} from ${from.y} (${from.height} high) to ${to.y} (${to.height})`;
-                  return [moved.reduce((sum, { value }) => sum + value, 0), moved.flatMap(({ sources }) => sources.map(name)).join('; ')]";
+                      `${node?.className?.baseVal ?? node?.className ?? node?.nodeName} ` +
+                      `from ${from.y} (${from.height} high) to ${to.y} (${to.height})`;
+                  return [moved.reduce((sum, { value }) => sum + value, 0),
+                          moved.flatMap(({ sources }) => sources.map(name)).join('; ')]";
     let moved = page.script(script);
     (moved[0].as_f64().expect("a number"), moved[1].to_string())
 }

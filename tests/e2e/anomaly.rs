@@ -21,8 +21,9 @@ fn is_over(page: &Page) {
 /// Collects the heights that the explanation has while it is shown.
 const OBSERVE_HEIGHT: &str = "
     window.heights = new Set();
-    new ResizeObserver(([{ contentRect }]) => contentRect.height > 0 && window.heights.add(Math.round(contentRect.height)))
-        .observe(document.querySelector('.anomaly'));
+    new ResizeObserver(
+        ([{ contentRect }]) => contentRect.height > 0 && window.heights.add(Math.round(contentRect.height))
+    ).observe(document.querySelector('.anomaly'));
     return true";
 
 /// Causes a stale read with two clicks.

@@ -56,7 +56,8 @@ pub(crate) fn folder(name: &str) -> PathBuf {
 
 /// The releases of all files that a window has fetched.
 const FETCHED: &str = ".performance.getEntriesByType('resource')
-    .map(({ name }) => /-([ab])[0-9a-f]{7,}[._]/.exec(name)?.[1]).filter((it, place, all) => it && all.indexOf(it) === place).join()";
+    .map(({ name }) => /-([ab])[0-9a-f]{7,}[._]/.exec(name)?.[1])
+    .filter((it, place, all) => it && all.indexOf(it) === place).join()";
 
 fn fetched(page: &Page) -> String {
     page.script(&format!("return window{FETCHED}"))

@@ -290,7 +290,7 @@ impl ForeignOperation {
     }
 }
 
-/// What an operation was called with.
+/// The argument of an operation's call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CallArgument {
     Value(DatumId),

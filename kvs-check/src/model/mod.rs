@@ -34,7 +34,7 @@ pub enum FutureEvent<'a, Op> {
     Returned(&'a Op),
 }
 
-/// What the rest of the history reveals about a state. See [`Model::look_ahead`].
+/// The result of checking a state against the rest of the history. See [`Model::look_ahead`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lookahead<State> {
     /// The state can't be ruled out, and a later operation may observe it.

@@ -48,7 +48,7 @@ pub struct Access {
     pub change: Modification,
 }
 
-/// What an operation found under a key.
+/// The state in which an operation found a key, as far as its result reveals it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Observed {
     /// The operation reveals nothing about the key, so any state is possible.
@@ -74,7 +74,7 @@ pub enum Observed {
     Impossible,
 }
 
-/// What an operation changed under a key.
+/// The change that an operation made to a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Modification {
     /// Nothing.

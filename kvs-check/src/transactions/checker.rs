@@ -18,7 +18,7 @@ use crate::{Budget, CheckProgress, Undecided, Verdict};
 const FOLLOW_UP_STEPS: u64 = 1_000_000;
 const FOLLOW_UP_STEPS_PER_TRANSACTION: u64 = 200;
 
-/// What [`analyze`] found.
+/// The result of [`analyze`]: the anomalies in a history, and a verdict for each isolation level.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IsolationFindings {
     /// One example of each kind of anomaly that was found, including kinds that the requested level allows. Sorted by
@@ -109,7 +109,7 @@ struct SortedGraph {
     order: Vec<u32>,
 }
 
-/// What is known about a history so far.
+/// The state of an isolation check: a history's versions and dependencies, and the anomalies found so far.
 struct IsolationChecker<'a> {
     versions: VersionTable<'a>,
     dependencies: KnownDependencies,

@@ -58,7 +58,7 @@ pub(super) struct Arguments {
 /// The number of a part of the lab, and one of that part's tests.
 type NumberedTest = (usize, &'static Test);
 
-/// What the grader's thread reports about a test. See [`TestGrade`] for the fields.
+/// The result of one test, as the grader's thread reports it. See [`TestGrade`] for the fields.
 enum GraderVerdict {
     Passed { coverage: Option<String> },
     Failed { report: String },

@@ -15,7 +15,7 @@ use kvs_process::store::component::sharding::{Misrouted, UNFENCED};
 
 use super::{AWAITS_HANDOFF, Cx, FORWARDED, Forwarded, HostState, Ownership, Sharding, WRONG_SHARD};
 
-/// Who has sent a request to this server.
+/// The sender of a request that this server has received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestSource {
     /// The client itself.

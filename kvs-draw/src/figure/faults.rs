@@ -44,7 +44,7 @@ impl FaultSpan<'_> {
     }
 }
 
-/// What a fault hits.
+/// The node or links that a fault affects.
 #[derive(Clone, Copy)]
 pub(super) enum FaultTarget<'a> {
     Node(NodeId),

@@ -151,7 +151,7 @@ fn puts_value(operation: &Operation, key: &str, value: &str) -> bool {
         .any(|(put_key, put_value)| put_key.to_string() == key && put_value.to_string() == value)
 }
 
-/// What the color of a label says about the event that it describes.
+/// The color of a label, which marks its event as ordinary, unimportant, good or bad.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Tone {
     #[default]

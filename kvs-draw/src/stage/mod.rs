@@ -72,7 +72,7 @@ const SIZE_MIN: f64 = 240.0;
 /// The nominal radius of a message, in pixels.
 const MESSAGE_RADIUS: f64 = 12.0;
 
-/// What the reader is doing with the stage.
+/// The interactive state of the stage: selection, highlights, tab stops and any drag in progress.
 #[derive(Clone, Debug, Default)]
 pub struct Interaction {
     /// The part that the reader has selected.

@@ -11,7 +11,7 @@ use crate::builtin::HostCall;
 use crate::fuel::Fuel;
 use crate::view::View;
 
-/// What an [`Execution`] of a step has done, in a form that can be compared.
+/// The effects of one [`Execution`] of a step, in a form that can be compared with another execution's.
 pub(super) struct StepEffects<'a> {
     /// The messages, replies and redirects. Their order is ignored, because the network doesn't preserve it.
     pub(super) sent: Vec<SentMessage<'a>>,

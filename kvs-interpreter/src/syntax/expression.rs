@@ -32,7 +32,7 @@ enum Precedence {
     Cast,
 }
 
-/// What a `{` after a path means.
+/// The meaning of a `{` that follows a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Brace {
     /// It starts the fields of a struct literal.

@@ -24,7 +24,7 @@ const RESULT_WIDTH: usize = " is true".len();
 /// each description, in characters.
 type DescribeSent<'a> = &'a dyn Fn(Range<usize>, &mut Printer<'_>, usize) -> Vec<String>;
 
-/// What the annotations need to know about the server whose step was traced.
+/// Details of the traced server that are needed to annotate its code.
 #[derive(Clone, Copy)]
 pub(crate) struct ServerInfo<'a> {
     /// The name of the server's state struct. Values of this type aren't shown beside the code.

@@ -95,7 +95,7 @@ pub enum PassageState {
     End,
 }
 
-/// Who has completed a task.
+/// The way in which a task was completed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Success {
     /// The reader found a solution.

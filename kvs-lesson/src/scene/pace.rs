@@ -29,7 +29,8 @@ const PASSAGE_MAX_MS: f64 = 9_000.0;
 /// The most real time that counts per frame, so that a tab that was hidden for an hour doesn't play that hour at once.
 const FRAME_MAX_MS: f64 = 250.0;
 
-/// The playback speeds of one run.
+/// Converts real time to simulated time while a run plays. Playback slows down around notable events, such as a reply
+/// to a client, so that the reader can follow them, and speeds through the quiet stretches in between.
 #[derive(Debug, PartialEq)]
 pub struct Pace {
     /// The times at which the playback speed can change, in order. They divide the run into segments.

@@ -43,7 +43,7 @@ pub struct TracedRun {
     pub servers: Option<u32>,
     /// The steps that the reader can go through. Never empty.
     pub steps: Vec<TracedStep>,
-    /// What a worker needs to draw the run.
+    /// The data from which a worker draws the run.
     pub run: DebuggedRun,
     /// The line at which the code panics, if it does.
     pub panic: Option<Error>,

@@ -19,7 +19,7 @@ pub(crate) struct SourceFile {
     is_author_file: bool,
 }
 
-/// What a [`SourceFile`] implements.
+/// The kind of code in a [`SourceFile`]: a process or a lattice.
 #[derive(Clone, Copy)]
 pub(crate) enum SourceKind {
     Process(&'static Listing),

@@ -94,7 +94,7 @@ pub enum DiskWrite {
     },
 }
 
-/// What a sync covers.
+/// The target of a sync: one file, or the directory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum SyncScope {
     File(String),

@@ -67,7 +67,8 @@ impl WritePart<'_> {
     }
 }
 
-/// What a sync covers. A file is identified by its `ContentId`, because its name can change.
+/// The target of a sync: a file's contents, or the names in the directory. A file is identified by its `ContentId`,
+/// because its name can change.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ResolvedScope {
     Content(ContentId),

@@ -263,7 +263,7 @@ impl Commands for NoBatch {
 /// steps in the same order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyMove {
-    /// What the group does.
+    /// The step of the move that the group should execute.
     pub step: MoveStep,
     /// The epoch of the shard map that causes the keys to move.
     pub epoch: u32,
@@ -271,7 +271,7 @@ pub struct KeyMove {
     pub content: Arc<[u8]>,
 }
 
-/// What a group of replicas does when keys move.
+/// A step that a replica group takes when keys move between groups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum MoveStep {
     /// Switch to the next shard map.

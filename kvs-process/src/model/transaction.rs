@@ -67,7 +67,7 @@ pub struct ShardCommand {
     pub key: Key,
     /// The start timestamp of the transaction, or for a read the timestamp as of which to read.
     pub start: Timestamp,
-    /// What to do.
+    /// The action that the shard should execute.
     pub action: ShardAction,
 }
 

@@ -71,7 +71,7 @@ impl fmt::Display for Condition {
     }
 }
 
-/// What a store must have for an option to apply.
+/// A condition that a store must meet for an option to apply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Needs {
     /// Nothing extra: the option applies to every store that has the component that declares it.

@@ -1,4 +1,4 @@
-//! What the servers of a store hold, independently of the protocol that replicates it.
+//! The types of values that a store can hold, independently of the protocol that replicates them.
 //!
 //! A [`ValueType`] is either a state machine, which executes requests in one order, or a CRDT, whose replicas accept
 //! writes independently and merge them later.

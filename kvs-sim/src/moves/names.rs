@@ -34,7 +34,7 @@ pub struct MessageName {
     pub origin: u32,
 }
 
-/// What a [`Play`](super::Play) records about a message when it is sent.
+/// A message's name and term, which a [`Play`](super::Play) records when the message is sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageInfo {
     /// The name by which moves refer to the message.

@@ -106,7 +106,7 @@ struct PendingTimer {
     origin: TimerOrigin,
 }
 
-/// What has set a timer.
+/// The point in the run at which a timer was set.
 #[derive(Clone, Copy)]
 enum TimerOrigin {
     BeforeCall,

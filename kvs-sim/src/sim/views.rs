@@ -15,7 +15,8 @@ use super::Sim;
 use crate::world::Observer;
 use crate::{Input, Refusal};
 
-/// The shard that a server belongs to whenever it is a member of the store.
+/// A server's fixed shard assignment, from the cluster's configuration. [`Sim::membership_change`] uses it to pick the
+/// shard for a server that joins the store, such as a spare or one that left earlier.
 pub(super) struct ShardHome {
     shard: ShardName,
     /// Whether clients send their requests to this server. Shard maps list only such servers.

@@ -1,4 +1,4 @@
-//! What a [`World`](super::World) keeps for each node: its process, disk and clocks, and all that waits at the node.
+//! The state of one node in a [`World`](super::World): its process, disk and clocks, and any work waiting at the node.
 
 use alloc::collections::VecDeque;
 use alloc::sync::Arc;
@@ -43,7 +43,7 @@ pub(super) struct ParkedMessage {
     pub(super) envelope: Envelope,
 }
 
-/// What a node's disk is doing.
+/// The current activity of a node's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DiskWork {
     Idle,

@@ -14,7 +14,7 @@ use super::focus::focus_on;
 /// The value of `MouseEvent::button` for the main mouse button, and for a touch.
 pub(super) const PRIMARY_BUTTON: i16 = 0;
 
-/// What a pointer or the keyboard does on the stage. Positions are relative to the stage.
+/// A pointer or keyboard event on the stage. Positions are relative to the stage.
 #[derive(Clone, Copy, Debug)]
 pub enum Gesture {
     /// A pointer was pressed on this part of the stage.

@@ -258,7 +258,8 @@ impl DependencyBuilder<'_> {
     }
 }
 
-/// Returns the indices of the writes to `key` that committed transactions left as their final values.
+/// Returns the committed writes to `key`, as indices into `versions.writes`. If a transaction wrote the key several
+/// times, only its last write counts, because other transactions may not read the earlier ones.
 fn committed_writes(versions: &VersionTable<'_>, key: u32) -> impl Iterator<Item = u32> {
     versions.writes_of(key).filter(|index| {
         let write = &versions.writes[*index as usize];

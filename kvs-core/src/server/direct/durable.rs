@@ -32,7 +32,8 @@ const CHECKPOINT_AFTER_RECORDS: u32 = 64;
 pub(super) enum Record {
     /// A client's write to a plain (non-lattice) store. Recovery executes it again.
     Write { id: RequestId, op: KVSOperation },
-    /// A write was forwarded to another shard. Its retries must go to the same server.
+    /// A client's write that this server forwarded to a server of another shard. Recovery restores the destination, so
+    /// that a retry is forwarded there again, and not to a server that might execute it a second time.
     Forwarded(Forwarded),
     /// The new values of keys that have changed in a lattice store.
     Changed {

@@ -37,7 +37,7 @@ const GROWTH_MAX: usize = 1 << 18;
 /// The pause between two syncs of the ledger. It keeps the ledger from slowing down the syncs of other files.
 const SYNC_PAUSE: Duration = Duration::from_millis(100);
 
-/// What the last sync of a file has made durable.
+/// The end of a file's durable part as of its last sync, with a checksum.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct LedgerEntry {
     pub(super) end: SyncedEnd,

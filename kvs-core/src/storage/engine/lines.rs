@@ -44,7 +44,7 @@ fn is_first_generation(generation: &Generation) -> bool {
     *generation == Generation::default()
 }
 
-/// What could be read from a flat file.
+/// The intact contents of a flat file, and any damage that the parser found.
 #[derive(Debug, Default)]
 pub(super) struct ParsedFile {
     /// The effects of all intact blocks before the first broken one.

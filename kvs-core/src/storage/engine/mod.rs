@@ -125,8 +125,9 @@ impl Incarnation {
         Self(Some(crashes))
     }
 
-    /// An incarnation that turns generations off. A key that is deleted or lost and then recreated will repeat its old
-    /// versions, with different values.
+    /// Makes the store leave its counts of crashes and deletions (the [`Generation`]) out of its versions. If a key is
+    /// deleted or lost and then recreated, it starts over at version 1, so one version can stand for two different
+    /// values.
     pub const UNCOUNTED: Self = Self(None);
 
     /// Returns the generation of a store that begins empty.

@@ -12,7 +12,7 @@ use super::{Batch, Change, Generation, StorageError, Version, Versioned};
 /// A batch whose expected versions have been checked. All that is left for an engine to do is to store the effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// What the engine must store, atomically.
+    /// The changes that the engine must store atomically.
     pub effect: BatchEffect,
     /// The version that each change has created or deleted.
     pub versions: Vec<Version>,

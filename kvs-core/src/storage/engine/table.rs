@@ -60,7 +60,7 @@ impl RawEntry<'_> {
     }
 }
 
-/// What one table knows about a key.
+/// The result of looking up a key in one table.
 pub(super) enum TableLookup {
     Found(Versioned),
     /// The table has a tombstone for the key.

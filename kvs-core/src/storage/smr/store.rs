@@ -79,7 +79,7 @@ impl From<SerializedStore> for KVStoreSMR {
     }
 }
 
-/// What is needed to roll back a batch, along with the notifications that are held back until the batch ends.
+/// The state needed to roll back a batch, and the notifications that are held back until the batch ends.
 struct UndoLog {
     /// The previous entries of changed keys, in the order of the changes.
     old_entries: Vec<(Key, Option<ValueEntry>)>,

@@ -32,7 +32,7 @@ use super::{Acceptor, AllRoles, Ballot, Message, P2a, PaxosConfig, Proposer, Rep
 use crate::server::{ReplicatedLog, initial_group};
 use crate::stores::shared_invariants::{LogProtocol, ReferenceMachine, after_power_loss, agreement};
 
-/// What the checks remember about one Paxos group over the course of a run.
+/// The invariant checker for one Paxos group, with the history that it collects during a run.
 #[derive(Clone, Default)]
 pub(super) struct PaxosInvariants {
     /// How many of the `2f + 1` acceptors may fail.

@@ -39,7 +39,7 @@ pub const FORWARDED_TO_PROXY: Mark = Mark("direct request: forwards it to the pr
 /// The prefix of the names of checkpoint files.
 const FILE_PREFIX: &str = "journal-snapshot-";
 
-/// What a replica keeps on disk: a snapshot of its state machine, and the place in the log where it was taken.
+/// A replica's durable state: a snapshot of its state machine, and the place in the log where it was taken.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Checkpoint {
     /// The first slot that has not been executed.

@@ -33,7 +33,7 @@ use crate::stores::shared_invariants::{LogProtocol, agreement};
 /// A slot and a phase.
 type SlotPhase = (u64, u32);
 
-/// What the replicas of one group have sent and received over the course of a run.
+/// The invariant checker for one Rabia group, with the proposals, votes and decisions that it has seen during a run.
 #[derive(Clone, Default)]
 pub(super) struct RabiaInvariants {
     options: RabiaOptions,

@@ -64,8 +64,8 @@ pub(super) enum Record {
     Entries { after: u64, entries: Vec<Entry> },
 }
 
-/// What a server must never forget, in the journal's format: `[term, vote, last term, last index]`. The vote is the
-/// candidate's node ID plus 1, or 0 if the server has not voted.
+/// The state that must survive even a damaged log, in the journal's format: `[term, vote, last term, last index]`. The
+/// vote is the candidate's node ID plus 1, or 0 if the server has not voted.
 type HardState = [u64; 4];
 
 pub(super) type RaftJournal = Journal<Durable, Record, 4>;

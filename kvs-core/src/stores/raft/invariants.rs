@@ -66,7 +66,7 @@ impl RaftState {
     }
 }
 
-/// What the checks remember about one Raft group over the course of a run.
+/// The invariant checker for one Raft group, with the history that it collects during a run.
 #[derive(Clone, Default)]
 pub(super) struct RaftInvariants {
     previous: PreviousStates<RaftState>,

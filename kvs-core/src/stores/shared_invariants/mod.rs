@@ -43,8 +43,8 @@ use crate::transactions::TransactionOptions;
 /// The number of the shard map that a sharded store starts with.
 const FIRST_EPOCH: u32 = 1;
 
-/// What the shared invariants need to know about a log replication protocol. Each protocol implements this trait on its
-/// options type.
+/// The interface through which the shared invariants inspect a log replication protocol. Each protocol implements this
+/// trait on its options type.
 pub(super) trait LogProtocol: Send + Sync + 'static {
     /// Returns a server's state, if it is up and runs this protocol.
     fn log<'a>(&self, server: &'a Server) -> Option<&'a ReplicatedLog>;

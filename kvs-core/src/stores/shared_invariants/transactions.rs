@@ -32,7 +32,7 @@ use super::LogProtocol;
 use crate::transactions::Isolation;
 use crate::transactions::records::Records;
 
-/// What the messages so far have revealed about a transaction.
+/// The progress of a transaction, reconstructed from the messages so far.
 #[derive(Clone, Default)]
 struct TransactionState {
     client: Option<NodeId>,

@@ -132,7 +132,7 @@ pub(super) struct Clerk {
     incarnation_at_start: u32,
 }
 
-/// What a response means for the operation in progress.
+/// The clerk's next step after a response to the operation in progress.
 enum Conclusion {
     /// The operation has ended.
     Finished(Outcome),

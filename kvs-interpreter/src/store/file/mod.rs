@@ -39,8 +39,8 @@ const TEXT_MAX: usize = 400;
 /// interpreter doesn't check lifetimes, so a file can use any number of computed strings as `&'static str` names.
 const INTERNED_MAX: usize = 5_000;
 
-/// What a store without a compiled version defines besides its event handlers: its rules and options, and entry points
-/// for functions such as `server` and `status`.
+/// The definitions, other than event handlers, of a store that has no compiled version: its rules and options, and
+/// entry points for functions such as `server` and `status`.
 pub(super) struct FileHooks {
     settings: Vec<SettingDecl>,
 

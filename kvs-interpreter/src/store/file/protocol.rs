@@ -48,7 +48,7 @@ struct ServersSummary {
     options: Vec<(String, String)>,
 }
 
-/// What the file declares about its store. The fields must be in the same order as in `library/file.rs`.
+/// The properties that a file declares for its store. The fields must be in the same order as in `library/file.rs`.
 #[derive(Clone, Copy, Deserialize)]
 struct StoreFlags {
     takes_cas: bool,

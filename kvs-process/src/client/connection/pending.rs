@@ -1,4 +1,4 @@
-//! What a client remembers about the request that it is waiting for.
+//! A client's state for the request whose response it is waiting for.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;

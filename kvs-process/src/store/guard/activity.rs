@@ -31,7 +31,7 @@ pub(super) enum CallKind {
     Watched,
 }
 
-/// What one thread is doing. Written by that thread, and read by the watchdog.
+/// One thread's current call and its progress. Written by that thread, and read by the watchdog.
 ///
 /// It is written at every step, so it is aligned to avoid false sharing with other threads.
 #[derive(Default)]

@@ -39,7 +39,7 @@ use self::original::{OriginalRun, RequestRoutes};
 use super::{Anomaly, CheckedRun, Judge};
 use crate::{Fate, Input, Operation, Recording};
 
-/// What is wrong with a run, and what prevents it.
+/// An explanation of an anomaly in a run: the evidence for it, and a way to prevent it.
 #[derive(Clone, Debug)]
 pub struct Explanation {
     /// The anomaly that is being explained.

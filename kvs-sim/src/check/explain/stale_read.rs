@@ -15,8 +15,9 @@ use crate::Operation;
 use crate::check::Anomaly;
 use crate::check::run::{is_refused, successful_reply};
 
-/// Limits the search to this many of a key's most recent writes, and to this many reads of each write, because
-/// examining one takes a pass over the history. Writes that are part of the anomaly's proof are always examined.
+/// How far back [`find_missed_write`] looks, since each candidate costs a pass over the history. It tries this many of
+/// a key's latest writes, plus any older ones that the [`Anomaly`] lists. For each write, it tries this many of the
+/// reads that saw it as evidence that it had taken effect.
 const RECENT_OPERATIONS: usize = 32;
 
 /// The evidence that a write had taken effect before a stale read. Operations are indices into the history.

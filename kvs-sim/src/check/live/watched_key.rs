@@ -6,7 +6,7 @@ use kvs_process::model::{ClientId, Outcome, Value};
 
 use super::key_history::{ClientOutcome, KeyHistory};
 
-/// What it takes for a write to replace an earlier write of its key.
+/// The rule that decides whether a write replaces an earlier write of the same key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum WriteOrder {
     /// A write replaces every write that ended before it began.

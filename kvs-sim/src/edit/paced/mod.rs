@@ -53,7 +53,7 @@ pub(crate) struct PacedStep {
     pub(crate) cue: PacedCue,
 }
 
-/// What a step of a paced script does.
+/// The action in one step of a paced script: applying an input, or waiting for an event.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum PacedCue {
     /// Applies an input, after waiting for the step's `gap`.

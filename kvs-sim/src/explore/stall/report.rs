@@ -60,7 +60,7 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
 
 /// The parts of a report that depend on the kind of stall.
 struct StallSummary {
-    /// What never happens.
+    /// A one-line description of the stall, such as "the network never goes quiet after …".
     headline: String,
     /// How long the trial has waited, and what it has seen meanwhile.
     details: String,

@@ -1,4 +1,4 @@
-//! What the panels read from a [`GuidedPlayer`]: captions, the options of the stage, and the run in shareable forms.
+//! The accessors of [`GuidedPlayer`] that the panels use: captions, stage options, and the run in shareable forms.
 
 use kvs_draw::stage::StageOptions;
 use kvs_lesson::share::{self, Presentation};

@@ -12,7 +12,8 @@ use crate::explore::random::RunRng;
 /// [`Archive::draw`] compares this many random states, and returns the most promising one.
 const CANDIDATES: u32 = 6;
 
-/// What a run has spent to reach a state. Costs are compared by requests first, because a run may send only a few.
+/// The cost of the path by which a run has reached a state. Costs are compared by requests first, because a run may
+/// send only a few.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct PathCost {
     pub(super) requests: u32,

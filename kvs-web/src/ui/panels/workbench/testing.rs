@@ -21,7 +21,7 @@ use crate::ui::worker::{Worker, WorkerPool};
 /// follows quickly.
 const VERDICT_DELAY_MS: u32 = 2_400;
 
-/// What the current test is doing. Dropping this terminates the test's workers.
+/// The phase of the current test. Dropping this terminates the test's workers.
 pub(super) enum TestActivity {
     Idle,
     /// Waiting for the schedules of the book's scenes.

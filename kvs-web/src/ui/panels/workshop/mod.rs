@@ -60,7 +60,7 @@ pub enum WorkshopPane {
     Run,
 }
 
-/// What the run pane shows.
+/// A tab of the Workshop's run pane.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum WorkshopTab {
     Cluster(LiveMode),
