@@ -1,4 +1,4 @@
-// The package as a script uses it: plain JavaScript, no page. `node --test tests/js` after `scripts/package`.
+// The package as a script uses it: plain JavaScript, no page. `scripts/test package` runs this.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
