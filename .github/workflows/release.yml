@@ -46,7 +46,7 @@ jobs:
           name: binary-${{ matrix.target }}
           path: kvs-*.tar.gz
 
-  # Runs all tests, publishes the site, and keeps the tested package for JavaScript.
+  # Runs both tiers of tests, publishes the site, and keeps the tested package for JavaScript.
   site:
     needs: binaries
     uses: ./.github/workflows/test.yml

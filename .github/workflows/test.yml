@@ -64,12 +64,13 @@ jobs:
       - uses: actions/checkout@v4
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
+          arguments: --workspace
           command-arguments: --config .github/deny.toml
 
-  # The page of `main` or of a release, after all tests have passed.
+  # The page of `main` or of a release, after both tiers of tests have passed.
   publish:
     if: github.event_name == 'push'
-    needs: [tier1, tier2]
+    needs: [tier1, tier2, dependencies]
     runs-on: ubuntu-latest
     permissions:
       pages: write
