@@ -46,6 +46,7 @@ mod operator;
 mod path;
 mod pattern;
 mod place;
+mod place_path;
 mod probe;
 mod scope;
 mod solve;

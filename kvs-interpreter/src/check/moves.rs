@@ -13,6 +13,7 @@ use alloc::vec::Vec;
 use core::mem::{replace, take};
 
 use super::TypeChecker;
+use super::place_path::{PlacePath, Projection};
 use super::types::{BOOL, ITERATOR, RANGE, Type, TypeHead};
 use crate::error::{Error, SourcePosition};
 use crate::program::Slot;
@@ -29,14 +30,14 @@ type MoveId = usize;
 const MOVES_MAX: usize = 500;
 const USES_MAX: usize = 2_000;
 
-/// Precedes an enum variant in the name of a place, as in `reply.#Some.0`. Rust has no syntax for such a place.
-const VARIANT_SEPARATOR: &str = ".#";
+/// What error messages call a place that they can't name.
+const UNNAMED_PLACE: &str = "this";
 
 /// One mention of a variable, of a part of a variable, or of the target of a reference.
-#[derive(Clone)]
 struct TrackedPlace {
-    /// The place's name, such as `entry.op`. Empty if the expression doesn't begin with a variable.
-    name: String,
+    /// The path to the place, such as `entry.op`. `None` if the place is reached through a temporary or an index, as in
+    /// `*f()` or `log[0].op`.
+    path: Option<PlacePath>,
     root: PlaceRoot,
     at: SourcePosition,
     /// The index in [`MoveTracker::uses`], if this mention may be a use after a move.
@@ -46,13 +47,18 @@ struct TrackedPlace {
 impl TrackedPlace {
     /// Whether the other place is this one, or a part of it.
     fn contains(&self, other: &Self) -> bool {
-        let rest = other.name.strip_prefix(&self.name);
-        self.root == other.root && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+        match (&self.path, &other.path) {
+            (Some(own), Some(theirs)) => self.root == other.root && theirs.starts_with(own),
+            _ => false,
+        }
     }
 
-    /// Returns the name up to the first enum variant, which is the part that is valid Rust.
-    fn source_name(&self) -> &str {
-        self.name.split(VARIANT_SEPARATOR).next().unwrap_or_default()
+    /// Returns the path in backticks for an error message, or [`UNNAMED_PLACE`] if there is no path.
+    fn quoted_name(&self) -> String {
+        match &self.path {
+            Some(path) => format!("`{path}`"),
+            None => UNNAMED_PLACE.into(),
+        }
     }
 }
 
@@ -111,8 +117,21 @@ impl MoveSet {
     /// Adds the moves of another control-flow path that leads to the same point.
     pub(super) fn join(&mut self, other: Self) {
         let Some(theirs) = other.0 else { return };
-        let own = self.0.get_or_insert_default();
-        for id in theirs {
+        if self.is_reachable() {
+            self.insert_all(theirs);
+        } else {
+            self.0 = Some(theirs);
+        }
+    }
+
+    fn is_reachable(&self) -> bool {
+        self.0.is_some()
+    }
+
+    /// Adds moves to the set. Unlike [`Self::join`], this has no effect on an unreachable point.
+    fn insert_all(&mut self, moves: Vec<MoveId>) {
+        let Some(own) = &mut self.0 else { return };
+        for id in moves {
             if let Err(index) = own.binary_search(&id) {
                 own.insert(index, id);
             }
@@ -121,6 +140,19 @@ impl MoveSet {
 
     fn all(&self) -> &[MoveId] {
         self.0.as_deref().unwrap_or_default()
+    }
+
+    /// Returns the moves in the set that were recorded after `start`.
+    fn since(&self, start: &MoveSnapshot) -> &[MoveId] {
+        let all = self.all();
+        let first = all.partition_point(|&id| id < start.moves);
+        &all[first..]
+    }
+
+    fn retain(&mut self, keep: impl FnMut(&MoveId) -> bool) {
+        if let Some(own) = &mut self.0 {
+            own.retain(keep);
+        }
     }
 }
 
@@ -169,7 +201,7 @@ impl MoveTracker {
             return None;
         }
         let place = self.add(TrackedPlace {
-            name: name.into(),
+            path: Some(PlacePath::new(name)),
             root: PlaceRoot::Variable(slot),
             at,
             use_index: None,
@@ -180,9 +212,10 @@ impl MoveTracker {
 
     /// Returns the place `owner.name`. The recorded use of `owner` becomes a use of only that field.
     pub(super) fn use_field(&mut self, owner: Option<PlaceId>, name: &str) -> Option<PlaceId> {
-        let field = self.field_place(owner, None, name)?;
-        self.places[field].use_index = self.places[owner?].use_index;
-        if let Some(use_index) = self.places[field].use_index {
+        let owner = owner?;
+        let field = self.add_field(owner, Projection::Field(name.into()));
+        if let Some(use_index) = self.places[owner].use_index {
+            self.places[field].use_index = Some(use_index);
             self.uses[use_index].place = field;
         }
         Some(field)
@@ -195,17 +228,26 @@ impl MoveTracker {
         variant: Option<&str>,
         field: &str,
     ) -> Option<PlaceId> {
-        let owner = self.places[owner?].clone();
-        let name = match (owner.name.trim_start_matches('*'), variant) {
-            ("", _) => String::new(),
-            (_, Some(variant)) => format!("{}{VARIANT_SEPARATOR}{variant}.{field}", owner.name),
-            (name, None) => format!("{name}.{field}"),
+        let owner = owner?;
+        let projection = match variant {
+            Some(variant) => Projection::VariantField {
+                variant: variant.into(),
+                field: field.into(),
+            },
+            None => Projection::Field(field.into()),
         };
-        Some(self.add(TrackedPlace {
-            name,
+        Some(self.add_field(owner, projection))
+    }
+
+    fn add_field(&mut self, owner: PlaceId, field: Projection) -> PlaceId {
+        let owner = &self.places[owner];
+        let place = TrackedPlace {
+            path: owner.path.as_ref().map(|path| path.project(field)),
+            root: owner.root.clone(),
+            at: owner.at,
             use_index: None,
-            ..owner
-        }))
+        };
+        self.add(place)
     }
 
     /// Returns the place `*reference`.
@@ -220,16 +262,14 @@ impl MoveTracker {
         }
 
         let mut target = TrackedPlace {
-            name: String::new(),
+            path: None,
             root: PlaceRoot::Reference(mutability),
             at,
             use_index: None,
         };
         if let Some(reference) = reference.map(|id| &self.places[id]) {
             target.at = reference.at;
-            if !reference.name.is_empty() {
-                target.name = format!("*{}", reference.name);
-            }
+            target.path = reference.path.as_ref().map(|path| path.project(Projection::Deref));
             // A `&mut` that is itself behind a `&` gives only shared access.
             if reference.root == PlaceRoot::Reference(Mutability::Shared) {
                 target.root = PlaceRoot::Reference(Mutability::Shared);
@@ -245,18 +285,18 @@ impl MoveTracker {
         }
         let root = PlaceRoot::Index(collection.clone());
         Some(self.add(TrackedPlace {
-            name: String::new(),
+            path: None,
             root,
             at,
             use_index: None,
         }))
     }
 
-    /// Returns the name of a place in backticks for an error message, or the word "this" if it has no name.
+    /// Returns the name of a place in backticks for an error message, or [`UNNAMED_PLACE`] if it has no name.
     pub(super) fn quoted_name(&self, place: Option<PlaceId>) -> String {
-        match place.map(|place| self.places[place].source_name()) {
-            None | Some("") => "this".into(),
-            Some(name) => format!("`{name}`"),
+        match place {
+            Some(place) => self.places[place].quoted_name(),
+            None => UNNAMED_PLACE.into(),
         }
     }
 }
@@ -285,25 +325,22 @@ impl MoveTracker {
         }
     }
 
-    /// Applies the pending moves of a pattern that has matched.
+    /// Makes the pending moves take effect, as when their pattern has matched.
     pub(super) fn commit_pending(&mut self) {
-        let pending = take(&mut self.pending);
-        self.resume(pending);
+        self.moved.insert_all(take(&mut self.pending));
     }
 
     /// Records an assignment, which makes a moved place and all of its parts usable again.
     pub(super) fn note_assignment(&mut self, place: PlaceId) {
-        let Self {
-            moved,
-            move_outs,
-            places,
-            ..
-        } = self;
-        if let PlaceRoot::Variable(slot) = &places[place].root
-            && let Some(moved) = &mut moved.0
+        let assigned = &self.places[place];
+        if let PlaceRoot::Variable(slot) = assigned.root
+            && self.moved.is_reachable()
         {
-            moved.retain(|&id| !places[place].contains(&places[move_outs[id].place]));
-            self.assignments.push(*slot);
+            self.moved.retain(|&id| {
+                let moved = &self.places[self.move_outs[id].place];
+                !assigned.contains(moved)
+            });
+            self.assignments.push(slot);
         }
     }
 
@@ -324,23 +361,20 @@ impl MoveTracker {
     /// Removes and returns the moves since `start`. This is for code that is checked in a different order than it runs:
     /// in `left = right`, the moves in `left` are seen first, but must not affect `right`.
     pub(super) fn postpone(&mut self, start: &MoveSnapshot) -> Vec<MoveId> {
-        let Some(moved) = &mut self.moved.0 else {
-            return Vec::new();
-        };
-        moved.split_off(moved.partition_point(|&id| id < start.moves))
+        let postponed = self.moved.since(start).to_vec();
+        self.moved.retain(|&id| id < start.moves);
+        postponed
     }
 
     /// Applies moves that were [postponed](Self::postpone), unless the current code is unreachable.
     pub(super) fn resume(&mut self, postponed: Vec<MoveId>) {
-        if self.moved.0.is_some() {
-            self.moved.join(MoveSet(Some(postponed)));
-        }
+        self.moved.insert_all(postponed);
     }
 
     /// Records that a loop's body jumps back to `start`. If the body moves a variable that is declared outside the
     /// loop, and never assigns to it, then the next iteration uses a moved value.
     pub(super) fn note_back_edge(&mut self, start: &MoveSnapshot) {
-        for id in self.postpone(start) {
+        for &id in self.moved.since(start) {
             let place = self.move_outs[id].place;
             if let PlaceRoot::Variable(slot) = self.places[place].root
                 && slot < start.slots
@@ -437,10 +471,10 @@ impl TypeChecker<'_> {
         } else {
             "shared"
         };
-        let what = match (&place.root, place.source_name()) {
+        let what = match (&place.root, &place.path) {
             (PlaceRoot::Index(collection), _) => format!("index of `{}`", self.type_name(collection)),
-            (_, "") => format!("a {kind} reference"),
-            (_, name) => format!("`{name}` which is behind a {kind} reference"),
+            (_, None) => format!("a {kind} reference"),
+            (_, Some(path)) => format!("`{path}` which is behind a {kind} reference"),
         };
         place.at.error(format!(
             "cannot move out of {what}; add `.clone()`, or borrow it with `&`"
@@ -450,9 +484,9 @@ impl TypeChecker<'_> {
     fn use_after_move_error(&self, used: &TrackedPlace, kind: UseKind, moved: &TrackedPlace) -> Error {
         let action = if kind == UseKind::Borrow { "borrow" } else { "use" };
         let what = if moved.contains(used) {
-            format!("moved value: `{}`", moved.source_name())
+            format!("moved value: {}", moved.quoted_name())
         } else {
-            format!("partially moved value: `{}`", used.source_name())
+            format!("partially moved value: {}", used.quoted_name())
         };
         let advice = if kind == UseKind::Repeated {
             "here, because the next round of the loop needs it again".into()
