@@ -22,7 +22,7 @@ use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::problem_report::ProblemReport;
 use crate::ui::address::current_url;
 use crate::ui::panels::scene_texts::{ReservedSpace, TextPosition, text_above, text_below};
-use crate::ui::panels::workbench::WorkbenchView;
+use crate::ui::panels::workbench::WorkbenchLoader;
 use crate::ui::panels::{experiment, listing, order, problem_report, puzzle};
 
 impl App {
@@ -240,11 +240,11 @@ impl<'a> SceneView<'a> {
         let on_report = self.on_problem_report();
         let on_restore = self.on_action.reform(|moves| SceneAction::Turn(Turn::Restore(moves)));
         html! {
-            <WorkbenchView scene={playthrough.scene().clone()} clients={self.clients.clone()}
+            <WorkbenchLoader scene={playthrough.scene().clone()} clients={self.clients.clone()}
                 attack={playthrough.attack().to_vec()} {playground_url} is_finished={playthrough.is_finished()}
                 {on_reveal} {on_solved} {on_report} {on_restore}>
                 { self.body() }
-            </WorkbenchView>
+            </WorkbenchLoader>
         }
     }
 

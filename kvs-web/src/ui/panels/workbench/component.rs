@@ -16,12 +16,12 @@ use super::{Msg, SavedWork, WorkbenchPanel, WorkbenchProps, WorkbenchTab};
 use crate::ui::panels::problem_report;
 use crate::ui::{fetch, library};
 
-/// Shows the workbench of a scene, or the reason why it can't be opened.
-pub struct WorkbenchView {
+/// Loads a scene's exercise, and shows its workbench, or the reason why it can't be opened.
+pub struct WorkbenchLoader {
     state: PanelState,
 }
 
-impl Component for WorkbenchView {
+impl Component for WorkbenchLoader {
     type Message = Msg;
     type Properties = WorkbenchProps;
 
@@ -112,7 +112,7 @@ enum PanelState {
 }
 
 impl PanelState {
-    fn open_exercise(ctx: &Context<WorkbenchView>) -> Self {
+    fn open_exercise(ctx: &Context<WorkbenchLoader>) -> Self {
         match Workbench::new(&ctx.props().scene) {
             Ok(bench) => Self::Ready(Box::new(WorkbenchPanel::new(bench, ctx))),
             Err(error) => Self::Failed {
@@ -122,7 +122,7 @@ impl PanelState {
     }
 
     /// Opens the workbench that ends a chapter. `scenes` holds the schedules of the book's scenes.
-    fn open_ending(scenes: &[String], ctx: &Context<WorkbenchView>) -> Self {
+    fn open_ending(scenes: &[String], ctx: &Context<WorkbenchLoader>) -> Self {
         let scene = &ctx.props().scene;
         let Some(chapter) = Chapter::from_scene(scene, scenes) else {
             return Self::Failed {

@@ -10,18 +10,18 @@ use kvs_lesson::workbench::{Answer, AnswerLink, Draft, TextOrigin};
 use kvs_lesson::workshop::WorkshopFile;
 use kvs_sim::moves::Move;
 
-use super::{TestActivity, WorkbenchPanel, WorkbenchTab};
+use super::{WorkbenchPanel, WorkbenchTab};
 use crate::ui::address::current_url;
 
 impl WorkbenchPanel {
     /// Handles an edit by the reader. A test that is still running on the old code is canceled.
     pub(super) fn edit(&mut self, draft: Draft) {
         self.bench.edit(draft);
-        self.awaits_verdict = false;
+        self.test.is_reader_waiting = false;
         self.tab = WorkbenchTab::Code;
         self.tools.check_soon();
-        if self.is_busy() {
-            self.activity = TestActivity::Idle;
+        if self.test.is_running() {
+            self.test.stop();
         }
         self.save_code();
     }
@@ -115,7 +115,7 @@ impl WorkbenchPanel {
         self.saved_work.finish_version();
         self.tools.replace_text();
 
-        self.activity = TestActivity::Idle;
+        self.test.stop();
         self.tab = WorkbenchTab::Code;
         self.drawer = None;
         self.tools.notice = None;

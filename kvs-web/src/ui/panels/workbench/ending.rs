@@ -15,9 +15,10 @@ use yew::prelude::*;
 use super::banner::{Banner, BannerKind};
 use super::cluster::{ClusterEvent, LiveCluster};
 use super::editor::EditorEvent;
+use super::lifecycle::TestActivity;
 use super::tools::ToolMsg;
 use super::widgets::button;
-use super::{Msg, TestActivity, WorkbenchPanel, WorkbenchTab};
+use super::{Msg, WorkbenchPanel, WorkbenchTab};
 
 impl WorkbenchPanel {
     /// Whether this is the workbench that ends its chapter.
@@ -111,7 +112,7 @@ impl WorkbenchPanel {
         let attacks = self.attack_titles.len();
         let authors = self.describe_authors();
 
-        if let TestActivity::Searched { runs, coverage } = &self.activity
+        if let TestActivity::Searched { runs, coverage } = self.test.activity()
             && !self.bench.is_stale()
         {
             let headline =
@@ -121,7 +122,7 @@ impl WorkbenchPanel {
                 &headline,
                 &format!("Tested: {coverage} That is not a proof."),
             )
-        } else if !self.is_busy() {
+        } else if !self.test.is_running() {
             Banner::new(
                 BannerKind::Task,
                 "**Each of these attacks has broken a store. Does yours survive them?**",

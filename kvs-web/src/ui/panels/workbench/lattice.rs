@@ -77,7 +77,7 @@ impl WorkbenchPanel {
 
     fn lattice_verdict_banner(&self, scene: &LatticeScene) -> Banner {
         let Some(verdict) = self.lattice_verdict() else {
-            return if self.is_busy() {
+            return if self.test.is_running() {
                 Banner::new(BannerKind::Testing, "Testing your code…", "")
             } else {
                 Banner::for_untested_lattice(&self.bench)

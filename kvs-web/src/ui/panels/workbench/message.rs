@@ -11,6 +11,7 @@ use kvs_lesson::workshop::WorkshopFile;
 use yew::Callback;
 
 use super::editor::EditorEvent;
+use super::lifecycle::TestId;
 use super::task_queue::SILENCE_MS;
 use super::tools::ToolMsg;
 use super::widgets::download_crate;
@@ -52,7 +53,7 @@ pub enum Msg {
 
     /// The schedules that a test replays have arrived.
     ScenesFetched {
-        test_number: u32,
+        test_id: TestId,
         scenes: Rc<[String]>,
     },
     TestReport(JobReport),
@@ -70,7 +71,7 @@ impl WorkbenchPanel {
     pub(super) fn update(&mut self, msg: Msg, props: &WorkbenchProps) {
         // Any message except the timeout itself restarts the timer, so it only fires when neither the reader nor the
         // workers have sent anything for `SILENCE_MS`.
-        self.silence_timer = match msg {
+        self.watchdog = match msg {
             Msg::SilenceTimeout => None,
             _ => Some(self.send_after(SILENCE_MS, Msg::SilenceTimeout)),
         };
@@ -102,15 +103,15 @@ impl WorkbenchPanel {
             Msg::RulesChanged => self.load_rules(self.bench.chapter().clone()),
             Msg::OpenRule(index) => self.open_rule(index),
             Msg::AcceptCode => {
-                self.is_accepted = true;
+                self.test.is_code_accepted = true;
                 self.update_kept_rule();
             }
 
-            Msg::ScenesFetched { test_number, scenes } => self.continue_test(test_number, &scenes),
+            Msg::ScenesFetched { test_id, scenes } => self.continue_test(test_id, &scenes),
             Msg::TestReport(report) => self.handle_test_report(report),
             Msg::Search => self.start_search(),
             Msg::Explained(verdict) => self.show_cluster_failure(verdict),
-            Msg::VerdictDelayElapsed => self.verdict_delay = None,
+            Msg::VerdictDelayElapsed => self.test.reveal_verdict(),
             Msg::SilenceTimeout => self.stop_silent_workers(),
         }
     }

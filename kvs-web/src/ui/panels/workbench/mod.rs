@@ -6,10 +6,16 @@
 //! The moves that win the puzzle are an *attack*, which the fixed code has to survive. In some chapters, each hole is
 //! one *rule* of the same program, and later exercises build on the reader's answers to the earlier ones.
 //!
-//! [`WorkbenchView`] is the Yew component, and [`WorkbenchPanel`] is its state, with methods in these modules:
+//! The work is divided among three types, each of which owns the next:
 //!
-//! - [`message`] dispatches events, [`editing`] changes the code, [`testing`] tests it, and [`solved`] decides whether
-//!   it counts as a solution.
+//! 1. [`WorkbenchLoader`] is the Yew component. It loads the exercise, and opens the panel once that has succeeded.
+//! 2. [`WorkbenchPanel`] is the user interface. It has everything that needs a browser: tabs, workers and storage.
+//! 3. [`Workbench`], from `kvs-lesson`, is the model: the exercise, the reader's code and the test results.
+//!
+//! The panel's methods are in these modules:
+//!
+//! - [`message`] dispatches events, [`editing`] changes the code, [`testing`] takes it through the [`lifecycle`] of a
+//!   test, and [`solved`] decides whether it counts as a solution.
 //! - [`rules`] shares the reader's answers among the workbenches of a chapter, through [`saved_work`].
 //! - [`layout`] renders the tabs, [`code`] the editor's side, and [`run`], [`lattice`] or [`ending`] the other side.
 //!
@@ -26,6 +32,7 @@ mod ending;
 mod lattice;
 mod lattice_figure;
 mod layout;
+mod lifecycle;
 mod message;
 mod rules;
 mod run;
@@ -48,11 +55,11 @@ use kvs_sim::moves::Move;
 use yew::html::Scope;
 use yew::prelude::*;
 
-pub use self::component::WorkbenchView;
+pub use self::component::WorkbenchLoader;
+use self::lifecycle::TestLifecycle;
 use self::message::Msg;
-use self::rules::{PreviousAnswer, RULE_EVENT};
+use self::rules::RULE_EVENT;
 use self::saved_work::SavedWork;
-use self::testing::TestActivity;
 use self::tools::CodeTools;
 use crate::ui::library;
 
@@ -80,9 +87,9 @@ pub struct WorkbenchProps {
     pub children: Html,
 }
 
-/// The state of a workbench whose exercise has been loaded.
+/// The user interface of a workbench whose exercise has been loaded.
 struct WorkbenchPanel {
-    link: Scope<WorkbenchView>,
+    link: Scope<WorkbenchLoader>,
     scene: Rc<Scene>,
     playground_url: String,
     /// The exercise, the code in the editor, and the result of the last test.
@@ -97,21 +104,9 @@ struct WorkbenchPanel {
 
     /// The moves that each test replays first: the reader's solution to the puzzle, or the moves from a shared link.
     attack: Vec<Move>,
-    /// The number of tests started so far, which also identifies the current test.
-    test_count: u32,
-    activity: TestActivity,
-    /// The answer that was saved for this exercise before the code under test passed and replaced it. It is restored if
-    /// the search through random runs later finds a failure in the new code.
-    previous_answer: Option<PreviousAnswer>,
-    /// Whether the reader has chosen to keep the tested code, even though it behaves differently from the book's.
-    is_accepted: bool,
-    /// Whether the reader started the current test, and is still waiting for its verdict. A failure only switches to
-    /// the Run tab while this is true.
-    awaits_verdict: bool,
-    /// A timer that starts with each test. Preliminary verdicts are hidden until it fires.
-    verdict_delay: Option<Timeout>,
-    /// Terminates the workers if the panel receives no message for a long time.
-    silence_timer: Option<Timeout>,
+    test: TestLifecycle,
+    /// Terminates the workers of both `test` and `tools` if the panel receives no message for a long time.
+    watchdog: Option<Timeout>,
 
     root: NodeRef,
     tab: WorkbenchTab,
@@ -143,7 +138,7 @@ pub enum EditorDrawer {
 
 impl WorkbenchPanel {
     /// Creates the panel, and restores the code and the puzzle moves that the reader saved on an earlier visit.
-    fn new(mut bench: Workbench, ctx: &Context<WorkbenchView>) -> Self {
+    fn new(mut bench: Workbench, ctx: &Context<WorkbenchLoader>) -> Self {
         let link = ctx.link().clone();
         let scene = ctx.props().scene.clone();
 
@@ -189,13 +184,8 @@ impl WorkbenchPanel {
             saved_work,
             attack_titles: Vec::new(),
             attack: ctx.props().attack.clone(),
-            test_count: 0,
-            activity: TestActivity::Idle,
-            previous_answer: None,
-            is_accepted: false,
-            awaits_verdict: false,
-            verdict_delay: None,
-            silence_timer: None,
+            test: TestLifecycle::default(),
+            watchdog: None,
             root: NodeRef::default(),
             drawer: None,
             is_whole_file: false,
@@ -215,7 +205,7 @@ impl WorkbenchPanel {
     }
 }
 
-fn listen_on_window(link: &Scope<WorkbenchView>, event: &'static str, msg: fn() -> Msg) -> Option<EventListener> {
+fn listen_on_window(link: &Scope<WorkbenchLoader>, event: &'static str, msg: fn() -> Msg) -> Option<EventListener> {
     let window = web_sys::window()?;
     let link = link.clone();
     Some(EventListener::new(&window, event, move |_| link.send_message(msg())))

@@ -16,7 +16,7 @@ use yew::prelude::*;
 
 use super::saved_work::{SavedWork, kept_rule};
 use super::widgets::button;
-use super::{Msg, TestActivity, WorkbenchPanel, WorkbenchTab};
+use super::{Msg, WorkbenchPanel, WorkbenchTab};
 
 /// The name of the event that a workbench dispatches on `window` after saving an answer, to notify the other
 /// workbenches on the page. The browser's own `storage` event only reaches other tabs.
@@ -97,7 +97,7 @@ impl WorkbenchPanel {
 
         // Take the running test's workers out first, because `replace_bench` would terminate them. They are put back
         // below if the test still applies.
-        let activity = mem::replace(&mut self.activity, TestActivity::Idle);
+        let activity = self.test.take_activity();
         let chapter = Chapter {
             open: index,
             ..self.bench.chapter().clone()
@@ -114,7 +114,7 @@ impl WorkbenchPanel {
             self.bench.adopt_test(old);
         }
         if self.bench.test().is_some() {
-            self.activity = activity;
+            self.test.enter(activity);
         } else if is_blamed || !self.ends_chapter() {
             self.start_test();
         }
@@ -132,9 +132,9 @@ impl WorkbenchPanel {
         };
 
         self.tools.replace_text();
-        self.activity = TestActivity::Idle;
+        self.test.stop();
         self.drawer = None;
-        self.previous_answer = None;
+        self.test.previous_answer = None;
         Some(mem::replace(&mut self.bench, bench))
     }
 
@@ -162,13 +162,13 @@ impl WorkbenchPanel {
 
         // Save the code only once per test, although a test can report several verdicts. Saving it again would
         // overwrite `previous_answer` with the new code.
-        if self.previous_answer.is_none() && self.bench.chapter().open_rule().is_some() {
-            self.previous_answer = Some(self.keep_rule(self.bench.answer_to_keep()));
+        if self.test.previous_answer.is_none() && self.bench.chapter().open_rule().is_some() {
+            self.test.previous_answer = Some(self.keep_rule(self.bench.answer_to_keep()));
         }
     }
 
     fn restore_previous_answer(&mut self) {
-        let previous = self.previous_answer.take();
+        let previous = self.test.previous_answer.take();
         if let Some(PreviousAnswer(answer)) = previous {
             self.keep_rule(answer);
         }
@@ -195,7 +195,7 @@ impl WorkbenchPanel {
     /// wrote, and that behaves differently from the book's.
     pub(super) fn needs_acceptance(&self) -> bool {
         let differs = matches!(self.latest_verdict(), Some(TestVerdict::Differs(_)));
-        let is_chosen = self.is_accepted || self.bench.is_kept();
+        let is_chosen = self.test.is_code_accepted || self.bench.is_kept();
         differs && self.bench.origin() == TextOrigin::Reader && !is_chosen
     }
 

@@ -2,6 +2,9 @@
 //!
 //! A banner gives the verdict. If the test has found a run that fails, or in which the code behaves differently from
 //! the book's, the debugger shows that run below the banner. Otherwise, a checklist shows what has been tested.
+//!
+//! A *rule* is the code for one exercise. In some chapters, the rules [add up to one program](super::rules), and the
+//! [last workbench](super::ending) tests that program as a whole.
 
 use kvs_interpreter::Difference;
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
@@ -11,41 +14,85 @@ use yew::prelude::*;
 use super::banner::BannerKind;
 use super::debugger::capitalized;
 use super::editor::EditorEvent;
+use super::lifecycle::TestActivity;
 use super::tools::ToolMsg;
 use super::widgets::{button, progress_bar};
-use super::{Msg, TestActivity, WorkbenchPanel, WorkbenchProps, WorkbenchTab};
+use super::{Msg, WorkbenchPanel, WorkbenchProps, WorkbenchTab};
 use crate::ui::panels::emphasis::{rich_text, rich_text_with_clients};
+
+/// What the run pane reports about the latest test.
+#[derive(Clone, Copy)]
+enum TestStatus<'a> {
+    /// There is no verdict, and no test is running.
+    Untested,
+    /// Like `Untested`, but the code is already saved as a rule of the reader's program.
+    Kept,
+    /// A test is running, and has no verdict to show yet.
+    Testing,
+    /// The code can't run.
+    Error,
+    /// The code panics or violates a property in this run.
+    Fails(&'a TracedRun),
+    /// No run has failed, but the code behaves differently from the book's in this one.
+    Differs(&'a TracedRun),
+    /// The code has behaved like the book's in every step that was compared.
+    Alike { steps: u32 },
+}
+
+impl TestStatus<'_> {
+    fn banner_kind(self) -> BannerKind {
+        match self {
+            Self::Untested | Self::Kept => BannerKind::Idle,
+            Self::Testing => BannerKind::Testing,
+            Self::Error => BannerKind::Error,
+            Self::Fails(_) => BannerKind::Fails,
+            Self::Differs(_) => BannerKind::Differs,
+            Self::Alike { .. } => BannerKind::Alike,
+        }
+    }
+
+    fn has_verdict(self) -> bool {
+        !matches!(self, Self::Untested | Self::Kept | Self::Testing)
+    }
+}
+
+/// Whether a test ran on the code that the exercise starts with, or on a changed version.
+#[derive(Clone, Copy)]
+enum TestedCode {
+    Starting,
+    Changed,
+}
 
 impl WorkbenchPanel {
     pub(super) fn test_result(&self, clients: &[String]) -> Html {
-        let has_failed = matches!(
-            self.visible_verdict(),
-            Some(TestVerdict::Fails(_) | TestVerdict::Error(_))
-        );
-        if self.ends_chapter() && !has_failed {
+        let status = self.test_status();
+        let needs_fixing = matches!(status, TestStatus::Fails(_) | TestStatus::Error);
+        if self.ends_chapter() && !needs_fixing {
             return self.attack_checklist();
         }
 
-        let (kind, headline) = self.headline();
+        let code = self.tested_code();
+        let run = self.visible_run();
+        let headline = self.headline(status, code);
+        let mistake = run.and_then(|(traced, _)| describe_mistake(traced, code));
         let class = classes!("bench-verdict", self.bench.is_stale().then_some("stale"));
-        let progress = if kind == BannerKind::Fails {
-            None
-        } else {
-            self.search_progress()
+        let progress = match status {
+            TestStatus::Fails(_) => None,
+            _ => self.search_progress(),
         };
-        let shows_checklist = matches!(kind, BannerKind::Testing | BannerKind::Alike);
+        let shows_checklist = matches!(status, TestStatus::Testing | TestStatus::Alike { .. });
 
         html! { <>
-            <div {class} role="status" data-testid="verdict" data-verdict={kind.as_str()}>
+            <div {class} role="status" data-testid="verdict" data-verdict={status.banner_kind().as_str()}>
                 <p>{ rich_text_with_clients(&headline, clients) }</p>
-                if let Some(mistake) = self.describe_mistake() { <p>{ rich_text_with_clients(&mistake, clients) }</p> }
-                <small>{ rich_text(self.remark().unwrap_or_default()) }</small>
+                if let Some(mistake) = mistake { <p>{ rich_text_with_clients(&mistake, clients) }</p> }
+                <small>{ rich_text(self.remark(status).unwrap_or_default()) }</small>
                 { self.rule_status() }
             </div>
-            if let Some((traced, step)) = self.visible_run() {
+            if let Some((traced, step)) = run {
                 { self.tools.debugger(traced, step, clients, progress) }
             } else if let Some(test) = self.bench.test() && shows_checklist {
-                { self.test_checklist(test) }
+                { self.test_checklist(test, status) }
             }
         </> }
     }
@@ -57,102 +104,84 @@ impl WorkbenchPanel {
 
         // At the end of a chapter, only failures matter, and differences from the book's code are not shown.
         let is_relevant = !self.ends_chapter() || traced.run.has_failed;
-        let is_visible = matches!(self.tab, WorkbenchTab::Code | WorkbenchTab::Run) && self.verdict_delay.is_none();
+        let is_visible = matches!(self.tab, WorkbenchTab::Code | WorkbenchTab::Run) && !self.test.is_verdict_hidden();
         (is_relevant && is_visible).then_some((traced, test.step))
     }
 
-    /// Whether the last test ran on something other than the starting code.
-    fn has_tested_a_change(&self) -> bool {
-        self.bench
-            .test()
-            .is_some_and(|test| test.code.draft != self.bench.exercise().start)
-    }
-
-    fn headline(&self) -> (BannerKind, String) {
+    fn test_status(&self) -> TestStatus<'_> {
         match self.visible_verdict() {
-            None if self.is_busy() && !self.has_tested_a_change() => {
-                (BannerKind::Testing, "Testing the starting code…".into())
-            }
-            None if self.is_busy() => (BannerKind::Testing, "Testing your code…".into()),
-            None if self.bench.is_kept() => (
-                BannerKind::Idle,
-                "Your program has this rule. You can change it, and test it again.".into(),
-            ),
-            None | Some(TestVerdict::Judged(_)) => (
-                BannerKind::Idle,
-                "Write your rule, and test it. If a run fails, you will see it here, step by step.".into(),
-            ),
-            Some(TestVerdict::Error(_)) if self.bench.blamed_rule().is_some() => {
-                (BannerKind::Error, "The code has an error.".into())
-            }
-            Some(TestVerdict::Error(_)) => (BannerKind::Error, "The code has an error on the marked line.".into()),
-            Some(TestVerdict::Fails(traced)) => (BannerKind::Fails, traced.headline.clone()),
-            Some(TestVerdict::Differs(traced)) => (BannerKind::Differs, self.difference_headline(traced)),
-            Some(TestVerdict::MatchesReference(steps)) => (
-                BannerKind::Alike,
-                format!("**Your code acts like the book's rule** in all {steps} steps that were compared."),
-            ),
+            None if self.test.is_running() => TestStatus::Testing,
+            None if self.bench.is_kept() => TestStatus::Kept,
+            // `Judged` is the verdict of a lattice exercise. `lattice_pane` shows it in place of this pane, so there is
+            // nothing to report here.
+            None | Some(TestVerdict::Judged(_)) => TestStatus::Untested,
+            Some(TestVerdict::Error(_)) => TestStatus::Error,
+            Some(TestVerdict::Fails(traced)) => TestStatus::Fails(traced),
+            Some(TestVerdict::Differs(traced)) => TestStatus::Differs(traced),
+            Some(TestVerdict::MatchesReference(steps)) => TestStatus::Alike { steps: *steps },
         }
     }
 
-    /// Returns the headline for code that behaves differently from the book's, but hasn't failed.
-    fn difference_headline(&self, traced: &TracedRun) -> String {
-        let search = match self.activity {
-            TestActivity::Searched { runs, .. } => {
-                format!("**No failure found** in {runs} random runs, though that is not a proof.")
-            }
-            TestActivity::Searching { .. } => "**No failure found so far.** The search is still running.".into(),
-            _ => "**No failure found so far.**".into(),
-        };
-        let code = if self.has_tested_a_change() {
-            "Your code"
-        } else {
-            "The starting code"
-        };
-        let size = traced
-            .servers
-            .map(|servers| format!(" when there are {servers} servers"))
-            .unwrap_or_default();
-        format!("{search} {code} acts differently from the book's rule{size}.")
+    fn tested_code(&self) -> TestedCode {
+        match self.bench.test() {
+            Some(test) if test.code.draft != self.bench.exercise().start => TestedCode::Changed,
+            _ => TestedCode::Starting,
+        }
     }
 
-    /// Describes how the tested code and the book's code differ at the step that is marked as the mistake.
-    fn describe_mistake(&self) -> Option<String> {
-        let (traced, _) = self.visible_run()?;
-        let step = &traced.steps[traced.run.mistake?];
-        let server = step.server.as_ref()?;
-        let Difference { own, reference } = step.difference.as_ref()?;
-
-        // Describing what the book's code does would hint at the solution, so only do that once the reader has tested a
-        // change.
-        let hint = if self.has_tested_a_change() {
-            format!("With the book's rule, it {reference}.")
-        } else {
-            "The book's rule acts differently here.".into()
-        };
-        Some(format!("**{}, {server} {own}.** {hint}", capitalized(&step.when)))
+    fn headline(&self, status: TestStatus<'_>, code: TestedCode) -> String {
+        match status {
+            TestStatus::Untested => {
+                "Write your rule, and test it. If a run fails, you will see it here, step by step.".into()
+            }
+            TestStatus::Kept => "Your program has this rule. You can change it, and test it again.".into(),
+            TestStatus::Testing => match code {
+                TestedCode::Starting => "Testing the starting code…".into(),
+                TestedCode::Changed => "Testing your code…".into(),
+            },
+            // The error is in a different rule from the one in the editor.
+            TestStatus::Error if self.bench.blamed_rule().is_some() => "The code has an error.".into(),
+            TestStatus::Error => "The code has an error on the marked line.".into(),
+            TestStatus::Fails(traced) => traced.headline.clone(),
+            TestStatus::Differs(traced) => {
+                let search = describe_search(self.test.activity());
+                let difference = describe_difference(traced, code);
+                format!("{search} {difference}")
+            }
+            TestStatus::Alike { steps } => {
+                format!("**Your code acts like the book's rule** in all {steps} steps that were compared.")
+            }
+        }
     }
 
     /// Returns the small print below the headline.
-    fn remark(&self) -> Option<&str> {
-        let has_failed = matches!(self.visible_verdict()?, TestVerdict::Fails(_));
-        if self.bench.is_stale() {
-            return Some("This result is from before your last change.");
+    fn remark(&self, status: TestStatus<'_>) -> Option<&str> {
+        if status.has_verdict() && self.bench.is_stale() {
+            Some("This result is from before your last change.")
+        } else if matches!(status, TestStatus::Fails(_)) && self.test.is_running() {
+            Some("Looking for a smaller run…")
+        } else {
+            self.explain_suggestion(status)
         }
-        if has_failed && self.is_busy() {
-            return Some("Looking for a smaller run…");
-        }
+    }
 
-        // Show the author's explanation of why the chosen suggestion is right or wrong. Omit it if the test's result
-        // contradicts it, or if the test blames another exercise's code.
+    /// If the reader has picked a suggested answer, returns the author's explanation of why it is right or wrong,
+    /// provided that the test has come to the same conclusion.
+    fn explain_suggestion(&self, status: TestStatus<'_>) -> Option<&str> {
         let answer = &self.bench.suggestion()?.answer;
-        let test_agrees = answer.is_right != has_failed;
-        (test_agrees && self.bench.blamed_rule().is_none()).then_some(&answer.why)
+        let test_agrees = match status {
+            TestStatus::Alike { .. } | TestStatus::Differs(_) => answer.is_right,
+            // A failure that is blamed on another rule says nothing about this one.
+            TestStatus::Fails(_) => !answer.is_right && self.bench.blamed_rule().is_none(),
+            // Code that can't run, or has no verdict yet, has been shown to be neither right nor wrong.
+            TestStatus::Error | TestStatus::Untested | TestStatus::Kept | TestStatus::Testing => false,
+        };
+        test_agrees.then_some(&answer.why)
     }
 
     /// Renders the phases of a test, and checks off those that have passed.
-    fn test_checklist(&self, test: &TestState) -> Html {
-        let (random_runs, caveat) = match &self.activity {
+    fn test_checklist(&self, test: &TestState, status: TestStatus<'_>) -> Html {
+        let (random_runs, caveat) = match self.test.activity() {
             TestActivity::Searched { runs, coverage } => {
                 (Some(*runs), format!("Tested: {coverage} That is not a proof."))
             }
@@ -161,16 +190,16 @@ impl WorkbenchPanel {
                 "That is not a proof: other steps may differ.".into(),
             ),
         };
-        let can_search = matches!(self.activity, TestActivity::Idle) && !self.bench.is_stale();
+        let can_search = matches!(self.test.activity(), TestActivity::Idle) && !self.bench.is_stale();
 
         html! {
             <div class="bench-checks" data-testid="checks">
                 <ul>
                     if test.runs_of(TestPhase::Attack).is_some() { <li class="done">{ "Your own attack" }</li> }
-                    { checklist_item(test.runs_of(TestPhase::Scenes), "runs from the book's scenes") }
-                    { checklist_item(random_runs, "random runs with faults") }
+                    { scene_runs_item(test.runs_of(TestPhase::Scenes)) }
+                    { random_runs_item(random_runs) }
                 </ul>
-                if self.visible_verdict().is_some() { <small>{ caveat }</small> }
+                if status.has_verdict() { <small>{ caveat }</small> }
                 { self.search_progress() }
                 if can_search {
                     <button data-testid="search-code" onclick={self.on_click(|| Msg::Search)}>
@@ -182,10 +211,10 @@ impl WorkbenchPanel {
     }
 
     pub(super) fn search_progress(&self) -> Option<Html> {
-        let TestActivity::Searching { passed_runs, .. } = self.activity else {
+        let TestActivity::Searching { passed_runs, .. } = self.test.activity() else {
             return None;
         };
-        Some(progress_bar(passed_runs, SCENE_SEARCH_RUNS))
+        Some(progress_bar(*passed_runs, SCENE_SEARCH_RUNS))
     }
 
     /// If the reader has skipped the puzzle, renders an offer to show how the starting code fails.
@@ -206,15 +235,65 @@ impl WorkbenchPanel {
     }
 }
 
-/// Renders one phase of a test. `passed_runs` is `None` until the phase has passed.
-fn checklist_item(passed_runs: Option<u32>, label: &str) -> Html {
-    let Some(runs) = passed_runs else {
-        return html! { <li>{ format!("The {label}") }</li> };
+/// Says how far the search for a failing run has come, given that it hasn't found one.
+fn describe_search(activity: &TestActivity) -> String {
+    match activity {
+        TestActivity::Searched { runs, .. } => {
+            format!("**No failure found** in {runs} random runs, though that is not a proof.")
+        }
+        TestActivity::Searching { .. } => "**No failure found so far.** The search is still running.".into(),
+        _ => "**No failure found so far.**".into(),
+    }
+}
+
+/// Says that the code differs from the book's. Mentions the cluster's size if it is larger than in the scene.
+fn describe_difference(traced: &TracedRun, code: TestedCode) -> String {
+    match (code, traced.servers) {
+        (TestedCode::Starting, None) => "The starting code acts differently from the book's rule.".into(),
+        (TestedCode::Changed, None) => "Your code acts differently from the book's rule.".into(),
+        (TestedCode::Starting, Some(servers)) => {
+            format!("The starting code acts differently from the book's rule when there are {servers} servers.")
+        }
+        (TestedCode::Changed, Some(servers)) => {
+            format!("Your code acts differently from the book's rule when there are {servers} servers.")
+        }
+    }
+}
+
+/// Describes how the tested code and the book's code differ at the step that is marked as the mistake.
+fn describe_mistake(traced: &TracedRun, code: TestedCode) -> Option<String> {
+    let step = &traced.steps[traced.run.mistake?];
+    let server = step.server.as_ref()?;
+    // Both are verb phrases with the server as their subject, as in "In move 3, Lima sends nothing."
+    let Difference {
+        own: does_this,
+        reference: does_that,
+    } = step.difference.as_ref()?;
+    let when = capitalized(&step.when);
+
+    Some(match code {
+        // Saying what the book's code does would hint at the solution before the reader has tried anything.
+        TestedCode::Starting => format!("**{when}, {server} {does_this}.** The book's rule acts differently here."),
+        TestedCode::Changed => format!("**{when}, {server} {does_this}.** With the book's rule, it {does_that}."),
+    })
+}
+
+/// Renders the checklist's item for the book's scenes. `passed_runs` is `None` until all of them have passed.
+fn scene_runs_item(passed_runs: Option<u32>) -> Html {
+    let label = match passed_runs {
+        None => "The runs from the book's scenes".to_owned(),
+        Some(1) => "1 run from the book's scenes".to_owned(),
+        Some(runs) => format!("{runs} runs from the book's scenes"),
     };
-    let label = if runs == 1 {
-        &label.replacen("runs", "run", 1)
-    } else {
-        label
+    html! { <li class={passed_runs.is_some().then_some("done")}>{ label }</li> }
+}
+
+/// Like [`scene_runs_item`], for the random runs.
+fn random_runs_item(passed_runs: Option<u32>) -> Html {
+    let label = match passed_runs {
+        None => "The random runs with faults".to_owned(),
+        Some(1) => "1 random run with faults".to_owned(),
+        Some(runs) => format!("{runs} random runs with faults"),
     };
-    html! { <li class="done">{ format!("{runs} {label}") }</li> }
+    html! { <li class={passed_runs.is_some().then_some("done")}>{ label }</li> }
 }

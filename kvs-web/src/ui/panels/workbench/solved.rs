@@ -7,7 +7,8 @@
 use kvs_lesson::playthrough::Success;
 use kvs_lesson::workbench::{TestVerdict, TextOrigin};
 
-use super::{TestActivity, WorkbenchPanel, WorkbenchProps};
+use super::lifecycle::TestActivity;
+use super::{WorkbenchPanel, WorkbenchProps};
 
 /// The last workbench of a chapter counts as solved once the reader's program has passed this many random runs. The
 /// search continues beyond that.
@@ -44,7 +45,7 @@ impl WorkbenchPanel {
 
     fn has_searched_enough(&self) -> bool {
         matches!(
-            self.activity,
+            self.test.activity(),
             TestActivity::Searched { .. }
                 | TestActivity::Searching {
                     passed_runs: ENOUGH_RUNS..,
@@ -55,7 +56,7 @@ impl WorkbenchPanel {
 
     /// Whether the code that is now in the editor has passed a test.
     pub(super) fn has_passed(&self) -> bool {
-        if self.bench.is_stale() || self.verdict_delay.is_some() {
+        if self.bench.is_stale() || self.test.is_verdict_hidden() {
             return false;
         }
 

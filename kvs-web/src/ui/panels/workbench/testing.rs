@@ -6,12 +6,11 @@
 //! A long search through random runs can follow on a pool of workers, and can still turn the verdict into a failure.
 //! The search starts automatically if the code behaves differently from the book's, or at the end of a chapter.
 
-use std::mem;
-
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::{Job, JobReport, SearchJob};
 use kvs_lesson::workbench::{TaskReply, TestVerdict, TextOrigin, WorkerTask};
 
+use super::lifecycle::{TestActivity, TestId};
 use super::task_queue::TOO_SLOW;
 use super::{Msg, WorkbenchPanel, WorkbenchTab};
 use crate::ui::fetch;
@@ -21,31 +20,10 @@ use crate::ui::worker::{Worker, WorkerPool};
 /// follows quickly.
 const VERDICT_DELAY_MS: u32 = 2_400;
 
-/// The phase of the current test. Dropping this terminates the test's workers.
-pub(super) enum TestActivity {
-    Idle,
-    /// Waiting for the schedules of the book's scenes.
-    Fetching,
-    Testing(Worker),
-    Searching {
-        _pool: WorkerPool,
-        passed_runs: u32,
-        /// The worker that ran the first part of the test. If it has found a run in which the code behaves differently
-        /// from the book's, it keeps shrinking that run during the search.
-        shrinker: Option<Worker>,
-    },
-    /// The search has ended without finding a failure.
-    Searched {
-        runs: u32,
-        /// Describes to the reader what the runs have tested.
-        coverage: String,
-    },
-}
-
 impl WorkbenchPanel {
     /// Returns the verdict of the last test, unless it is preliminary and still [hidden](VERDICT_DELAY_MS).
     pub(super) fn visible_verdict(&self) -> Option<&TestVerdict> {
-        if self.verdict_delay.is_some() {
+        if self.test.is_verdict_hidden() {
             None
         } else {
             self.latest_verdict()
@@ -57,21 +35,16 @@ impl WorkbenchPanel {
         self.bench.test()?.verdict.as_ref()
     }
 
-    /// Whether a test or its search is running.
-    pub(super) fn is_busy(&self) -> bool {
-        !matches!(self.activity, TestActivity::Idle | TestActivity::Searched { .. })
-    }
-
     /// Whether the starting code has been neither changed nor tested.
     pub(super) fn is_untouched(&self) -> bool {
-        self.test_count == 0 && self.bench.origin() == TextOrigin::Start
+        !self.test.has_ever_started() && self.bench.origin() == TextOrigin::Start
     }
 
     /// Starts a test that the reader has asked for, and brings its result into view.
     pub(super) fn test_and_show(&mut self) {
         self.start_test();
         self.needs_scroll = true;
-        self.awaits_verdict = true;
+        self.test.is_reader_waiting = true;
     }
 
     pub(super) fn start_test(&mut self) {
@@ -79,11 +52,8 @@ impl WorkbenchPanel {
         self.bench.show_figure(true);
         self.saved_work.finish_version();
 
-        self.test_count += 1;
-        self.activity = TestActivity::Fetching;
-        self.is_accepted = false;
-        self.previous_answer = None;
-        self.verdict_delay = Some(self.send_after(VERDICT_DELAY_MS, Msg::VerdictDelayElapsed));
+        let verdict_delay = self.send_after(VERDICT_DELAY_MS, Msg::VerdictDelayElapsed);
+        let test_id = self.test.start(verdict_delay);
 
         self.tab = if self.ends_chapter() {
             WorkbenchTab::Run
@@ -97,10 +67,9 @@ impl WorkbenchPanel {
             // A lattice only has to pass the checks of its own scene, so there is nothing to fetch.
             self.start_worker(Vec::new());
         } else {
-            let test_number = self.test_count;
             self.link.send_future(async move {
                 Msg::ScenesFetched {
-                    test_number,
+                    test_id,
                     scenes: fetch::attacks().await,
                 }
             });
@@ -112,8 +81,8 @@ impl WorkbenchPanel {
     }
 
     /// Continues a test with the fetched scenes, unless the test has been canceled or replaced in the meantime.
-    pub(super) fn continue_test(&mut self, test_number: u32, scenes: &[String]) {
-        if test_number == self.test_count && matches!(self.activity, TestActivity::Fetching) {
+    pub(super) fn continue_test(&mut self, test_id: TestId, scenes: &[String]) {
+        if self.test.is_fetching(test_id) {
             self.start_worker(scenes.to_vec());
         }
     }
@@ -134,7 +103,7 @@ impl WorkbenchPanel {
         let link = self.link.clone();
         let on_report = move |report| link.send_message(Msg::TestReport(report));
         match Worker::start_lesson(Job::Workbench(task), on_report) {
-            Ok(worker) => self.activity = TestActivity::Testing(worker),
+            Ok(worker) => self.test.enter(TestActivity::Testing(worker)),
             Err(error) => self.abort_test(&error.to_string()),
         }
     }
@@ -142,20 +111,18 @@ impl WorkbenchPanel {
     pub(super) fn start_search(&mut self) {
         let Some(test) = self.bench.test() else { return };
         let job = SearchJob::for_scene(&self.scene, &self.bench.exercise().config, Some(test.code.clone()));
-        let shrinker = match mem::replace(&mut self.activity, TestActivity::Idle) {
+        let shrinker = match self.test.take_activity() {
             TestActivity::Testing(worker) => Some(worker),
             _ => None,
         };
 
         let link = self.link.clone();
         match WorkerPool::search(&job, move |report| link.send_message(Msg::TestReport(report))) {
-            Ok(pool) => {
-                self.activity = TestActivity::Searching {
-                    _pool: pool,
-                    passed_runs: 0,
-                    shrinker,
-                }
-            }
+            Ok(pool) => self.test.enter(TestActivity::Searching {
+                _pool: pool,
+                passed_runs: 0,
+                shrinker,
+            }),
             Err(error) => self.abort_test(&error.to_string()),
         }
     }
@@ -163,12 +130,8 @@ impl WorkbenchPanel {
     pub(super) fn handle_test_report(&mut self, report: JobReport) {
         match report {
             JobReport::Workbench(reply) => self.handle_test_reply(reply),
-            JobReport::Searching(runs) => {
-                if let TestActivity::Searching { passed_runs, .. } = &mut self.activity {
-                    *passed_runs = runs;
-                }
-            }
-            JobReport::NoViolation(runs, coverage) => self.activity = TestActivity::Searched { runs, coverage },
+            JobReport::Searching(runs) => self.test.set_passed_runs(runs),
+            JobReport::NoViolation(runs, coverage) => self.test.enter(TestActivity::Searched { runs, coverage }),
             JobReport::Refused(reason) => self.abort_test(&reason),
             _ => {}
         }
@@ -181,33 +144,24 @@ impl WorkbenchPanel {
             return;
         }
 
-        let is_searching = matches!(self.activity, TestActivity::Searching { .. });
+        let is_searching = matches!(self.test.activity(), TestActivity::Searching { .. });
         match &reply {
             // Code that differs from the book's may be right or wrong, so look for a run in which it fails.
             TaskReply::Preview(TestVerdict::Differs(_)) => self.start_search(),
             // A failing run has been found, so stop shrinking the run in which the code only behaved differently from
             // the book's.
-            TaskReply::Preview(_) => self.stop_shrinker(),
+            TaskReply::Preview(_) => self.test.stop_shrinker(),
             // The worker has finished shrinking the run in which the code differs from the book's. Drop that worker,
             // but let the search continue.
-            TaskReply::Tested(TestVerdict::Differs(_)) if is_searching => self.stop_shrinker(),
+            TaskReply::Tested(TestVerdict::Differs(_)) if is_searching => self.test.stop_shrinker(),
             TaskReply::Tested(TestVerdict::MatchesReference(_)) if self.ends_chapter() => self.start_search(),
-            // The verdict is final, so it can be shown at once.
-            _ => {
-                self.activity = TestActivity::Idle;
-                self.verdict_delay = None;
-            }
+            // Any other verdict is final.
+            _ => self.test.finish(),
         }
 
         self.tools.clear_picture();
         self.bench.receive(reply);
         self.update_kept_rule();
-    }
-
-    fn stop_shrinker(&mut self) {
-        if let TestActivity::Searching { shrinker, .. } = &mut self.activity {
-            *shrinker = None;
-        }
     }
 
     /// Shows a failure that the reader has caused in the live cluster, as if a test had found it.
@@ -227,8 +181,8 @@ impl WorkbenchPanel {
             TestVerdict::Error(_) | TestVerdict::Differs(_) | TestVerdict::MatchesReference(_) => false,
         };
 
-        let is_watching = self.awaits_verdict && self.tab == WorkbenchTab::Code && self.drawer.is_none();
-        self.awaits_verdict = false;
+        let is_watching = self.test.is_reader_waiting && self.tab == WorkbenchTab::Code && self.drawer.is_none();
+        self.test.is_reader_waiting = false;
         if is_watching && has_failed && self.bench.error().is_none() {
             self.tab = WorkbenchTab::Run;
         }
@@ -237,7 +191,7 @@ impl WorkbenchPanel {
     /// Terminates the workers, because no message has arrived for `SILENCE_MS`. If one of them was still busy, tells
     /// the reader that the code took too long.
     pub(super) fn stop_silent_workers(&mut self) {
-        let was_working = self.tools.tasks.is_busy() || self.is_busy();
+        let was_working = self.tools.tasks.is_busy() || self.test.is_running();
         self.tools.tasks.stop();
         if was_working {
             self.abort_test(TOO_SLOW);
@@ -246,7 +200,7 @@ impl WorkbenchPanel {
 
     /// Terminates the test's workers, and shows the reason below the editor.
     pub(super) fn abort_test(&mut self, reason: &str) {
-        self.activity = TestActivity::Idle;
+        self.test.stop();
         self.tools.notice = Some(sentence(reason));
     }
 }
