@@ -22,44 +22,65 @@ const DEFAULT_CULPRIT_LABEL: &str = "fails the check here";
 pub struct Board {
     recording: Recording,
     figure: Figure,
-    /// The instant at which each step ends.
-    instants: Vec<Time>,
+    steps: Steps,
     /// The number of steps that are shown.
     shown: usize,
     /// The names of the fields of the servers' state to show.
     card_fields: Vec<String>,
     /// The names of the nodes and of the kinds of messages to leave out.
     hidden: Vec<String>,
-    /// The circle that the figure draws around the decisive step. See [`Self::with_culprit`].
+    /// The circle around the step where the run goes wrong, or would have gone wrong.
     circle: Option<Circle>,
-    /// The options for drawing a run that consists of moves, such as "deliver this message". `None` if the run is
-    /// driven by a clock instead.
-    moves: Option<MoveOptions>,
 }
 
-impl Board {
-    /// Creates a board that shows the first `shown` steps of a run that is driven by a clock, as opposed to a puzzle's
-    /// moves. The steps end at `instants`.
-    pub fn from_steps(recording: Recording, instants: Vec<Time>, culprit: Option<Culprit>, shown: usize) -> Self {
-        let circle = culprit.and_then(|culprit| failure_circle(culprit, &instants));
-        Self {
-            recording,
-            figure: Figure::Time,
-            instants,
-            shown,
-            card_fields: Vec::new(),
-            hidden: Vec::new(),
-            circle,
-            moves: None,
+/// How a run is divided into steps.
+#[derive(Clone, Debug, PartialEq)]
+enum Steps {
+    /// The run is driven by a clock, and its steps end at these instants.
+    Timed(Vec<Time>),
+    /// The run has no clock. Each step is one *move*: a choice such as "deliver this message" or "fire this timer".
+    Moves(MoveOptions),
+}
+
+impl Steps {
+    /// Returns the instant at which each step ends.
+    fn instants(&self) -> &[Time] {
+        match self {
+            Self::Timed(instants) => instants,
+            Self::Moves(options) => &options.instants,
         }
     }
 
-    /// Creates a board that shows the first `shown` moves of a puzzle. Each move, such as a delivery, is one step.
-    pub fn from_moves(recording: Recording, moves: MoveOptions, shown: usize) -> Self {
-        Self {
-            moves: Some(moves.clone()),
-            ..Self::from_steps(recording, moves.instants, None, shown)
+    fn move_options(&self) -> Option<&MoveOptions> {
+        match self {
+            Self::Timed(_) => None,
+            Self::Moves(options) => Some(options),
         }
+    }
+}
+
+impl Board {
+    fn new(recording: Recording, steps: Steps, shown: usize) -> Self {
+        Self {
+            recording,
+            figure: Figure::Time,
+            steps,
+            shown,
+            card_fields: Vec::new(),
+            hidden: Vec::new(),
+            circle: None,
+        }
+    }
+
+    /// Creates a board that shows the first `shown` steps of a run that is driven by a clock. The steps end at
+    /// `instants`.
+    pub fn from_timed_steps(recording: Recording, instants: Vec<Time>, shown: usize) -> Self {
+        Self::new(recording, Steps::Timed(instants), shown)
+    }
+
+    /// Creates a board that shows the first `shown` moves of a puzzle. Each move, such as a delivery, is one step.
+    pub fn from_moves(recording: Recording, options: MoveOptions, shown: usize) -> Self {
+        Self::new(recording, Steps::Moves(options), shown)
     }
 
     /// Creates a board that shows the first `shown` steps of a report's failing run. The steps come from
@@ -68,41 +89,57 @@ impl Board {
         let recording = &report.counterexample.recording;
         let story = report.story.as_ref()?;
         let instants: Vec<Time> = story.steps.iter().map(|step| step.at.time).collect();
-        let moves = report.play.as_ref().map(|play| MoveOptions {
-            instants: instants.clone(),
-            shows_people: play.network().holds_clients(&recording.config),
-            ..MoveOptions::default()
-        });
-        Some(Self {
-            moves,
-            ..Self::from_steps(recording.clone(), instants, story.culprit.clone(), shown)
-        })
+        let steps = match &report.play {
+            Some(play) => Steps::Moves(MoveOptions {
+                instants,
+                shows_people: play.network().holds_clients(&recording.config),
+                ..MoveOptions::default()
+            }),
+            None => Steps::Timed(instants),
+        };
+
+        let mut board = Self::new(recording.clone(), steps, shown);
+        if let Some(culprit) = &story.culprit {
+            board.circle_failure(culprit);
+        }
+        Some(board)
     }
 
-    /// Sets the figure to draw, and copies two settings from a scene's header: which state fields to show, and which
-    /// nodes and messages to hide.
+    /// Sets the figure to draw. The default is the space-time diagram.
     #[must_use]
-    pub fn with_header(self, header: &SceneHeader, figure: Figure) -> Self {
+    pub fn with_figure(self, figure: Figure) -> Self {
+        Self { figure, ..self }
+    }
+
+    /// Copies two settings from a scene's header: which state fields to show, and which nodes and messages to hide.
+    #[must_use]
+    pub fn with_header(self, header: &SceneHeader) -> Self {
         Self {
-            figure,
             card_fields: header.card.clone(),
             hidden: header.hidden.clone(),
             ..self
         }
     }
 
-    /// Circles the step where the run goes wrong.
-    ///
-    /// Set `is_prevented` if one of the store's safety rules now prevents the failure at that step. The circle is then
-    /// drawn as a success, without a label.
-    #[must_use]
-    pub fn with_culprit(self, culprit: Option<Culprit>, is_prevented: bool) -> Self {
-        let mut circle = culprit.and_then(|culprit| failure_circle(culprit, &self.instants));
-        if is_prevented && let Some(circle) = &mut circle {
-            circle.label = None;
-            circle.tone = CircleTone::Good;
-        }
-        Self { circle, ..self }
+    /// Circles the step where the run goes wrong, and labels it with what the server did.
+    pub fn circle_failure(&mut self, culprit: &Culprit) {
+        let label = culprit.action.as_deref().unwrap_or(DEFAULT_CULPRIT_LABEL);
+        self.circle = self.end_of_step(culprit.step).map(|at| Circle {
+            at,
+            node: culprit.node,
+            label: Some(label.into()),
+            tone: CircleTone::Bad,
+        });
+    }
+
+    /// Circles a step as a success: the run used to go wrong there, but the store now prevents that failure.
+    pub fn circle_prevented_failure(&mut self, culprit: &Culprit) {
+        self.circle = self.end_of_step(culprit.step).map(|at| Circle {
+            at,
+            node: culprit.node,
+            label: None,
+            tone: CircleTone::Good,
+        });
     }
 
     /// Returns the figure that the board draws.
@@ -112,25 +149,28 @@ impl Board {
 
     /// Returns the number of steps that are shown, and the total number of steps.
     pub fn progress(&self) -> (usize, usize) {
-        (self.shown, self.instants.len())
+        (self.shown, self.steps.instants().len())
     }
 
     /// Returns the number of steps that have ended by an instant.
     pub fn steps_ended_by(&self, time: Time) -> usize {
-        self.instants.partition_point(|instant| *instant <= time)
+        self.steps.instants().partition_point(|instant| *instant <= time)
     }
 
-    /// Returns the moves that the reader can make.
-    pub fn controls(&self) -> Option<&Controls> {
-        self.moves.as_ref()?.controls.as_ref()
+    /// Returns the waiting messages and the buttons from which the reader picks the next move in a puzzle, or `None` if
+    /// the board offers no moves.
+    pub fn move_controls(&self) -> Option<&Controls> {
+        self.steps.move_options()?.controls.as_ref()
     }
 
-    /// Shows the next page of a node's inbox.
-    pub fn turn_inbox(&mut self, node: NodeId) {
-        let Some(controls) = self.moves.as_mut().and_then(|moves| moves.controls.as_mut()) else {
-            return;
-        };
-        controls.turn_page(node);
+    /// Shows the next page of the messages that are waiting for delivery to `node`, or the first page after the last.
+    /// Does nothing if the board has no [controls](Self::move_controls).
+    pub fn show_next_inbox_page(&mut self, node: NodeId) {
+        if let Steps::Moves(options) = &mut self.steps
+            && let Some(controls) = &mut options.controls
+        {
+            controls.turn_page(node);
+        }
     }
 
     /// Draws the board in an area of this size, in pixels. The drawing is taller if its contents need more room.
@@ -138,13 +178,13 @@ impl Board {
         self.draw_with(FigureOptions::new(width, height))
     }
 
-    /// Draws the whole board without controls, for export to a file.
-    pub fn draw_still(&self, width: f64, height: f64) -> Drawing {
-        let moves = self.moves.clone().map(|moves| MoveOptions {
-            controls: None,
-            ..moves
-        });
-        Self { moves, ..self.clone() }.draw_with(FigureOptions {
+    /// Draws the board for export to a file, without animations or [controls](Self::move_controls).
+    pub fn draw_for_export(&self, width: f64, height: f64) -> Drawing {
+        let mut board = self.clone();
+        if let Steps::Moves(options) = &mut board.steps {
+            options.controls = None;
+        }
+        board.draw_with(FigureOptions {
             mode: DisplayMode::File,
             ..FigureOptions::new(width, height)
         })
@@ -152,7 +192,7 @@ impl Board {
 
     fn draw_with(&self, options: FigureOptions<'_>) -> Drawing {
         // Play to the end first, so that the time axis is the same whichever step is shown.
-        let mut player = Player::at(self.recording.clone(), self.time_after(self.instants.len()));
+        let mut player = Player::at(self.recording.clone(), self.time_after(self.steps.instants().len()));
         player.finish_seek();
 
         let result = player.apply(Command::Seek(self.time_after(self.shown)));
@@ -163,7 +203,7 @@ impl Board {
             card_fields: &self.card_fields,
             hidden: &self.hidden,
             circle: self.circle.as_ref(),
-            moves: self.moves.as_ref(),
+            moves: self.steps.move_options(),
             ..options
         };
         figure::draw(self.figure, &player, &options)
@@ -172,17 +212,11 @@ impl Board {
     fn time_after(&self, steps: usize) -> Time {
         steps
             .checked_sub(1)
-            .and_then(|last| self.instants.get(last).copied())
+            .and_then(|last| self.end_of_step(last))
             .unwrap_or(Time::ZERO)
     }
-}
 
-fn failure_circle(Culprit { step, node, action }: Culprit, instants: &[Time]) -> Option<Circle> {
-    let label = action.unwrap_or_else(|| DEFAULT_CULPRIT_LABEL.into());
-    Some(Circle {
-        at: *instants.get(step)?,
-        node,
-        label: Some(label),
-        tone: CircleTone::Bad,
-    })
+    fn end_of_step(&self, index: usize) -> Option<Time> {
+        self.steps.instants().get(index).copied()
+    }
 }

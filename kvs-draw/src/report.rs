@@ -77,7 +77,7 @@ fn pictures(report: &Report, steps: usize) -> Option<String> {
         let board = Board::from_report(report, shown)?;
         sections += "<section>";
         for width in WIDTHS {
-            board.draw_still(width, HEIGHT).root.print(&mut sections);
+            board.draw_for_export(width, HEIGHT).root.print(&mut sections);
         }
         sections += "</section>\n";
     }

@@ -66,7 +66,7 @@ fn random_positions() -> Vec<(Attempt, Attempt)> {
 }
 
 fn still(attempt: &Attempt) -> Drawing {
-    attempt.board().draw_still(1_000.0, 440.0)
+    attempt.board().draw_for_export(1_000.0, 440.0)
 }
 
 /// Returns the server whose name stands nearest to a height.
@@ -127,7 +127,7 @@ fn a_card_counts_all_entries_that_it_has_no_room_for() {
     )
     .unwrap();
     let (recording, end) = scene.first_run();
-    let drawing = Board::from_steps(recording.clone(), vec![end], None, 1).draw(1_000.0, 440.0);
+    let drawing = Board::from_timed_steps(recording.clone(), vec![end], 1).draw(1_000.0, 440.0);
     let small = texts(&drawing, "f-small");
     let shown = small.iter().filter(|text| **text == "term 1").count();
     // The leader begins with a no-op.

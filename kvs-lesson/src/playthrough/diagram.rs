@@ -73,7 +73,11 @@ impl RunDiagram {
                 shown,
             } => {
                 let instants = found.steps.iter().map(|step| step.at).collect();
-                Board::from_steps(Recording::clone(recording), instants, found.culprit.clone(), *shown)
+                let mut board = Board::from_timed_steps(Recording::clone(recording), instants, *shown);
+                if let Some(culprit) = &found.culprit {
+                    board.circle_failure(culprit);
+                }
+                board
             }
         }
     }

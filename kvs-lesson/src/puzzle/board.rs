@@ -51,9 +51,15 @@ impl Attempt {
             shows_people: header.shows_people || play.network().holds_clients(play.runner().config()),
             controls: (self.can_move() || is_locked).then_some(controls),
         };
-        Board::from_moves(play.runner().recording().clone(), moves, self.shown().moves().len())
-            .with_header(header, self.puzzle().figure())
-            .with_culprit(self.culprit(), self.is_repelled())
+        let mut board = Board::from_moves(play.runner().recording().clone(), moves, self.shown().moves().len())
+            .with_figure(self.puzzle().figure())
+            .with_header(header);
+        match self.culprit() {
+            Some(culprit) if self.is_repelled() => board.circle_prevented_failure(&culprit),
+            Some(culprit) => board.circle_failure(&culprit),
+            None => {}
+        }
+        board
     }
 }
 
@@ -66,7 +72,7 @@ impl Turn {
     /// The `data-more` button only makes `board` show the next page of a node's inbox, so for that button the result is
     /// `None`.
     pub fn press(board: &mut Board, attribute: &str, index: usize) -> Option<Self> {
-        let Controls { inbox, offers, .. } = board.controls()?;
+        let Controls { inbox, offers, .. } = board.move_controls()?;
         match attribute {
             "data-deliver" => Some(Self::Move(MoveInput::Message(
                 Fate::Deliver,
@@ -76,7 +82,7 @@ impl Turn {
             "data-offer" => Some(Self::Move(offers.get(index)?.action.clone())),
             _ => {
                 let node = NodeId(u32::try_from(index).ok()?);
-                board.turn_inbox(node);
+                board.show_next_inbox_page(node);
                 None
             }
         }

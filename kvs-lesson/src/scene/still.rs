@@ -325,7 +325,7 @@ impl<'a> Still<'a> {
                         ..FigureOptions::new(width, self.height)
                     };
                     let drawing = match board.filter(|board| board.figure() == *figure) {
-                        Some(board) => board.draw_still(width, self.height),
+                        Some(board) => board.draw_for_export(width, self.height),
                         None => figure::draw(*figure, player, &figure_options),
                     };
                     panel.add(drawing.root, drawing.height, drawing.description);

@@ -23,7 +23,10 @@ pub(super) fn check_size(width: f64, height: f64) -> Result<(), JsError> {
 pub(super) fn current(run: &GuidedPlayer, width: f64, height: f64) -> String {
     if let Some(playthrough) = &run.playthrough {
         if let Some(puzzle) = playthrough.scene().puzzle.clone() {
-            return Attempt::solved(puzzle).board().draw_still(width, height).into_svg();
+            return Attempt::solved(puzzle)
+                .board()
+                .draw_for_export(width, height)
+                .into_svg();
         }
     } else if let Some(figure) = run.figure {
         // Outside of a scene, the figure takes the place of the stage.

@@ -107,7 +107,7 @@ fn body(
     let (shown, _) = board.progress();
     let has_won = shows_win(diagram, &board);
     let offers = board
-        .controls()
+        .move_controls()
         .map(|controls| controls.offers.clone())
         .unwrap_or_default();
     html! { <>
