@@ -151,7 +151,7 @@ fn parse_errors_name_the_position_and_what_was_expected() {
         ),
         (
             "run 1s\nfix replicas=3",
-            "line 2, column 15: expected an option, such as replicas=5, not the end of the line",
+            "line 2, column 15: expected an option with a new value, such as replicas=5, not the end of the line",
         ),
         (
             "run 1s\nfix replicas=4\nrun 1s\nfix replicas=5",

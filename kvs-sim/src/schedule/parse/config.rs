@@ -57,7 +57,7 @@ impl Cursor<'_> {
 
         // Reject a `fix` line that changes no option, because it would only run the same store again.
         if config == *self.config() {
-            return self.expected("an option, such as replicas=5");
+            return self.expected("an option with a new value, such as replicas=5");
         }
         config.validate().map_err(|error| self.error_at(column, error))?;
         Ok(config)
