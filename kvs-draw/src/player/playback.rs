@@ -64,11 +64,14 @@ impl Player {
         self.config().client_ids().all(is_idle) && self.network_activity() <= NetworkActivity::Routine
     }
 
-    /// Returns the simulated time that should pass in `elapsed_ms` of real time.
+    /// Returns how far to advance the simulation for a frame that took `elapsed_ms` of real time. Call once per frame.
     ///
-    /// The chosen speed applies while an interesting message is in flight. Acknowledgments and routine messages fly
-    /// faster, and an idle network plays in real time. If the player follows a request, each step of that request takes
-    /// about the same real time.
+    /// This normally follows from [`Self::speed`], but slow motion has two exceptions:
+    ///
+    /// - Playback speeds up, at most to real time, while there is little to watch: the network is idle, or only carries
+    ///   messages such as acknowledgments and heartbeats.
+    /// - While the player shows a single request step by step, each step takes about the same real time, no matter how
+    ///   much simulated time it covers.
     pub fn simulated_time(&mut self, elapsed_ms: f64) -> Span {
         if let Some(span) = self.simulated_time_on_path(elapsed_ms) {
             return span;

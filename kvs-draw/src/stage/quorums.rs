@@ -144,7 +144,8 @@ impl Stage<'_> {
                     if message.as_request().is_some_and(|request| request.id == operation.id) =>
                 {
                     // If the client retries at another server, start over with that server as the coordinator.
-                    if members.first() != Some(to) {
+                    let is_new_coordinator = members.first() != Some(to);
+                    if is_new_coordinator {
                         members = vec![*to];
                     }
                 }

@@ -26,7 +26,8 @@ pub trait BrowserStorage {
 /// An entry of [`SavedFiles`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SavedFile {
-    /// The ID in the file's storage key, and in its address `file/ID`.
+    /// The number that identifies the file in this browser. For example, file 7 is stored under the key
+    /// `kvs-zoo/file/7`, and its URL ends in `#workshop/file/7`.
     pub id: u64,
     /// The time of the last edit, in milliseconds since the Unix epoch.
     pub edited_ms: u64,

@@ -152,8 +152,9 @@ impl StateSample {
         self.states.push(state);
 
         match Law::check_last(&self.states, &mut |a, b| self.merges.merge(a, b))? {
-            // The description contains the user's data, but needn't be flagged as user-written. `Debug` puts strings in
-            // quotes, so reports won't mistake them for node IDs.
+            // `Violation::user_written` would keep reports from mistaking a user's string, such as "n2", for a node ID
+            // and replacing it with that node's name. That isn't needed here: `broken` prints the user's states with
+            // `Debug`, which puts strings in quotes, and reports leave quoted text alone.
             Some(broken) => Err(Violation::invariant(broken.law.name(), broken.to_string())),
             None => Ok(()),
         }

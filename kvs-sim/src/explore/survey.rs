@@ -227,8 +227,10 @@ pub fn measure_cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) 
     Measurements::from_recording(&recording, Time::ZERO + ScenarioInputs::LENGTH, ScenarioInputs::LENGTH)
 }
 
-/// Returns the inputs that make clients read and write at random until the faults end, and then only read. Using
-/// `Input::Traffic` instead of individual requests keeps a link to the run short, because its URL contains every input.
+/// Returns the clients' workload: random reads and writes until the faults end, then only reads until [`READ_UNTIL`].
+///
+/// A run can be shared as a URL, which encodes all of its inputs. To keep that URL short, the workload consists of
+/// three [`Input::Traffic`] settings from which the requests are generated, instead of one input per request.
 fn traffic() -> impl Iterator<Item = (Time, Input)> {
     let mixed = Traffic {
         every: Span::from_ms(100),

@@ -58,7 +58,8 @@ pub struct Tally {
     pub most_writes: usize,
     /// Whether a client has sent a delete.
     pub has_deletes: bool,
-    /// The counts of events inside the servers.
+    /// How often the runs have reached situations that put the protocol to the test, such as electing a leader or
+    /// dropping an uncommitted log entry.
     pub coverage: Coverage,
     /// The kinds of fault that have occurred.
     pub faults: Faults,

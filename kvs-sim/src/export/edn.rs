@@ -34,9 +34,10 @@ pub(super) fn function_name<B>(op: &OperationOf<B>) -> &str {
         OperationOf::Transaction(TransactionOp::Begin) => "begin",
         OperationOf::Transaction(TransactionOp::Transfer { .. }) => "transfer",
         OperationOf::Transaction(TransactionOp::Commit) => "commit",
-        OperationOf::Transaction(TransactionOp::Abort) => "abort",
-        // These are a client's internal requests to servers, not a user's operations, so Jepsen has no name for them.
-        OperationOf::Transaction(TransactionOp::Timestamp | TransactionOp::Command(_)) => "abort",
+        // Only `Abort` is a user's operation. Jepsen has no names for the other two, which a client sends to servers.
+        OperationOf::Transaction(TransactionOp::Abort | TransactionOp::Timestamp | TransactionOp::Command(_)) => {
+            "abort"
+        }
     }
 }
 

@@ -85,17 +85,19 @@ impl StateTable {
         self.code.contents(self.value(state), names)
     }
 
-    /// Runs `operation`, reads the state `read`, and returns the values that the reader's code has computed along the
-    /// way, for display beside its lines.
+    /// Returns the intermediate values that the editor shows beside each line of the reader's code.
+    ///
+    /// They are recorded while performing `operation` (an update or a merge), and while calling the lattice's `answer`
+    /// and `label` methods on `queried_state`. Either part is skipped if its argument is `None`.
     pub(super) fn line_values(
         &self,
         operation: Option<LatticeOp<StateId>>,
-        read: Option<StateId>,
+        queried_state: Option<StateId>,
         names: &Names,
     ) -> Vec<LineValues> {
         let operation = operation.map(|operation| self.resolve(operation));
         self.code
-            .line_values(operation, read.map(|state| self.value(state)), names)
+            .line_values(operation, queried_state.map(|state| self.value(state)), names)
     }
 
     /// Returns the code, or an error once it has hit a limit of the interpreter or exceeded [`WORK_MAX`].

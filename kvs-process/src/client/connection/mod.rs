@@ -52,7 +52,8 @@ pub struct Connection {
     /// For each key, a vector clock that covers the writes which the client has read. The client sends it with its next
     /// write of that key, so that the server knows which values the write replaces.
     contexts: SortedMap<Key, VectorClock>,
-    /// The versions and updates, of all keys, that the session has seen.
+    /// A summary of the writes, to any key, that this session has observed. The client sends it with every request, so
+    /// that a causally consistent store can avoid answering from a state that lacks those writes.
     seen: Seen,
     /// The kind of data that random requests read and write.
     #[serde(skip)]

@@ -1,4 +1,9 @@
-//! Explains what is wrong with a run, and what would prevent it. The run's [story](crate::story) says how it happened.
+//! Explains an [`Anomaly`] in a run, such as a stale read or a lost write.
+//!
+//! An [`Explanation`] gives the evidence that the store has misbehaved, and suggests an option or another store that
+//! would prevent it. For a step-by-step account of the run, see [`story`](crate::story) instead.
+//!
+//! The submodules divide the work as follows:
 //!
 //! - `original` replays the run up to its anomaly, and notes which server answered each request.
 //! - `contradiction` finds what contradicts the wrong reply, with the help of `stale_read` and `operations`.
