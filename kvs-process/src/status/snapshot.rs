@@ -32,7 +32,8 @@ impl StatusSnapshot {
     /// Returns how the log has changed since `before`, an earlier status of the same server.
     pub fn log_changes<'a>(&'a self, before: &'a Self) -> LogChanges<'a> {
         let mut changes = LogChanges::default();
-        for entry in self.entries() {
+        // When a long log gets shorter, older entries come into view. They aren't new, although `before` lacks them.
+        for entry in self.entries().filter(|entry| !before.had_no_room_for(entry)) {
             let old_copy = before.find_copy(entry);
             if old_copy.is_none() {
                 changes.added.push(entry);
@@ -66,6 +67,10 @@ impl StatusSnapshot {
         entry.index < first_index
     }
 
+    fn had_no_room_for(&self, entry: &LogEntry) -> bool {
+        self.log.len() == Self::LOG_MAX && self.starts_after(entry)
+    }
+
     /// Whether `entry`, which is no longer at its old index, is now elsewhere in this log. Protocols without terms may
     /// reorder entries that aren't committed yet.
     fn has_moved(&self, entry: &LogEntry) -> bool {
@@ -83,4 +88,37 @@ pub struct LogChanges<'a> {
     pub dropped: Vec<&'a LogEntry>,
     /// The entries that have become committed since the earlier log. An entry can be both here and in `added`.
     pub committed: Vec<&'a LogEntry>,
+}
+
+#[cfg(test)]
+mod tests {
+    use core::ops::RangeInclusive;
+
+    use super::*;
+
+    fn follower_with(indices: RangeInclusive<u64>) -> StatusSnapshot {
+        let entry = |index| LogEntry {
+            index,
+            ..LogEntry::no_op().in_term(1_u64)
+        };
+        StatusSnapshot {
+            role: ServerRole::Follower,
+            leads: false,
+            term: None,
+            activity: None,
+            log: indices.map(entry).collect(),
+            next_to_apply: 1,
+            votes: None,
+            timer: None,
+        }
+    }
+
+    #[test]
+    fn truncating_a_long_log_adds_no_entries() {
+        let before = follower_with(3..=10);
+        let after = follower_with(1..=6);
+        let changes = after.log_changes(&before);
+        assert!(changes.added.is_empty(), "{changes:?}");
+        assert!(changes.dropped.iter().map(|entry| entry.index).eq(7..=10));
+    }
 }
