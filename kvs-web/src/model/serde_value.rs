@@ -205,10 +205,12 @@ impl Serializer for &mut Stack {
         serialize_i16(value: i16) => SerdeValue::Number(value.into());
         serialize_i32(value: i32) => SerdeValue::Number(value.into());
         serialize_i64(value: i64) => SerdeValue::Number(value.into());
+        serialize_i128(value: i128) => SerdeValue::Number(value);
         serialize_u8(value: u8) => SerdeValue::Number(value.into());
         serialize_u16(value: u16) => SerdeValue::Number(value.into());
         serialize_u32(value: u32) => SerdeValue::Number(value.into());
         serialize_u64(value: u64) => SerdeValue::Number(value.into());
+        serialize_u128(value: u128) => SerdeValue::Text(value.to_string());
         serialize_f32(_value: f32) => SerdeValue::Text("a number".into());
         serialize_f64(_value: f64) => SerdeValue::Text("a number".into());
         serialize_char(value: char) => SerdeValue::Text(value.into());
