@@ -5,7 +5,7 @@
 //! out a [`Diagram`], and fill it with shared parts:
 //!
 //! - [`bands`] show a server's terms, [`signs`] show events such as a won election, and [`cards`] show its state.
-//! - [`people`] draws the clients' requests as bars.
+//! - [`requests`] draws the clients' requests as bars.
 //! - [`circle`] marks the step where the run goes wrong, and [`cursor`] the step that is selected in the debugger.
 //! - [`nearby`] finds room for a label near the event that it describes.
 //!
@@ -21,8 +21,8 @@ mod events;
 mod fields;
 mod moves;
 mod nearby;
-mod people;
 mod real_time;
+mod requests;
 mod signs;
 mod states;
 mod words;

@@ -137,7 +137,7 @@ impl<'a> RoundColumn<'a> {
         let hue = self.hue();
         if self.round.stores_value() {
             VoteCell::new("solid", hue)
-                .headline(self.round.value.as_str())
+                .headline(self.round.value_label())
                 .detail("accepted")
         } else if reported.is_empty() && self.round.forgetful_voters.contains(&voter) {
             VoteCell::new("tint", "bad").headline("forgot").detail("its vote")
@@ -222,11 +222,11 @@ impl<'a> RoundColumn<'a> {
                 } else {
                     "strong good"
                 };
-                let is_too_wide = text_width("", &self.round.value) > self.width - CHOSEN_WIDTH;
+                let is_too_wide = text_width("", self.round.value_label()) > self.width - CHOSEN_WIDTH;
                 let text = if is_too_wide {
                     "chosen".into()
                 } else {
-                    format!("{} chosen", self.round.value)
+                    format!("{} chosen", self.round.value_label())
                 };
                 (look, text)
             }

@@ -88,12 +88,12 @@ impl GroupVotes {
         let voters: Vec<NodeId> = group.map(NodeId).filter(|node| is_voter(run, *node)).collect();
 
         // A no-op that was chosen is not worth a column.
-        rounds.retain(|round| !round.is_no_op || round.count_yes(&voters) < majority(&voters));
+        rounds.retain(|round| !round.is_no_op() || round.count_yes(&voters) < majority(&voters));
         rounds.drain(..rounds.len().saturating_sub(rounds_max));
         if run.hides_no_ops() {
             // Replace the heading of each round that proposes a no-op, because the usual heading names the proposed
             // value.
-            for round in rounds.iter_mut().filter(|round| round.is_no_op) {
+            for round in rounds.iter_mut().filter(|round| round.is_no_op()) {
                 round.question = "accept?".into();
             }
         }

@@ -20,14 +20,14 @@ pub(super) fn latest_rounds(trace: &[TraceEntry], limit: usize) -> Vec<VoteRound
         limit,
     };
     let recent = &trace[trace.len().saturating_sub(ENTRIES_MAX)..];
-    for (position, entry) in recent.iter().enumerate() {
-        collector.read(position, &entry.event);
+    for (entry_index, entry) in recent.iter().enumerate() {
+        collector.read(entry_index, &entry.event);
     }
     let mut rounds = collector.rounds;
 
     // Sort the rounds by their first reply. If voters refuse a round because a newer one reached them first, the newer
     // round then appears first.
-    rounds.sort_by_key(|round| round.position);
+    rounds.sort_by_key(|round| round.entry_index);
 
     // In a quorum read or write, the leader is a replica too, and votes without sending itself a message.
     for round in &mut rounds {
@@ -44,20 +44,36 @@ pub(super) struct VoteRound {
     pub(super) id: RoundId,
     /// What the leader asks for, in a few words.
     pub(super) question: String,
-    /// The value that the voters should store. Empty if the round only asks for promises or values.
-    pub(super) value: String,
-    pub(super) is_no_op: bool,
+    request: RoundRequest,
     /// The voters whose promise fails to report a value that they had accepted earlier.
     pub(super) forgetful_voters: Vec<NodeId>,
     /// Each change in a voter's status, such as pending, lost or agreed, oldest first. A voter's last entry is its
     /// current status.
     votes: Vec<(NodeId, Vote)>,
-    /// The index in the trace of the round's first reply or, if there is none yet, of its first request. Rounds are
-    /// sorted by this.
-    position: usize,
-    /// The first log slot that the leader asks about. A promise must report the voter's accepted values from this slot
-    /// on.
-    first_slot: u64,
+    /// The index of the round's first reply or, if there is none yet, of its first request, among the recent trace
+    /// entries that [`latest_rounds`] reads. Rounds are sorted by this.
+    entry_index: usize,
+}
+
+/// What the leader of a round wants the voters to do.
+enum RoundRequest {
+    /// Make a promise, or report a value. A promise must list the voter's accepted values from `first_slot` on.
+    Ask { first_slot: u64 },
+    /// Store this value.
+    Store(String),
+    /// Store a no-op, which fills a log slot without changing any data.
+    NoOp,
+}
+
+impl RoundRequest {
+    /// Returns the text of the value to store, if there is one.
+    fn value(&self) -> Option<&str> {
+        match self {
+            Self::Ask { .. } => None,
+            Self::Store(value) => Some(value),
+            Self::NoOp => Some("no-op"),
+        }
+    }
 }
 
 /// One voter's reply in a round, or the reason why there is none.
@@ -80,32 +96,26 @@ impl Vote {
 }
 
 impl VoteRound {
-    /// Creates a round from the leader's first request, which is at `position` in the trace.
-    fn new(leader: NodeId, id: RoundId, step: RoundStep, position: usize) -> Self {
-        let is_no_op = step == RoundStep::Store(None);
-        let first_slot = match step {
-            RoundStep::Ask { first_slot, .. } => first_slot,
-            _ => 0,
-        };
-        let (words, value) = match step {
-            RoundStep::Ask { words, .. } => (words, String::new()),
-            RoundStep::Store(Some(value)) => ("store".into(), value),
-            _ => ("store".into(), "no-op".into()),
+    /// Creates a round from the leader's first request.
+    fn new(leader: NodeId, id: RoundId, step: RoundStep, entry_index: usize) -> Self {
+        let (words, request) = match step {
+            RoundStep::Ask { words, first_slot } => (words, RoundRequest::Ask { first_slot }),
+            RoundStep::Store(Some(value)) => ("store".into(), RoundRequest::Store(value)),
+            // Replies never open a round, so this is `Store(None)`.
+            _ => ("store".into(), RoundRequest::NoOp),
         };
         let question = match id {
-            RoundId::Accept(_, slot) => format!("slot {slot}: {value}?"),
+            RoundId::Accept(_, slot) => format!("slot {slot}: {}?", request.value().unwrap_or_default()),
             _ => words,
         };
         Self {
             leader,
             id,
             question,
-            value,
-            is_no_op,
+            request,
             forgetful_voters: Vec::new(),
             votes: Vec::new(),
-            position,
-            first_slot,
+            entry_index,
         }
     }
 
@@ -118,7 +128,16 @@ impl VoteRound {
     }
 
     pub(super) fn stores_value(&self) -> bool {
-        !self.value.is_empty()
+        self.request.value().is_some()
+    }
+
+    pub(super) fn is_no_op(&self) -> bool {
+        matches!(self.request, RoundRequest::NoOp)
+    }
+
+    /// Returns the text to show for the value that the round stores, if any.
+    pub(super) fn value_label(&self) -> &str {
+        self.request.value().unwrap_or_default()
     }
 
     pub(super) fn vote(&self, voter: NodeId) -> Option<&Vote> {
@@ -145,10 +164,10 @@ impl VoteRound {
 
     /// Whether the two rounds propose different values for the same slot.
     pub(super) fn contradicts(&self, other: &Self) -> bool {
-        self.slot().is_some() && self.slot() == other.slot() && self.value != other.value
+        self.slot().is_some() && self.slot() == other.slot() && self.request.value() != other.request.value()
     }
 
-    fn record_vote(&mut self, voter: NodeId, vote: Vote, position: usize) {
+    fn record_vote(&mut self, voter: NodeId, vote: Vote, entry_index: usize) {
         // A yes is final, and a no can only be replaced by a yes. In particular, resending the request doesn't erase a
         // reply.
         let keeps_earlier_reply = match self.vote(voter) {
@@ -162,10 +181,20 @@ impl VoteRound {
 
         let is_first_reply = vote.is_reply() && !self.votes.iter().any(|(_, earlier)| earlier.is_reply());
         if is_first_reply {
-            self.position = position;
+            self.entry_index = entry_index;
         }
         self.votes.push((voter, vote));
     }
+}
+
+/// A request or a reply that belongs to the round `id`.
+struct RoundMessage {
+    from: NodeId,
+    to: NodeId,
+    id: RoundId,
+    step: RoundStep,
+    /// The message's index among the recent trace entries.
+    entry_index: usize,
 }
 
 /// Reads trace events in order, and keeps the `limit` rounds that were opened last.
@@ -175,7 +204,7 @@ struct RoundCollector {
 }
 
 impl RoundCollector {
-    fn read(&mut self, position: usize, event: &TraceEvent) {
+    fn read(&mut self, entry_index: usize, event: &TraceEvent) {
         let (TraceEvent::Sent {
             from, to, ref message, ..
         }
@@ -189,35 +218,62 @@ impl RoundCollector {
             return;
         };
 
-        match step {
-            RoundStep::Ask { .. } | RoundStep::Store(_) => {
-                let index = match self.find(from, id) {
-                    Some(index) => index,
-                    None => self.open(VoteRound::new(from, id, step, position)),
-                };
-                let vote = match event {
-                    TraceEvent::Lost {
-                        why: LossReason::Cut, ..
-                    } => Vote::Lost("cut off"),
-                    TraceEvent::Lost { .. } => Vote::Lost("lost"),
-                    _ => Vote::Pending,
-                };
-                self.rounds[index].record_vote(to, vote, position);
-            }
-            RoundStep::Yes { has, slots, first_slot } => {
-                let Some(index) = self.find(to, id) else { return };
-                // A promise needn't report slots that the voter has deleted, or that the leader didn't ask about.
-                let first_slot = first_slot.max(self.rounds[index].first_slot);
-                if matches!(id, RoundId::Prepare(_)) && self.omits_accepted_slot(from, &slots, first_slot) {
-                    self.rounds[index].forgetful_voters.push(from);
-                }
-                self.rounds[index].record_vote(from, Vote::Yes(has), position);
-            }
-            RoundStep::No(promised) => {
-                let Some(index) = self.find(to, id) else { return };
-                self.rounds[index].record_vote(from, Vote::No(promised), position);
-            }
+        let message = RoundMessage {
+            from,
+            to,
+            id,
+            step,
+            entry_index,
+        };
+        match message.step {
+            RoundStep::Ask { .. } | RoundStep::Store(_) => self.read_request(message, event),
+            RoundStep::Yes { .. } | RoundStep::No(_) => self.read_reply(message),
         }
+    }
+
+    /// Records that a request was sent or lost, and opens its round if that is new.
+    fn read_request(&mut self, request: RoundMessage, event: &TraceEvent) {
+        let index = match self.find(request.from, request.id) {
+            Some(index) => index,
+            None => self.open(VoteRound::new(
+                request.from,
+                request.id,
+                request.step,
+                request.entry_index,
+            )),
+        };
+        let vote = match event {
+            TraceEvent::Lost {
+                why: LossReason::Cut, ..
+            } => Vote::Lost("cut off"),
+            TraceEvent::Lost { .. } => Vote::Lost("lost"),
+            _ => Vote::Pending,
+        };
+        self.rounds[index].record_vote(request.to, vote, request.entry_index);
+    }
+
+    /// Records a voter's reply, unless its round is too old to be kept.
+    fn read_reply(&mut self, reply: RoundMessage) {
+        let Some(index) = self.find(reply.to, reply.id) else {
+            return;
+        };
+        let voter = reply.from;
+        let vote = match reply.step {
+            RoundStep::Yes { has, slots, first_slot } => {
+                // A promise needn't report slots that the voter has deleted, or that the leader didn't ask about.
+                let first_slot = match self.rounds[index].request {
+                    RoundRequest::Ask { first_slot: asked } => first_slot.max(asked),
+                    RoundRequest::Store(_) | RoundRequest::NoOp => first_slot,
+                };
+                if matches!(reply.id, RoundId::Prepare(_)) && self.omits_accepted_slot(voter, &slots, first_slot) {
+                    self.rounds[index].forgetful_voters.push(voter);
+                }
+                Vote::Yes(has)
+            }
+            RoundStep::No(promised) => Vote::No(promised),
+            RoundStep::Ask { .. } | RoundStep::Store(_) => return,
+        };
+        self.rounds[index].record_vote(voter, vote, reply.entry_index);
     }
 
     fn find(&self, leader: NodeId, id: RoundId) -> Option<usize> {

@@ -1,7 +1,8 @@
 //! Extends [`Diagram`] to draw each request as a bar on its client's line, from its call to its reply.
 //!
 //! A bar is labeled with the request and its outcome. If the run has an anomaly, such as a stale read, the bar of the
-//! affected request also gets a verdict that says what is wrong. All lengths are in pixels.
+//! affected request also gets a verdict that says what is wrong, but only in diagrams whose time runs to the right.
+//! All lengths are in pixels.
 
 use super::events::OperationBar;
 use super::{CircleTone, Diagram, HALF_STRIP, LABEL_OFFSET};
@@ -56,9 +57,8 @@ impl Diagram<'_> {
 
         // Some stores allow stale reads. So a diagram of a puzzle's moves only colors a reply as wrong if some step is
         // circled as the cause of a failure.
-        let options = self.run.options;
-        let may_be_wrong =
-            options.moves.is_none() || options.circle.is_some_and(|circle| circle.tone == CircleTone::Bad);
+        let circle = self.run.options.circle;
+        let may_be_wrong = !self.shows_moves() || circle.is_some_and(|circle| circle.tone == CircleTone::Bad);
         if may_be_wrong && culprit::is_wrong(self.run, bar.number) {
             OutcomeLabel {
                 tone: Tone::Bad,
@@ -69,12 +69,23 @@ impl Diagram<'_> {
         }
     }
 
+    /// Whether the diagram shows the run as a puzzle's [moves](super::moves), instead of in real time.
+    fn shows_moves(&self) -> bool {
+        self.run.options.moves.is_some()
+    }
+
+    /// Whether the run has been rewound to a moment before the request was called.
+    fn is_future(&self, bar: &OperationBar<'_>) -> bool {
+        bar.called > self.now
+    }
+
     /// Returns the area of a bar, or None if its client has no line. A pending request ends at the current moment.
     fn bar_area(&self, bar: &OperationBar<'_>) -> Option<Area> {
         let across = self.across(bar.operation.client())?;
         let start = self.axis.position(bar.called);
         let end = match bar.ended {
-            Some(ended) if ended <= self.now || bar.called > self.now => self.axis.position(ended),
+            // A future request isn't pending yet, so its bar keeps its full length.
+            Some(ended) if ended <= self.now || self.is_future(bar) => self.axis.position(ended),
             _ => self.now_along,
         };
         Some(self.strip(across, start, end.max(start + BAR_LENGTH_MIN)))
@@ -88,10 +99,9 @@ impl Diagram<'_> {
 
     fn draw_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>) {
         let Some(area) = self.bar_area(bar) else { return };
-        let is_future = bar.called > self.now;
-        // After a rewind, some requests lie in the future. A real-time diagram shows them faded, but a diagram of a
-        // puzzle's moves leaves them out.
-        if is_future && self.run.options.moves.is_some() {
+        let is_future = self.is_future(bar);
+        // A real-time diagram shows future requests faded, but a diagram of a puzzle's moves leaves them out.
+        if is_future && self.shows_moves() {
             return;
         }
 
@@ -147,6 +157,8 @@ impl Diagram<'_> {
         canvas.label(hue, &bar.operation.op().brief(), &spots_around(area.top, -LINE / 2.0));
     }
 
+    /// Writes the request and its outcome in the first arrangement that has room. [`Canvas::label`] writes nothing if
+    /// the label would touch another text.
     fn label_horizontal_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>, area: Area) {
         let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
         let tone = tone.class();
@@ -162,23 +174,32 @@ impl Diagram<'_> {
 
         // Ideally, the request and its outcome both go inside the bar.
         for look in [&strong, tone] {
-            if fits(look, &both) && canvas.label(look, &both, &[inside]) {
+            if !fits(look, &both) {
+                continue;
+            }
+            let is_placed = canvas.label(look, &both, &[inside]);
+            if is_placed {
                 return;
             }
         }
 
         // If the bar is too short even for the outcome alone, write the request and the outcome together outside it.
-        if !canvas.is_narrow() && !fits(tone, &outcome) && canvas.label(tone, &both, &[outside]) {
-            return;
+        if !canvas.is_narrow() && !fits(tone, &outcome) {
+            let is_placed = canvas.label(tone, &both, &[outside]);
+            if is_placed {
+                return;
+            }
         }
 
         // Otherwise, the request goes outside, and the outcome goes inside or next to an end of the bar.
         let request_spots = [outside, spot(area.right, y + offset, END), spot(x, y - offset, MIDDLE)];
-        if !canvas.label(tone, &request, &request_spots) {
+        let is_request_placed = canvas.label(tone, &request, &request_spots);
+        if !is_request_placed {
             return;
         }
         let look = if fits(&strong, &outcome) { &strong } else { tone };
-        if !canvas.label(look, &outcome, &[inside]) {
+        let is_outcome_placed = canvas.label(look, &outcome, &[inside]);
+        if !is_outcome_placed {
             let ends = [
                 spot(area.right + LABEL_GAP, y, START),
                 spot(area.left - LABEL_GAP, y, END),
@@ -215,17 +236,16 @@ impl Diagram<'_> {
         spots.extend([outward_by(-LABEL_OFFSET), outward_by(-LABEL_OFFSET - LINE)]);
         canvas.label("bad strong", &verdict, &spots);
 
-        self.link_to_contradicted(canvas, area, bars);
+        self.link_to_contradicted(canvas, subject, bars);
     }
 
     /// Draws a dashed line from a stale read to the request that it contradicts, if another client made that request.
-    fn link_to_contradicted(&self, canvas: &mut Canvas, read: Area, bars: &[OperationBar<'_>]) {
+    fn link_to_contradicted(&self, canvas: &mut Canvas, subject: &OperationBar<'_>, bars: &[OperationBar<'_>]) {
         if let Some((number, _)) = culprit::missed_write(self.run).or_else(|| culprit::earlier_read(self.run))
-            && let Some(other) = bars
-                .iter()
-                .find(|bar| bar.number == number)
-                .and_then(|bar| self.bar_area(bar))
-            && other.top != read.top
+            && let Some(contradicted) = bars.iter().find(|bar| bar.number == number)
+            && contradicted.operation.client() != subject.operation.client()
+            && let Some(read) = self.bar_area(subject)
+            && let Some(other) = self.bar_area(contradicted)
         {
             let line = if other.top < read.top {
                 [point(other.right, other.bottom), point(read.left, read.top)]
