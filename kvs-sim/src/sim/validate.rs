@@ -13,6 +13,18 @@ use kvs_process::time::Span;
 use super::Sim;
 use crate::input::{CLOCK_SPEEDS, FILL_MAX, Input, Links, Refusal, SLOWDOWN_MAX};
 
+/// The kinds of stores, as far as they differ in the operations that they accept.
+enum StoreKind {
+    /// Values have versions, on which a put can be conditional.
+    Versioned,
+    /// The clients run the transaction protocol themselves.
+    ClientTransactions,
+    /// Any other store that maps keys to values.
+    Map,
+    /// The store holds a single object, such as a counter or a set.
+    Object,
+}
+
 impl Sim {
     /// Checks that an input is valid for this store. The input may come from an untrusted source, such as a shared URL.
     pub fn check(&self, input: &Input) -> Result<(), Refusal> {
@@ -24,6 +36,7 @@ impl Sim {
                 self.check_operation(&call.op)?;
                 self.check_client(*client)
             }
+            // A store without notifications refuses every watch, whoever sends it. A wrong server is reported first.
             Input::Watch { watch, .. } if !self.supports(OperationKind::Subscribe) => {
                 self.check_server(watch.server)?;
                 Err(Refusal::NoNotifications)
@@ -34,6 +47,7 @@ impl Sim {
             }
             Input::Traffic(Some(traffic)) => check_traffic(traffic),
             Input::OpenTraffic(Some(traffic)) => {
+                // Open-loop traffic doesn't wait for replies, but a client can only run one transaction at a time.
                 require(!self.supports(OperationKind::Transaction), Refusal::OneAtATime)?;
                 check_open_traffic(traffic)
             }
@@ -70,9 +84,9 @@ impl Sim {
                 self.check_nodes(to)?;
                 self.check_view(view)
             }
+            // Packet loss at clients and servers can only be changed if the store has an option for it.
             Input::PacketLoss(_) => require(self.initial_loss.is_some(), Refusal::NoPacketLoss),
-            Input::Lost(_) if self.has_groups => Err(Refusal::NeverLost),
-            Input::Lost(_) => self.view_to_follow().map(|_| ()),
+            Input::Lost(_) => self.check_shard_loss(),
             Input::Fill(keys) => require((1..=FILL_MAX).contains(keys), Refusal::OutOfRange),
             Input::Traffic(None) | Input::OpenTraffic(None) | Input::HealAll | Input::Message { .. } => Ok(()),
         }
@@ -87,33 +101,51 @@ impl Sim {
                 Refusal::InvalidKeys,
             )?;
         }
-        if matches!(op, KVSOperation::Put(..) | KVSOperation::Get(_)) {
-            return require(self.workload.has_keys(), Refusal::NoKeys);
-        }
 
-        // Which operations exist besides put and get depends on the kind of store.
-        if self.supports(OperationKind::ConditionalPut) {
-            require(matches!(op, KVSOperation::PutIf(..)), Refusal::OnlyPutAndGet)
-        } else if let KVSOperation::Transaction(op) = op {
-            require(self.supports(OperationKind::Transaction), Refusal::NoTransactions)?;
-            let is_supported = if self.clients_run_transactions {
-                op.is_user_request()
-            } else {
-                op.is_boundary()
-            };
-            require(is_supported, Refusal::UnsupportedOperation)
-        } else if self.clients_run_transactions {
-            require(matches!(op, KVSOperation::Delete(_)), Refusal::UnsupportedOperation)
-        } else if self.workload.has_keys() {
-            self.check_map_operation(op)
-        } else {
-            self.check_object_operation(op)
+        // Put and get work in every store that has keys. All other operations depend on the kind of store.
+        match op {
+            KVSOperation::Put(..) | KVSOperation::Get(_) => require(self.workload.has_keys(), Refusal::NoKeys),
+            _ => match self.store_kind() {
+                StoreKind::Versioned => require(matches!(op, KVSOperation::PutIf(..)), Refusal::OnlyPutAndGet),
+                StoreKind::ClientTransactions => self.check_client_transaction_operation(op),
+                StoreKind::Map => self.check_map_operation(op),
+                StoreKind::Object => self.check_object_operation(op),
+            },
         }
+    }
+
+    /// Classifies the store. The two special kinds come first, because such stores have keys, too.
+    fn store_kind(&self) -> StoreKind {
+        if self.supports(OperationKind::ConditionalPut) {
+            StoreKind::Versioned
+        } else if self.clients_run_transactions {
+            StoreKind::ClientTransactions
+        } else if self.workload.has_keys() {
+            StoreKind::Map
+        } else {
+            StoreKind::Object
+        }
+    }
+
+    /// Checks an operation on a store whose clients run the transactions.
+    fn check_client_transaction_operation(&self, op: &KVSOperation) -> Result<(), Refusal> {
+        match op {
+            KVSOperation::Transaction(op) => self.check_transaction(op.is_user_request()),
+            KVSOperation::Delete(_) => Ok(()),
+            _ => Err(Refusal::UnsupportedOperation),
+        }
+    }
+
+    /// Checks that the store has transactions at all, and then that the requested operation is allowed in them.
+    fn check_transaction(&self, is_allowed: bool) -> Result<(), Refusal> {
+        require(self.supports(OperationKind::Transaction), Refusal::NoTransactions)?;
+        require(is_allowed, Refusal::UnsupportedOperation)
     }
 
     /// Checks an operation on a store that maps keys to values.
     fn check_map_operation(&self, op: &KVSOperation) -> Result<(), Refusal> {
         match op {
+            KVSOperation::Transaction(op) => self.check_transaction(op.is_boundary()),
             KVSOperation::Keyless(_) => Err(Refusal::NeedsKeyless),
             KVSOperation::Cas(..) => require(self.supports(OperationKind::CompareAndSet), Refusal::NoCas),
             KVSOperation::Custom(_) => require(self.has_custom_types, Refusal::UnsupportedOperation),
@@ -133,12 +165,20 @@ impl Sim {
     /// Checks an operation on a store that holds a single object, such as a counter or a set.
     fn check_object_operation(&self, op: &KVSOperation) -> Result<(), Refusal> {
         match op {
+            KVSOperation::Transaction(op) => self.check_transaction(op.is_boundary()),
             KVSOperation::Keyless(Keyless::Read) => Ok(()),
             KVSOperation::Keyless(Keyless::Update { verb, .. }) => {
                 require(self.workload.update(verb.as_str()).is_some(), Refusal::NoKeys)
             }
             _ => Err(Refusal::NoKeys),
         }
+    }
+
+    /// Checks that a shard's data may be declared lost for good, which requires a store that accepts new shard maps.
+    fn check_shard_loss(&self) -> Result<(), Refusal> {
+        // A consensus group has its data back as soon as a majority of its servers is up.
+        require(!self.has_groups, Refusal::NeverLost)?;
+        self.view_to_follow().map(|_| ())
     }
 
     /// Checks that a new shard map can follow the newest one.
