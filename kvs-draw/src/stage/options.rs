@@ -50,8 +50,9 @@ pub struct RequestButton {
     pub client: NodeId,
     /// The request to send.
     pub call: Arc<Call>,
-    /// The text on the button. If `None`, the button is labeled with its request. In that case, a button that writes a
-    /// number also writes a higher one with each click.
+    /// A fixed text for the button, or `None` to show the request that the next click sends.
+    ///
+    /// Without a fixed text, a button that puts a number counts up: "write 1" becomes "write 2" after a click.
     pub label: Option<String>,
 }
 

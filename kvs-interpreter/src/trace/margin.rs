@@ -49,7 +49,7 @@ pub struct InlineValue {
 /// The kind of code that produced an [`InlineValue`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum InlineValueKind {
-    /// A variable, a change, a result or a message.
+    /// Ordinary code that binds or changes a variable, computes a result, or sends a message.
     Value,
     /// A condition, with its operands and its result.
     Condition,

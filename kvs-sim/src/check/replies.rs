@@ -27,8 +27,8 @@ pub struct WrongRead {
     pub read: usize,
     /// The way in which the reply is wrong.
     pub kind: WrongReadKind,
-    /// `None` unless the reply is merely out of date. In that case, any fault after this time excuses the reply,
-    /// because it may have delayed the missing update.
+    /// For a reply that only misses an update: a fault after this time may have delayed that update, so the read then
+    /// doesn't count as a violation. `None` for a reply that no delay can explain, such as an invented element.
     pub excused_after: Option<Time>,
 }
 

@@ -91,7 +91,8 @@ impl SessionChecks {
         self.with_proof(self.causal.find_patterns(notion, budget))
     }
 
-    /// Judges causal consistency completely. This is too slow to run after every reply.
+    /// Runs the full check of causal consistency, which also finds the violations that [`Self::find_causal_violation`]
+    /// misses. It is too slow to run after every reply.
     pub(super) fn judge_causal(&self, notion: CausalNotion, budget: Budget) -> Verdict<Proof> {
         self.with_proof(self.causal.judge(notion, budget))
     }

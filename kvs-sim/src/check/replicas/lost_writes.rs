@@ -139,11 +139,11 @@ fn newest_writes<'a>(run: &CheckedRun<'a>) -> Vec<WriteOperation<'a>> {
     newest
 }
 
-/// Whether another write of the same key may have replaced `write`.
+/// Whether another write of the same key may have replaced `write`, which would explain why `write` is gone.
 ///
-/// Any write that wasn't refused, and hadn't ended when `write` began, may have replaced it. So may a write from before
-/// `excused_until`, even if it had ended: a duplicate of its request can still reach a server that has forgotten
-/// executing it.
+/// Refused writes are ruled out, and usually so are writes that succeeded before `write` began. But `excused_until`
+/// is the time of the last fault in which the store was allowed to lose data. A server may have forgotten a write
+/// from before that fault, and so may execute a late duplicate of it after `write`.
 fn may_be_overwritten(run: &CheckedRun<'_>, write: WriteOperation<'_>, excused_until: Time) -> bool {
     let WriteOperation { index, operation, key } = write;
     // In some stores, an earlier write can win a conflict against `write`, unless the client of `write` knew about it.

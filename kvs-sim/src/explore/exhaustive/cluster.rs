@@ -26,7 +26,8 @@ use crate::explore::Counterexample;
 use crate::world::{MessageStatus, Moment, World};
 use crate::{Fate, History, Input, Recording, Sim};
 
-/// The seed of the simulation, which a counterexample needs in order to be replayed.
+/// The random seed with which every search starts its simulation. A counterexample's recording gets the same seed,
+/// so that its replay starts from the same state.
 const SEED: u64 = 0;
 
 /// Limits on the faults and timeouts in each run, and on the size of the whole search.

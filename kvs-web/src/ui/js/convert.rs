@@ -48,7 +48,7 @@ fn attribute_text(value: &JsValue) -> Option<String> {
         .or_else(|| value.as_bool().map(|flag| flag.to_string()))
 }
 
-/// Implements [`ReadFile`](kvs_lesson::author::ReadFile) for an object that maps paths to the contents of files.
+/// Returns the text of the file at `path`. `files` is a JavaScript object that maps each file's path to its text.
 pub(super) fn read_file(files: &JsValue, path: &str) -> Result<String, Box<dyn std::error::Error>> {
     let text = Reflect::get(files, &path.into()).ok().and_then(|text| text.as_string());
     text.ok_or_else(|| format!("`files` lacks the text of {path}").into())

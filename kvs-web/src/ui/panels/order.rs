@@ -14,8 +14,10 @@ use yew::prelude::*;
 use super::emphasis::rich_text_with_clients;
 use crate::ui::canvas::DomCanvas;
 
-/// Renders an ordering game with its task and buttons. `is_last` is true for the scene's last game, after which the
-/// stage is shown.
+/// Renders an ordering game with its task and buttons.
+///
+/// A scene can have several games in a row. `is_last` marks the final one, whose "Next" button reads "Look inside",
+/// because it leads to the view of the servers.
 pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_action: &Callback<SceneAction>) -> Html {
     let is_over = game.is_over();
     let on_move = on_action.reform(SceneAction::Order);

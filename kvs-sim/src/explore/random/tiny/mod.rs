@@ -24,7 +24,8 @@ const SEEDS_PER_BATCH: u64 = 40;
 /// If a store elects leaders, tiny runs are skipped for this many seeds at the start of every thousand. That lets
 /// [`Style::Epochs`] runs, which are quicker to shrink, find most bugs first.
 const EPOCHS_HEAD_START: u64 = 150;
-/// The number of runs in [`RandomRuns::batch_of_rounds`].
+/// Some stores get a batch of [`Style::Rounds`] runs before, or instead of, a seed's tiny runs. This is the number
+/// of runs in such a batch.
 const ROUNDS_BATCH_RUNS: u32 = 40;
 
 impl RandomRuns {
