@@ -57,7 +57,7 @@ jobs:
           name: package
           path: target/package
 
-  # Licenses, sources and known vulnerabilities of all dependencies: see `../deny.toml`.
+  # Licenses, sources and known vulnerabilities of all dependencies: see `.cargo/deny.toml`.
   dependencies:
     runs-on: ubuntu-latest
     steps:
@@ -65,7 +65,6 @@ jobs:
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
           arguments: --workspace
-          command-arguments: --config .github/deny.toml
 
   # The page of `main` or of a release, after both tiers of tests have passed.
   publish:
