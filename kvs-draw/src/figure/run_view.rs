@@ -66,6 +66,11 @@ impl<'a> RunView<'a> {
             .any(|name| self.player.names().node(name) == Some(node))
     }
 
+    /// Whether the run is shown as a puzzle's moves, instead of in real time.
+    pub(super) fn shows_moves(self) -> bool {
+        self.options.moves.is_some()
+    }
+
     /// Whether the figure should avoid saying that a log entry or a proposal is a no-op.
     pub(super) fn hides_no_ops(self) -> bool {
         self.options.hidden.iter().any(|name| name == SceneHeader::NO_OP)

@@ -127,7 +127,7 @@ pub(super) struct TracedFlight<'a> {
 impl TracedFlight<'_> {
     pub(super) fn is_hidden(&self, run: RunView<'_>) -> bool {
         let has_hidden_kind = run.options.hidden.iter().any(|kind| *kind == self.message.kind());
-        let is_local = self.from == self.to && run.options.moves.is_none();
+        let is_local = self.from == self.to && !run.shows_moves();
         is_local || !self.message.is_between_nodes() || run.hides(self.from) || run.hides(self.to) || has_hidden_kind
     }
 
@@ -193,7 +193,7 @@ impl<'a> EventCollector<'a> {
             }
             TraceEvent::Fired { node, timer } => {
                 self.trigger = StepTrigger::Other;
-                if self.run.options.moves.is_some() {
+                if self.run.shows_moves() {
                     let is_heartbeat = timer.label().is_idle;
                     self.events.timers.push(TimerEvent {
                         at: self.now,
@@ -275,7 +275,7 @@ impl<'a> EventCollector<'a> {
             self.trigger == StepTrigger::PeriodicMessage && message.label().look().routine == Routine::AsReply;
 
         // In a diagram of moves, the arrow of a duplicate begins where the original was sent.
-        let original = if is_duplicate && self.run.options.moves.is_some() {
+        let original = if is_duplicate && self.run.shows_moves() {
             self.events
                 .flights
                 .iter()
@@ -324,7 +324,7 @@ impl<'a> EventCollector<'a> {
         }
 
         // If a node leaves the same mark several times, a real-time diagram shows only the first one.
-        let keeps_repeats = self.run.options.moves.is_some();
+        let keeps_repeats = self.run.shows_moves();
         let is_same = |earlier: &MarkEvent| earlier.node == node && earlier.mark == mark;
         if keeps_repeats || !self.events.marks.iter().any(is_same) {
             self.events.marks.push(MarkEvent {

@@ -58,7 +58,7 @@ impl Diagram<'_> {
         // Some stores allow stale reads. So a diagram of a puzzle's moves only colors a reply as wrong if some step is
         // circled as the cause of a failure.
         let circle = self.run.options.circle;
-        let may_be_wrong = !self.shows_moves() || circle.is_some_and(|circle| circle.tone == CircleTone::Bad);
+        let may_be_wrong = !self.run.shows_moves() || circle.is_some_and(|circle| circle.tone == CircleTone::Bad);
         if may_be_wrong && culprit::is_wrong(self.run, bar.number) {
             OutcomeLabel {
                 tone: Tone::Bad,
@@ -67,11 +67,6 @@ impl Diagram<'_> {
         } else {
             label
         }
-    }
-
-    /// Whether the diagram shows the run as a puzzle's [moves](super::moves), instead of in real time.
-    fn shows_moves(&self) -> bool {
-        self.run.options.moves.is_some()
     }
 
     /// Whether the run has been rewound to a moment before the request was called.
@@ -101,7 +96,7 @@ impl Diagram<'_> {
         let Some(area) = self.bar_area(bar) else { return };
         let is_future = self.is_future(bar);
         // A real-time diagram shows future requests faded, but a diagram of a puzzle's moves leaves them out.
-        if is_future && self.shows_moves() {
+        if is_future && self.run.shows_moves() {
             return;
         }
 

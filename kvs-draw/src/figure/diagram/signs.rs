@@ -106,7 +106,7 @@ impl TokenLabel {
             .collect();
         let last = entries
             .iter()
-            .rfind(|entry| run.options.moves.is_some() || entry_operations(entry).next().is_some());
+            .rfind(|entry| run.shows_moves() || entry_operations(entry).next().is_some());
         let entry = writes.last().or(last)?;
 
         let mut text = entry_words(run, entry);

@@ -55,7 +55,7 @@ pub(super) struct VoteRound {
     entry_index: usize,
 }
 
-/// What the leader of a round wants the voters to do.
+/// The request that a round's leader sends to the voters.
 enum RoundRequest {
     /// Make a promise, or report a value. A promise must list the voter's accepted values from `first_slot` on.
     Ask { first_slot: u64 },

@@ -113,7 +113,7 @@ impl TestLifecycle {
     }
 }
 
-/// What the workers of a test are doing. Dropping this terminates them.
+/// The current phase of a test, with its workers. Dropping this terminates them.
 #[derive(Default)]
 pub(super) enum TestActivity {
     #[default]

@@ -9,6 +9,7 @@
 use kvs_interpreter::Difference;
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_lesson::workbench::{TestPhase, TestState, TestVerdict, TracedRun};
+use kvs_sim::words::counted;
 use yew::prelude::*;
 
 use super::banner::BannerKind;
@@ -20,7 +21,7 @@ use super::widgets::{button, progress_bar};
 use super::{Msg, WorkbenchPanel, WorkbenchProps, WorkbenchTab};
 use crate::ui::panels::emphasis::{rich_text, rich_text_with_clients};
 
-/// What the run pane reports about the latest test.
+/// The status of the latest test, as the run pane shows it.
 #[derive(Clone, Copy)]
 enum TestStatus<'a> {
     /// There is no verdict, and no test is running.
@@ -196,8 +197,8 @@ impl WorkbenchPanel {
             <div class="bench-checks" data-testid="checks">
                 <ul>
                     if test.runs_of(TestPhase::Attack).is_some() { <li class="done">{ "Your own attack" }</li> }
-                    { scene_runs_item(test.runs_of(TestPhase::Scenes)) }
-                    { random_runs_item(random_runs) }
+                    { checklist_item(test.runs_of(TestPhase::Scenes), "run", "from the book's scenes") }
+                    { checklist_item(random_runs, "random run", "with faults") }
                 </ul>
                 if status.has_verdict() { <small>{ caveat }</small> }
                 { self.search_progress() }
@@ -248,15 +249,13 @@ fn describe_search(activity: &TestActivity) -> String {
 
 /// Says that the code differs from the book's. Mentions the cluster's size if it is larger than in the scene.
 fn describe_difference(traced: &TracedRun, code: TestedCode) -> String {
-    match (code, traced.servers) {
-        (TestedCode::Starting, None) => "The starting code acts differently from the book's rule.".into(),
-        (TestedCode::Changed, None) => "Your code acts differently from the book's rule.".into(),
-        (TestedCode::Starting, Some(servers)) => {
-            format!("The starting code acts differently from the book's rule when there are {servers} servers.")
-        }
-        (TestedCode::Changed, Some(servers)) => {
-            format!("Your code acts differently from the book's rule when there are {servers} servers.")
-        }
+    let subject = match code {
+        TestedCode::Starting => "The starting code",
+        TestedCode::Changed => "Your code",
+    };
+    match traced.servers {
+        Some(servers) => format!("{subject} acts differently from the book's rule when there are {servers} servers."),
+        None => format!("{subject} acts differently from the book's rule."),
     }
 }
 
@@ -278,22 +277,12 @@ fn describe_mistake(traced: &TracedRun, code: TestedCode) -> Option<String> {
     })
 }
 
-/// Renders the checklist's item for the book's scenes. `passed_runs` is `None` until all of them have passed.
-fn scene_runs_item(passed_runs: Option<u32>) -> Html {
-    let label = match passed_runs {
-        None => "The runs from the book's scenes".to_owned(),
-        Some(1) => "1 run from the book's scenes".to_owned(),
-        Some(runs) => format!("{runs} runs from the book's scenes"),
+/// Renders one phase of a test, such as "20 random runs with faults". `noun` is the singular ("random run"), and
+/// `passed_runs` is `None` until the phase has passed.
+fn checklist_item(passed_runs: Option<u32>, noun: &str, detail: &str) -> Html {
+    let runs = match passed_runs {
+        Some(count) => counted(count as usize, noun),
+        None => format!("The {noun}s"),
     };
-    html! { <li class={passed_runs.is_some().then_some("done")}>{ label }</li> }
-}
-
-/// Like [`scene_runs_item`], for the random runs.
-fn random_runs_item(passed_runs: Option<u32>) -> Html {
-    let label = match passed_runs {
-        None => "The random runs with faults".to_owned(),
-        Some(1) => "1 random run with faults".to_owned(),
-        Some(runs) => format!("{runs} random runs with faults"),
-    };
-    html! { <li class={passed_runs.is_some().then_some("done")}>{ label }</li> }
+    html! { <li class={passed_runs.is_some().then_some("done")}>{ format!("{runs} {detail}") }</li> }
 }
