@@ -30,7 +30,7 @@ type MoveId = usize;
 const MOVES_MAX: usize = 500;
 const USES_MAX: usize = 2_000;
 
-/// What error messages call a place that they can't name.
+/// Error messages use this word for a place that has no name.
 const UNNAMED_PLACE: &str = "this";
 
 /// One mention of a variable, of a part of a variable, or of the target of a reference.

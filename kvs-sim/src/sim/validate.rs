@@ -36,7 +36,7 @@ impl Sim {
                 self.check_operation(&call.op)?;
                 self.check_client(*client)
             }
-            // A store without notifications refuses every watch, whoever sends it. A wrong server is reported first.
+            // This store has no notifications, so refuse the watch. If its server is invalid, report that instead.
             Input::Watch { watch, .. } if !self.supports(OperationKind::Subscribe) => {
                 self.check_server(watch.server)?;
                 Err(Refusal::NoNotifications)

@@ -99,7 +99,7 @@ pub struct PrimaryBackup {
     #[serde(skip)]
     options: Arc<Options>,
     #[serde(skip)]
-    cluster: Cluster,
+    cluster: GroupSetup,
     me: NodeId,
     /// The newest view for which this server has the complete state, or 0 if it has no state.
     state_view: u32,
@@ -110,7 +110,7 @@ pub struct PrimaryBackup {
     /// The view that this server is in. It is ahead of `state_view` until the server has this view's state.
     view: Arc<PrimaryView>,
     external_views: ExternalViews,
-    replication: Replication,
+    replication: ForwardingState,
     per_view: PerViewState,
     /// The most recently applied operations, for display and for the invariants.
     recent: Vec<AppliedOperation>,
@@ -120,7 +120,7 @@ pub struct PrimaryBackup {
 
 /// The facts about a server's cluster that never change during a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Cluster {
+struct GroupSetup {
     /// All servers that a view can name, including this one.
     servers: Arc<[NodeId]>,
     view_service: Option<NodeId>,
@@ -128,7 +128,7 @@ struct Cluster {
     has_subscriptions: bool,
 }
 
-/// What a server knows about the views that an administrator has announced. Only matters with [`Views::External`].
+/// The views that an administrator has announced to this server. Only matters with [`Views::External`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 struct ExternalViews {
     /// All known views, in order. The server enters them one by one.
@@ -149,7 +149,7 @@ struct ExternalViews {
 
 /// The progress of a primary, or of a server in a chain, in sending to its [receivers](PrimaryBackup::receivers).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct Replication {
+struct ForwardingState {
     /// At the primary: whether all backups have the state. In a chain: whether all later servers have it.
     is_in_place: bool,
     /// The number that the primary gives to the next request. Not used in a chain.
@@ -220,7 +220,7 @@ impl PrimaryBackup {
     pub fn new(options: Arc<Options>, servers: Arc<[NodeId]>, service: Option<NodeId>, me: NodeId) -> Self {
         Self {
             options,
-            cluster: Cluster {
+            cluster: GroupSetup {
                 servers,
                 view_service: service,
                 has_subscriptions: false,
@@ -231,7 +231,7 @@ impl PrimaryBackup {
             incarnation: 0,
             view: Arc::new(PrimaryView::none()),
             external_views: ExternalViews::default(),
-            replication: Replication {
+            replication: ForwardingState {
                 is_in_place: false,
                 next_op: 1,
                 pending: SortedMap::new(),

@@ -64,14 +64,14 @@ fn is_aborted(world: &World) -> bool {
         || world.moment().events as usize > BURST_MAX
 }
 
-/// Follows a replay, and writes a [`Draft`] of its story.
+/// Follows a replay, and writes a [`StoryDraft`] of its story.
 ///
 /// Describing an event often takes knowledge of earlier ones, for example to tell that a message is a duplicate. So the
 /// collector also remembers parts of the run's past.
 struct Collector<'a> {
     counterexample: &'a Counterexample,
     names: &'a Names,
-    draft: Draft,
+    draft: StoryDraft,
 
     /// The moment of the event that is being described.
     at: Moment,
@@ -90,7 +90,7 @@ struct Collector<'a> {
 
 /// The text that has been collected so far. [`Collector::finish`] decides how much of it the story keeps.
 #[derive(Default)]
-struct Draft {
+struct StoryDraft {
     facts: Vec<StoryFact>,
     /// A sentence about the last server step at the time of the violation. It ends the story if no other fact falls at
     /// that time.
@@ -119,7 +119,7 @@ impl<'a> Collector<'a> {
         Self {
             counterexample,
             names,
-            draft: Draft::default(),
+            draft: StoryDraft::default(),
             at: Moment::default(),
             event_number: 0,
             servers: ServerTracker::new(world, &counterexample.recording.config, names),

@@ -82,7 +82,7 @@ impl Collector<'_> {
         reply.refusal().is_none().then_some(request)
     }
 
-    /// Adds the facts of a step to the [draft](super::Draft), and updates the draft's messages and fallback ending.
+    /// Adds the facts of a step to the [draft](super::StoryDraft), and updates its messages and fallback ending.
     fn add_to_draft(&mut self, step: StepFacts, server: NodeId, cause: &StepCause) {
         let name = self.names.name(server);
         let is_election = step.facts.iter().any(|(kind, _)| matches!(kind, FactKind::Election));
