@@ -12,6 +12,7 @@ use kvs_check::linearizable::Linearizability;
 use kvs_check::model::Model;
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, StateMachine};
+use kvs_process::store::guard::restart_time_limit;
 use kvs_sim::check::Proof;
 use kvs_sim::explore::CustomCheck;
 use kvs_sim::{HistoryEvent, Runner};
@@ -146,6 +147,7 @@ impl<M: StateMachine> Model for MachineModel<M> {
             return Some(state.clone());
         };
 
+        restart_time_limit();
         let mut machine: M = decode(state);
         let expected = machine.apply_command(&decode(command));
         if let MachineCall::Answered { response, .. } = call

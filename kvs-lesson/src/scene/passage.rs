@@ -12,6 +12,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::check::play_lines;
+use kvs_sim::explore::missing_violation;
 use kvs_sim::schedule::{
     Control, LineError, QuizAnswer, RunLimits, SceneHeader, Schedule, ScheduleOutcome, Statement, Task,
 };
@@ -107,7 +108,10 @@ impl ScenePart {
         let mut builder = PartBuilder::new(schedule, header);
         let mut after_line = |statement: &Statement, runner: &Runner| builder.add(statement, runner);
         let outcome = play_lines(RunLimits::BROWSER, schedule, &mut (), &mut after_line);
-        match outcome.failure {
+        if let Some(failure) = outcome.failure {
+            return Err(failure);
+        }
+        match missing_violation(schedule, &outcome) {
             Some(failure) => Err(failure),
             None => Ok(builder.finish(&outcome)),
         }

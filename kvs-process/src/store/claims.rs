@@ -249,6 +249,12 @@ impl Claim {
         }
     }
 
+    /// Whether `other` follows from this claim: it promises no more, and under no more faults.
+    fn implies(&self, other: &Self) -> bool {
+        let is_as_strong = self.guarantee == other.guarantee || self.guarantee.implied().contains(&other.guarantee);
+        is_as_strong && self.ended_by.is_subset(&other.ended_by)
+    }
+
     /// Returns the claims of a store that keeps a replicated log on disk, and uses the given read mode.
     pub fn for_replicated_log(reads: ReadMode) -> Vec<Self> {
         let durability = Self::new(Guarantee::Durability, &[Fault::Wipe]);
@@ -273,7 +279,7 @@ impl ClusterConfig {
     /// A store keeps its claims even if a safety option is switched off. That way, a run can show how the guarantee
     /// breaks without the option.
     pub fn claims(&self) -> Vec<Claim> {
-        let mut claims = with_implied(self.stated_claims());
+        let mut claims = with_implied(&self.stated_claims());
         // A user-defined CRDT or state machine has its own kinds of requests, to which only one guarantee applies.
         if let Some(specification) = &self.custom.specification {
             claims.retain(|claim| claim.guarantee == specification.guarantee);
@@ -281,18 +287,13 @@ impl ClusterConfig {
         claims
     }
 
-    /// Returns the store's claims, leaving out any that a stronger claim implies.
+    /// Returns the store's claims, leaving out any that another claim implies. A weaker guarantee stays if it is
+    /// claimed under a fault that voids the stronger one.
     pub fn strongest_claims(&self) -> Vec<Claim> {
         let claims = self.claims();
-        let implied: SortedSet<Guarantee> = claims
-            .iter()
-            .flat_map(|claim| claim.guarantee.implied())
-            .copied()
-            .collect();
-        claims
-            .into_iter()
-            .filter(|claim| !implied.contains(&claim.guarantee))
-            .collect()
+        let mut strongest = claims.clone();
+        strongest.retain(|claim| !claims.iter().any(|other| other != claim && other.implies(claim)));
+        strongest
     }
 
     /// Returns the claims exactly as the protocol and the value type state them.
@@ -301,18 +302,28 @@ impl ClusterConfig {
     }
 }
 
-/// Appends a claim for each weaker guarantee that one of `claims` implies. The new claim is voided by the same faults
+/// Appends a claim for each weaker guarantee that a stated claim implies. The new claim is voided by the same faults
 /// as the claim that implies it.
-fn with_implied(mut claims: Vec<Claim>) -> Vec<Claim> {
-    let mut implied = Vec::new();
-    for claim in &claims {
+fn with_implied(stated: &[Claim]) -> Vec<Claim> {
+    let mut claims = Vec::new();
+    for claim in stated {
+        add_claim(&mut claims, claim.clone());
+    }
+    for claim in stated {
         for &guarantee in claim.guarantee.implied() {
-            implied.push(Claim {
-                guarantee,
-                ended_by: claim.ended_by.clone(),
-            });
+            let ended_by = claim.ended_by.clone();
+            add_claim(&mut claims, Claim { guarantee, ended_by });
         }
     }
-    claims.extend(implied);
     claims
+}
+
+/// Adds a claim to a list. A guarantee is only listed twice if each of its claims survives a fault that voids the other.
+fn add_claim(claims: &mut Vec<Claim>, new: Claim) {
+    let replaces = |claim: &Claim, other: &Claim| claim.guarantee == other.guarantee && claim.implies(other);
+    if claims.iter().any(|known| replaces(known, &new)) {
+        return;
+    }
+    claims.retain(|known| !replaces(&new, known));
+    claims.push(new);
 }

@@ -76,6 +76,10 @@ pub trait Guard: Send + Sync {
     /// If `code` runs a node's step, `step` gives the node and the event being handled. If `code` checks invariants,
     /// `step` is `None`.
     fn catch(&self, step: Option<(NodeId, Event)>, code: &mut dyn FnMut()) -> Result<(), CaughtPanic>;
+
+    /// Calls `checker` once, and doesn't report a hang however long that takes. It must have a budget of its own, and
+    /// must not call a user's code.
+    fn without_time_limit(&self, checker: &mut dyn FnMut());
 }
 
 /// A panic that was caught in a user's code.

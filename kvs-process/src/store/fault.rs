@@ -172,7 +172,7 @@ impl fmt::Display for Fault {
 }
 
 /// A set of [`Fault`]s, stored as one bit for each kind.
-#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Faults(u32);
 
 impl Faults {

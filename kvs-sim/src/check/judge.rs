@@ -102,16 +102,23 @@ impl Judge {
     }
 
     /// Returns the store's claim to `guarantee`, along with the faults in this run that void it. Returns `None` if the
-    /// store makes no such claim.
+    /// store makes no such claim. If it makes several, prefers one that is still in force.
     pub(super) fn claim(&self, run: &CheckedRun<'_>, guarantee: Guarantee) -> Option<(Claim, SortedSet<Fault>)> {
-        let claim = self.find_claim(guarantee)?;
-        let faults = run.faults(&self.initial_map);
+        let faults = self.faults(run);
+        let claim = self
+            .claims_to(guarantee)
+            .min_by_key(|claim| claim.ended_by.intersection(&faults).count())?;
         let ended_by = claim.ended_by.intersection(&faults).copied().collect();
         Some((claim.clone(), ended_by))
     }
 
-    fn find_claim(&self, guarantee: Guarantee) -> Option<&Claim> {
-        self.claims.iter().find(|claim| claim.guarantee == guarantee)
+    fn claims_to(&self, guarantee: Guarantee) -> impl Iterator<Item = &Claim> {
+        self.claims.iter().filter(move |claim| claim.guarantee == guarantee)
+    }
+
+    /// Returns the kinds of fault that have occurred in the run, among those that can void a claim.
+    pub(crate) fn faults(&self, run: &CheckedRun<'_>) -> SortedSet<Fault> {
+        run.faults(&self.initial_map)
     }
 
     /// Whether the store claims a guarantee, and no fault of this run has ended the claim.
@@ -138,8 +145,7 @@ impl Judge {
     }
 
     fn judgment(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Option<Judgment> {
-        let has_nothing_to_check = guarantee == Guarantee::SnapshotReads && !has_multi_key_reads(run);
-        if !can_judge(guarantee, run.config) || has_nothing_to_check {
+        if !can_judge(guarantee, run.config) || has_nothing_to_check(guarantee, run) {
             return None;
         }
 
@@ -177,11 +183,12 @@ impl Judge {
             return verdict;
         }
 
-        let follows_from_linearizability = self.is_atomic && self.history.judge(budget) == Verdict::Holds;
+        let follows_from_linearizability =
+            self.is_atomic && self.verdict(Guarantee::Linearizability, run, budget) == Verdict::Holds;
         if follows_from_linearizability {
             verdict
         } else {
-            self.sessions.judge_causal(notion, budget)
+            without_time_limit(run.config, &mut || self.sessions.judge_causal(notion, budget))
         }
     }
 
@@ -189,7 +196,7 @@ impl Judge {
     /// exception is durability, which is still checked for the writes that came after the fault.
     pub fn violation(&mut self, run: &CheckedRun<'_>, budget: Budget) -> Option<Violation> {
         self.follow(run);
-        let faults = run.faults(&self.initial_map);
+        let faults = self.faults(run);
         let claimed: Vec<Guarantee> = self
             .claims
             .iter()
@@ -232,6 +239,14 @@ impl Judge {
 
     /// Judges one guarantee. Call [`follow`](Self::follow) first, so that the judge has read all events of the run.
     pub(super) fn verdict(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
+        // These checks ask the servers for their values, which may hang. All others only look at the history.
+        if matches!(guarantee, Guarantee::Convergence | Guarantee::Durability) {
+            return self.run_checker(guarantee, run, budget);
+        }
+        without_time_limit(run.config, &mut || self.run_checker(guarantee, run, budget))
+    }
+
+    fn run_checker(&mut self, guarantee: Guarantee, run: &CheckedRun<'_>, budget: Budget) -> Verdict<Proof> {
         if let Some(verdict) = self.verdict_from_linearizability(guarantee, budget) {
             return verdict;
         }
@@ -283,10 +298,10 @@ impl Judge {
 
     /// Returns the time until which faults excuse lost writes. A write that is called from then on must be durable.
     fn excused_until(&self, run: &CheckedRun<'_>) -> Time {
-        match self.find_claim(Guarantee::Durability) {
-            Some(claim) => run.losses_excused_until(&claim.ended_by, &self.initial_map),
-            None => Time::ZERO,
-        }
+        self.claims_to(Guarantee::Durability)
+            .map(|claim| run.losses_excused_until(&claim.ended_by, &self.initial_map))
+            .min()
+            .unwrap_or(Time::ZERO)
     }
 
     /// Judges sequential consistency. This is the most expensive search, so cheaper checks come first. A linearizable
@@ -367,6 +382,21 @@ pub(crate) fn can_judge(guarantee: Guarantee, config: &ClusterConfig) -> bool {
 
 fn judge_isolation_level(run: &CheckedRun<'_>, level: IsolationLevel, budget: Budget) -> Verdict<Proof> {
     isolation::judge(run.history, run.events, &Names::new(run.config), level, budget).map(|found| found.proof)
+}
+
+/// Whether the run lacks the kind of request that `guarantee` is about.
+pub(crate) fn has_nothing_to_check(guarantee: Guarantee, run: &CheckedRun<'_>) -> bool {
+    guarantee == Guarantee::SnapshotReads && !has_multi_key_reads(run)
+}
+
+/// Runs a check that calls none of the store's code, so that the store isn't blamed for the time that it takes.
+fn without_time_limit(config: &ClusterConfig, check: &mut dyn FnMut() -> Verdict<Proof>) -> Verdict<Proof> {
+    let Some(guard) = &config.custom.guard else {
+        return check();
+    };
+    let mut verdict = Verdict::Undecided(Undecided::Unknown);
+    guard.without_time_limit(&mut || verdict = check());
+    verdict
 }
 
 fn has_multi_key_reads(run: &CheckedRun<'_>) -> bool {

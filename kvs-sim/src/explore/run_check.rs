@@ -9,13 +9,13 @@ use alloc::string::ToString;
 
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{ClusterConfig, Guarantee};
+use kvs_process::store::{ClusterConfig, Faults, Guarantee};
 use kvs_process::time::Time;
 
 use super::endless::EventRate;
 use super::{Counterexample, CustomCheck, custom};
 use crate::check::invariants::Invariants;
-use crate::check::{CheckedRun, Judge, PANIC, Proof, Property, Violation, have_caught_up};
+use crate::check::{CheckedRun, Judge, PANIC, Proof, Property, Violation, has_nothing_to_check, have_caught_up};
 use crate::world::Observer;
 use crate::{HistoryEvent, Recording, Runner};
 
@@ -145,10 +145,19 @@ impl RunCheck {
         self.undecided.is_some() || !self.out_of_budget().is_empty()
     }
 
+    /// Returns the kinds of fault that have occurred in the run, among those that can void a claim.
+    pub(super) fn faults(&self, runner: &Runner) -> Faults {
+        self.judge.faults(&CheckedRun::so_far(runner)).iter().copied().collect()
+    }
+
     /// Returns whether a finished run has tested `guarantee`. Call [`judge`](Self::judge) first.
     pub(super) fn test_status(&self, guarantee: Guarantee, runner: &Runner) -> GuaranteeStatus {
-        if self.target == CheckTarget::Claims && !self.judge.is_claimed(guarantee, &CheckedRun::so_far(runner)) {
+        let run = CheckedRun::so_far(runner);
+        if self.target == CheckTarget::Claims && !self.judge.is_claimed(guarantee, &run) {
             return GuaranteeStatus::Voided;
+        }
+        if has_nothing_to_check(guarantee, &run) {
+            return GuaranteeStatus::Undecided(Undecided::NothingTested);
         }
 
         let is_about_states = guarantee == Guarantee::Durability

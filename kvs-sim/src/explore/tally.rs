@@ -11,7 +11,7 @@ use alloc::vec::Vec;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::random::Probability;
 use kvs_process::status::EntryState;
-use kvs_process::store::{Fault, Faults, Guarantee};
+use kvs_process::store::{Claim, Fault, Faults, Guarantee};
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
@@ -37,8 +37,8 @@ pub struct Tally {
     pub unclaimed: u32,
     /// The number of runs that a check could not decide, grouped by the reason.
     pub undecided: BTreeMap<String, u32>,
-    /// For each guarantee, the number of runs that have tested it.
-    pub tested: BTreeMap<Guarantee, u32>,
+    /// The number of runs that have tested a guarantee, for each set of faults under which they did.
+    tested: BTreeMap<(Guarantee, Faults), u32>,
     /// The number of requests in all runs.
     pub requests: u64,
     /// The number of requests that got a reply other than a refusal.
@@ -136,6 +136,18 @@ impl Tally {
         self.runs - self.unclaimed - self.undecided.values().sum::<u32>()
     }
 
+    /// Returns the number of runs that have tested a claim's guarantee, and had no fault that voids the claim.
+    pub(crate) fn runs_that_tested(&self, claim: &Claim) -> u32 {
+        let mut total = 0;
+        for ((guarantee, faults), runs) in &self.tested {
+            let is_voided = claim.ended_by.iter().any(|fault| faults.contains(*fault));
+            if *guarantee == claim.guarantee && !is_voided {
+                total += runs;
+            }
+        }
+        total
+    }
+
     /// Adds the run to the count of each guarantee that it has tested. A run that has tested none is counted as
     /// `undecided` or `unclaimed` instead.
     fn count_guarantees(&mut self, runner: &Runner, checks: &RunCheck, guarantees: &[Guarantee]) {
@@ -160,8 +172,9 @@ impl Tally {
                 None => self.unclaimed += 1,
             }
         }
+        let faults = checks.faults(runner);
         for guarantee in tested {
-            *self.tested.entry(guarantee).or_default() += 1;
+            *self.tested.entry((guarantee, faults)).or_default() += 1;
         }
     }
 
@@ -268,8 +281,8 @@ impl Tally {
         for (reason, runs) in &other.undecided {
             *self.undecided.entry(reason.clone()).or_default() += runs;
         }
-        for (guarantee, runs) in &other.tested {
-            *self.tested.entry(*guarantee).or_default() += runs;
+        for (setting, runs) in &other.tested {
+            *self.tested.entry(*setting).or_default() += runs;
         }
 
         self.calm_requests += other.calm_requests;

@@ -23,15 +23,28 @@ pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutco
     outcome
 }
 
-/// Replays the run, and returns an error if an invariant is violated unexpectedly, or if the violation that the
-/// schedule expects is not the first to occur.
+/// Returns an error if an invariant is violated unexpectedly, or if an expected violation is missing.
 fn invariant_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
+    if expects_violation(schedule) {
+        return missing_violation(schedule, outcome);
+    }
+    let found = first_violated_invariant(outcome)?;
+    Some(unexpected_violation(schedule, &found))
+}
+
+fn first_violated_invariant(outcome: &ScheduleOutcome) -> Option<Counterexample> {
     let mut check = RunCheck::for_invariants(&outcome.recording.config);
-    let found = replay_checked(&mut check, &outcome.recording, outcome.end);
+    replay_checked(&mut check, &outcome.recording, outcome.end)
+}
+
+/// Checks the lines such as `expect invariant "election safety" broken`, which [`play`] skips. Returns an error if the
+/// invariant is not the first that the run violates. Without such a line, the run isn't replayed.
+pub fn missing_violation(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
     if !expects_violation(schedule) {
-        return found.map(|found| unexpected_violation(schedule, &found));
+        return None;
     }
 
+    let found = first_violated_invariant(outcome);
     let violated = found.as_ref().map(|found| found.violation.name());
     let (line, name) = expected_violations(schedule).find(|(_, name)| violated != Some(*name))?;
     let problem = LineProblem::Mismatch {

@@ -12,7 +12,8 @@ use kvs_process::model::OperationKind;
 use kvs_process::process::Server;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 
-use crate::explore::{CheckTarget, Coverage, RandomRuns, Tally};
+use crate::check::can_judge;
+use crate::explore::{Coverage, RandomRuns, Tally};
 use crate::{Recording, Runner};
 
 const HASH_ORDER_NOTE: &str =
@@ -101,23 +102,25 @@ impl Summary {
     /// Summarizes the runs that were made with `settings` and counted in `tally`.
     pub fn new(settings: &RandomRuns, tally: &Tally) -> Self {
         let config = &settings.config;
-        let claims = if settings.target == CheckTarget::Claims {
-            config.strongest_claims()
-        } else {
-            Vec::new()
-        };
         let mut guarantees = Vec::new();
         let mut untested = untested(settings, tally);
-        for guarantee in settings.guarantees() {
-            if guarantee == Guarantee::Durability && hides_values(config) {
+        for claim in settings.claims() {
+            let title = claim.guarantee.title();
+            let runs = tally.runs_that_tested(&claim);
+            if !can_judge(claim.guarantee, config) {
+                untested.push(Untested::new(title, "its check doesn't apply to this store's requests"));
+            } else if claim.guarantee == Guarantee::Durability && hides_values(config) {
                 untested.push(Untested::new("durability", "it needs `Process::values`"));
-            } else if let Some(&runs) = tally.tested.get(&guarantee) {
-                let claim = claims.iter().find(|claim| claim.guarantee == guarantee).cloned();
-                guarantees.push((claim.unwrap_or_else(|| Claim::new(guarantee, &[])), runs));
-            } else {
+            } else if runs == 0 {
                 let hint = "in every run, a fault voided it or the check was undecided";
-                untested.push(Untested::new(guarantee.title(), hint));
+                untested.push(Untested::new(title, hint));
+            } else {
+                guarantees.push((claim, runs));
             }
+        }
+        for guarantee in settings.dropped_guarantees() {
+            let hint = "with these options, the store doesn't claim it";
+            untested.push(Untested::new(guarantee.title(), hint));
         }
 
         Self {

@@ -5,7 +5,7 @@
 
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Claim, ClusterConfig};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 use kvs_sim::explore::Counterexample;
 use kvs_sim::explore::exhaustive::{Bounds, Exploration, explore};
 use kvs_sim::search::describe_setting;
@@ -70,12 +70,17 @@ impl ExhaustiveOptions {
         }
 
         let setting = describe_setting(config.servers, &self.describe_faults());
-        let mut checked: Vec<String> = config.strongest_claims().iter().map(Claim::title).collect();
+        let (skipped, claims): (Vec<_>, Vec<_>) = config.strongest_claims().into_iter().partition(needs_time);
+        let untested: Vec<String> = skipped.iter().map(Claim::title).collect();
+        let mut checked: Vec<String> = claims.iter().map(|claim| self.describe_claim(claim)).collect();
         checked.push("invariants".into());
         let checked = checked.join(", ");
         log_exploration(&explored);
         if explored.found.is_none() {
             log(format_args!("{setting}; checked: {checked}"));
+            for title in &untested {
+                log(format_args!("not tested: {title} (no time passes in this search)"));
+            }
             if writes == calls.len() {
                 log("The schedule has no read, so no wrong read could be found: add one, such as `get x`.");
             }
@@ -87,6 +92,7 @@ impl ExhaustiveOptions {
             "is_complete": explored.is_complete,
             "setting": setting,
             "checked": checked,
+            "untested": untested,
         });
         Ok(HuntResult {
             counterexample: explored.found,
@@ -111,6 +117,14 @@ impl ExhaustiveOptions {
         explore(config, calls, bounds, &mut may_go_on)
     }
 
+    fn describe_claim(&self, claim: &Claim) -> String {
+        if self.crashes > 0 && claim.ended_by.contains(&Fault::Crash) {
+            format!("{} until a crash", claim.guarantee.title())
+        } else {
+            claim.title()
+        }
+    }
+
     /// Describes each kind of fault that is allowed, as in `drops up to 2`.
     fn describe_faults(&self) -> Vec<String> {
         [
@@ -124,6 +138,11 @@ impl ExhaustiveOptions {
         .map(|(name, limit)| format!("{name} up to {limit}"))
         .collect()
     }
+}
+
+/// Whether a claim can only be found broken after the servers have had time to catch up.
+fn needs_time(claim: &Claim) -> bool {
+    claim.guarantee == Guarantee::Convergence
 }
 
 fn log_exploration(explored: &Exploration<Counterexample>) {

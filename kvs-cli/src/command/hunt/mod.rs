@@ -93,6 +93,7 @@ impl Arguments {
             shrinks: !self.keep,
             ..self.random.build_search(config, &fixed_options, library)
         };
+        log_dropped_guarantees(&search);
         let result = self.random.run(&search)?;
         self.print_result(result, &search, format)
     }
@@ -106,6 +107,7 @@ impl Arguments {
             .start()
             .map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
 
+        log_dropped_guarantees(&search);
         let mut result = self.exhaustive.run(&target.config, &target.calls)?;
         if !self.keep {
             result.counterexample = result.counterexample.map(|found| shrink(&found, &mut |_| true));
@@ -203,6 +205,18 @@ impl Arguments {
             calls: calls(&schedule),
             config: schedule.config,
         })
+    }
+}
+
+/// Warns about each guarantee that the user may expect to be checked, although an option has ended the store's claim.
+fn log_dropped_guarantees(search: &Search) {
+    for guarantee in search.settings.dropped_guarantees() {
+        log(format_args!(
+            "With these options, the store doesn't claim “{}”, so that is not checked. To search random runs for a \
+             violation anyway, use `--guarantee {}`.",
+            guarantee.title(),
+            guarantee.name()
+        ));
     }
 }
 

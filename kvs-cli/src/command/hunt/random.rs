@@ -20,6 +20,8 @@ use crate::command::output::progress;
 use crate::{Result, error, log};
 
 const DEFAULT_RUNS: u32 = 10_000;
+/// Without a terminal for the progress bar, a line reports the progress after this long, and then ever less often.
+const FIRST_NOTICE: Duration = Duration::from_secs(10);
 /// A lower bound on the elapsed time, so that computing the runs per second never divides by zero.
 const ELAPSED_SECONDS_MIN: f64 = 1e-3;
 
@@ -112,8 +114,15 @@ impl RandomOptions {
                 "{wide_bar} {human_pos} of {human_len} runs {msg}",
             ),
         };
+        let mut next_notice = FIRST_NOTICE;
         let verdict = search.run_on_threads(limits, &mut |progress| match progress {
-            SearchProgress::Searching(runs) => bar.set_position(runs.into()),
+            SearchProgress::Searching(runs) => {
+                bar.set_position(runs.into());
+                if bar.is_hidden() && bar.elapsed() >= next_notice {
+                    log(format_args!("still searching, after {runs} runs"));
+                    next_notice = bar.elapsed() * 2;
+                }
+            }
             SearchProgress::Shrinking { shrinking, .. } => {
                 bar.set_message(format!("shrinking: {} inputs left", shrinking.inputs));
             }

@@ -29,6 +29,8 @@ pub(super) enum CallKind {
     Caught,
     /// Code that was passed to [`watch`](super::watch). Such code is allowed to wait for other threads.
     Watched,
+    /// One of our own checkers, which may be slow but always ends.
+    Exempt,
 }
 
 /// One thread's current call and its progress. Written by that thread, and read by the watchdog.
@@ -44,8 +46,8 @@ pub(super) struct ThreadActivity {
 }
 
 impl ThreadActivity {
-    /// Sets the thread's current kind of call to `call`, runs `code`, and then restores the previous kind. `code` must
-    /// not unwind, or the previous kind won't be restored.
+    /// Sets the thread's current kind of call to `call`, runs `code`, and then restores the previous kind. If `code`
+    /// unwinds, the kind stays until an enclosing call ends.
     pub(super) fn during<T>(&self, call: CallKind, code: impl FnOnce() -> T) -> T {
         let outer = self.call.load(Relaxed);
         self.switch_to(call as u8);
@@ -56,6 +58,10 @@ impl ThreadActivity {
 
     fn switch_to(&self, call: u8) {
         self.call.store(call, Relaxed);
+        self.note_progress();
+    }
+
+    pub(super) fn note_progress(&self) {
         // Only one thread writes the counter, so a load and a store can replace the much slower `fetch_add`.
         self.progress.store(self.progress().wrapping_add(1), Relaxed);
     }
@@ -127,7 +133,7 @@ impl ThreadLocation {
             (_, None) => "Your code".into(),
             (CallKind::Step, Some(step)) => format!("The {step}"),
             (CallKind::Check, Some(step)) => format!("After the {step}, an invariant or a `status`"),
-            (CallKind::Caught | CallKind::Watched, Some(step)) => format!("After the {step}, code outside of any step"),
+            (_, Some(step)) => format!("After the {step}, code outside of any step"),
         };
         let tasks: String = self.tasks.iter().rev().map(|task| format!(", in {task}")).collect();
         format!("{code} {problem}{}{tasks}.", describe_seed(self.seed))

@@ -72,6 +72,12 @@ pub fn watch<T>(task: impl Into<String>, code: impl FnOnce() -> T) -> T {
     })
 }
 
+/// Restarts the time limit of the current call. A checker that calls a user's code many times does this before each of
+/// these calls, so that their total time isn't mistaken for a hang.
+pub fn restart_time_limit() {
+    ACTIVITY.with(|activity| activity.note_progress());
+}
+
 /// Prints a line directly to standard error. The test harness captures the output of `eprintln!`, which would be lost
 /// if the test never finishes.
 pub fn warn(line: &str) {
@@ -123,5 +129,9 @@ impl Guard for CatchUnwind {
             Some(step) => self.catch_step(activity, step, code),
             None => activity.during(CallKind::Check, || catch_last(code)),
         })
+    }
+
+    fn without_time_limit(&self, checker: &mut dyn FnMut()) {
+        ACTIVITY.with(|activity| activity.during(CallKind::Exempt, checker));
     }
 }

@@ -166,7 +166,7 @@ impl WatchedThread {
     /// Whether the thread has a legitimate reason to make no progress.
     fn may_be_waiting(&self, is_any_working: bool) -> bool {
         match self.activity.call() {
-            None => true,
+            None | Some(CallKind::Exempt) => true,
             Some(CallKind::Watched) => is_any_working,
             Some(CallKind::Step | CallKind::Check | CallKind::Caught) => false,
         }

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 
 use kvs_process::model::{OperationKind, numbered_key};
 use kvs_process::options::OptionSpec;
-use kvs_process::store::{ClusterConfig, Fault, Faults, Guarantee};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Faults, Guarantee};
 
 use super::{RandomRun, Style};
 use crate::check::{Violation, can_judge};
@@ -142,18 +142,37 @@ impl RandomRuns {
         Self { target, ..self }
     }
 
-    /// Returns the guarantees that are checked, not counting the weaker ones that they imply.
-    pub fn guarantees(&self) -> Vec<Guarantee> {
+    /// Returns the claims that the runs should test, not counting those that they imply. No fault voids a goal.
+    pub(crate) fn claims(&self) -> Vec<Claim> {
         match self.target {
-            CheckTarget::Claims => {
-                let claimed = self.config.strongest_claims().into_iter().map(|claim| claim.guarantee);
-                claimed
-                    .filter(|guarantee| can_judge(*guarantee, &self.config))
-                    .collect()
-            }
-            CheckTarget::Goal(goal) => vec![goal],
+            CheckTarget::Claims => self.config.strongest_claims(),
+            CheckTarget::Goal(goal) => vec![Claim::new(goal, &[])],
             CheckTarget::Invariants | CheckTarget::Assertions => Vec::new(),
         }
+    }
+
+    /// Returns the guarantees that are checked, not counting the weaker ones that they imply.
+    pub fn guarantees(&self) -> Vec<Guarantee> {
+        let mut guarantees = Vec::new();
+        for Claim { guarantee, .. } in self.claims() {
+            if can_judge(guarantee, &self.config) && !guarantees.contains(&guarantee) {
+                guarantees.push(guarantee);
+            }
+        }
+        guarantees
+    }
+
+    /// Returns the guarantees that go unchecked because the store claims them by default, but not with these options.
+    pub fn dropped_guarantees(&self) -> Vec<Guarantee> {
+        if self.target != CheckTarget::Claims {
+            return Vec::new();
+        }
+        let has_claim = |claims: &[Claim], goal| claims.iter().any(|claim| claim.guarantee == goal);
+        let by_default = self.config.store_defaults().strongest_claims();
+        let current = self.config.claims();
+        Self::goals(&self.config)
+            .filter(|goal| has_claim(&by_default, *goal) && !has_claim(&current, *goal))
+            .collect()
     }
 
     /// Returns the guarantees that can be the [goal](CheckTarget::Goal) of a search in this store.
