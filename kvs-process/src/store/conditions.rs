@@ -10,6 +10,7 @@ use alloc::vec::Vec;
 use super::config_component::Component;
 use super::{ClusterConfig, OptionError};
 use crate::options::{Condition, OptionSpec, OptionValue};
+use crate::store::environment::DISK_IN_USE;
 
 /// An option that has been changed from its default, and that only has an effect if other options meet certain
 /// conditions.
@@ -30,6 +31,13 @@ impl ClusterConfig {
     /// Whether `option` has an effect, given the current values of the other options.
     pub fn has_effect(&self, option: &OptionSpec) -> bool {
         self.first_unmet_condition(option).is_none()
+    }
+
+    /// Whether servers may write to their disks. If the options rule that out, the options of disks have no effect.
+    pub fn may_use_disks(&self) -> bool {
+        DISK_IN_USE
+            .iter()
+            .all(|condition| self.meets(*condition) != Some(false))
     }
 
     /// Checks that each option that differs from its default has an effect.

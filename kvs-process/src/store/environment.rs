@@ -9,7 +9,7 @@ use crate::time::Span;
 
 /// The condition under which the disk options have an effect: something must write to disk. That can be a journal, a
 /// storage engine, a view service, or the protocol that orders a shard's requests.
-const DISK_IN_USE: &[Condition] = &[Condition::Any(&[
+pub(super) const DISK_IN_USE: &[Condition] = &[Condition::Any(&[
     Condition::Is("journal", "on"),
     Condition::IsNot("engine", "memory"),
     Condition::Is("views", "service"),
@@ -67,7 +67,7 @@ options! {
             .varied(&["torn", "reordered"]))]
         pub crash_fate: CrashFate = CrashFate::Dropped,
         /// How long a disk sync takes.
-        #[option(DISKS.named("sync-latency", "Sync time").between(0, 10_000).only_with(DISK_IN_USE))]
+        #[option(DISKS.named(DiskOptions::SYNC_LATENCY, "Sync time").between(0, 10_000).only_with(DISK_IN_USE))]
         pub sync_latency: Span = Span::from_ms(8),
         /// How long the disk takes to store unsynced writes on its own. A write that arrives during that time waits for
         /// the next round.
@@ -83,6 +83,9 @@ options! {
 }
 
 impl DiskOptions {
+    /// The name of the option for [`sync_latency`](Self::sync_latency).
+    pub const SYNC_LATENCY: &str = "sync-latency";
+
     /// Creates an empty disk.
     pub fn new_disk(&self) -> Disk {
         Disk::new(self.honesty).ignoring_damage(!self.finds_damage)

@@ -2,7 +2,7 @@
 //!
 //! A seed gets up to three tests. Its [`RandomRun`] is checked for *safety*: no guarantee or invariant may break. A
 //! copy of that run is checked for *progress*: the store must not stall once the faults end. Finally, some seeds have
-//! a batch of [tiny runs](super::tiny), which are checked for safety as well.
+//! a batch of [tiny runs](super::tiny) or a run on [slow disks](super::slow_disks), which are checked for safety.
 
 use alloc::vec::Vec;
 
@@ -182,27 +182,28 @@ impl RandomRuns {
             .filter(move |guarantee| can_be_goal(*guarantee, config))
     }
 
-    /// Simulates the random run of this seed, and then its [tiny runs](Self::tiny_runs). Returns the first violation.
+    /// Simulates the random run of this seed, and then its extra runs, such as the [tiny](Self::tiny_runs) ones.
+    /// Returns the first violation.
     pub fn run(&self, seed: u64) -> Option<Counterexample> {
         let failure = self.run_counted(seed, CheckScope::SafetyAndProgress, &mut Tally::default())?;
         Some(failure.counterexample)
     }
 
-    /// Like [`Self::run`], but skips the tiny runs, and reports each event to `observer`.
+    /// Like [`Self::run`], but skips the extra runs, and reports each event to `observer`.
     pub fn run_with_observer(&self, seed: u64, observer: &mut dyn Observer) -> Option<Counterexample> {
         let settings = self.for_seed(seed);
         let failure = settings.simulate(seed, CheckScope::SafetyAndProgress, observer, &mut Tally::default())?;
         Some(failure.counterexample)
     }
 
-    /// Like [`Self::run`], but skips the tiny runs and the progress check.
+    /// Like [`Self::run`], but skips the extra runs and the progress check.
     pub(crate) fn run_for_safety(&self, seed: u64) -> Option<Counterexample> {
         let settings = self.for_seed(seed);
         let failure = settings.simulate(seed, CheckScope::SafetyOnly, &mut (), &mut Tally::default())?;
         Some(failure.counterexample)
     }
 
-    /// Like [`Self::run`], but also records in `tally` what the run has tested. Tiny runs aren't recorded.
+    /// Like [`Self::run`], but also records in `tally` what the run has tested. Extra runs aren't recorded.
     pub(crate) fn run_counted(&self, seed: u64, scope: CheckScope, tally: &mut Tally) -> Option<FailedRun> {
         let settings = self.for_seed(seed);
         let failure = settings.simulate(seed, scope, &mut (), tally);
@@ -213,8 +214,9 @@ impl RandomRuns {
             return failure;
         }
 
-        // A safety violation in a tiny run takes precedence over a stall.
-        settings.tiny_runs(seed).map(FailedRun::safety).or(failure)
+        // A safety violation in an extra run takes precedence over a stall.
+        let violation = settings.tiny_runs(seed).or_else(|| settings.run_on_slow_disks(seed));
+        violation.map(FailedRun::safety).or(failure)
     }
 
     /// Creates the checks of a run.

@@ -9,7 +9,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_process::options::OptionSpec;
-use kvs_process::store::ClusterConfig;
+use kvs_process::store::{ClusterConfig, DiskOptions};
 
 use super::{Counterexample, RandomRuns, RunRng};
 use crate::explore::{RunCheck, replay_checked, without_needless_inputs};
@@ -24,7 +24,8 @@ impl RandomRuns {
     pub fn varying_all_but(mut self, set_by_user: &[&str]) -> Self {
         let config = &self.config;
         let may_vary = |option: &&OptionSpec| {
-            !option.varied.is_empty()
+            // The sync time has no values to try, because only the runs on slow disks change it.
+            (!option.varied.is_empty() || option.name == DiskOptions::SYNC_LATENCY)
                 && config.has_effect(option)
                 && !set_by_user.iter().any(|name| name.eq_ignore_ascii_case(option.name))
         };
@@ -57,7 +58,7 @@ impl RandomRuns {
     /// Draws new values for about three quarters of the varied options.
     fn vary_options(&self, config: &mut ClusterConfig, random: &mut RunRng) {
         for option in &self.varied_options {
-            if random.one_in(4) {
+            if option.varied.is_empty() || random.one_in(4) {
                 continue;
             }
             let value = random.pick(option.varied, "");

@@ -1,0 +1,146 @@
+//! Short runs on slow disks, in which servers crash just before a write becomes durable.
+//!
+//! A server must not let a client see data that a crash can still erase, whether it replies itself or passes the data
+//! to another server. Faults at random times rarely show such a bug: a sync takes less time than a message, and both a
+//! read and a crash have to fall into it. So these runs make syncs slow, let clients read during one, crash the server
+//! at its last moment, and read again. They have no recovery phase, and check only safety.
+
+use alloc::vec::Vec;
+
+use kvs_process::process::NodeId;
+use kvs_process::store::{DiskOptions, Fault};
+use kvs_process::time::Span;
+
+use super::operations::ReadOrWrite;
+use super::{Counterexample, RandomRun, RandomRuns, RunRng, Style};
+use crate::check::Violation;
+use crate::{Input, Runner};
+
+/// One in this many seeds also gets a run on slow disks.
+const SEEDS_PER_RUN: u64 = 5;
+/// How many message delays a sync can take. Slower disks let data travel farther, but can keep elections from ending.
+const SYNC_DELAYS: [u64; 4] = [2, 4, 8, 16];
+/// The largest value that the option `sync-latency` accepts.
+const SYNC_LATENCY_MAX: Span = Span::from_secs(10);
+/// The number of writes that a run interrupts. Later ones can overwrite a value that is already durable.
+const WRITES: u32 = 2;
+/// How many times the idle clients read during a sync. Early reads have time to be forwarded, and late ones can see
+/// data that was pushed to other servers.
+const READ_ROUNDS: u64 = 3;
+
+impl RandomRuns {
+    /// Simulates the run on slow disks of a seed, and returns it if it fails. Most seeds have no such run.
+    pub(super) fn run_on_slow_disks(&self, seed: u64) -> Option<Counterexample> {
+        let has_run = seed.is_multiple_of(SEEDS_PER_RUN);
+        if !has_run || self.style.is_some() || !self.config.has_clients() || !self.config.may_use_disks() {
+            return None;
+        }
+
+        let mut settings = Self {
+            style: Some(Style::OneKey),
+            ..self.clone()
+        };
+        if self
+            .varied_options
+            .iter()
+            .any(|option| option.name == DiskOptions::SYNC_LATENCY)
+        {
+            // The seed is inverted so that this generator doesn't repeat the numbers of the run's own generator.
+            let delays = RunRng::new(!seed).one_of(SYNC_DELAYS);
+            let slow = self.config.links.latency_max.saturating_mul(delays);
+            let disks = &mut settings.config.disks;
+            disks.sync_latency = slow.min(SYNC_LATENCY_MAX).max(disks.sync_latency);
+        }
+
+        let mut observer = ();
+        let mut run = RandomRun::new(&settings, seed, &mut observer);
+        let violation = play(&mut run).err()?;
+        Some(Counterexample::new(violation, &run.runner))
+    }
+}
+
+fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    if !run.swarm.allowed.contains(Fault::Crash) {
+        return Ok(());
+    }
+    for _ in 0..WRITES {
+        if run.has_terms() {
+            run.await_leader()?;
+        }
+        let Some(server) = start_write(run)? else { break };
+        read_during_sync(run)?;
+
+        // Either that server fails, or the power does, which also erases the copies that others haven't synced.
+        let victims = if run.random.one_in(2) {
+            vec![server]
+        } else {
+            servers_with_unsynced_writes(&run.runner)
+        };
+        for victim in victims {
+            run.reboot(victim)?;
+        }
+
+        for client in run.clients.clone() {
+            send(run, client, ReadOrWrite::Read)?;
+        }
+        run.await_idle_clients()?;
+    }
+    run.checks.judge(&run.runner)
+}
+
+/// Sends a write, and runs until a server starts to store something. Returns that server, or `None` if none does.
+fn start_write(run: &mut RandomRun<'_>) -> Result<Option<NodeId>, Violation> {
+    let timeout = run.election_time();
+    run.run_until(timeout, &mut (), |runner, ()| {
+        servers_with_unsynced_writes(runner).is_empty()
+    })?;
+    let client = run.any_client();
+    send(run, client, ReadOrWrite::Write)?;
+
+    // A write may be stored in several phases, so don't always aim at the first.
+    let mut writer = await_disk_write(run, timeout)?;
+    while writer.is_some() && run.random.one_in(3) {
+        writer = await_disk_write(run, timeout)?;
+    }
+    Ok(writer)
+}
+
+/// Runs until a server writes to its disk, and returns that server.
+fn await_disk_write(run: &mut RandomRun<'_>, timeout: Span) -> Result<Option<NodeId>, Violation> {
+    let before = run.runner.world().clone();
+    let find_writer = |runner: &Runner| {
+        let mut servers = runner.config().server_ids();
+        servers.find(|&server| runner.world().disk(server).last_write() != before.disk(server).last_write())
+    };
+    run.run_until(timeout, &mut (), |runner, ()| find_writer(runner).is_some())?;
+    Ok(find_writer(&run.runner))
+}
+
+/// Lets the idle clients read until a sync that has just begun is about to end.
+fn read_during_sync(run: &mut RandomRun<'_>) -> Result<(), Violation> {
+    let unsynced_us = run.config.disks.sync_latency.as_us().saturating_sub(1);
+    for _ in 0..READ_ROUNDS {
+        for client in run.idle_clients() {
+            send(run, client, ReadOrWrite::Read)?;
+        }
+        run.wait(Span::from_us(unsynced_us / READ_ROUNDS))?;
+    }
+    Ok(())
+}
+
+/// Lets a client send a request, to a random server if clients may roam.
+fn send(run: &mut RandomRun<'_>, client: NodeId, kind: ReadOrWrite) -> Result<(), Violation> {
+    let Some(op) = run.draw_preferring(kind) else {
+        return Ok(());
+    };
+    let server = run.any_server();
+    run.act(Input::call(client, op, run.addressable(server)))
+}
+
+fn servers_with_unsynced_writes(runner: &Runner) -> Vec<NodeId> {
+    let has_unsynced_writes = |server: &NodeId| {
+        let disk = runner.world().disk(*server);
+        disk.last_write() != disk.durable()
+    };
+    runner.config().server_ids().filter(has_unsynced_writes).collect()
+}
