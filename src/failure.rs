@@ -27,8 +27,8 @@ pub struct Failure {
     pub(crate) is_shrunk: bool,
     /// The steps of the run in words, followed by any advice on how to prevent the failure.
     pub(crate) story: String,
-    /// A sentence that lists the options that the search varied in this run, if any.
-    pub(crate) varied: Option<String>,
+    /// What is unusual about the run, such as the options that the search has varied.
+    pub(crate) remark: Option<String>,
     /// The content of the `.run` file.
     pub(crate) saved: Option<String>,
     /// The lines that the user's code wrote with [`note!`](crate::note!).
@@ -55,7 +55,8 @@ impl Failure {
         self.seed
     }
 
-    /// Returns the number of requests and faults in the run. The end of a fault, such as a restart, counts too.
+    /// Returns the number of requests and faults in the run. The end of a fault, such as a restart, counts too. Moves
+    /// that deliver a message or fire a timer don't count.
     pub fn inputs(&self) -> usize {
         self.inputs
     }
@@ -76,8 +77,8 @@ impl fmt::Display for Failure {
         }
         writeln!(f, "{}", self.story)?;
 
-        if let Some(varied) = &self.varied {
-            writeln!(f, "{varied}")?;
+        if let Some(remark) = &self.remark {
+            writeln!(f, "{remark}")?;
         }
         if !self.notes.is_empty() {
             writeln!(f, "Your notes in this run:\n  {}", self.notes.join("\n  "))?;

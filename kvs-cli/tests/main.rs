@@ -13,6 +13,7 @@ mod commands;
 mod damage;
 mod draw;
 mod encodings;
+mod hunt;
 mod lab;
 mod maelstrom;
 mod my_kvs;

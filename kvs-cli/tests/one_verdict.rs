@@ -27,7 +27,7 @@ const RUNS: u32 = 45;
 enum Verdict {
     /// With the servers, the faults, and what was checked.
     Passed(String),
-    /// With the seed of the smallest run, and the times of its requests and faults.
+    /// With the seed of the smallest run, and the times of its inputs.
     Failed(Vec<serde_json::Value>),
 }
 
@@ -165,7 +165,8 @@ fn in_test(hunt: &Hunt, goal: Option<Guarantee>) -> Verdict {
     match goal.map_or_else(|| hunt.check_all(), |goal| hunt.check(goal)) {
         Ok(summary) => Verdict::passed(&summary.setting(), &summary.checked()),
         Err(Error::Failed(report)) => {
-            let lines = report.saved_run().unwrap().lines().take(1 + report.inputs());
+            let mut lines = report.saved_run().unwrap().lines();
+            let _script = lines.next_back();
             let values = lines.map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
             Verdict::Failed(
                 values
@@ -214,6 +215,7 @@ fn in_page(run: &Recording, goal: Option<Guarantee>) -> (Verdict, Option<String>
         checks_invariants: true,
         excluded_faults: Vec::new(),
         scene_requests: Vec::new(),
+        is_for_stage: false,
         code: None,
         lab: None,
     };

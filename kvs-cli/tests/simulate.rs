@@ -564,27 +564,13 @@ fn hunt_is_deterministic_and_its_findings_replay() {
     let one = hunted(&[&["--threads", "1"], &mutant[..]].concat());
     let four = hunted(&[&["--threads", "4"], &mutant[..]].concat());
     assert_eq!((one.0, &one.1), (Some(1), &four.1));
-    let (name, _) = one
-        .1
-        .strip_prefix("# ")
-        .and_then(|told| told.split_once(':'))
-        .expect("it names the violation");
-    let at = one
-        .1
-        .lines()
-        .find_map(|line| line.strip_prefix("# In real time, it fails at "))
-        .expect("an instant");
+    let headline = one.1.lines().next().expect("a headline").trim_start_matches("# ");
 
     let path = std::env::temp_dir().join(format!("kvs-{}-hunted.kvs", std::process::id()));
     let file = path.display().to_string();
     std::fs::write(&path, &one.1).expect("it is written");
     let replayed = kvs("run", &["--quiet", &file]);
-    assert!(
-        out(&replayed).contains(&format!("violation at {at} {name}:")),
-        "{}{}",
-        one.1,
-        out(&replayed)
-    );
+    assert!(out(&replayed).contains(headline), "{}{}", one.1, out(&replayed));
 
     // The printed schedule contains the expectation that clients see broken.
     let claim = hunted(&[&["--claims-only", "--runs", "500"], &mutant[..]].concat());

@@ -8,6 +8,7 @@ mod board;
 mod drawing;
 #[path = "../../tests/support/effort.rs"]
 mod effort;
+mod expectations;
 mod labs;
 mod order;
 mod stills;

@@ -59,7 +59,9 @@ impl ManualNetwork {
         };
         config.links.loss = Probability::NEVER;
         config.links.duplication = Probability::NEVER;
-        config.disks.sync_latency = Span::ZERO;
+        if config.may_use_disks() {
+            config.disks.sync_latency = Span::ZERO;
+        }
 
         let mut runner = Runner::new(Recording::new(config, seed), observer);
         let held = self.act(&mut runner, &[Input::Hold(Pattern::default())], observer);

@@ -3,7 +3,6 @@
 //! `KVS_EFFORT=long` makes ten times as many runs.
 
 use kvs_sim::explore::CheckTarget;
-use kvs_sim::schedule::Schedule;
 use kvs_sim::search::{Limits, Search, SearchVerdict};
 
 use crate::effort::effort;
@@ -47,13 +46,11 @@ fn assert_pass<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
         match Search::new(config, CheckTarget::Claims, &[]).run_on_threads(limits, &mut |_| {}) {
             SearchVerdict::Passed(_) => {}
             SearchVerdict::Invalid(why) => failures.push(format!("{store}: {why}")),
-            SearchVerdict::Failed {
-                counterexample, seed, ..
-            } => {
-                let schedule = Schedule::from_recording(&counterexample.recording);
+            SearchVerdict::Failed { run, seed, .. } => {
+                let schedule = run.schedule();
                 failures.push(format!(
                     "kvs hunt {store} --seed {seed}: {}\n{schedule}",
-                    counterexample.summary()
+                    run.counterexample.summary()
                 ));
             }
         }

@@ -4,7 +4,7 @@ use kvs_process::message::Message;
 use kvs_process::store::{Guarantee, Names};
 use kvs_sim::check::Property;
 use kvs_sim::explore::{Counterexample, RandomRuns, first_violation, first_violation_of, shrink};
-use kvs_sim::moves::Play;
+use kvs_sim::moves::{Play, ReportedRun};
 use kvs_sim::story::Report;
 use kvs_sim::{Recording, Runner, Trace, TraceEvent};
 
@@ -23,6 +23,11 @@ fn counterexample(schedule: &str) -> Counterexample {
     wrong_answer
         .or_else(|| first_violation(&outcome.recording, outcome.end, true))
         .expect("it fails")
+}
+
+fn reduced_report(found: &Counterexample) -> Report {
+    let run = ReportedRun::reduced(found).unwrap_or_else(|| ReportedRun::timed(found.clone()));
+    Report::explained(&run)
 }
 
 fn fails_like(original: &Counterexample, play: &Play) -> bool {
@@ -103,7 +108,7 @@ fn check_captions(report: &Report) {
 fn a_failure_keeps_only_the_moves_that_it_needs() {
     for (schedule, moves, culprit) in [(TWO_VOTES, 4, 4), (STALE_READ, 2, 2), (LOST_WRITE, 3, 1)] {
         let found = counterexample(schedule);
-        let report = Report::reduced(&found);
+        let report = reduced_report(&found);
         check_moves(&found, &report);
         check_captions(&report);
         let story = report.story.as_ref().expect("steps");
@@ -128,7 +133,7 @@ fn a_store_with_leases_is_told_in_real_time() {
         .expect("a schedule")
         .run(&mut ());
     let found = first_violation_of(Guarantee::Linearizability, &outcome.recording, outcome.end).expect("a stale read");
-    let report = Report::reduced(&found);
+    let report = reduced_report(&found);
     assert!(
         report.play.is_none() && report.to_string().contains("A2's clock"),
         "{report}"
@@ -146,7 +151,7 @@ fn failures_of_the_search_are_told_in_moves() {
     ] {
         let hunt = RandomRuns::new(parse_schedule(&format!("zoo {store}")).expect("a store").config);
         let found = shrink(&(1..2_000).find_map(|seed| hunt.run(seed)).expect(store), &mut |_| true);
-        let report = Report::reduced(&found);
+        let report = reduced_report(&found);
         check_moves(&found, &report);
         check_captions(&report);
     }

@@ -75,6 +75,7 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
         checks_invariants: false,
         excluded_faults: Vec::new(),
         scene_requests: Vec::new(),
+        is_for_stage: true,
         code: None,
         lab: None,
     };

@@ -43,6 +43,7 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
             checks_invariants: watches_inside,
             excluded_faults: Vec::new(),
             scene_requests: Vec::new(),
+            is_for_stage: true,
             code: None,
             lab: None,
         });
@@ -90,6 +91,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             checks_invariants: false,
             excluded_faults: Vec::new(),
             scene_requests: Vec::new(),
+            is_for_stage: true,
             code: None,
             lab: None,
         };
@@ -132,6 +134,7 @@ fn a_search_without_a_result_reports_the_number_of_runs() {
         checks_invariants: true,
         excluded_faults: Vec::new(),
         scene_requests: Vec::new(),
+        is_for_stage: true,
         code: None,
         lab: None,
     };
@@ -150,6 +153,7 @@ fn a_search_rejects_an_invalid_run() {
         checks_invariants: true,
         excluded_faults: Vec::new(),
         scene_requests: Vec::new(),
+        is_for_stage: true,
         code: None,
         lab: None,
     };

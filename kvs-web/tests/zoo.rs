@@ -15,7 +15,7 @@ use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::check::Judge;
-use kvs_sim::search::{Search, SearchVerdict};
+use kvs_sim::search::{Search, SearchVerdict, Shrinking};
 use kvs_web::model::guide::{GuideEvent, GuidedPlayer};
 use kvs_web::model::route::PageRoute;
 use kvs_web::model::start::Start;
@@ -216,12 +216,12 @@ fn each_type_keeps_its_own_guarantees_in_a_short_search() {
     for (name, store) in all_types() {
         let search = Search {
             runs: 4,
-            shrinks: false,
+            shrinking: Shrinking::Off,
             ..Search::new(store, None.into(), &[])
         };
         match search.run(&mut |_| true) {
             SearchVerdict::Passed(_) => {}
-            SearchVerdict::Failed { counterexample, .. } => panic!("{name}: {}", counterexample.describe()),
+            SearchVerdict::Failed { run, .. } => panic!("{name}: {}", run.counterexample.describe()),
             SearchVerdict::Invalid(why) => panic!("{name}: {why}"),
         }
     }

@@ -9,11 +9,12 @@ use kvs_process::model::{KVSResponse, Outcome};
 use kvs_process::time::Time;
 use kvs_sim::check::Violation;
 use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck, replay_checked};
+use kvs_sim::moves::ReportedRun;
 use kvs_sim::search::{Search, check_determinism};
 use kvs_sim::{Input, Operation};
 
 use super::{Cluster, with_watchdog};
-use crate::hunt::report::{self, StoryForm};
+use crate::hunt::report;
 use crate::{Error, Guarantee, NodeId, Seed};
 
 impl<V, P> Cluster<V, P> {
@@ -94,7 +95,7 @@ impl<V, P> Cluster<V, P> {
         }
         if let Some(mut counterexample) = replay_checked(&mut checks, self.runner.recording(), self.runner.now()) {
             counterexample.recording.truncate(counterexample.at.into());
-            return Err(report::failed_run(&counterexample, StoryForm::Recorded, &self.store));
+            return Err(report::failed_run(&ReportedRun::timed(counterexample), &self.store));
         }
 
         // Finding no violation only counts as a pass if the check was conclusive.
@@ -117,7 +118,7 @@ impl<V, P> Cluster<V, P> {
     pub(super) fn failure(&self, violation: Violation) -> Error {
         let found = Counterexample::new(violation, &self.runner);
         match check_determinism(&found.recording, found.at) {
-            Ok(()) => report::failed_run(&found, StoryForm::Recorded, &self.store),
+            Ok(()) => report::failed_run(&ReportedRun::timed(found), &self.store),
             Err(why) => report::unrepeatable_run(&found, Seed(found.recording.seed), &why.to_string()),
         }
     }

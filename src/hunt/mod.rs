@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use kvs_process::store::guard::{warn, watch};
 use kvs_process::store::{Fault, Faults};
 use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::{CLIENTS_MIN, Limits, Search, SearchProgress, SearchVerdict};
+use kvs_sim::search::{CLIENTS_MIN, Limits, Search, SearchProgress, SearchVerdict, Shrinking};
 
 use crate::erased_store::ErasedStore;
 use crate::{Error, Guarantee, Seed, Summary, Testable};
@@ -67,7 +67,7 @@ pub fn hunt(store: &impl Testable) -> Hunt {
 /// If the store has a leader, about half of the runs aim their faults at the leader. If it has none, many runs make
 /// broadcasts reach only some servers. In a few runs, a fault lasts longer than the store's timers, and one run in 250
 /// has several hundred writes. The search also mixes in batches of tiny runs, with a few requests and very late
-/// messages. The [`Summary`] doesn't count those.
+/// messages, and short runs on slow disks. The [`Summary`] doesn't count those.
 ///
 /// In half of the runs (alternating blocks of 100 seeds), the search also varies some options that you haven't set,
 /// such as `crash-fate`.
@@ -157,6 +157,9 @@ impl Hunt {
     }
 
     /// Leaves out a kind of fault that the store isn't meant to survive.
+    ///
+    /// A failure is usually reported as a few moves, which can fire a timer at any moment. If your store relies on a
+    /// lease, leave out `EarlyTimer` to get a run with real timing.
     pub fn without(mut self, fault: Fault) -> Self {
         self.faults.push((fault, false));
         self
@@ -198,12 +201,12 @@ impl Hunt {
     /// Checks the run that a [`Failure`](crate::Failure) has saved, in place of random ones. That makes a regression
     /// test: copy the file next to the test, and write `hunt(&store).replay(include_str!("lost_write.run")).check(…)?`.
     ///
-    /// The replay uses the saved seed, requests and faults, at the same moments. So it keeps failing in the same way
+    /// The replay is exactly the run that the failure's report describes. So it keeps failing in the same way
     /// until your code changes, even if a later release of this crate searches differently.
     ///
     /// Even a harmless change to your code, such as sending one more message, changes the run, which may then miss the
-    /// bug by chance. So if the events differ from the saved ones, the same requests and faults are also tried with 300
-    /// seeds. The [`Summary`] says whether the run was replayed exactly.
+    /// bug by chance. So if the events differ from the saved ones, 300 similar runs are tried, too.
+    /// The [`Summary`] says whether the run was replayed exactly.
     pub fn replay(self, saved: &str) -> Self {
         Self {
             saved: Some(saved.into()),
@@ -318,6 +321,10 @@ impl Hunt {
         if !self.varies_options {
             settings.varied_options.clear();
         }
+        // Moves can fire timers early.
+        if self.faults.contains(&(Fault::EarlyTimer, false)) && !settings.faults.contains(Fault::EarlyTimer) {
+            search.shrinking = Shrinking::Timed;
+        }
         Ok(search)
     }
 
@@ -359,14 +366,12 @@ impl Hunt {
         match verdict {
             SearchVerdict::Passed(summary) => Ok(*summary),
             SearchVerdict::Failed {
-                counterexample,
+                run,
                 seed,
                 nondeterminism: Some(why),
                 ..
-            } => Err(report::unrepeatable_run(&counterexample, Seed(seed), &why)),
-            SearchVerdict::Failed {
-                counterexample, seed, ..
-            } => Err(report::shrunk_run(&counterexample, Seed(seed), search, &self.store)),
+            } => Err(report::unrepeatable_run(&run.counterexample, Seed(seed), &why)),
+            SearchVerdict::Failed { run, seed, .. } => Err(report::shrunk_run(&run, Seed(seed), search, &self.store)),
             SearchVerdict::Invalid(why) => Err(Error::Invalid(why)),
         }
     }

@@ -8,8 +8,10 @@ use std::{fmt, fs, io, thread};
 
 use kvs_process::store::guard::catch;
 use kvs_sim::explore::Counterexample;
+use kvs_sim::moves::{Attack, ReportedRun};
 use kvs_sim::search::Search;
 use kvs_sim::story::{Report, Story};
+use kvs_sim::{Fate, Input};
 
 use super::saved_run;
 use crate::erased_store::{ErasedStore, UNNAMED};
@@ -18,40 +20,24 @@ use crate::{Error, Failure, Seed, notes};
 /// Where the files are written, relative to the working directory.
 const FOLDER: &str = "target/kvs-zoo";
 
-/// How a report presents the steps of a run.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum StoryForm {
-    /// Show only the few [moves](kvs_sim::moves) that cause the failure, if the run can be reduced to them. A move is a
-    /// single choice, such as delivering a message.
-    Moves,
-    /// Show the steps as they happened in the recording.
-    Recorded,
-}
-
-impl StoryForm {
-    pub(super) fn for_search(search: &Search) -> Self {
-        if search.allows_moves() {
-            Self::Moves
-        } else {
-            Self::Recorded
-        }
-    }
-}
+const EARLY_TIMERS_REMARK: &str = "These moves fire timers early. If your store relies on a lease, search with \
+                                   `.without(Fault::EarlyTimer)`, and save that run instead.";
 
 /// Reports a run that a search has found with this seed and then shrunk, and saves it for replay.
-pub(super) fn shrunk_run(found: &Counterexample, seed: Seed, search: &Search, store: &ErasedStore) -> Error {
-    // Always save the timed recording, even if the report tells the run as a list of moves. Timed faults can still be
-    // replayed after the code has changed, but moves that deliver particular messages can't.
-    let saved = saved_run::to_text(found, &search.settings.config).ok();
-    let mut failure = failure_with_steps(found, StoryForm::for_search(search), seed, store, saved);
+pub(super) fn shrunk_run(run: &ReportedRun, seed: Seed, search: &Search, store: &ErasedStore) -> Error {
+    let saved = saved_run::to_text(run, &search.settings.config).ok();
+    let mut failure = failure_with_steps(run, seed, store, saved);
     failure.is_shrunk = true;
-    failure.varied = search.settings.describe_varied_options(found);
+    failure.remark = search.settings.describe_varied_options(run.config());
     Error::Failed(Box::new(failure))
 }
 
 /// Reports a run that was replayed from a file, or driven by hand.
-pub(crate) fn failed_run(found: &Counterexample, form: StoryForm, store: &ErasedStore) -> Error {
-    let failure = failure_with_steps(found, form, Seed(found.recording.seed), store, None);
+pub(crate) fn failed_run(run: &ReportedRun, store: &ErasedStore) -> Error {
+    let mut failure = failure_with_steps(run, Seed(run.counterexample.recording.seed), store, None);
+    if run.attack().is_some_and(Attack::fires_timers) && !run.config().testability().tolerates_early_timers {
+        failure.remark = Some(EARLY_TIMERS_REMARK.into());
+    }
     Error::Failed(Box::new(failure))
 }
 
@@ -61,20 +47,15 @@ pub(crate) fn unrepeatable_run(found: &Counterexample, seed: Seed, why: &str) ->
 }
 
 /// Describes a run, and writes its files. `saved` is the content of the `.run` file, if there should be one.
-fn failure_with_steps(
-    found: &Counterexample,
-    form: StoryForm,
-    seed: Seed,
-    store: &ErasedStore,
-    saved: Option<String>,
-) -> Failure {
-    let report = match build_report(found, form) {
+fn failure_with_steps(run: &ReportedRun, seed: Seed, store: &ErasedStore, saved: Option<String>) -> Failure {
+    let found = &run.counterexample;
+    let report = match build_report(run) {
         Ok(report) => report,
         Err(panic) => return failure_without_steps(found, seed, &format!("the code that describes them {panic}")),
     };
 
     // Only write a schedule (`.kvs`) if the store is in the catalog, because a schedule refers to its store by name.
-    let schedule = is_in_catalog(found).then(|| found.schedule().to_string());
+    let schedule = is_in_catalog(found).then(|| run.schedule().to_string());
     let contents = [("html", html_page(&report)), ("run", saved.clone()), ("kvs", schedule)];
     let files =
         write_files(&file_stem(store, seed), &contents).map_err(|error| format!("can't write to {FOLDER}: {error}"));
@@ -89,10 +70,10 @@ fn failure_with_steps(
         name: found.violation.name(),
         reason: report.verdict,
         seed,
-        inputs: found.recording.inputs().len(),
+        inputs: count_requests_and_faults(run),
         is_shrunk: false,
         story: paragraphs.join("\n"),
-        varied: None,
+        remark: None,
         saved,
         notes: notes::collect(&report.counterexample),
         files,
@@ -100,26 +81,33 @@ fn failure_with_steps(
 }
 
 /// Replays a run to write its story. Fails if the user's code panics during the replay.
-fn build_report(found: &Counterexample, form: StoryForm) -> Result<Report, impl fmt::Display> {
+fn build_report(run: &ReportedRun) -> Result<Report, impl fmt::Display> {
+    let found = &run.counterexample;
     // Only explain the failure if a store from the catalog has broken a guarantee. The explanation needs the catalog to
     // recommend options or related stores that keep that guarantee.
     let is_explained = is_in_catalog(found) && found.violation.property.guarantee().is_some();
-    let try_report = |form| {
-        catch(|| match form {
-            StoryForm::Moves if is_explained => Report::reduced(found),
-            StoryForm::Recorded if is_explained => Report::in_full(found),
-            _ => Report::unexplained(found, form == StoryForm::Moves),
-        })
-    };
-
-    // Reducing a run to moves visits new states, in which the user's code may panic. If so, fall back to the recording.
-    let result = try_report(form).or_else(|_| try_report(StoryForm::Recorded));
-    result.map(|mut report| {
-        if !is_explained {
-            report.verdict = reason_with_names(&report);
+    catch(|| {
+        if is_explained {
+            return Report::explained(run);
         }
+        let mut report = Report::unexplained(run);
+        report.verdict = reason_with_names(&report);
         report
     })
+}
+
+fn count_requests_and_faults(run: &ReportedRun) -> usize {
+    let inputs = run.counterexample.recording.inputs();
+    if run.attack().is_none() {
+        return inputs.len();
+    }
+    // In a run of moves, it also takes an input to deliver a message or to fire a timer.
+    let is_routine = |input: &Input| match input {
+        Input::Message { fate, .. } => *fate == Fate::Deliver,
+        Input::Hold(_) | Input::Fire { .. } => true,
+        _ => false,
+    };
+    inputs.iter().filter(|(_, input)| !is_routine(input)).count()
 }
 
 /// Whether the run's store is one of the named stores that the playground and `kvs` know.
@@ -135,7 +123,7 @@ fn failure_without_steps(found: &Counterexample, seed: Seed, why: &str) -> Failu
         inputs: found.recording.inputs().len(),
         is_shrunk: false,
         story: format!("  It comes from {seed:?}. Its steps can't be told, because {why}."),
-        varied: None,
+        remark: None,
         saved: None,
         notes: Vec::new(),
         files: Ok(Vec::new()),

@@ -1,12 +1,12 @@
 //! The format of a `.run` file, which saves a failing run for [`Hunt::replay`](crate::Hunt::replay).
 //!
 //! Each line is a JSON value. The first is a [`Head`], and the last is a [`Tail`]. Each line in between has one input,
-//! such as a request or a fault, and the moment at which it happens.
+//! such as a request, a fault or a delivery, and the moment at which it happens.
 
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::edit::PacedScript;
-use kvs_sim::explore::Counterexample;
+use kvs_sim::moves::{Attack, ReportedRun};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner, TraceHash};
 use serde::{Deserialize, Serialize};
@@ -27,7 +27,15 @@ struct Head {
 struct Tail {
     #[serde(rename = "trace")]
     trace_hash: u64,
-    script: PacedScript,
+    script: Script,
+}
+
+/// A run in a form that can be played with other seeds or changed code.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Script {
+    Timed(PacedScript),
+    Moves(Attack),
 }
 
 /// A parsed `.run` file.
@@ -35,8 +43,8 @@ pub(super) struct SavedRun {
     pub(super) recording: Recording,
     /// When the run failed.
     pub(super) until: Time,
-    /// The same requests and faults as in `recording`, in a form that can be played with other seeds or changed code.
-    pub(super) script: PacedScript,
+    /// The same run as `recording`.
+    pub(super) script: Script,
     /// The hash of the events that the run had when it was saved.
     trace_hash: u64,
 }
@@ -71,9 +79,9 @@ impl SavedRun {
 }
 
 /// Serializes a failing run. Only the options that differ from `config` are included.
-pub(super) fn to_text(counterexample: &Counterexample, config: &ClusterConfig) -> serde_json::Result<String> {
-    let recording = &counterexample.recording;
-    let until = counterexample.at;
+pub(super) fn to_text(run: &ReportedRun, config: &ClusterConfig) -> serde_json::Result<String> {
+    let recording = &run.counterexample.recording;
+    let until = run.counterexample.at;
     let options = recording
         .config
         .changes_since(config)
@@ -84,9 +92,13 @@ pub(super) fn to_text(counterexample: &Counterexample, config: &ClusterConfig) -
         until,
         options,
     };
+    let script = match run.attack() {
+        Some(attack) => Script::Moves(attack.clone()),
+        None => Script::Timed(PacedScript::new(recording, until)),
+    };
     let tail = Tail {
         trace_hash: trace_hash(recording, until),
-        script: PacedScript::new(recording, until),
+        script,
     };
 
     let mut lines = vec![serde_json::to_string(&head)?];

@@ -4,6 +4,7 @@
 
 #[cfg(unix)]
 mod aborts;
+mod claims;
 mod composition;
 mod consensus;
 mod engines;
@@ -24,6 +25,7 @@ mod search;
 mod settings;
 mod shards;
 mod smr;
+mod unsynced_reads;
 mod values;
 mod verdicts;
 

@@ -2,7 +2,7 @@
 
 use kvs_lesson::author::load_store;
 use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::{Search, SearchVerdict};
+use kvs_sim::search::{Search, SearchVerdict, Shrinking};
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
 
@@ -20,11 +20,10 @@ fn violation_with(old: &str, new: &str, runs: u32) -> Option<(&'static str, Stri
     let fixed = OR_SET.replace(WITH_BUG, WITHOUT_BUG);
     assert!(fixed.contains(old), "{old}");
     let store = load_store("or_set.rs", &fixed.replace(old, new), crate::library()).unwrap();
-    match (Search { runs, shrinks: false, ..Search::new(store.config(), CheckTarget::Claims, &[]) }).run(&mut |_| true)
+    match (Search { runs, shrinking: Shrinking::Off, ..Search::new(store.config(), CheckTarget::Claims, &[]) })
+        .run(&mut |_| true)
     {
-        SearchVerdict::Failed { counterexample, .. } => {
-            Some((counterexample.violation.name(), counterexample.summary()))
-        }
+        SearchVerdict::Failed { run, .. } => Some((run.counterexample.violation.name(), run.counterexample.summary())),
         SearchVerdict::Passed(_) => None,
         SearchVerdict::Invalid(why) => panic!("{why}"),
     }
@@ -49,7 +48,8 @@ fn the_bug_of_riaks_set_is_found_in_the_text_and_in_the_compiled_type() {
 fn a_set_that_forgets_removals_after_a_while_fails() {
     let text = include_str!("lattice_files/forgetful_set.rs");
     let store = load_store("forgetful_set.rs", text, crate::library()).unwrap();
-    let search = Search { runs: 500, shrinks: false, ..Search::new(store.config(), CheckTarget::Claims, &[]) };
+    let search =
+        Search { runs: 500, shrinking: Shrinking::Off, ..Search::new(store.config(), CheckTarget::Claims, &[]) };
     assert!(matches!(search.run(&mut |_| true), SearchVerdict::Failed { .. }));
 }
 

@@ -7,7 +7,7 @@
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::guard::protect;
-use kvs_sim::search::{Limits, Search, SearchVerdict, Summary};
+use kvs_sim::search::{Limits, Search, SearchVerdict, Shrinking, Summary};
 
 use crate::lab::failure::{LabFailure, ScriptResult};
 use crate::lab::setup::{SERVERS_MAX, TestSetup};
@@ -111,20 +111,22 @@ impl Lab {
             return Ok(None);
         };
         search.runs = runs.unwrap_or(search.runs);
+        // A lab tells all its failures with their times, because most of its tests are scripts with deadlines.
+        search.shrinking = Shrinking::Timed;
         match search.run_on_threads(Limits::default(), &mut |_| {}) {
             SearchVerdict::Passed(summary) => Ok(Some(*summary)),
             SearchVerdict::Failed {
-                counterexample,
+                run,
                 nondeterminism: None,
                 ..
-            } => Err(LabFailure::Run(counterexample)),
+            } => Err(LabFailure::Run(Box::new(run.counterexample))),
             SearchVerdict::Failed {
-                counterexample,
+                run,
                 nondeterminism: Some(reason),
                 ..
             } => Err(LabFailure::Invalid(format!(
                 "{}\nThe run can't be shown, because {reason}.",
-                counterexample.describe()
+                run.counterexample.describe()
             ))),
             SearchVerdict::Invalid(reason) => Err(LabFailure::Invalid(reason)),
         }

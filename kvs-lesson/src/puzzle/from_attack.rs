@@ -41,6 +41,22 @@ impl Puzzle {
             seed: attack.runner().recording().seed,
         }
     }
+
+    /// If the puzzle has no buttons although its solution needs some, adds those for the moves of `solved`. The
+    /// schedules that a search prints are such puzzles.
+    pub(super) fn offer_moves_by_default(&mut self, solved: &Play) {
+        let header = &mut self.header;
+        let has_buttons = !header.allowed_moves.is_empty() || !header.buttons.is_empty() || header.finish.is_some();
+        let only_delivers = self
+            .solution
+            .iter()
+            .all(|made| matches!(made.action, MoveInput::Message(..)));
+        if has_buttons || only_delivers {
+            return;
+        }
+        header.allowed_moves = allowed_moves(solved, &[]);
+        header.buttons = request_buttons(solved);
+    }
 }
 
 /// Allows the reader to fire the timers that `attack` fires, and to reboot any server. A timer that also occurs in

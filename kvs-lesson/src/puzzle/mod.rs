@@ -118,6 +118,7 @@ impl Puzzle {
             };
             return Err(LineError { line, problem });
         }
+        puzzle.offer_moves_by_default(&play);
         Ok(Some(puzzle))
     }
 

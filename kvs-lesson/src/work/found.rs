@@ -7,14 +7,14 @@
 use kvs_draw::player::violations;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Catalog, ClusterConfig, Guarantee};
+use kvs_process::store::{Catalog, Guarantee};
 use kvs_process::time::{Span, Time};
+use kvs_sim::Recording;
 use kvs_sim::check::AnomalyKind;
 use kvs_sim::explore::{Counterexample, with_readable_data};
-use kvs_sim::moves::{Move, Play, reduce, with_scene_requests};
+use kvs_sim::moves::{Attack, Play, reduce, with_scene_requests};
 use kvs_sim::schedule::{SceneHeader, Statement};
 use kvs_sim::story::{Culprit, Story, StoryStep};
-use kvs_sim::{ManualNetwork, Recording};
 use serde::{Deserialize, Serialize};
 
 use crate::puzzle::Puzzle;
@@ -112,10 +112,7 @@ impl FoundRun {
 /// A sequence of moves that leads to a violation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FoundAttack {
-    /// The number of clients that the moves need. It can be higher than in the store that was searched.
-    clients: u32,
-    network: ManualNetwork,
-    moves: Vec<Move>,
+    attack: Attack,
     target: AttackTarget,
 }
 
@@ -134,20 +131,14 @@ impl FoundAttack {
             None => AttackTarget::Invariant(counterexample.violation.name().into()),
         };
         Self {
-            clients: play.runner().config().clients,
-            network: play.network().clone(),
-            moves: play.moves().cloned().collect(),
+            attack: Attack::new(play),
             target,
         }
     }
 
     /// Returns a puzzle whose solution is this attack. `run` is the recording that the attack was reduced from.
     pub fn puzzle(&self, run: &Recording, header: &SceneHeader) -> Puzzle {
-        let config = ClusterConfig {
-            clients: self.clients,
-            ..run.config.clone()
-        };
-        let play = Play::new(&config, run.seed, self.network.clone()).after(&self.moves);
+        let play = self.attack.play(&run.config, run.seed);
         let goal = match self.target.clone() {
             AttackTarget::Guarantee(guarantee) => Statement::ExpectVerdict {
                 guarantee,

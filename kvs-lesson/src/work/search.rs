@@ -10,7 +10,7 @@ use kvs_process::store::{Catalog, ClusterConfig, Fault, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::Counterexample;
-use kvs_sim::search::{Driver, Search, SearchProgress, SearchVerdict, SeedBatch, Summary};
+use kvs_sim::search::{Driver, Search, SearchProgress, SearchVerdict, SeedBatch, Shrinking, Summary};
 use serde::{Deserialize, Serialize};
 
 use super::{FoundRun, JobReport};
@@ -40,6 +40,8 @@ pub struct SearchJob {
     pub excluded_faults: Vec<Fault>,
     /// The requests of the scene's clients, if any. Where possible, a failing run is rewritten to use them.
     pub scene_requests: Vec<(NodeId, KVSOperation)>,
+    /// Whether a failing run will be played on the stage, which needs a timed run. A diagram can also show moves.
+    pub is_for_stage: bool,
     /// A reader's code, which the servers run in place of the compiled store. If the code is a standalone file, that
     /// file determines the search, and all other fields except `lab` are ignored.
     pub code: Option<Submission>,
@@ -59,6 +61,7 @@ impl SearchJob {
             checks_invariants: true,
             excluded_faults: Vec::new(),
             scene_requests: scene.requests.clone(),
+            is_for_stage: false,
             code,
             lab: None,
         }
@@ -100,6 +103,9 @@ impl SearchJob {
         let mut search = Search::new(recording.config, self.goal.into(), &[]);
         search.settings.checks_invariants = self.checks_invariants;
         search.settings.faults = search.settings.faults.without(&self.excluded_faults);
+        if self.is_for_stage {
+            search.shrinking = Shrinking::Timed;
+        }
         if self.code.is_some() {
             // When a search finds a run in which the store stops answering, it normally goes on to look for one with a
             // wrong reply, which is easier to understand. That isn't needed for a reader's code, because the workbench
@@ -138,24 +144,22 @@ impl SearchJob {
         let result = match verdict {
             SearchVerdict::Passed(summary) => JobReport::NoViolation(summary.runs, describe_coverage(&summary)),
             SearchVerdict::Failed {
-                counterexample,
+                run,
                 runs,
                 nondeterminism: Some(why),
                 ..
             } => JobReport::Refused(format!(
                 "run {runs} fails: {}. It can't be shown, because {why}",
-                counterexample.describe()
+                run.counterexample.describe()
             )),
-            SearchVerdict::Failed {
-                counterexample, runs, ..
-            } if let Some(code) = &self.code => explain_failure(code, *counterexample, runs, library, report),
-            SearchVerdict::Failed {
-                counterexample, runs, ..
-            } => {
-                let varied_options = search.settings.describe_varied_options(&counterexample);
+            SearchVerdict::Failed { run, runs, .. } if let Some(code) = &self.code => {
+                explain_failure(code, run.counterexample, runs, library, report)
+            }
+            SearchVerdict::Failed { run, runs, .. } => {
+                let varied_options = search.settings.describe_varied_options(run.config());
                 JobReport::Found(FoundRun {
                     varied_options,
-                    ..FoundRun::new(&counterexample, &self.scene_requests, runs)
+                    ..FoundRun::new(&run.counterexample, &self.scene_requests, runs)
                 })
             }
             SearchVerdict::Invalid(why) => JobReport::Refused(why),

@@ -5,7 +5,7 @@
 //! only set up, so that the main thread can spread its runs over several workers.
 
 use kvs_process::store::Names;
-use kvs_sim::search::Search;
+use kvs_sim::search::{Search, Shrinking};
 use serde::{Deserialize, Serialize};
 
 use super::failure::FailingRun;
@@ -75,7 +75,7 @@ impl Tester {
         let search = lab.start(test, &self.config, LAB_SEED)?;
         // The search doesn't need to shrink a failing run, because `Tester::explain` does.
         Ok(search.map(|search| Search {
-            shrinks: false,
+            shrinking: Shrinking::Off,
             ..search
         }))
     }

@@ -202,9 +202,9 @@ impl Tester {
 
         let runs = driver.passed();
         if driver.is_over()
-            && let SearchVerdict::Failed { counterexample, .. } = search.conclude(driver, &mut |_| true)
+            && let SearchVerdict::Failed { run, .. } = search.conclude(driver, &mut |_| true)
         {
-            return Ok(self.explain(*counterexample, reply));
+            return Ok(self.explain(run.counterexample, reply));
         }
         reply(TaskReply::Passed(TestPhase::Search, runs));
         Ok(TestVerdict::MatchesReference(strict.compared_steps()))

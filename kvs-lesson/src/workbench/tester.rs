@@ -9,7 +9,7 @@ use std::rc::Rc;
 use kvs_interpreter::{Error, LatticeListing, Program};
 use kvs_process::store::{ClusterConfig, StoreInfo};
 use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::Search;
+use kvs_sim::search::{Search, Shrinking};
 use xxhash_rust::xxh64::xxh64;
 
 use super::lattice::LatticeModel;
@@ -165,7 +165,7 @@ impl Tester {
     /// does in a compiled test.
     pub(super) fn default_search(&self) -> Search {
         Search {
-            shrinks: false,
+            shrinking: Shrinking::Off,
             ..Search::new(self.config.clone(), CheckTarget::Claims, &[])
         }
     }
@@ -182,6 +182,6 @@ impl Tester {
     pub(crate) fn install(&self, search: &mut Search) {
         search.settings.config = self.with_reader_code(&search.settings.config);
         search.settings.cluster_sizes.clone_from(&self.sizes);
-        search.shrinks = false;
+        search.shrinking = Shrinking::Off;
     }
 }

@@ -3,6 +3,7 @@
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
+use core::iter;
 
 use kvs_process::data::SortedSet;
 use kvs_process::model::Outcome;
@@ -69,13 +70,21 @@ impl Counterexample {
     /// Returns the run as a schedule whose last lines expect the violation.
     pub fn schedule(&self) -> Schedule {
         let mut schedule = Schedule::from_recording(&self.recording);
-        let mut add = |statement| schedule.lines.push(Line { number: 0, statement });
-        add(Statement::At {
+        let end = Statement::At {
             time: self.at,
             events: None,
-        });
+        };
+        for statement in iter::once(end).chain(self.expectations()) {
+            schedule.lines.push(Line { number: 0, statement });
+        }
+        schedule
+    }
+
+    /// Returns the statements with which a schedule of this run expects its violation.
+    pub(crate) fn expectations(&self) -> Vec<Statement> {
+        let mut expectations = Vec::new();
         if let Some(guarantee) = self.violation.property.guarantee() {
-            add(Statement::ExpectVerdict {
+            expectations.push(Statement::ExpectVerdict {
                 guarantee,
                 holds: false,
             });
@@ -85,9 +94,9 @@ impl Counterexample {
         // violation, too.
         let mut check = RunCheck::for_invariants(&self.recording.config);
         if let Some(found) = replay_checked(&mut check, &self.recording, self.at) {
-            add(Statement::ExpectViolation(found.violation.name().into()));
+            expectations.push(Statement::ExpectViolation(found.violation.name().into()));
         }
-        schedule
+        expectations
     }
 
     /// Returns the broken guarantee as an anomaly that can be explained. Returns `None` if the violation is of another

@@ -7,11 +7,13 @@
 //! In a puzzle, the reader makes the moves. For a failing run, [`reduce()`] finds the few moves that cause the failure,
 //! which we call an *attack*. `recast` adapts an attack to the requests of a scene, and `vary` mutates it at random.
 
+mod attack;
 mod convert;
 mod names;
 mod random;
 mod recast;
 mod reduce;
+mod reported_run;
 mod vary;
 
 use alloc::sync::Arc;
@@ -27,10 +29,12 @@ use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
+pub use self::attack::Attack;
 use self::names::{BOOT_ORIGIN, SentMessages};
 pub use self::names::{MessageInfo, MessageName};
 pub use self::recast::with_scene_requests;
 pub use self::reduce::{needed_moves, reduce};
+pub use self::reported_run::ReportedRun;
 pub use self::vary::variation;
 use crate::check::{CheckedRun, Judge};
 use crate::manual::waiting;
@@ -83,8 +87,8 @@ impl MoveInput {
 enum Fit {
     /// The waiting message must have the same content as the original, or have been sent by the same move.
     Strict,
-    /// Like `Strict`, but falls back to the newest message of the same kind on the same link. Also, if the client that
-    /// should send a read is busy, an idle client sends it instead.
+    /// Like `Strict`, but falls back to the newest message of the same kind for the same receiver. Also, if the
+    /// client that should send a read is busy, an idle client sends it instead.
     Loose,
 }
 
@@ -128,6 +132,16 @@ impl Play {
             self.runner.recording().seed,
             self.network().clone(),
         )
+    }
+
+    /// Returns the same run without the moves that were made after `end`.
+    #[must_use]
+    pub fn until(&self, end: Time) -> Self {
+        let kept = self.moves.partition_point(|timed| timed.at <= end);
+        if kept == self.moves.len() {
+            return self.clone();
+        }
+        self.restarted().after(self.moves().take(kept))
     }
 
     /// Returns the run so far.
@@ -273,14 +287,15 @@ impl Play {
 
     fn find_with_fit(&self, wanted: &MessageName, fit: Fit) -> Option<(Sequence, &MessageInfo)> {
         let fits = |name: &MessageName| {
-            let is_on_link = name.from == wanted.from && name.to == wanted.to;
-            let is_strict_match = name.content == wanted.content || name.origin == wanted.origin;
-            is_on_link && (is_strict_match || (fit == Fit::Loose && name.kind == wanted.kind))
+            let is_same_message = name.content == wanted.content || name.origin == wanted.origin;
+            let is_strict_match = name.from == wanted.from && is_same_message;
+            name.to == wanted.to && (is_strict_match || (fit == Fit::Loose && name.kind == wanted.kind))
         };
-        // Prefer a message with the same content, then one that was sent by the same move, then one of the same kind.
-        // The newest message wins a tie.
+        // Prefer a message from the same sender, then one with the same content, then one that was sent by the same
+        // move, then one of the same kind. The newest message wins a tie.
         let likeness = |name: &MessageName| {
             (
+                name.from == wanted.from,
                 name.content == wanted.content,
                 name.origin == wanted.origin,
                 name.kind == wanted.kind,

@@ -262,38 +262,24 @@ impl Reducer {
 
     /// Applies `moves` to `start`, skipping impossible ones. If the target violation occurs, returns the run up to it.
     pub(super) fn attempt(&mut self, start: &Play, moves: &[Move]) -> Option<Play> {
-        self.replayed_moves += moves.len();
+        self.replayed_moves += start.moves.len() + moves.len();
         let (play, found) = self.reproduce(start.clone().after_with_fit(moves, Fit::Loose))?;
-        let needed = play
-            .moves
-            .iter()
-            .take_while(|timed| timed.at <= found.at)
-            .map(|timed| &timed.made);
-        Some(play.restarted().after(needed))
+        Some(play.until(found.at))
     }
 
     /// Removes ever smaller chunks of moves, then single moves, then pairs, until nothing more can be removed.
     ///
     /// Removing a move also removes the later moves that are impossible without it.
     fn minimize(&mut self, mut best: Play) -> Play {
-        let start = best.restarted();
         let mut chunk_len = best.moves.len().div_ceil(INITIAL_CHUNKS).max(1);
         while !self.is_exhausted() {
             let len_before = best.moves.len();
-            let mut offset = 0;
-            while offset + chunk_len <= best.moves.len() && !self.is_exhausted() {
-                let chunk = offset..offset + chunk_len;
-                match self.attempt_without(&start, &best, |index| chunk.contains(&index)) {
-                    Some(shorter) => best = shorter,
-                    // Advance by half a chunk, so that the chunks overlap.
-                    None => offset += chunk_len.div_ceil(2),
-                }
-            }
+            best = self.remove_chunks(best, chunk_len);
 
             if chunk_len > 1 {
-                chunk_len /= 2;
+                chunk_len = (chunk_len / 2).min(best.moves.len().div_ceil(INITIAL_CHUNKS)).max(1);
             } else if best.moves.len() == len_before {
-                let Some(shorter) = self.remove_any_pair(&start, &best) else {
+                let Some(shorter) = self.remove_any_pair(&best) else {
                     break;
                 };
                 best = shorter;
@@ -306,26 +292,45 @@ impl Reducer {
         self.replayed_moves > REPLAYED_MOVES_MAX
     }
 
-    fn remove_any_pair(&mut self, start: &Play, best: &Play) -> Option<Play> {
-        let count = best.moves.len();
-        let window = if count <= ALL_PAIRS_MAX { count } else { PAIR_WINDOW };
-        for first in 0..count {
-            for second in first + 1..count.min(first + window) {
-                if let Some(shorter) = self.attempt_without(start, best, |index| index == first || index == second) {
-                    return Some(shorter);
-                }
+    /// Goes through a run once, and removes each chunk of this length that the failure doesn't need.
+    fn remove_chunks(&mut self, mut best: Play, chunk_len: usize) -> Play {
+        // The run up to the chunk. All candidates continue from it, so its moves are made only once.
+        let mut prefix = best.restarted();
+        let mut moves = best.cloned_moves();
+        let mut offset = 0;
+        while offset + chunk_len <= moves.len() && !self.is_exhausted() {
+            if let Some(shorter) = self.attempt(&prefix, &moves[offset + chunk_len..]) {
+                best = shorter;
+                moves = best.cloned_moves();
+            } else {
+                // Advance by half a chunk, so that the chunks overlap.
+                let next = offset + chunk_len.div_ceil(2);
+                prefix = prefix.after(&moves[offset..next]);
+                offset = next;
             }
         }
-        None
+        best
     }
 
-    fn attempt_without(&mut self, start: &Play, best: &Play, is_removed: impl Fn(usize) -> bool) -> Option<Play> {
-        let kept: Vec<Move> = best
-            .moves()
-            .enumerate()
-            .filter(|(index, _)| !is_removed(*index))
-            .map(|(_, made)| made.clone())
-            .collect();
-        self.attempt(start, &kept)
+    /// Removes two moves from a run in which no single move can be removed.
+    fn remove_any_pair(&mut self, best: &Play) -> Option<Play> {
+        let moves = best.cloned_moves();
+        let count = moves.len();
+        let window = if count <= ALL_PAIRS_MAX { count } else { PAIR_WINDOW };
+
+        let mut before_first = best.restarted();
+        for first in 0..count {
+            let mut before_second = before_first.clone();
+            for second in first + 1..count.min(first + window) {
+                // A move that is impossible without the first is skipped anyway, so removing it changes nothing.
+                let is_possible = before_second.resolve(&moves[second].action, Fit::Loose).is_some();
+                if is_possible && let Some(shorter) = self.attempt(&before_second, &moves[second + 1..]) {
+                    return Some(shorter);
+                }
+                before_second.make_with_fit(&moves[second], Fit::Loose, &mut ());
+            }
+            before_first.make(&moves[first], &mut ());
+        }
+        None
     }
 }

@@ -59,6 +59,18 @@ fn advance_statement(replay: &Replay, moment: Moment) -> Statement {
     }
 }
 
+/// Like [`input_statement`], for a puzzle. There, a statement needs no number to select the newest matching message.
+pub(crate) fn puzzle_statement(input: &Input, world: &World) -> Option<Statement> {
+    let mut statement = input_statement(input, world)?;
+    if let Input::Message { id, .. } = input
+        && let Statement::Message { pattern, index, .. } = &mut statement
+        && selectable_messages(pattern, world).last() == Some(*id)
+    {
+        *index = None;
+    }
+    Some(statement)
+}
+
 /// Translates an input that is about to be applied to `world`. Returns `None` if its message is not in flight.
 fn input_statement(input: &Input, world: &World) -> Option<Statement> {
     Some(match input.clone() {

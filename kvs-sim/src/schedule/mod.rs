@@ -37,6 +37,7 @@ use alloc::vec::Vec;
 use kvs_process::store::{Catalog, ClusterConfig, Names};
 
 pub use self::error::{ParseError, ParseProblem};
+pub(crate) use self::from_recording::puzzle_statement;
 pub use self::lattice::{LatticeCheck, LatticeGoal, LatticeScene};
 use self::parse::StoreSource;
 use self::run::QUESTION_DURATION;

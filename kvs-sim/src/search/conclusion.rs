@@ -8,9 +8,10 @@ use alloc::boxed::Box;
 use alloc::string::ToString;
 
 use super::driver::SeedOutcome;
-use super::{Driver, Search, SearchProgress, SearchVerdict, SeedResult, Summary, determinism};
+use super::{Driver, Search, SearchProgress, SearchVerdict, SeedResult, Shrinking, Summary, determinism};
 use crate::check::Property;
 use crate::explore::{Counterexample, ShrinkProgress, Tally, shrink};
+use crate::moves::ReportedRun;
 use crate::story::Story;
 
 /// If the [`Story`] of a shrunk failure has more steps than this, the search tries further seeds for a failure that is
@@ -61,13 +62,13 @@ impl Search {
             found: &first,
             shrinking,
         };
-        let may_shrink = self.shrinks && may_go_on(progress);
+        let may_shrink = self.shrinking != Shrinking::Off && may_go_on(progress);
         let nondeterminism = determinism::check_repeatable(&first)
             .err()
             .map(|error| error.to_string());
         if nondeterminism.is_some() || !may_shrink {
             return SearchVerdict::Failed {
-                counterexample: first,
+                run: Box::new(ReportedRun::timed(*first)),
                 seed,
                 runs,
                 nondeterminism,
@@ -75,13 +76,40 @@ impl Search {
         }
 
         let shortest = self.shortest_failure(failure.index, &first, may_go_on);
-        let counterexample = Box::new(self.settings.restore_original_options(shortest.counterexample));
         SearchVerdict::Failed {
-            counterexample,
+            run: Box::new(shortest.run),
             seed: shortest.seed,
             runs,
             nondeterminism: None,
         }
+    }
+
+    /// Makes one failing run smaller. If `may_go_on` returns false, timed shrinking ends with the smallest run so far.
+    pub fn shrink(&self, found: &Counterexample, may_go_on: &mut dyn FnMut(&ShrinkProgress) -> bool) -> ReportedRun {
+        if self.shrinking == Shrinking::Off {
+            return ReportedRun::timed(found.clone());
+        }
+        if let Some(run) = self.straight_to_moves(found) {
+            return run;
+        }
+        let shrunk = self.settings.restore_original_options(shrink(found, may_go_on));
+        self.to_moves(&shrunk).unwrap_or_else(|| ReportedRun::timed(shrunk))
+    }
+
+    /// Reduces a run that hasn't been shrunk to moves. That works for most runs, and saves most of the time.
+    fn straight_to_moves(&self, found: &Counterexample) -> Option<ReportedRun> {
+        // Only a small timed run shows which of the varied options the failure needs.
+        if self.settings.describe_varied_options(&found.recording.config).is_some() {
+            return None;
+        }
+        self.to_moves(found)
+    }
+
+    fn to_moves(&self, timed: &Counterexample) -> Option<ReportedRun> {
+        if self.shrinking != Shrinking::ToMoves || !self.allows_moves() {
+            return None;
+        }
+        ReportedRun::reduced(timed)
     }
 
     /// Concludes a search without a failure. It only passes if its runs have tested something and are repeatable.
@@ -104,6 +132,7 @@ impl Search {
         may_go_on: &mut dyn FnMut(SearchProgress<'_>) -> bool,
     ) -> ShrunkFailure {
         let mut session = ShrinkSession {
+            search: self,
             may_go_on,
             simulated_steps: 0,
             is_stopped: false,
@@ -122,12 +151,20 @@ impl Search {
             .filter_map(|seed| Some((seed, self.settings.run_for_safety(seed)?)))
             .filter(|(_, other)| other.violation.is_same_failure(&first.violation))
             .take(EXTRA_FAILURES);
-        while session.has_budget() && shortest.story_len > SHORT_STORY_LEN {
+        while session.has_budget() && shortest.is_long() {
             let Some((seed, other)) = similar_failures.next() else {
                 break;
             };
-            let shrunk = session.shrink(seed, &other);
-            if shrunk.story_len < shortest.story_len {
+            let shrunk = if shortest.run.attack().is_some() {
+                // A few moves less are not worth the time that timed shrinking takes.
+                let Some(run) = self.straight_to_moves(&other) else {
+                    continue;
+                };
+                ShrunkFailure::new(seed, run)
+            } else {
+                session.shrink(seed, &other)
+            };
+            if shrunk.lines < shortest.lines {
                 shortest = shrunk;
             }
         }
@@ -137,6 +174,7 @@ impl Search {
 
 /// Shrinks several failures with a shared budget.
 struct ShrinkSession<'a> {
+    search: &'a Search,
     may_go_on: &'a mut dyn FnMut(SearchProgress<'_>) -> bool,
     /// The number of steps simulated for all failures so far.
     simulated_steps: u64,
@@ -147,18 +185,13 @@ struct ShrinkSession<'a> {
 impl ShrinkSession<'_> {
     fn shrink(&mut self, seed: u64, found: &Counterexample) -> ShrunkFailure {
         let earlier_steps = self.simulated_steps;
-        let counterexample = shrink(found, &mut |&shrinking| {
+        let run = self.search.shrink(found, &mut |&shrinking| {
             let goes_on = (self.may_go_on)(SearchProgress::Shrinking { seed, found, shrinking });
             self.simulated_steps = earlier_steps + shrinking.steps;
             self.is_stopped = !goes_on;
             goes_on
         });
-        let story_len = Story::new(&counterexample).steps.len();
-        ShrunkFailure {
-            seed,
-            counterexample,
-            story_len,
-        }
+        ShrunkFailure::new(seed, run)
     }
 
     fn has_budget(&self) -> bool {
@@ -169,7 +202,25 @@ impl ShrinkSession<'_> {
 struct ShrunkFailure {
     /// The seed of the random run that was shrunk.
     seed: u64,
-    counterexample: Counterexample,
+    run: ReportedRun,
     /// The number of steps in the [`Story`] that describes the failure to the user.
-    story_len: usize,
+    steps: usize,
+    /// The number of lines that the story takes when it is printed. A line can sum up several steps.
+    lines: usize,
+}
+
+impl ShrunkFailure {
+    fn new(seed: u64, run: ReportedRun) -> Self {
+        let story = Story::from_reported(&run);
+        Self {
+            seed,
+            run,
+            steps: story.steps.len(),
+            lines: story.to_string().lines().count(),
+        }
+    }
+
+    fn is_long(&self) -> bool {
+        self.steps > SHORT_STORY_LEN
+    }
 }

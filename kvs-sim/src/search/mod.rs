@@ -32,6 +32,7 @@ pub use self::summary::{Replayed, Summary, Untested, describe_setting};
 #[cfg(feature = "std")]
 pub use self::threads::{InvalidVariable, Limits, parse_time};
 use crate::explore::{CheckScope, CheckTarget, Counterexample, FailedCheck, RandomRuns, ShrinkProgress, Tally};
+use crate::moves::ReportedRun;
 
 /// The minimum number of clients, unless the user has set their number. Many races need a third client.
 pub const CLIENTS_MIN: u32 = 3;
@@ -53,8 +54,20 @@ pub struct Search {
     /// The maximum number of further runs after a run has stalled. A safety bug can also make a store stall, and then a
     /// run with a wrong reply explains the bug better.
     pub runs_after_stall: u32,
-    /// Whether a failure is shrunk.
-    pub shrinks: bool,
+    /// How a failing run is made smaller.
+    pub shrinking: Shrinking,
+}
+
+/// How a search makes a failing run smaller.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shrinking {
+    /// The run stays as it was found.
+    Off,
+    /// The result is a timed run, as the stage plays it. This takes much longer than finding the moves.
+    Timed,
+    /// The result is made of [moves](crate::moves) if the search [allows](Search::allows_moves) that and the failure
+    /// doesn't depend on time. Otherwise, it is a timed run.
+    ToMoves,
 }
 
 /// The result of a search.
@@ -65,8 +78,8 @@ pub enum SearchVerdict {
     /// A run has failed.
     Failed {
         /// The smallest failing run that was found.
-        counterexample: Box<Counterexample>,
-        /// The seed of the random run from which the counterexample comes.
+        run: Box<ReportedRun>,
+        /// The seed of the random run from which it comes.
         seed: u64,
         /// The number of runs up to and including the first failure.
         runs: u32,
@@ -146,7 +159,7 @@ impl Search {
             settings: RandomRuns::new(config).with_target(target).varying_all_but(&fixed),
             first_seed: 1,
             runs: RUNS,
-            shrinks: true,
+            shrinking: Shrinking::ToMoves,
         }
     }
 

@@ -16,7 +16,7 @@ use std::{env, thread};
 use kvs_process::store::guard::{SEED, catch, protect, warn};
 
 use super::driver::SeedOutcome;
-use super::{Driver, Search, SearchProgress, SearchVerdict, SeedBatch, SeedResult};
+use super::{Driver, Search, SearchProgress, SearchVerdict, SeedBatch, SeedResult, Shrinking};
 
 /// The time limit for shrinking. It only matters for stores with very slow steps, because shrinking usually uses up its
 /// budget of steps in a few seconds.
@@ -198,9 +198,17 @@ impl Search {
             has_time
         };
 
-        // Shrinking reaches new states, in which the store's `status` method may panic. If so, report the original
-        // failure without shrinking it.
-        catch(|| self.conclude(driver.clone(), &mut may_go_on)).unwrap_or_else(|why| {
+        // Shrinking reaches new states, in which the store's `status` method may panic. Moves reach the most unusual
+        // ones, so try again without them. If that panics too, report the original failure without shrinking it.
+        let mut result = catch(|| self.conclude(driver.clone(), &mut may_go_on));
+        if result.is_err() && self.shrinking == Shrinking::ToMoves {
+            let timed = Self {
+                shrinking: Shrinking::Timed,
+                ..self.clone()
+            };
+            result = catch(|| timed.conclude(driver.clone(), &mut may_go_on));
+        }
+        result.unwrap_or_else(|why| {
             warn(&format!("The run can't be shrunk: {why}"));
             self.conclude(driver, &mut |_| false)
         })

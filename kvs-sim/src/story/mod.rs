@@ -51,7 +51,7 @@ use self::servers::ServerTracker;
 pub use self::words::{entry_label, field_words};
 use crate::check::explain::is_small;
 use crate::explore::{Counterexample, first_violation};
-use crate::moves::Play;
+use crate::moves::{Play, ReportedRun};
 use crate::world::Moment;
 
 /// The maximum number of steps that [`Story::if_short`] accepts.
@@ -141,6 +141,14 @@ impl Story {
         }
         let story = Self::new(counterexample);
         (story.steps.len() <= STEPS_MAX).then_some(story)
+    }
+
+    /// Describes the run of a search, whether it is timed or made of moves.
+    pub fn from_reported(run: &ReportedRun) -> Self {
+        match run.play() {
+            Some(play) => Self::from_checked_moves(&play, 0, Some(run.counterexample.at)),
+            None => Self::new(&run.counterexample),
+        }
     }
 
     /// Describes a run of moves. Replays the run with the store's checks to find the move at which it fails, if any.

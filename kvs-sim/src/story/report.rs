@@ -1,7 +1,7 @@
 //! The report of a failure: what is wrong, the steps that lead there, and what prevents it.
 //!
-//! The steps come from a [`Story`], and the text around them from an [`Explanation`]. A report either follows the run
-//! with its original timing, or first reduces it to a few [moves](crate::moves), such as single deliveries.
+//! The steps come from a [`Story`], and the text around them from an [`Explanation`]. The run is either timed, or made
+//! of a few [moves](crate::moves), such as single deliveries.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -11,8 +11,8 @@ use super::Story;
 use crate::Recording;
 use crate::check::Anomaly;
 use crate::check::explain::{Explanation, Fix};
-use crate::explore::Counterexample;
-use crate::moves::{Play, reduce};
+use crate::explore::{Counterexample, shrink_anomaly};
+use crate::moves::{Play, ReportedRun};
 
 /// A failure in words. `Display` writes it for a terminal.
 #[derive(Clone)]
@@ -32,51 +32,37 @@ pub struct Report {
 }
 
 impl Report {
-    /// Reports a shrunk run as the few moves that cause its failure. Falls back to [`Self::in_full`] if the run can't
-    /// be reduced to moves.
-    pub fn reduced(shrunk: &Counterexample) -> Self {
-        let Some((play, counterexample)) = reduce(shrunk) else {
-            return Self::in_full(shrunk);
-        };
+    /// Reports the run of a search, and includes its story regardless of length.
+    pub fn explained(run: &ReportedRun) -> Self {
+        let counterexample = &run.counterexample;
+        if run.attack().is_none() {
+            return Self::with_story(run, counterexample.explanation());
+        }
+
         let outline = counterexample
             .anomaly()
             .and_then(|anomaly| Explanation::outline(&counterexample.recording, &anomaly));
-        let story = Story::from_checked_moves(&play, 0, Some(counterexample.at));
-        let mut report = Self::new(counterexample, outline, Some(story));
+        let mut report = Self::with_story(run, outline);
 
         // Look for a fix with the original timed run, not with the moves. A fixed store may send other messages, which
         // these moves would never deliver.
-        if let Some(explanation) = shrunk.explanation() {
+        if let Some(explanation) = run.origin().and_then(shrink_and_explain) {
             report.conclusion.extend(explanation.advice());
             report.fix = explanation.fix;
         }
-        Self {
-            play: Some(play),
-            ..report
-        }
+        report
     }
 
     /// Reports only the violation and the steps, which saves the many replays that it takes to find a fix.
-    ///
-    /// If `as_moves` is set, tries to reduce the run to moves first.
-    pub fn unexplained(counterexample: &Counterexample, as_moves: bool) -> Self {
-        if as_moves && let Some((play, reduced)) = reduce(counterexample) {
-            let story = Story::from_checked_moves(&play, 0, Some(reduced.at));
-            return Self {
-                play: Some(play),
-                ..Self::new(reduced, None, Some(story))
-            };
-        }
-        Self::new(counterexample.clone(), None, Some(Story::new(counterexample)))
+    pub fn unexplained(run: &ReportedRun) -> Self {
+        Self::with_story(run, None)
     }
 
-    /// Reports a run with its original timing, and includes its story regardless of length.
-    pub fn in_full(counterexample: &Counterexample) -> Self {
-        Self::new(
-            counterexample.clone(),
-            counterexample.explanation(),
-            Some(Story::new(counterexample)),
-        )
+    fn with_story(run: &ReportedRun, explanation: Option<Explanation>) -> Self {
+        Self {
+            play: run.play(),
+            ..Self::new(run.counterexample.clone(), explanation, Some(Story::from_reported(run)))
+        }
     }
 
     /// Reports a run with its original timing, and includes its story only [if that is short](Story::if_short).
@@ -124,6 +110,12 @@ impl Report {
             fix: explanation.fix,
         }
     }
+}
+
+/// Explains the anomaly of a timed run. Unrelated faults can hide a fix, so they are removed first.
+fn shrink_and_explain(run: &Counterexample) -> Option<Explanation> {
+    let small = shrink_anomaly(&run.recording, &run.anomaly()?);
+    small.as_ref().unwrap_or(run).explanation()
 }
 
 impl fmt::Display for Report {

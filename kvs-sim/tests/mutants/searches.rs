@@ -5,7 +5,7 @@ use std::fmt::Write;
 use std::fs;
 
 use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::{self, Limits, SearchVerdict};
+use kvs_sim::search::{self, Limits, SearchVerdict, Shrinking};
 
 use crate::known_seed::find_from;
 use crate::support::{catalog, parse_schedule};
@@ -67,7 +67,7 @@ impl Search {
         let mut search = search::Search::new(schedule.config, CheckTarget::Claims, &[]);
         search.settings.checks_invariants = watches_inside;
         search::Search {
-            shrinks: false,
+            shrinking: Shrinking::Off,
             runs_after_stall: 0,
             ..search
         }

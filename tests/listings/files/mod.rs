@@ -11,7 +11,7 @@ use kvs_interpreter::{Lattice, load};
 use kvs_process::message::{Label, Message};
 use kvs_process::store::{ClusterConfig, Testability};
 use kvs_sim::explore::{CheckTarget, RandomRun, RandomRuns};
-use kvs_sim::search::{Search, SearchVerdict};
+use kvs_sim::search::{Search, SearchVerdict, Shrinking};
 use kvs_sim::world::World;
 use kvs_sim::{Recording, Runner};
 use kvs_zoo::NodeId;
@@ -37,14 +37,12 @@ fn backup_with(option: &str, value: &str) -> [ClusterConfig; 2] {
 fn first_failure(config: ClusterConfig, runs: u32) -> Option<(u64, String)> {
     match (Search {
         runs,
-        shrinks: false,
+        shrinking: Shrinking::Off,
         ..Search::new(config, CheckTarget::Claims, &[])
     })
     .run(&mut |_| true)
     {
-        SearchVerdict::Failed {
-            counterexample, seed, ..
-        } => Some((seed, counterexample.summary())),
+        SearchVerdict::Failed { run, seed, .. } => Some((seed, run.counterexample.summary())),
         verdict => {
             assert!(matches!(verdict, SearchVerdict::Passed { .. }));
             None

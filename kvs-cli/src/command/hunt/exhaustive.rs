@@ -5,9 +5,10 @@
 
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
+use kvs_process::store::{Claim, ClusterConfig, Fault};
 use kvs_sim::explore::Counterexample;
 use kvs_sim::explore::exhaustive::{Bounds, Exploration, explore};
+use kvs_sim::moves::ReportedRun;
 use kvs_sim::search::describe_setting;
 use serde_json::json;
 
@@ -70,7 +71,8 @@ impl ExhaustiveOptions {
         }
 
         let setting = describe_setting(config.servers, &self.describe_faults());
-        let (skipped, claims): (Vec<_>, Vec<_>) = config.strongest_claims().into_iter().partition(needs_time);
+        let is_tested = |claim: &Claim| explored.tested.contains(&claim.guarantee);
+        let (claims, skipped): (Vec<_>, Vec<_>) = config.strongest_claims().into_iter().partition(is_tested);
         let untested: Vec<String> = skipped.iter().map(Claim::title).collect();
         let mut checked: Vec<String> = claims.iter().map(|claim| self.describe_claim(claim)).collect();
         checked.push("invariants".into());
@@ -79,7 +81,9 @@ impl ExhaustiveOptions {
         if explored.found.is_none() {
             log(format_args!("{setting}; checked: {checked}"));
             for title in &untested {
-                log(format_args!("not tested: {title} (no time passes in this search)"));
+                log(format_args!(
+                    "not tested: {title} (this search can't decide it; try random runs)"
+                ));
             }
             if writes == calls.len() {
                 log("The schedule has no read, so no wrong read could be found: add one, such as `get x`.");
@@ -95,7 +99,7 @@ impl ExhaustiveOptions {
             "untested": untested,
         });
         Ok(HuntResult {
-            counterexample: explored.found,
+            run: explored.found.map(ReportedRun::timed),
             nondeterminism: None,
             summary,
         })
@@ -138,11 +142,6 @@ impl ExhaustiveOptions {
         .map(|(name, limit)| format!("{name} up to {limit}"))
         .collect()
     }
-}
-
-/// Whether a claim can only be found broken after the servers have had time to catch up.
-fn needs_time(claim: &Claim) -> bool {
-    claim.guarantee == Guarantee::Convergence
 }
 
 fn log_exploration(explored: &Exploration<Counterexample>) {

@@ -14,9 +14,10 @@ use kvs_lesson::library::Library;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::explore::{CheckTarget, Counterexample, shrink};
+use kvs_sim::explore::CheckTarget;
+use kvs_sim::moves::ReportedRun;
 use kvs_sim::schedule::{Schedule, Statement};
-use kvs_sim::search::Search;
+use kvs_sim::search::{Search, Shrinking};
 use kvs_sim::story::Report;
 use serde_json::{Value, json};
 
@@ -66,7 +67,7 @@ struct HuntTarget {
 
 struct HuntResult {
     /// The failing run, if one was found.
-    counterexample: Option<Counterexample>,
+    run: Option<ReportedRun>,
     /// If the store turned out to be nondeterministic, the reason why the failing run may not be reproducible.
     nondeterminism: Option<String>,
     /// Statistics about the search, as an object for `--json`.
@@ -90,7 +91,7 @@ impl Arguments {
             .filter_map(|option| option.split('=').next())
             .collect();
         let search = Search {
-            shrinks: !self.keep,
+            shrinking: self.shrinking(),
             ..self.random.build_search(config, &fixed_options, library)
         };
         log_dropped_guarantees(&search);
@@ -100,28 +101,33 @@ impl Arguments {
 
     fn hunt_exhaustively(&self, target: &HuntTarget, format: OutputFormat) -> Result<Status> {
         // Set up a random search without running it. `start` verifies that the store has something to check, and
-        // `print_result` uses the search's settings to report a failure.
+        // its settings say how a failure is shrunk and reported.
         let fixed_options = [];
-        let search = Search::new(target.config.clone(), CheckTarget::Claims, &fixed_options);
+        let search = Search {
+            shrinking: self.shrinking(),
+            ..Search::new(target.config.clone(), CheckTarget::Claims, &fixed_options)
+        };
         search
             .start()
             .map_err(|why| error(format!("{why} (--guarantee NAME, without --exhaustive)")))?;
 
         log_dropped_guarantees(&search);
         let mut result = self.exhaustive.run(&target.config, &target.calls)?;
-        if !self.keep {
-            result.counterexample = result.counterexample.map(|found| shrink(&found, &mut |_| true));
-        }
+        result.run = result.run.map(|run| search.shrink(&run.counterexample, &mut |_| true));
         self.print_result(result, &search, format)
+    }
+
+    fn shrinking(&self) -> Shrinking {
+        if self.keep { Shrinking::Off } else { Shrinking::ToMoves }
     }
 
     fn print_result(&self, result: HuntResult, search: &Search, format: OutputFormat) -> Result<Status> {
         let HuntResult {
-            counterexample,
+            run,
             nondeterminism,
             mut summary,
         } = result;
-        let Some(found) = counterexample else {
+        let Some(run) = run else {
             if format == OutputFormat::Json {
                 summary["violation"] = Value::Null;
                 say!("{summary}")?;
@@ -129,13 +135,14 @@ impl Arguments {
             return Ok(Status::Success);
         };
 
+        let found = &run.counterexample;
         let explanation = match nondeterminism {
             Some(why) => format!("{}\nThe run may not repeat, because {why}.", found.describe()),
-            None => self.report(&found, search).to_string(),
+            None => self.report(&run, search).to_string(),
         };
         // The schedule language can't express the requests of a user-defined data type.
         let has_schedule = found.recording.config.custom.specification.is_none();
-        let schedule = has_schedule.then(|| found.schedule().to_string());
+        let schedule = has_schedule.then(|| run.schedule().to_string());
         if format == OutputFormat::Json {
             summary["violation"] = json!({
                 "name": found.violation.name(),
@@ -150,7 +157,7 @@ impl Arguments {
         let (headline, rest) = explanation.split_at(explanation.find('\n').unwrap_or(explanation.len()));
         say!("# {}{}", paint(BAD, headline), rest.replace('\n', "\n# "))?;
         if let Some(schedule) = schedule {
-            print(format_args!("#\n# In real time, it fails at {}:\n{schedule}", found.at))?;
+            print(format_args!("#\n# The same run as a schedule:\n{schedule}"))?;
             if stdout().is_terminal() {
                 log("To watch this run, add `> found.kvs` to the command, and then run `kvs run found.kvs`.");
             }
@@ -158,17 +165,13 @@ impl Arguments {
         Ok(Status::Failure)
     }
 
-    /// Builds the report that explains a failing run. Unless `--keep` or the search's settings rule it out, the run is
-    /// first reduced to the few [moves](kvs_sim::moves), such as message deliveries, that cause the failure.
-    fn report(&self, found: &Counterexample, search: &Search) -> Report {
+    fn report(&self, run: &ReportedRun, search: &Search) -> Report {
         let mut report = if self.keep {
-            Report::from_run(found)
-        } else if search.allows_moves() {
-            Report::reduced(found)
+            Report::from_run(&run.counterexample)
         } else {
-            Report::in_full(found)
+            Report::explained(run)
         };
-        if let Some(varied_options) = search.settings.describe_varied_options(found) {
+        if let Some(varied_options) = search.settings.describe_varied_options(run.config()) {
             report.conclusion.push(varied_options);
         }
         report

@@ -133,7 +133,7 @@ impl RandomOptions {
         match verdict {
             SearchVerdict::Invalid(why) => Err(error(why)),
             SearchVerdict::Failed {
-                counterexample,
+                run,
                 seed,
                 runs,
                 nondeterminism,
@@ -143,7 +143,7 @@ impl RandomOptions {
                 ));
                 let summary = json!({ "runs": runs, "seed": seed });
                 Ok(HuntResult {
-                    counterexample: Some(*counterexample),
+                    run: Some(*run),
                     nondeterminism,
                     summary,
                 })
@@ -191,7 +191,7 @@ fn report_pass(summary: &Summary, elapsed: Duration) -> HuntResult {
         "untested": untested,
     });
     HuntResult {
-        counterexample: None,
+        run: None,
         nondeterminism: None,
         summary,
     }

@@ -12,16 +12,16 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::iter;
 
-use kvs_check::Budget;
 use kvs_check::linearizable::memo::{Memo, fingerprint};
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::Sequence;
 
+use super::guarantees::GuaranteeChecks;
 use super::state_space::{StateSpace, fingerprint_of};
 use crate::check::invariants::Invariants;
-use crate::check::{CheckedRun, Judge, Violation};
+use crate::check::{CheckedRun, Violation};
 use crate::explore::Counterexample;
 use crate::world::{MessageStatus, Moment, World};
 use crate::{Fate, History, Input, Recording, Sim};
@@ -256,6 +256,7 @@ impl ClusterState {
         config: &ClusterConfig,
         bounds: Bounds,
         checked_histories: &mut Memo,
+        guarantees: &mut GuaranteeChecks,
     ) -> Option<Violation> {
         if self.violated_invariant.is_some() {
             return self.violated_invariant.clone();
@@ -280,7 +281,7 @@ impl ClusterState {
         let events = self.history.events().len();
         let inputs = self.inputs();
         let run = CheckedRun::new(config, self.sim.world(), &self.history, events, &inputs);
-        Judge::new(config).violation(&run, Budget::LIVE)
+        guarantees.violation(&run)
     }
 
     /// Returns the run that leads to this state, as a counterexample.

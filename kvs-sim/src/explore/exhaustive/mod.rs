@@ -7,6 +7,7 @@
 //! [`ClusterState`] is the state space of a simulated cluster.
 
 mod cluster;
+mod guarantees;
 mod state_space;
 
 use core::cell::{Cell, RefCell};
@@ -18,6 +19,7 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::time::Span;
 
 pub use self::cluster::{Bounds, ClusterState, Transition};
+use self::guarantees::GuaranteeChecks;
 pub use self::state_space::{Exploration, SearchLimits, StateSpace, fingerprint_of, search};
 use super::Counterexample;
 use crate::Operation;
@@ -45,12 +47,18 @@ pub fn explore(
     };
 
     let checked_histories = RefCell::default();
+    let guarantees = RefCell::new(GuaranteeChecks::new(config));
     let has_answer = Cell::new(false);
     let find_violation = |state: &ClusterState| {
         if !has_answer.get() {
             has_answer.set(state.history().operations().iter().any(Operation::is_answered));
         }
-        state.violation(config, bounds, &mut checked_histories.borrow_mut())
+        state.violation(
+            config,
+            bounds,
+            &mut checked_histories.borrow_mut(),
+            &mut guarantees.borrow_mut(),
+        )
     };
     let exploration = search(first, limits, find_violation, may_go_on);
 
@@ -64,6 +72,7 @@ pub fn explore(
             .map(|(state, violation)| state.to_counterexample(config, violation)),
         is_breadth_first: exploration.is_breadth_first,
         is_vacuous: !has_answer.get(),
+        tested: guarantees.into_inner().tested(),
     }
 }
 

@@ -10,6 +10,7 @@ use alloc::vec::Vec;
 use core::iter;
 
 use kvs_check::linearizable::memo::{Memo, fingerprint};
+use kvs_process::store::Guarantee;
 use serde::Serialize;
 
 /// The number of new states between two progress reports.
@@ -59,6 +60,9 @@ pub struct Exploration<Found> {
     /// Whether there was nothing to check, because no request was answered in any state. Only
     /// [`explore`](super::explore) sets this.
     pub is_vacuous: bool,
+    /// The store's guarantees that were tested, without those that they imply. Only [`explore`](super::explore) sets
+    /// this.
+    pub tested: Vec<Guarantee>,
 }
 
 impl<Found> Exploration<Found> {
@@ -72,6 +76,7 @@ impl<Found> Exploration<Found> {
             found: None,
             is_breadth_first: true,
             is_vacuous: false,
+            tested: Vec::new(),
         }
     }
 }

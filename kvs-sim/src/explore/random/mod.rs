@@ -13,7 +13,7 @@
 //! - [`long`] sends enough writes to trigger snapshots and compaction.
 //!
 //! In any style, a run uses only some kinds of faults and requests ([`swarm`]), and may change some options of the
-//! store ([`varied`]). Some seeds also have a batch of [`tiny`] runs, or a run on [`slow_disks`].
+//! store ([`varied`]). Some seeds also have a batch of [`tiny`] runs, or of runs on [`slow_disks`].
 
 mod clients;
 mod epochs;

@@ -2,7 +2,7 @@
 //!
 //! A seed gets up to three tests. Its [`RandomRun`] is checked for *safety*: no guarantee or invariant may break. A
 //! copy of that run is checked for *progress*: the store must not stall once the faults end. Finally, some seeds have
-//! a batch of [tiny runs](super::tiny) or a run on [slow disks](super::slow_disks), which are checked for safety.
+//! a batch of [tiny runs](super::tiny) or of runs on [slow disks](super::slow_disks), which are checked for safety.
 
 use alloc::vec::Vec;
 
@@ -215,7 +215,7 @@ impl RandomRuns {
         }
 
         // A safety violation in an extra run takes precedence over a stall.
-        let violation = settings.tiny_runs(seed).or_else(|| settings.run_on_slow_disks(seed));
+        let violation = settings.tiny_runs(seed).or_else(|| settings.runs_on_slow_disks(seed));
         violation.map(FailedRun::safety).or(failure)
     }
 

@@ -16,8 +16,10 @@ use super::{Counterexample, RandomRun, RandomRuns, RunRng, Style};
 use crate::check::Violation;
 use crate::{Input, Runner};
 
-/// One in this many seeds also gets a run on slow disks.
-const SEEDS_PER_RUN: u64 = 5;
+/// One in this many seeds also gets a batch of runs on slow disks. The other runs come first, because their failures
+/// can usually be reduced to moves, which are easier to read.
+const SEEDS_PER_BATCH: u64 = 50;
+const BATCH_RUNS: u32 = 10;
 /// How many message delays a sync can take. Slower disks let data travel farther, but can keep elections from ending.
 const SYNC_DELAYS: [u64; 4] = [2, 4, 8, 16];
 /// The largest value that the option `sync-latency` accepts.
@@ -29,13 +31,17 @@ const WRITES: u32 = 2;
 const READ_ROUNDS: u64 = 3;
 
 impl RandomRuns {
-    /// Simulates the run on slow disks of a seed, and returns it if it fails. Most seeds have no such run.
-    pub(super) fn run_on_slow_disks(&self, seed: u64) -> Option<Counterexample> {
-        let has_run = seed.is_multiple_of(SEEDS_PER_RUN);
-        if !has_run || self.style.is_some() || !self.config.has_clients() || !self.config.may_use_disks() {
+    /// Simulates a seed's runs on slow disks, and returns the first that fails. Most seeds have none.
+    pub(super) fn runs_on_slow_disks(&self, seed: u64) -> Option<Counterexample> {
+        let has_batch = seed.is_multiple_of(SEEDS_PER_BATCH);
+        if !has_batch || self.style.is_some() || !self.config.has_clients() || !self.config.may_use_disks() {
             return None;
         }
+        let mut random = RunRng::new(seed);
+        (0..BATCH_RUNS).find_map(|_| self.run_on_slow_disks(&mut random))
+    }
 
+    fn run_on_slow_disks(&self, random: &mut RunRng) -> Option<Counterexample> {
         let mut settings = Self {
             style: Some(Style::OneKey),
             ..self.clone()
@@ -45,15 +51,14 @@ impl RandomRuns {
             .iter()
             .any(|option| option.name == DiskOptions::SYNC_LATENCY)
         {
-            // The seed is inverted so that this generator doesn't repeat the numbers of the run's own generator.
-            let delays = RunRng::new(!seed).one_of(SYNC_DELAYS);
+            let delays = random.one_of(SYNC_DELAYS);
             let slow = self.config.links.latency_max.saturating_mul(delays);
             let disks = &mut settings.config.disks;
             disks.sync_latency = slow.min(SYNC_LATENCY_MAX).max(disks.sync_latency);
         }
 
         let mut observer = ();
-        let mut run = RandomRun::new(&settings, seed, &mut observer);
+        let mut run = RandomRun::new(&settings, random.next_seed(), &mut observer);
         let violation = play(&mut run).err()?;
         Some(Counterexample::new(violation, &run.runner))
     }

@@ -105,10 +105,10 @@ impl RandomRuns {
         replay_checked(&mut check, &recording, found.at)
     }
 
-    /// Returns a sentence that lists the options that the search has changed in a counterexample, if any.
-    pub fn describe_varied_options(&self, counterexample: &Counterexample) -> Option<String> {
+    /// Returns a sentence that lists the options that the search has changed in the `config` of a run, if any.
+    pub fn describe_varied_options(&self, config: &ClusterConfig) -> Option<String> {
         let mut changes = Vec::new();
-        for (option, value) in counterexample.recording.config.changes_since(&self.config) {
+        for (option, value) in config.changes_since(&self.config) {
             if self.varied_options.iter().any(|varied| varied.name == option.name) {
                 changes.push(format!("`{}={value}`", option.name));
             }

@@ -89,7 +89,15 @@ fn is_allowed_in_puzzle(statement: &Statement) -> bool {
     match statement {
         Statement::Act(input) => matches!(
             input,
-            Input::Fire { .. } | Input::Crash(_) | Input::Restart(_) | Input::Wipe(_) | Input::Clock { .. }
+            Input::Fire { .. }
+                | Input::Crash(_)
+                | Input::Restart(_)
+                | Input::Wipe(_)
+                | Input::Clock { .. }
+                | Input::FlipBit { .. }
+                | Input::DamageFile { .. }
+                | Input::Lost(_)
+                | Input::Watch { .. }
         ),
         Statement::Message { fate, .. } => !matches!(fate, Fate::Hold | Fate::Release),
         // Time stands still in a puzzle, so a request can't have an `expect`, which would wait for the reply.

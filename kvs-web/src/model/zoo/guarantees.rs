@@ -121,6 +121,7 @@ pub fn search_against(guarantee: Guarantee, config: &ClusterConfig) -> SearchJob
         checks_invariants: false,
         excluded_faults,
         scene_requests: Vec::new(),
+        is_for_stage: true,
         code: None,
         lab: None,
     }

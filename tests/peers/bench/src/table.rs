@@ -18,6 +18,8 @@ pub enum Figures {
     Bytes(u64, u64),
     /// A number that is better if it is higher.
     Count(usize, usize),
+    /// Our seconds for a task that the peer doesn't do.
+    OnlyOurs(f64),
     NotInstalled,
 }
 
@@ -47,6 +49,7 @@ impl fmt::Display for Row {
             Figures::Seconds(ours, theirs) => (time(ours), time(theirs), theirs / ours),
             Figures::Bytes(ours, theirs) => (size(ours), size(theirs), theirs as f64 / ours as f64),
             Figures::Count(ours, theirs) => (ours.to_string(), theirs.to_string(), ours as f64 / theirs as f64),
+            Figures::OnlyOurs(ours) => return write!(f, "{task} | {} | {peer} | doesn't |", time(ours)),
             Figures::NotInstalled => return write!(f, "{task} | | {peer} | not installed |"),
         };
         write!(f, "{task} | {ours} | {peer} | {theirs} | {}", rounded(ratio))

@@ -78,6 +78,7 @@ impl SearchHandle {
             checks_invariants,
             excluded_faults: Vec::new(),
             scene_requests: Vec::new(),
+            is_for_stage: true,
             code: None,
             lab: None,
         };

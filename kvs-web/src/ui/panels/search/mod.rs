@@ -194,6 +194,13 @@ fn found_run(found: &FoundRun, props: &SearchProps) -> Html {
         })
     };
 
+    // The stage can't play the moves that the diagram shows, so it plays the timed run that they were taken from.
+    let label = if found.attack.is_some() {
+        "Watch a run like it"
+    } else {
+        "Replay it"
+    };
+
     html! {
         <div class="found" data-testid="found">
             <div class="verbs">
@@ -201,7 +208,7 @@ fn found_run(found: &FoundRun, props: &SearchProps) -> Html {
                     <b class="trouble">{ sentence(&format!("{}: broken", found.name)) }</b>
                     { format!(" Run {} fails. ", found.runs) }{ found.varied_options.clone() }
                 </p>
-                <button class="primary" data-testid="watch" onclick={replay}>{ "Replay it" }</button>
+                <button class="primary" data-testid="watch" onclick={replay}>{ label }</button>
             </div>
             <FailureDiagram found={found.clone()} />
         </div>

@@ -11,7 +11,10 @@ use kvs_book::noraft::v0_4;
 use kvs_book::raft::{Rule, server};
 use kvs_libraries::raft_rs;
 use kvs_process::options::SafetyRule;
-use kvs_zoo::{Guarantee, Hunt, Seed, hunt};
+use kvs_process::store::{ClusterConfig, ProcessOptions, StoreInfo};
+use kvs_sim::explore::CheckTarget;
+use kvs_sim::search::{Limits, Search, SearchVerdict, Shrinking};
+use kvs_zoo::{Guarantee, Hunt, Process, Seed, Servers, hunt};
 use stateright::{Checker, CheckerBuilder, Model, UniformChooser};
 
 use self::raft_model::RaftModel;
@@ -29,16 +32,33 @@ const STATES_MAX: usize = 3_000_000;
 pub struct Bug {
     pub name: &'static str,
     hunt: Hunt,
+    /// The same store, for a search that stops before shrinking.
+    config: ClusterConfig,
     /// For the small Raft, the missing rule's position in `Rule::OPTIONS`.
     rule: Option<usize>,
 }
 
+impl Bug {
+    fn new<P: Process<Options: ProcessOptions>>(name: &'static str, store: Servers<P>, rule: Option<usize>) -> Self {
+        let hunt = hunt(&store);
+        let store = store.into_store(StoreInfo::named("buggy")).expect("its options fit");
+        Self {
+            name,
+            hunt,
+            config: store.config(),
+            rule,
+        }
+    }
+}
+
 /// A search that has found its bug.
 struct Found {
-    /// The runs up to the one that is reported.
-    runs: u64,
-    /// The time with shrinking.
-    seconds: f64,
+    /// The runs up to the first that fails.
+    runs: u32,
+    /// The seconds until a run fails.
+    finding: f64,
+    /// The further seconds until the report is written.
+    shrinking: f64,
     /// The requests and faults that are left after shrinking.
     steps: usize,
     /// The lines of the report.
@@ -47,26 +67,15 @@ struct Found {
 
 pub fn all() -> Vec<Bug> {
     let libraries = [
-        Bug {
-            name: "noraft-0.4.0",
-            hunt: hunt(&v0_4::server()),
-            rule: None,
-        },
-        Bug {
-            name: "raft-rs-leases",
-            hunt: hunt(&raft_rs::store().option("confirm-reads", "off")),
-            rule: None,
-        },
+        Bug::new("noraft-0.4.0", v0_4::server(), None),
+        Bug::new("raft-rs-leases", raft_rs::store().option("confirm-reads", "off"), None),
     ];
     libraries.into_iter().chain(missing_rules()).collect()
 }
 
 fn missing_rules() -> impl Iterator<Item = Bug> {
-    Rule::OPTIONS.iter().enumerate().map(|(index, rule)| Bug {
-        name: rule.name,
-        hunt: hunt(&server().option(rule.name, "off")),
-        rule: Some(index),
-    })
+    let rules = Rule::OPTIONS.iter().enumerate();
+    rules.map(|(index, rule)| Bug::new(rule.name, server().option(rule.name, "off"), Some(index)))
 }
 
 /// Sums up the missing rules, beside random walks.
@@ -78,43 +87,43 @@ pub fn rows() -> Vec<Row> {
     let (mut ours, mut theirs) = (Vec::new(), Vec::new());
     for bug in missing_rules() {
         for nth in 0..SEARCHES_IN_SUMMARY {
-            ours.push(search(&bug.hunt, nth).map(|found| found.seconds));
+            ours.push(search(&bug, nth));
             theirs.push(walk(bug.rule, nth));
         }
     }
     let task = format!("searches that find a missing rule of Raft, of {}", ours.len());
     let found = Figures::Count(ours.iter().flatten().count(), theirs.iter().flatten().count());
-    let times = Figures::Seconds(median_time(ours), median_time(theirs));
+    let finding = median_time(ours.iter().map(|found| found.as_ref().map(|found| found.finding)));
+    let shrinking = median(ours.iter().flatten().map(|found| found.shrinking));
     vec![
         Row::new(task, "stateright", found),
-        Row::new("median time of these searches", "stateright", times),
+        Row::new("find a failing run", "stateright", Figures::Seconds(finding, median_time(theirs))),
+Row::new("shrink that run, and write its report", "stateright", Figures::OnlyOurs(shrinking)),
     ]
 }
 
 /// Prints a table with the medians for each bug.
 pub fn print(bugs: Vec<Bug>) {
     check_model();
-    println!("| bug, or rule that is off | found by | runs | time | steps | lines | breadth first | random walks |");
-    println!("|---|--:|--:|--:|--:|--:|--:|--:|");
-    for Bug { name, hunt, rule } in bugs {
-        println!(
-            "| `{name}` | {} | {} |",
-            hunt_cells(&hunt),
-            rule.map_or_else(|| "|".into(), stateright_cells)
-        );
+    println!("| bug or rule | found by | runs | finding | shrinking | steps | lines | breadth first | random walks |");
+    println!("|---|--:|--:|--:|--:|--:|--:|--:|--:|");
+    for bug in bugs {
+        let theirs = bug.rule.map_or_else(|| "|".into(), stateright_cells);
+        println!("| `{}` | {} | {theirs} |", bug.name, hunt_cells(&bug));
     }
 }
 
-fn hunt_cells(hunt: &Hunt) -> String {
-    let all: Vec<Found> = (0..SEARCHES).filter_map(|nth| search(hunt, nth)).collect();
+fn hunt_cells(bug: &Bug) -> String {
+    let all: Vec<Found> = (0..SEARCHES).filter_map(|nth| search(bug, nth)).collect();
     if all.is_empty() {
-        return format!("0 of {SEARCHES} | | | |");
+        return format!("0 of {SEARCHES} | | | | |");
     }
-    let runs = median(all.iter().map(|found| found.runs as f64));
-    let time = time(median(all.iter().map(|found| found.seconds)));
+    let runs = median(all.iter().map(|found| f64::from(found.runs)));
+    let finding = time(median(all.iter().map(|found| found.finding)));
+    let shrinking = time(median(all.iter().map(|found| found.shrinking)));
     let steps = median(all.iter().map(|found| found.steps as f64));
     let lines = median(all.iter().map(|found| found.lines as f64));
-    format!("{} of {SEARCHES} | {runs} | {time} | {steps} | {lines}", all.len())
+    format!("{} of {SEARCHES} | {runs} | {finding} | {shrinking} | {steps} | {lines}", all.len())
 }
 
 fn stateright_cells(rule: usize) -> String {
@@ -131,17 +140,31 @@ fn median_time(searches: impl IntoIterator<Item = Option<f64>>) -> f64 {
     median(searches.into_iter().map(|seconds| seconds.unwrap_or(f64::INFINITY)))
 }
 
-fn search(hunt: &Hunt, nth: u64) -> Option<Found> {
+/// Makes the same search twice: only until a run fails, and then as a whole `hunt`.
+fn search(bug: &Bug, nth: u64) -> Option<Found> {
+    let goal = Guarantee::Linearizability;
     let first_seed = 1 + nth * 10_000;
-    let (seconds, result) = processor_time(|| hunt.clone().seed(Seed(first_seed)).check(Guarantee::Linearizability));
-    let error = result.err()?;
+    let search = Search {
+        first_seed,
+        shrinking: Shrinking::Off,
+        ..Search::new(bug.config.clone(), CheckTarget::Goal(goal), &[])
+    };
+    let (finding, verdict) = processor_time(|| search.run_on_threads(Limits::default(), &mut |_| {}));
+    let runs = match verdict {
+        SearchVerdict::Failed { runs, .. } => runs,
+        SearchVerdict::Passed(_) => return None,
+        SearchVerdict::Invalid(why) => panic!("{why}"),
+    };
+
+    let (total, result) = processor_time(|| bug.hunt.clone().seed(Seed(first_seed)).check(goal));
+    let error = result.expect_err("both searches make the same runs");
     let failure = error.failure().unwrap_or_else(|| panic!("{error}"));
-    let lines = error.to_string().lines().count();
     Some(Found {
-        runs: failure.seed().0 - first_seed + 1,
-        seconds,
+        runs,
+        finding,
+        shrinking: (total - finding).max(0.0),
         steps: failure.inputs(),
-        lines,
+        lines: error.to_string().lines().count(),
     })
 }
 

@@ -1,0 +1,110 @@
+//! `kvs hunt` says what it has checked, and the schedule that it prints is the run of its story.
+
+use std::fs;
+use std::process::Command;
+
+use crate::KVS;
+
+const HANDOFF: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stores/handoff.rs");
+
+fn hunt(arguments: &[&str]) -> Command {
+    let mut command = Command::new(KVS);
+    command.arg("hunt").args(arguments);
+    command
+}
+
+fn stdout(command: &mut Command) -> String {
+    String::from_utf8(command.output().unwrap().stdout).unwrap()
+}
+
+fn stderr(command: &mut Command) -> String {
+    String::from_utf8(command.output().unwrap().stderr).unwrap()
+}
+
+/// Writes a schedule into a file, and returns its path. The file is deleted when the path is dropped.
+fn save(schedule: &str) -> tempfile::TempPath {
+    let path = tempfile::NamedTempFile::with_suffix(".kvs").unwrap().into_temp_path();
+    fs::write(&path, schedule).unwrap();
+    path
+}
+
+/// Returns the requests that the comments tell of, such as `C1: get k1`.
+fn requests_in_story(printed: &str) -> Vec<String> {
+    let mut requests = Vec::new();
+    for line in printed.lines() {
+        if let Some((before, rest)) = line.split_once(" sends `")
+            && let Some((op, _)) = rest.split_once("` to ")
+        {
+            let client = before.rsplit(' ').next().unwrap();
+            requests.push(format!("{client}: {op}"));
+        }
+    }
+    requests
+}
+
+fn requests_in_schedule(printed: &str) -> Vec<&str> {
+    let calls = printed.lines().filter(|line| line.starts_with('C'));
+    calls.map(|line| line.split(" -> ").next().unwrap()).collect()
+}
+
+#[track_caller]
+fn assert_is_one_run(printed: &str) {
+    assert_eq!(requests_in_schedule(printed), requests_in_story(printed), "{printed}");
+
+    let schedule = save(printed);
+    let replayed = stdout(Command::new(KVS).args(["run", "--quiet"]).arg(&schedule));
+    assert!(printed.ends_with(" broken\n"), "{printed}");
+    assert!(replayed.contains("all expectations hold"), "{printed}{replayed}");
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn schedule_of_a_late_handoff_has_only_three_requests() {
+    let printed = stdout(&mut hunt(&[HANDOFF]));
+
+    assert_eq!(requests_in_schedule(&printed).len(), 3, "{printed}");
+    assert_is_one_run(&printed);
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn schedule_is_the_run_of_the_story() {
+    for arguments in [
+        ["local", "dedupe=off"],
+        ["gossip", "--guarantee=linearizable"],
+        ["raft", "keep-vote=off"],
+        ["abd", "ask-majority=off"],
+    ] {
+        assert_is_one_run(&stdout(&mut hunt(&arguments)));
+    }
+}
+
+#[test]
+fn guarantee_that_an_option_ends_is_named_before_and_after_the_search() {
+    let log = stderr(&mut hunt(&["raft", "reads=local", "--runs=3"]));
+
+    let first_line = log.lines().next().unwrap();
+    assert!(first_line.contains("`--guarantee linearizable`"), "{log}");
+    assert!(log.contains("not tested: Linearizable"), "{log}");
+}
+
+#[test]
+fn exhaustive_search_does_not_claim_to_check_convergence() {
+    let schedule = save("zoo gossip replicas=2\nput x=1\nget x");
+
+    let log = stderr(hunt(&["--exhaustive"]).arg(&schedule));
+
+    assert_eq!(log.matches("Eventually consistent").count(), 1, "{log}");
+    assert!(log.contains("not tested: Eventually consistent"), "{log}");
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn slow_check_is_undecided_and_no_hang() {
+    // In this run, the linearizability check uses up its whole budget.
+    let mut command = hunt(&["rabia", "--seed=77320032", "--runs=1"]);
+
+    let log = stderr(command.env("KVS_HANG_SECONDS", "0.5"));
+
+    assert!(log.contains("could not be decided"), "{log}");
+}

@@ -1,0 +1,34 @@
+//! Schedules that expect a violation, as the playground opens them.
+
+use kvs_lesson::scene::Scene;
+use kvs_sim::explore::CheckTarget;
+use kvs_sim::search::{Search, SearchVerdict};
+
+use crate::library;
+use crate::support::parse_schedule;
+
+#[test]
+fn invariant_that_is_expected_to_break_must_break() {
+    let schedule = parse_schedule("zoo raft\nexpect invariant \"election safety\" broken").unwrap();
+
+    let error = Scene::new(&schedule, library()).expect_err("no invariant breaks");
+
+    assert_eq!(error.line, 2);
+    assert!(error.to_string().contains("all invariants hold"), "{error}");
+}
+
+#[test]
+fn schedule_of_a_search_opens_as_a_puzzle_with_buttons() {
+    let config = parse_schedule("zoo raft vote-once=off pre-vote=off").unwrap().config;
+    let verdict = Search::new(config, CheckTarget::Claims, &[]).run(&mut |_| true);
+    let SearchVerdict::Failed { run, .. } = verdict else {
+        panic!("{verdict:?}");
+    };
+
+    let schedule = parse_schedule(&run.schedule().to_string()).unwrap();
+    let puzzle = Scene::new(&schedule, library()).unwrap().puzzle.unwrap();
+
+    assert_eq!(puzzle.solution.len(), run.play().unwrap().moves().len());
+    let timer = puzzle.header.allowed_moves[0].timer.as_ref().unwrap();
+    assert_eq!(&*timer.name, "Election");
+}
