@@ -75,7 +75,7 @@ async function buildPlayground() {
 /** Runs mdBook. Warnings count as errors, because mdBook only logs a listing that it can't include, and continues. */
 async function buildBook() {
   const options = { cwd: root, env: { ...process.env, MDBOOK_LOG: "warn" }, stdio: ["ignore", "inherit", "pipe"] };
-  const mdbook = spawn("mdbook", ["build", "book", "--dest-dir", join(dist, "book")], options);
+  const mdbook = spawn("scripts/lib/mdbook.sh", ["build", "book", "--dest-dir", join(dist, "book")], options);
   const [problems, [status]] = await Promise.all([text(mdbook.stderr), once(mdbook, "close")]);
   if (problems || status !== 0) throw new Error(`mdbook has failed.\n${problems}`);
 

@@ -3,21 +3,35 @@
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+cd "$root"
 cargo_home=${CARGO_HOME:-$HOME/.cargo}
 logs=$root/target/setup
+
+if [ "$(uname)" = Darwin ]; then caches=$HOME/Library/Caches; else caches=${XDG_CACHE_HOME:-$HOME/.cache}; fi
+# All of our tools are in this folder, so that the next clone finds them, and no program of the user is replaced.
+cache=$caches/kvs-zoo
+# The command wasm-bindgen works only with the library of exactly the same version.
+bindgen_version=$(sed -n '/^name = "wasm-bindgen"$/{n;s/version = "\(.*\)"/\1/p;}' Cargo.lock)
+bindgen_home=$cache/wasm-bindgen-$bindgen_version
+binaryen_version=$(sed -n 's/^wasm_opt = "version_\(.*\)"/\1/p' Trunk.toml)
+binaryen_home=$cache/binaryen-$binaryen_version
+binaryen_bin=$binaryen_home/node_modules/.bin
 axe_version=4.14.1
-axe_home=$cargo_home/axe-core-$axe_version
+axe_home=$cache/axe-core-$axe_version
 axe=$axe_home/node_modules/axe-core/axe.min.js
 prettier_version=3.10.3
-prettier_home=$cargo_home/prettier-$prettier_version
+prettier_home=$cache/prettier-$prettier_version
 prettier=$prettier_home/node_modules/.bin/prettier
+page_packages=$cache/page-$(cksum <kvs-web/package-lock.json | cut -d ' ' -f 1)
+esbuild=$page_packages/node_modules/.bin/esbuild
 conda_rust_version=1.96.0
-conda_rust=$cargo_home/conda-rust-$conda_rust_version
-cd "$root"
+conda_rust=$cache/conda-rust-$conda_rust_version
 
-# First on PATH, so that our wasm-opt wins over a distribution's, which may be too old.
-path_of_the_user=$PATH
-export PATH="$cargo_home/bin:$PATH"
+# Exported, because a script that another one calls gets the PATH below.
+export KVS_ZOO_USER_PATH=${KVS_ZOO_USER_PATH:-$PATH}
+# Our tools come first only inside the scripts.
+tools_path=$cache/bin:$bindgen_home/bin:$binaryen_bin
+export PATH="$tools_path:$cargo_home/bin:$PATH"
 # Without rustup, nothing else would select the compiler that `scripts/setup` has taken from conda-forge.
 command -v rustup >/dev/null 2>&1 || PATH=$conda_rust/bin:$PATH
 

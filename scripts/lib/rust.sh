@@ -6,14 +6,40 @@
 # 3. conda-forge's build of the official compiler, if micromamba is installed;
 # 4. Debian's compiler, with a standard library for wasm that is built from its source. This one needs root.
 #
-# To rustup, 3 and 4 become the toolchains `conda-forge` and `debian`, which it uses in this checkout only.
+# To rustup, 3 and 4 become the toolchains `kvs-zoo-conda` and `kvs-zoo-debian`, which it uses in this checkout only.
 
 wasm=wasm32-unknown-unknown
 debian_rustlib=/usr/lib/rustlib
 debian_rustc=/usr/bin/rustc
 debian_cargo=/usr/bin/cargo
 
-# set_up_rust rustfmt clippy: with these components of rustup.
+# plan_rust rustfmt clippy: with these components of rustup.
+plan_rust() {
+    # Otherwise, rustup would install what rust-toolchain.toml lists before the plan is printed.
+    if RUSTUP_AUTO_INSTALL=0 rust_is_complete "$@"; then
+        check_rust_version
+        return
+    fi
+    plan "add the target $wasm${*:+ and the components $*} with rustup, or else install another Rust
+    for this checkout: conda-forge's into $cache, or as a last resort Debian's into /usr" set_up_rust "$@"
+}
+
+plan_toolchain_removal() {
+    local name folder
+    have rustup || return 0
+    while IFS=$'\t' read -r folder name; do
+        if [[ $name == kvs-zoo-* ]]; then
+            plan "remove rustup's override for $folder" rustup override unset --path "$folder"
+        fi
+    done < <(overrides)
+    for name in $(rustup toolchain list | grep -o -E '^kvs-zoo-(conda|debian)'); do
+        plan "unlink the toolchain $name" rustup toolchain uninstall "$name"
+    done
+}
+
+# Prints rustup's overrides, each as a folder, a tab and a toolchain.
+overrides() { rustup override list 2>/dev/null | sed -E $'s/( \\(not a directory\\))? *\t/\t/; s/ *$//'; }
+
 set_up_rust() {
     rust_is_complete "$@" || bring_rust "$@"
     rust_is_complete "$@" ||
@@ -37,9 +63,20 @@ builds_for_wasm() (
 )
 
 bring_rust() {
-    if bring_rustup_target "$@" || bring_conda_rust; then return 0; fi
+    if bring_rustup_target "$@"; then return 0; fi
+    check_override
+    if bring_conda_rust; then return 0; fi
     have apt-get || die "no Rust here builds for $wasm; please install rustup, or micromamba, and run this again."
     bring_debian_rust "$@"
+}
+
+# Stops if the user has chosen a toolchain for this checkout, because `choose_toolchain` would replace that choice.
+check_override() {
+    local name
+    have rustup || return 0
+    name=$(overrides | awk -F '\t' -v folder="$(pwd -P)" '$1 == folder { print $2 }')
+    [[ -z $name || $name == kvs-zoo-* ]] ||
+        die "your toolchain '$name' lacks $wasm, rustfmt or clippy; add them, or run 'rustup override unset' here."
 }
 
 bring_rustup_target() {
@@ -50,7 +87,7 @@ bring_rustup_target() {
 
 bring_conda_rust() {
     builds_for_wasm "$conda_rust/bin/rustc" || install_conda_rust || return 1
-    choose_toolchain conda-forge "$conda_rust"
+    choose_toolchain kvs-zoo-conda "$conda_rust"
 }
 
 install_conda_rust() {
@@ -91,7 +128,7 @@ bring_debian_rust() {
     [ $# = 0 ] || need_debian "rustfmt and clippy from Debian" rustfmt-web rust-web-clippy
     install_what_is_needed
     builds_for_wasm $debian_rustc || bring_debian_std
-    choose_toolchain debian /usr
+    choose_toolchain kvs-zoo-debian /usr
 }
 
 need_debian() {
@@ -102,6 +139,8 @@ need_debian() {
 
 bring_debian_std() {
     local work=$logs/std
+    ! dpkg --search "$debian_rustlib/$wasm" >/dev/null 2>&1 ||
+        die "a package owns $debian_rustlib/$wasm, but $debian_rustc can't use it; please install rustup."
     ask_for_root "place the standard library for $wasm beside Debian's compiler"
     bring_debian_linker
     make_empty_crate "$work"
@@ -115,6 +154,7 @@ bring_debian_linker() {
     local llvm host
     llvm=$($debian_rustc -vV | sed -n 's/^LLVM version: \([0-9]*\).*/\1/p')
     host=$($debian_rustc -vV | sed -n 's/^host: //p')
+    [ ! -e "$debian_rustlib/$host/bin/rust-lld" ] || return 0
     need_debian "LLVM's linker" "lld-$llvm"
     install_what_is_needed
     as_root mkdir -p "$debian_rustlib/$host/bin"

@@ -14,16 +14,34 @@ need() {
     packages+=("$@")
 }
 
+plan_packages() {
+    [ ${#packages[@]} = 0 ] || plan "install the system packages ${packages[*]}, as root" install_what_is_needed
+}
+
+# --no-remove: if a package conflicts with an installed one, stops and doesn't remove that.
+apt_options=(--no-install-recommends --no-remove --no-upgrade)
+
 install_what_is_needed() {
     [ ${#packages[@]} -gt 0 ] || return 0
     have apt-get || die "please install $(joined "${descriptions[@]}")$(brew_hint), then run this again."
     ask_for_root "install ${packages[*]}"
     refresh_package_list
-    # --no-remove: if a package conflicts with an installed one, stops and doesn't remove that.
+    refuse_upgrades
     quietly "install ${packages[*]}" as_root env DEBIAN_FRONTEND=noninteractive \
-        apt-get install -y --no-install-recommends --no-remove "${packages[@]}"
+        apt-get install -y "${apt_options[@]}" "${packages[@]}"
     descriptions=()
     packages=()
+}
+
+# Despite --no-upgrade, apt upgrades a package if a new one requires that, as chromium-driver does with chromium.
+refuse_upgrades() {
+    local changes package
+    # If this fails, so does the installation, which then reports why.
+    changes=$(apt-get install --simulate "${apt_options[@]}" "${packages[@]}" 2>&1) || return 0
+    for package in "${packages[@]}"; do
+        [[ $changes != *"Inst $package ["* ]] ||
+            die "apt would upgrade your $package; if you want that, run 'apt-get install ${packages[*]}' as root."
+    done
 }
 
 refresh_package_list() {
@@ -63,8 +81,9 @@ need_node() {
 need_browser() {
     # On a Mac the browser is an application, which is not on PATH.
     if ! have chromedriver || { [ -z "$(browser)" ] && [ "$(uname)" != Darwin ]; }; then
-        need "Chromium or Chrome with its chromedriver" chromium chromium-driver
+        need "Chromium or Chrome" chromium
     fi
+    have chromedriver || need "its chromedriver" chromium-driver
 }
 
 # The tests of layouts need one of the page's fonts. The fallback on Linux, DejaVu Sans, is much wider.

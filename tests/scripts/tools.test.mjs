@@ -42,12 +42,11 @@ async function install(name, line) {
   const home = join(folder, name);
   writeFileSync(join(folder, "prebuilt.txt"), `# a comment\n${line}\n`);
   const script = `. scripts/lib/common.sh; . scripts/lib/tools.sh
-    prebuilt=${folder}/prebuilt.txt releases=http://127.0.0.1:${server.address().port}
+    cache=${home} prebuilt=${folder}/prebuilt.txt releases=http://127.0.0.1:${server.address().port}
     compile_tool() { echo "compile $*"; }
-    install_tool gizmo@1.2.3 gizmo --locked`;
+    install_tool gizmo@1.2.3 --locked`;
   const child = spawn("bash", ["-c", script], {
     cwd: root,
-    env: { ...process.env, CARGO_HOME: home },
     stdio: ["ignore", "pipe", "inherit"],
   });
   let said = "";
