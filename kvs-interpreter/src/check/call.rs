@@ -65,6 +65,12 @@ impl<'a> TypeChecker<'a> {
                 let name = &path.last.name;
                 return Err(at.error(format!("expected function, found `{name}`; leave out the parentheses")));
             }
+            if let Some(comparison) = self.equality_operator(&callee)
+                && let [receiver, other] = given
+            {
+                let receiver = self.check_expr(receiver, &callee.parameters[0])?;
+                return self.check_equality_call(comparison, callee, receiver, other, at);
+            }
             self.apply_hint(&callee.result, hint);
             let arguments = self.check_arguments(given, &callee.parameters, at)?;
             return self.finish_call(callee, arguments, at);

@@ -109,6 +109,11 @@ impl<'a> TypeChecker<'a> {
             self.solve_pending()?;
         }
 
+        if let Some(comparison) = self.equality_operator(&callee)
+            && let [other] = given
+        {
+            return self.check_equality_call(comparison, callee, receiver, other, at);
+        }
         self.apply_hint(&callee.result, hint);
         let mut arguments = self.check_arguments(given, &callee.parameters[1..], at)?;
         arguments.insert(0, receiver);

@@ -6,6 +6,7 @@
 use alloc::string::ToString;
 
 use super::TypeChecker;
+use super::call::{Callee, CalleeKind};
 use super::items::Trait;
 use super::moves::UseKind;
 use super::place::TypedExpr;
@@ -189,7 +190,7 @@ impl<'a> TypeChecker<'a> {
         if fitting.is_empty() {
             let left = self.type_name(ty);
             let right = self.type_name(&right.ty);
-            return Err(at.error(match name {
+            let problem = match name {
                 "add" => format!("cannot add `{right}` to `{left}`"),
                 "sub" => format!("cannot subtract `{right}` from `{left}`"),
                 "mul" => format!("cannot multiply `{left}` by `{right}`"),
@@ -197,7 +198,13 @@ impl<'a> TypeChecker<'a> {
                 _ => format!(
                     "this operator cannot be applied to `{left}` and `{right}`, or the interpreter doesn't cover it"
                 ),
-            }));
+            };
+            let hint = match (left.trim_start_matches('&'), right.trim_start_matches('&')) {
+                ("Span" | "Time", "Span" | "Time") => "; convert both to numbers with `.as_us()`",
+                ("Duration", "Duration") => "; convert both to numbers with `.as_micros()`",
+                _ => "",
+            };
+            return Err(at.error(problem + hint));
         }
         self.call_library(function, vec![left, right], at)
     }
@@ -231,24 +238,92 @@ impl<'a> TypeChecker<'a> {
     ) -> Result<TypedExpr<'a>> {
         let mut left = self.infer_expr(left_syntax)?;
         // Most types can be compared only with themselves, so the left type is a good hint for the right side.
-        let mut right = match self.types.head(&left.ty) {
-            STRING | STR | SLICE | ARRAY | VEC | DEQUE | TypeHead::Reference(_) => self.infer_expr(right_syntax)?,
-            _ => self.check_expr_with_hint(right_syntax, &left.ty)?,
+        let head = self.types.head(&left.ty);
+        let mut right = if equals_other_types(head) || matches!(head, TypeHead::Reference(_)) {
+            self.infer_expr(right_syntax)?
+        } else {
+            self.check_expr_with_hint(right_syntax, &left.ty)?
         };
 
+        let left_type = left.ty.clone();
+        let right_type = right.ty.clone();
+        self.unify_operands(&mut left, &mut right, at)
+            .inspect_err(|_| self.suggest_for_operands(left_syntax, &left_type, right_syntax, &right_type))?;
+        self.emit_comparison(comparison, left, right, at)
+    }
+
+    /// Returns `==` or `!=` if user code calls `PartialEq::eq` or `PartialEq::ne`.
+    pub(super) fn equality_operator(&self, callee: &Callee<'a>) -> Option<ComparisonOp> {
+        let CalleeKind::Function(instance) = &callee.kind else {
+            return None;
+        };
+        if self.body.scope.is_library || !Trait::declaring(instance.function)?.is_library {
+            return None;
+        }
+        match instance.function.syntax.name.as_str() {
+            "eq" => Some(ComparisonOp::Eq),
+            "ne" => Some(ComparisonOp::Ne),
+            _ => None,
+        }
+    }
+
+    /// Checks a call of `eq` or `ne`, whose first argument is already checked.
+    ///
+    /// The library's `PartialEq` compares only values of one type. So for strings and lists, the call follows the rules
+    /// of the operator, which allow `name.eq("n1")` for a `String`.
+    pub(super) fn check_equality_call(
+        &mut self,
+        comparison: ComparisonOp,
+        callee: Callee<'a>,
+        receiver: Expr,
+        other: &'a syntax::Expr,
+        at: SourcePosition,
+    ) -> Result<TypedExpr<'a>> {
+        let owner = self.types.peel_refs(&callee.parameters[0]);
+        if !equals_other_types(owner.head) || self.is_generic(&owner) {
+            let other = self.check_expr(other, &callee.parameters[1])?;
+            self.solve_pending()?;
+            return self.finish_call(callee, vec![receiver, other], at);
+        }
+
+        let mut left = TypedExpr::temporary(receiver, callee.parameters[0].clone());
+        let mut right = self.infer_expr(other)?;
+        if !matches!(self.types.head(&right.ty), TypeHead::Reference(_)) {
+            self.expect_type(&right.ty, &callee.parameters[1], other.at)
+                .inspect_err(|_| self.suggest_conversion(other, &right.ty, &callee.parameters[1]))?;
+        }
+        self.unify_operands(&mut left, &mut right, at)?;
+        self.emit_comparison(comparison, left, right, at)
+    }
+
+    /// Strips the references from the operands of a comparison. Fails if their types can't be compared.
+    fn unify_operands(
+        &mut self,
+        left: &mut TypedExpr<'a>,
+        right: &mut TypedExpr<'a>,
+        at: SourcePosition,
+    ) -> Result<()> {
         // Save the original types for error messages, because the code below strips their references.
         let left_type = left.ty.clone();
         let right_type = right.ty.clone();
         // Unify the two types only to help inference. A failure isn't an error: `String` and `&str` differ, but can be
         // compared.
         self.types.unify(&left.ty, &right.ty);
-        let left_depth = self.follow_references(&mut left)?;
-        let right_depth = self.follow_references(&mut right)?;
-        if !self.are_comparable(&left.ty, &right.ty, left_depth == right_depth) {
-            self.expect_same_operand_types(&left_type, &right_type, at)
-                .inspect_err(|_| self.suggest_for_operands(left_syntax, &left_type, right_syntax, &right_type))?;
+        let left_depth = self.follow_references(left)?;
+        let right_depth = self.follow_references(right)?;
+        if self.are_comparable(&left.ty, &right.ty, left_depth == right_depth) {
+            return Ok(());
         }
+        self.expect_same_operand_types(&left_type, &right_type, at)
+    }
 
+    fn emit_comparison(
+        &mut self,
+        comparison: ComparisonOp,
+        left: TypedExpr<'a>,
+        right: TypedExpr<'a>,
+        at: SourcePosition,
+    ) -> Result<TypedExpr<'a>> {
         // A comparison only borrows its operands.
         self.body.moves.set_use_kind(left.place, UseKind::Borrow);
         self.body.moves.set_use_kind(right.place, UseKind::Borrow);
@@ -289,6 +364,11 @@ impl<'a> TypeChecker<'a> {
             _ => have_same_depth && self.types.unify(left, right),
         }
     }
+}
+
+/// Whether values of this type can equal those of another, as a `String` can equal a `str`.
+fn equals_other_types(head: TypeHead) -> bool {
+    matches!(head, STRING | STR | SLICE | ARRAY | VEC | DEQUE)
 }
 
 /// Whether the operand of a cast is a literal that takes on the target type, as in `5_000_000_000 as u64`.

@@ -248,3 +248,13 @@ fn a_reference_that_outlives_its_target_is_refused() {
     ];
     assert_sentences(&texts.map(|text| (text, "rustc would reject it")));
 }
+
+#[test]
+fn arithmetic_on_two_times_names_the_conversion_to_numbers() {
+    assert_sentences(&[
+        ("Span::from_ms(250) / Span::from_ms(100)", "`.as_us()`"),
+        ("Span::from_ms(250) % Span::from_ms(100)", "`.as_us()`"),
+        ("Time::ZERO / Span::from_ms(100)", "`.as_us()`"),
+        ("Duration::from_secs(2) / Duration::from_secs(1)", "`.as_micros()`"),
+    ]);
+}

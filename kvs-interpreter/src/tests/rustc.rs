@@ -90,6 +90,7 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
     assert_refused_alike(&[
         ("let a: u8 = true;", "mismatched types: expected `u8`, found `bool`"),
         ("fn g() -> u8 { 1; }", "mismatched types: expected `u8`, found `()`"),
+        ("\"a\".eq(String::new());", "mismatched types"),
         ("1u32 < 1usize;", "mismatched types"),
         ("let a: [u8; 2] = [1];", "mismatched types"),
         (

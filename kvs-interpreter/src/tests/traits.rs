@@ -514,3 +514,26 @@ same! { own_types_are_iterators_and_collections:
     }
     { (<[u8; 2]>::default(), <u8 as From<bool>>::from(true), <Vec<u8>>::new(), <u8 as Add>::add(1, 2)) }
 }
+
+same! { eq_and_ne_compare_the_same_types_as_their_operators:
+    {
+        let name = String::from("n1");
+        (name.eq("n1"), name.ne("n1"), name.eq(&"n2"), name.eq(&name), "n1".eq(&name), (&name).ne("n2"), name)
+    }
+    {
+        let name = String::from("n1");
+        (String::eq(&name, "n1"), PartialEq::ne(&name, "n1"), str::eq("n2", &name))
+    }
+    {
+        let list = vec![1u8, 2];
+        (list.eq(&[1, 2]), list.ne(&list[..1]), list[..].eq(&list), [1, 2].eq(&list[..]), list.iter().eq(&list))
+    }
+    {
+        let mut names = vec![String::from("a")];
+        (names.eq(&["a"]), names.iter_mut().any(|name| (*name).eq("a")), names.iter().any(|name| name.eq(&"b")))
+    }
+    {
+        fn is_same<T: PartialEq>(one: &T, other: &T) -> bool { one.eq(&other) }
+        (is_same(&String::new(), &String::new()), 1u8.eq(&2), Some(1).ne(&None))
+    }
+}
