@@ -178,8 +178,8 @@ fn its_page_opens_with_a_committed_value() {
 }
 
 #[test]
-fn each_request_outside_a_transaction_can_be_refused() {
+fn each_request_outside_a_transaction_is_refused() {
     for request in ["get x", "put x=1", "delete x", "mget x y"] {
-        play(&format!("zoo database clients=1\nC1: {request}\nrun 200ms"));
+        play(&format!("zoo database clients=1\nC1: {request} expect refused"));
     }
 }
