@@ -6,6 +6,8 @@ use kvs_sim::explore;
 use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;
 
+use crate::claims::assert_says;
+
 #[test]
 fn it_is_atomic_and_linearizable() {
     for replicas in [3, 4] {
@@ -35,4 +37,18 @@ fn a_key_is_locked_until_the_coordinator_returns_and_aborts() {
         Schedule::parse(&format!("{}\n{ending}", scene.split("\nask ").next().unwrap()), crate::library().catalog())
             .unwrap();
     assert_eq!(explore::verify(&schedule, &mut ()).failure, None);
+}
+
+#[test]
+fn replicated_shards_still_depend_on_one_timestamp_server() {
+    let text = "zoo transactions shards=2 replicas=3 spares=0
+                run 2s
+                C1: txn put ann=100, put bob=0  expect ok
+                crash T1
+                run 2s
+                C2: begin  expect unavailable";
+    let schedule = Schedule::parse(text, crate::library().catalog()).unwrap();
+
+    assert_eq!(explore::verify(&schedule, &mut ()).failure, None);
+    assert_says("two-phase-commit.md", "timestamps from a single server, and none can begin while it is down");
 }
