@@ -46,7 +46,8 @@ function normalize(word) {
   return SYNONYMS.get(stem) ?? stem;
 }
 
-const tokenize = (text) => text.match(/[\p{L}\d]+/gu) ?? [];
+/** Splits a text into words. "Exactly once" becomes one word, because "exactly" alone is a stop word. */
+const tokenize = (text) => text.replace(/exactly[\s-]once/gi, "exactlyonce").match(/[\p{L}\d]+/gu) ?? [];
 const normalizeAll = (text) => tokenize(text).map(normalize).filter(Boolean).join(" ");
 
 const OPTIONS = {

@@ -34,6 +34,8 @@ fn a_question_a_term_or_an_abbreviation_finds_its_section_first() {
         ),
         ("CAP", "copies.html#the-cap-theorem"),
         ("fsync", "one-server.html#durability"),
+        ("exactly once delivery", "one-server.html#idempotence"),
+        ("exactly-once semantics", "one-server.html#idempotence"),
         ("vector clock", "time.html#vector-clocks"),
         ("slopy quorum", "quorums.html#sloppy-quorums"),
         ("fencing tok", "consensus.html#fencing-tokens"),
