@@ -209,8 +209,6 @@ fn a_history_without_a_success_is_undecided() {
 
 #[test]
 fn a_verdict_says_what_was_not_tested() {
-    let dropped = "0 :invoke :txn [[:append 1 1]]\n0 :ok :txn [[:r 1 nil]]\n";
-    assert!(report(dropped, None).contains("The call and the return in lines 1 to 2 have different writes."));
     let options = CheckOptions {
         initial: CheckOptions::parse_initial("0").ok(),
         ..CheckOptions::default()

@@ -7,7 +7,7 @@ use alloc::string::String;
 use core::fmt;
 
 use super::datum_table::{DatumId, DatumTable, InternedDatum};
-use super::error::{Error, datum_excerpt};
+use super::error::{Error, contradicts_call, datum_excerpt};
 use super::event::Function;
 use super::history::{CallArgument, ForeignOperation, OperationEnd};
 use super::keys::KeySource;
@@ -104,12 +104,13 @@ impl<'a> ModelCall<'a> {
     }
 
     fn is_acknowledgment(&self, answer: InternedDatum<'_>) -> bool {
-        answer.id == self.argument.id
-            || matches!(answer.datum, Datum::Nil | Datum::Bool(true))
-            || answer
-                .datum
-                .as_word()
-                .is_some_and(|word| word.eq_ignore_ascii_case("ok"))
+        answer.id == self.argument.id || means_ok(answer.datum)
+    }
+
+    /// Creates the error for an answer that has `returned` where the call has `called`.
+    pub(super) fn contradiction(&self, called: &Datum, returned: &Datum) -> Error {
+        let [called, returned] = [called, returned].map(datum_excerpt);
+        self.answer_error(contradicts_call(self.operation.called, &called, &returned))
     }
 
     /// Creates the error for an argument that doesn't have the `expected` shape.
@@ -131,6 +132,12 @@ impl<'a> ModelCall<'a> {
     pub(super) fn answer_error(&self, cause: impl fmt::Display) -> Error {
         Error::new(self.operation.last_line(), cause)
     }
+}
+
+/// Whether the answer to a write says only that the write has succeeded.
+pub(super) fn means_ok(answer: &Datum) -> bool {
+    matches!(answer, Datum::Nil | Datum::Bool(true))
+        || answer.as_word().is_some_and(|word| word.eq_ignore_ascii_case("ok"))
 }
 
 /// An argument or an answer doesn't have the shape that its operation requires.

@@ -74,6 +74,11 @@ pub(super) fn unsupported_workload(evidence: &str) -> String {
     )
 }
 
+/// Returns the message for a return that has `returned` where its call has `called`.
+pub(super) fn contradicts_call(call_line: u64, called: &str, returned: &str) -> String {
+    format!("a return must match its call, but this one has {returned} where line {call_line} has {called}")
+}
+
 /// Shortens a piece of the input so that an error message can quote it.
 pub(super) fn excerpt(text: &str) -> String {
     match text.char_indices().nth(EXCERPT_MAX) {

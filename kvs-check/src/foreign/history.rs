@@ -9,7 +9,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::datum_table::{DatumId, DatumTable};
-use super::error::Error;
+use super::error::{Error, contradicts_call, datum_excerpt};
 use super::event::{EventType, Function, RawEvent};
 use super::model::ModelName;
 use super::transactions::{Transactions, describe_request};
@@ -199,15 +199,14 @@ impl ForeignHistory {
         Ok(())
     }
 
-    fn add_return(&mut self, process: DatumId, event: RawEvent, line: u64) -> Result<(), Error> {
+    fn add_return(&mut self, process: DatumId, mut event: RawEvent, line: u64) -> Result<(), Error> {
         let Some(index) = self.pending_calls.remove(&process) else {
             return Err(Error::new(
                 line,
                 format!("process {} returns without a call", event.process),
             ));
         };
-        let now = self.now();
-        let operation = &mut self.operations[index as usize];
+        let operation = &self.operations[index as usize];
         if operation.function != event.function {
             let cause = format!(
                 "process {} returns from {}, but called {} in line {}",
@@ -218,12 +217,17 @@ impl ForeignHistory {
             );
             return Err(Error::new(line, cause));
         }
-        let key = event.key.map(|key| self.datums.intern(key));
+        let key = event.key.take().map(|key| self.datums.intern(key));
         if key.is_some() && operation.key.is_some() && key != operation.key {
             let cause = format!("the key differs from that of the call in line {}", operation.called);
             return Err(Error::new(line, cause));
         }
+        if let Some([called, returned]) = self.contradiction(operation, &event) {
+            return Err(Error::new(line, contradicts_call(operation.called, &called, &returned)));
+        }
 
+        let now = self.now();
+        let operation = &mut self.operations[index as usize];
         if let CallArgument::Transaction(transaction) = operation.argument {
             self.transactions
                 .end(transaction, event.kind, event.requests.unwrap_or_default(), now);
@@ -245,9 +249,35 @@ impl ForeignHistory {
         Ok(())
     }
 
+    /// Describes the value of a call and that of its return, if they contradict each other in every model.
+    fn contradiction(&self, call: &ForeignOperation, returned: &RawEvent) -> Option<[String; 2]> {
+        if let CallArgument::Transaction(index) = call.argument {
+            return self
+                .transactions
+                .contradiction(index, returned.requests.as_ref()?, &self.datums);
+        }
+        // The value of an `ok` is an answer, which the model checks.
+        let argument = self.argument(call);
+        let is_contradiction = returned.kind.is_fail_or_info() && is_other_argument(argument, &returned.value);
+        is_contradiction.then(|| [argument, &returned.value].map(datum_excerpt))
+    }
+
     /// Returns the logical time of the next event, which is its position in the history.
     fn now(&self) -> u32 {
         to_u32(self.events.len())
+    }
+}
+
+/// Whether the value of a `fail` or `info` is another argument than that of its call. Only numbers can show that,
+/// because any word or string may be an explanation, such as `:timed-out`.
+fn is_other_argument(called: &Datum, returned: &Datum) -> bool {
+    match (called, returned) {
+        (Datum::Int(called), Datum::Int(returned)) => called != returned,
+        (Datum::List(called), Datum::List(returned)) => called
+            .iter()
+            .zip(returned)
+            .any(|(called, returned)| is_other_argument(called, returned)),
+        _ => false,
     }
 }
 

@@ -35,6 +35,8 @@
 //! - A **process** is a number or a name, and runs one operation at a time.
 //! - A call has the `type` `invoke`, and a return has the `type` `ok`, `fail` or `info`. An operation that ends with
 //!   `info`, or never returns, is *open*: it may take effect at any later time, or never.
+//! - A return must **match its call**: another function, key, written value or number of requests is an error. A `fail`
+//!   or `info` may have an explanation in place of its value, so outside of transactions, only its numbers must match.
 //! - A **`fail`** means that the operation did not happen. An `info` with the `error` `maybe-closed` means that the
 //!   operation either took effect before its return or never will. Transactions don't support `maybe-closed`.
 //! - **Values** are equal if they are written alike: the number 1 differs from the string `"1"`. The keyword `:x`

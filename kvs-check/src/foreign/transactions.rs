@@ -5,12 +5,13 @@
 //! code from [`encode_value`].
 
 use alloc::borrow::Cow;
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::{mem, slice};
+use core::slice;
 
 use super::datum_table::{DatumId, DatumTable};
+use super::error::excerpt;
 use super::event::EventType;
 use super::model::ModelName;
 use crate::Datum;
@@ -29,39 +30,52 @@ pub(super) struct Transactions {
     pub(super) all: Vec<Transaction>,
     /// The model that the first write implies: `rw-register` for a `w`, `list-append` for an `append`.
     pub(super) implied_model: Option<ModelName>,
-    /// The index of the first transaction whose call and return list different writes.
-    pub(super) first_mismatch: Option<u32>,
+    /// The requests with which each pending transaction was called, by its index.
+    pending: BTreeMap<u32, Vec<MicroOp>>,
 }
 
 impl Transactions {
     /// Records the call of a transaction, and returns its index.
-    pub(super) fn begin(&mut self, mut requests: Vec<MicroOp>, now: u32) -> u32 {
-        // Drop the reads, because they have no results until the transaction returns.
-        requests.retain(is_write);
-
+    pub(super) fn begin(&mut self, requests: Vec<MicroOp>, now: u32) -> u32 {
         let index = to_u32(self.all.len());
         self.all.push(Transaction {
             began: now,
             outcome: CommitStatus::Unknown,
             timestamp: None,
-            requests,
+            // Leave out the reads, because they have no results until the transaction returns.
+            requests: requests.iter().filter(|request| is_write(request)).cloned().collect(),
         });
+        self.pending.insert(index, requests);
         index
+    }
+
+    /// Describes what the call of a pending transaction has, and what its return has instead. Returns None if they
+    /// differ only in the results of reads.
+    pub(super) fn contradiction(&self, index: u32, returned: &[MicroOp], datums: &DatumTable) -> Option<[String; 2]> {
+        let called = self.pending.get(&index)?;
+        let pairs = called.iter().zip(returned);
+        let matching = pairs.take_while(|(call, result)| is_same_request(call, result)).count();
+        if matching == called.len().max(returned.len()) {
+            return None;
+        }
+        Some(
+            [called.get(matching), returned.get(matching)].map(|request| match request {
+                Some(request) => excerpt(&describe_request(request, datums)),
+                None => "nothing".into(),
+            }),
+        )
     }
 
     /// Records the return of a transaction. If it has committed, `requests` replaces the requests of its call.
     pub(super) fn end(&mut self, index: u32, kind: EventType, requests: Vec<MicroOp>, now: u32) {
+        self.pending.remove(&index);
         let Some(transaction) = self.all.get_mut(index as usize) else {
             return;
         };
         match kind {
             EventType::Ok => {
                 transaction.outcome = CommitStatus::Committed { ended: now };
-                let called_writes = mem::replace(&mut transaction.requests, requests);
-                let returned_writes = transaction.requests.iter().filter(|request| is_write(request));
-                if !called_writes.is_empty() && !called_writes.iter().eq(returned_writes) {
-                    self.first_mismatch.get_or_insert(index);
-                }
+                transaction.requests = requests;
             }
             EventType::Fail => transaction.outcome = CommitStatus::Aborted,
             EventType::Info | EventType::Invoke => {}
@@ -142,6 +156,15 @@ pub(super) fn describe_request(request: &MicroOp, datums: &DatumTable) -> String
         MicroOp::ReadList { values, .. } => ("r", Datum::List(values.iter().copied().map(decode).collect())),
     };
     format!("[{name} {} {value}]", datums.get(request.key()))
+}
+
+/// Whether two requests are equal, apart from what they have read.
+fn is_same_request(one: &MicroOp, other: &MicroOp) -> bool {
+    if is_write(one) || is_write(other) {
+        one == other
+    } else {
+        one.key() == other.key()
+    }
 }
 
 fn is_write(request: &MicroOp) -> bool {

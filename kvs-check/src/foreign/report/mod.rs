@@ -135,14 +135,6 @@ impl ForeignHistory {
 
     /// Returns a warning if the check has ignored a part of the history.
     fn caveat(&self, model: ModelName, options: &CheckOptions) -> Option<String> {
-        if let Some(index) = self.transactions.first_mismatch
-            && let Some(transaction) = self.operations().get(index as usize)
-        {
-            let lines = transaction.location();
-            return Some(format!(
-                "The call and the return in {lines} have different writes. Only returns count."
-            ));
-        }
         if !options.has_initial_value() {
             return None;
         }

@@ -7,7 +7,7 @@ use alloc::sync::Arc;
 
 use super::{TranslationError, Translator};
 use crate::Datum;
-use crate::foreign::call::ModelCall;
+use crate::foreign::call::{ModelCall, means_ok};
 use crate::foreign::{Error, Function};
 use crate::model::StoreOp;
 
@@ -22,6 +22,11 @@ impl Translator<'_> {
             .map_err(|error| call.answer_error(error))?;
         if results.is_some_and(|results| results.len() != commands.len()) {
             return Err(call.answer_error("a batch must return one result per operation"));
+        }
+        for (command, result) in commands.iter().zip(results.unwrap_or_default()) {
+            if !BatchItem::new(result).answers(&BatchItem::new(command)) {
+                return Err(call.contradiction(command, result));
+            }
         }
 
         let ops: Result<Arc<[StoreOp]>, _> = commands
@@ -80,5 +85,18 @@ impl<'a> BatchItem<'a> {
             key: part(1),
             value: part(2),
         }
+    }
+
+    /// Whether this can be the result of `command`.
+    fn answers(&self, command: &Self) -> bool {
+        let function = command.function();
+        if self.function() != function || self.key != command.key {
+            return false;
+        }
+        function.is_some_and(Function::is_query) || self.value == command.value || means_ok(self.value)
+    }
+
+    fn function(&self) -> Option<Function> {
+        self.name.as_word()?.parse().ok()
     }
 }

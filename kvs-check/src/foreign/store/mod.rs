@@ -202,13 +202,17 @@ impl<'a> Translator<'a> {
             _ => &[],
         };
 
-        // The answer may contain keys that the call didn't ask for. They count as read too.
-        let requested = self.requested_keys(call.argument.datum);
-        let unrequested = entries
-            .iter()
-            .map(|(key, _)| self.key_id(key))
-            .filter(|key| !requested.contains(key));
-        let reads = requested.iter().copied().chain(unrequested).map(|key| {
+        let mut keys = self.requested_keys(call.argument.datum);
+        if keys.is_empty() {
+            // A call doesn't have to name its keys.
+            keys.extend(entries.iter().map(|(key, _)| self.key_id(key)));
+        } else if let Some(answer) = call.answer_datum()
+            && entries.iter().any(|(key, _)| !keys.contains(&self.key_id(key)))
+        {
+            return Err(call.contradiction(call.argument.datum, answer));
+        }
+
+        let reads = keys.into_iter().map(|key| {
             if call.answer.is_none() {
                 return read_only(key, Observed::Anything);
             }
