@@ -139,12 +139,13 @@ pub fn connect(
     history_hook: &HistoryHook,
     catalog: &Catalog,
 ) -> Result<Vec<BlockingClient>> {
-    let (cluster, _) = discover(addresses, secret.as_ref(), catalog)?;
+    let (cluster, contacted) = discover(addresses, secret.as_ref(), catalog)?;
     let nodes: Vec<_> = (0..clients)
         .map(|_| new_client(&cluster.config, random_u32()))
         .collect();
     let ids = nodes.iter().map(|(id, _)| *id);
-    let (network, inboxes) = TcpNetwork::join(cluster, ids, secret, FaultInjection::Refused);
+    let (network, inboxes) = TcpNetwork::new(cluster, ids, secret, FaultInjection::Refused);
+    network.join(contacted.state);
 
     Ok(nodes
         .into_iter()
@@ -153,8 +154,8 @@ pub fn connect(
         .collect())
 }
 
-/// Learns about a cluster from the first process in `addresses` that is up. Also returns the nodes of that process.
-pub fn discover(addresses: &[String], secret: Option<&Secret>, catalog: &Catalog) -> Result<(Deployment, Vec<NodeId>)> {
+/// Learns about a cluster from the first process in `addresses` that is up. Also returns the reply of that process.
+pub fn discover(addresses: &[String], secret: Option<&Secret>, catalog: &Catalog) -> Result<(Deployment, PeerInfo)> {
     check_addresses("--server", addresses, secret)?;
 
     let mut failures = Vec::new();
@@ -167,13 +168,8 @@ pub fn discover(addresses: &[String], secret: Option<&Secret>, catalog: &Catalog
                         "{address} runs a store that this program doesn't include: use the same program as the server"
                     )));
                 };
-                return Ok((
-                    Deployment {
-                        config,
-                        addresses: peer.addresses,
-                    },
-                    peer.nodes,
-                ));
+                let addresses = peer.addresses.clone();
+                return Ok((Deployment { config, addresses }, peer));
             }
             Some(Err(why)) => failures.push(format!("{address}: {why}")),
             None => {}

@@ -4,7 +4,7 @@
 //! output to a log file in the data folder. Methods refer to a member by its index.
 
 use std::ffi::{OsStr, OsString};
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::net::{SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
@@ -16,6 +16,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, Names};
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::data_folder::{DataFolder, error_at};
 use crate::encryption::Secret;
 use crate::network::LinkFault;
 use crate::{Result, assign_servers, error, network, parse_store};
@@ -64,6 +65,8 @@ struct ClusterMember {
 impl LocalCluster {
     /// Starts a cluster that keeps its files in the folder `data`, and waits until every process accepts connections.
     /// `program` is the path of `kvs`, and `store` is the store's name followed by its options.
+    ///
+    /// Fails without changing `data` if the cluster in it has another store or incompatible options.
     pub fn start(
         program: &Path,
         store: &[String],
@@ -85,19 +88,24 @@ impl LocalCluster {
         store: &[String],
         processes: usize,
         data: &Path,
-        settings: ClusterSettings,
+        mut settings: ClusterSettings,
         catalog: &Catalog,
     ) -> Result<Self> {
+        // All paths are absolute, so that the commands that we print work in any folder.
+        let program = absolute(program)?;
+        settings.secret = settings.secret.as_deref().map(absolute).transpose()?;
+
         let secret = settings.secret.as_deref().map(Secret::read).transpose()?;
         let config = parse_store(store, catalog)?;
         let members = assign_ports(assign_servers(&config, processes), settings.first_port)?;
-        fs::create_dir_all(data).map_err(|why| error(format!("{}: {why}", data.display())))?;
+        let folder = DataFolder::new(data, &config)?;
+        folder.bootstrap_locally()?;
 
         let mut cluster = Self {
-            program: program.to_owned(),
+            program,
             store: store.to_owned(),
             config,
-            data: data.to_owned(),
+            data: folder.path().to_owned(),
             members,
             settings,
             secret,
@@ -169,13 +177,14 @@ impl LocalCluster {
         arguments.extend([OsString::from("--id"), self.names(member).into()]);
         arguments.extend([OsString::from("--peers"), peers.join(",").into()]);
         arguments.extend([OsString::from("--data"), self.data.clone().into()]);
+        arguments.push("--existing".into());
         if let Some(secret) = &self.settings.secret {
             arguments.extend([OsString::from("--secret"), secret.into()]);
         }
         arguments
     }
 
-    /// Returns the shell command with which a user can restart a process.
+    /// Returns the shell command with which a user can restart a process, from any folder.
     pub fn command(&self, member: usize) -> String {
         let mut words = vec![shell_quote(self.program.as_os_str())];
         words.extend(self.arguments(member).iter().map(|argument| shell_quote(argument)));
@@ -385,6 +394,10 @@ fn reserve_port(first_port: u16, offset: u16) -> Result<TcpListener> {
     })
 }
 
+pub(crate) fn absolute(path: &Path) -> Result<PathBuf> {
+    std::path::absolute(path).map_err(|why| error_at(path, why))
+}
+
 fn has_exited(process: &mut Child) -> bool {
     !matches!(process.try_wait(), Ok(None))
 }
@@ -394,7 +407,7 @@ fn without_connection_errors(log: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Quotes a word for a POSIX shell, if necessary.
-fn shell_quote(word: &OsStr) -> String {
+pub(crate) fn shell_quote(word: &OsStr) -> String {
     let word = word.to_string_lossy();
     let is_plain = word
         .chars()

@@ -4,25 +4,13 @@
 //! [`write_out`] copies them to the directory and syncs it. So a process that is killed loses what was not synced, as
 //! it would in a power failure.
 
-use std::fs::File;
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use kvs_core::storage::engine::{self, Directory, EngineOptions, Files};
 use kvs_core::stores::versioned::ConditionalPuts;
 use kvs_process::disk::frame::records;
 use kvs_process::disk::{Disk, DiskWrite, Honesty, StorageFault};
 use kvs_process::store::ClusterConfig;
-
-/// The file that records which node of which store owns the directory. It isn't loaded into the node's [`Disk`].
-const OWNER_FILE: &str = "written-by";
-/// The temporary name under which [`OWNER_FILE`] is written.
-const OWNER_TEMP_FILE: &str = "written-by.new";
-/// The extension of a marker file that shows that a node has run before. The marker is next to the node's directory
-/// (`S1.used` for `S1/`), so it survives if the directory is lost.
-const MARKER_EXTENSION: &str = "used";
-/// The options that decide which files a store writes, and what they contain.
-const FORMAT_OPTIONS: [&str; 4] = ["values", "journal", "engine", "file-lines"];
 
 /// The files of a node, as loaded when the node starts.
 pub(crate) struct NodeFiles {
@@ -33,31 +21,18 @@ pub(crate) struct NodeFiles {
     pub warnings: Vec<String>,
 }
 
-/// Opens the directory of the node `name`, creating it if necessary, and loads its files. Fails if another node or
-/// store wrote the files, or if the node has run before but its files are gone.
+/// Locks the directory of a node, reads all but the `ignored` files into a [`Disk`], and collects warnings about any
+/// damage.
 ///
 /// Also syncs the files, because the previous process may have died between writing and syncing them.
-pub(crate) fn open(path: &Path, name: &str, config: &ClusterConfig) -> Result<NodeFiles, StorageFault> {
-    let marker = check_marker(path)?;
+pub(crate) fn open(path: &Path, ignored: &[&str], config: &ClusterConfig) -> Result<NodeFiles, StorageFault> {
     let mut directory = Directory::open(path)?;
-    claim_directory(&mut directory, &format!("{}, node {name}", describe_format(config)))?;
-    if !marker.exists() {
-        create_durably(&marker).map_err(|why| StorageFault::Io {
-            file: marker.display().to_string(),
-            why: why.to_string(),
-        })?;
-    }
-    load(directory, config)
-}
-
-/// Reads the files of a directory into a [`Disk`], syncs them, and collects warnings about any damage.
-fn load(mut directory: Directory, config: &ClusterConfig) -> Result<NodeFiles, StorageFault> {
     let mut disk = Disk::new(Honesty::Honest);
     let mut warnings = Vec::new();
     let files: Vec<String> = directory
         .list()?
         .into_iter()
-        .filter(|file| file != OWNER_FILE)
+        .filter(|file| !ignored.contains(&file.as_str()))
         .collect();
     // The directory keeps a ledger (the file `synced`) of how much of each file was synced. A file that no longer
     // matches the ledger has lost data.
@@ -94,35 +69,6 @@ fn load(mut directory: Directory, config: &ClusterConfig) -> Result<NodeFiles, S
     })
 }
 
-/// Whether a node has ever used the directory at `path`.
-pub(crate) fn has_run(path: &Path) -> bool {
-    path.with_extension(MARKER_EXTENSION).exists()
-}
-
-/// Returns the path of the marker file that shows that a node has run before. Fails if the marker exists, but the
-/// node's files are gone.
-fn check_marker(path: &Path) -> Result<PathBuf, StorageFault> {
-    let marker = path.with_extension(MARKER_EXTENSION);
-    if marker.exists() && !path.join(OWNER_FILE).exists() {
-        let why = format!(
-            "this file is missing, but the node has run before. Without its files, it could lose confirmed writes. \
-             Restore them; or, to start it empty, remove its folder and {}",
-            marker.display()
-        );
-        return Err(StorageFault::Io {
-            file: OWNER_FILE.into(),
-            why,
-        });
-    }
-    Ok(marker)
-}
-
-/// Creates an empty file, and syncs both the file and its directory.
-fn create_durably(path: &Path) -> io::Result<()> {
-    File::create(path)?.sync_all()?;
-    File::open(path.with_file_name("."))?.sync_all()
-}
-
 /// Returns how many bytes at the end of a file aren't part of an intact record, or 0 if its format is unknown.
 fn unreadable_bytes(file: &str, content: &[u8], config: &ClusterConfig) -> u64 {
     if let Some(protocol) = config.protocol.downcast_ref::<ConditionalPuts>()
@@ -135,50 +81,6 @@ fn unreadable_bytes(file: &str, content: &[u8], config: &ClusterConfig) -> u64 {
         tail.len() as u64
     } else {
         0
-    }
-}
-
-/// Describes everything that the format of the files depends on: the release, the store, and some of its options.
-fn describe_format(config: &ClusterConfig) -> String {
-    let release = concat!(env!("CARGO_PKG_VERSION_MAJOR"), ".", env!("CARGO_PKG_VERSION_MINOR"));
-    let mut description = format!("kvs {release}: {}", config.name());
-    for name in FORMAT_OPTIONS {
-        if let Some(value) = config.option(name) {
-            description += &format!(" {name}={value}");
-        }
-    }
-    description
-}
-
-/// Records `claimant`, which describes a store and a node, as the owner of a new directory. Fails if the directory
-/// already has a different owner.
-fn claim_directory(directory: &mut Directory, claimant: &str) -> Result<(), StorageFault> {
-    if let Some(synced) = directory.losses().get(OWNER_FILE) {
-        return Err(synced.fault(OWNER_FILE, directory.length(OWNER_FILE)?));
-    }
-
-    match directory.read(OWNER_FILE)? {
-        Some(owner) if *owner == *claimant.as_bytes() => directory.sync(OWNER_FILE),
-        Some(owner) if !owner.is_empty() => {
-            let owner = String::from_utf8_lossy(&owner);
-            let why = format!(
-                "the files here are from `{owner}`, which `{claimant}` can't read: start the former, or choose \
-                 another folder"
-            );
-            Err(StorageFault::Io {
-                file: OWNER_FILE.into(),
-                why,
-            })
-        }
-        _ => {
-            // Write the owner file atomically. If a crash left it half written, it would seem to name a different
-            // store.
-            directory.truncate(OWNER_TEMP_FILE)?;
-            directory.append(OWNER_TEMP_FILE, claimant.as_bytes())?;
-            directory.sync(OWNER_TEMP_FILE)?;
-            directory.rename(OWNER_TEMP_FILE, OWNER_FILE)?;
-            directory.sync_directory()
-        }
     }
 }
 
@@ -268,7 +170,7 @@ mod tests {
             mut directory,
             mut disk,
             ..
-        } = open(&folder, "S1", &config)?;
+        } = open(&folder, &[], &config)?;
 
         disk.append("log", b"one");
         disk.append("temp", b"old");
@@ -283,39 +185,11 @@ mod tests {
         disk.append("log", b"lost");
         drop((directory, disk));
 
-        let NodeFiles { directory, disk, .. } = open(&folder, "S1", &config)?;
+        let NodeFiles { directory, disk, .. } = open(&folder, &[], &config)?;
         assert_eq!(directory.incarnation(), 1);
         assert_eq!(disk.files().collect::<Vec<_>>(), ["log", "store"]);
         assert_eq!(disk.read("log"), Some(&b"onetwo"[..]));
         assert_eq!(disk.read("store"), Some(&b"new"[..]));
-        Ok(())
-    }
-
-    #[test]
-    fn a_folder_of_another_node_or_store_is_refused() -> Result<(), Box<dyn std::error::Error>> {
-        let data = tempfile::tempdir()?;
-        let folder = data.path().join("S1");
-        let mut config = kvs_core::catalog::built_in()
-            .find("local")
-            .ok_or("it is in the catalog")?
-            .config();
-        config.set("journal", "on")?;
-        drop(open(&folder, "S1", &config)?);
-        config.set("retries", "3")?;
-        drop(open(&folder, "S1", &config)?);
-
-        let why = open(&folder, "S2", &config)
-            .err()
-            .ok_or("it would have the votes of S1")?
-            .to_string();
-        assert!(why.contains("node S1`, which"), "{why}");
-
-        config.set("journal", "off")?;
-        let why = open(&folder, "S1", &config)
-            .err()
-            .ok_or("it would ignore the journal")?
-            .to_string();
-        assert!(why.contains("start the former, or choose another folder"), "{why}");
         Ok(())
     }
 }

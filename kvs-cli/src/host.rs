@@ -3,7 +3,6 @@
 //! The event loop handles a batch of messages, fires the timers that are due, and then syncs the disk if necessary.
 //! Messages that depend on unsynced writes are held back until then, so a whole batch shares one sync (group commit).
 
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, sync_channel};
 use std::time::{Duration, Instant, SystemTime};
@@ -100,22 +99,21 @@ pub struct NodeHost {
 }
 
 impl NodeHost {
-    /// Creates a host that keeps the files of a fresh `node` in the directory at `path`. Fails if another process uses
-    /// the directory, or if it belongs to another node or store.
-    pub fn with_files(
+    /// Creates a host that runs a fresh `node` on its `files`.
+    pub(crate) fn with_files(
         me: NodeId,
         node: Node,
-        path: &Path,
+        files: NodeFiles,
         config: &ClusterConfig,
         transport: Arc<dyn Transport>,
-    ) -> Result<Self, StorageFault> {
+    ) -> Self {
         let name = Names::new(config).name(me).to_owned();
         let NodeFiles {
             directory,
             disk,
             warnings,
-        } = files::open(path, &name, config)?;
-        Ok(Self {
+        } = files;
+        Self {
             incarnation: directory.incarnation(),
             disk: disk.into(),
             directory: Some(directory),
@@ -124,7 +122,7 @@ impl NodeHost {
             is_only_replica: is_only_replica(me, config),
             damage_marks: config.protocol.vocabulary().damage_marks,
             ..Self::new(me, node, transport)
-        })
+        }
     }
 
     /// Creates a host whose disk exists only in memory.

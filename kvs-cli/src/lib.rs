@@ -12,6 +12,7 @@
 //!
 //! The remaining modules build on those in the table:
 //!
+//! - `data_folder` ties files to their cluster and node, and `bootstrap` lets new processes agree on the members.
 //! - [`server`] combines nodes, files and network into one server process.
 //! - [`cluster`] starts, pauses and kills such processes on one machine.
 //! - `survival` predicts which processes a store can't do without.
@@ -22,10 +23,12 @@
 use std::fmt::Display;
 use std::io::{self, Write};
 
+mod bootstrap;
 pub mod client;
 pub mod cluster;
 mod command;
 mod connection;
+mod data_folder;
 pub mod encryption;
 mod files;
 pub mod host;

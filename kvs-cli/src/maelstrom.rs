@@ -16,10 +16,11 @@ use std::thread;
 use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Key, KeyEntry, Outcome, Value as StoreValue};
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, Names};
+use kvs_process::store::ClusterConfig;
 use serde_json::{Value, json};
 
 use crate::client::{BlockingClient, HistoryHook, new_client};
+use crate::data_folder::DataFolder;
 use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
 use crate::{Error, Result, assign_servers, error, log, text};
 
@@ -136,16 +137,24 @@ fn input_error(why: &io::Error) -> Error {
 
 /// Starts a thread for each server of this process. A storage fault in any of them ends the process.
 fn start_servers(config: &ClusterConfig, data: Option<&Path>, router: &Arc<MaelstromRouter>) -> Result<()> {
-    let names = Names::new(config);
+    let servers = &router.servers[router.me];
+    let mut files = Vec::new();
+    if let Some(data) = data {
+        // Maelstrom runs the same command for each process, on one machine, so they all share this folder.
+        let folder = DataFolder::new(data, config)?;
+        let members = folder.bootstrap_locally()?;
+        files = folder.open_nodes(servers, &members)?;
+    }
+
     let nodes = config.build();
-    for &id in &router.servers[router.me] {
+    let mut files = files.into_iter();
+    for &id in servers {
         let Inbox { sender, receiver } = Inbox::default();
         router.add(id, sender);
 
         let node = nodes[id.index()].clone();
-        let host = match data {
-            Some(data) => NodeHost::with_files(id, node, &data.join(names.name(id)), config, router.clone())
-                .map_err(|why| error(why.to_string()))?,
+        let host = match files.next() {
+            Some(files) => NodeHost::with_files(id, node, files, config, router.clone()),
             None => NodeHost::new(id, node, router.clone()),
         };
         thread::spawn(move || {

@@ -2,16 +2,19 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, channel};
 use std::thread;
 
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
 
+use crate::bootstrap::Bootstrap;
+use crate::data_folder::{DataFolder, LOST_FILES_ADVICE, MemberIds, error_at};
 use crate::encryption::{Secret, check_addresses};
 use crate::host::NodeHost;
-use crate::network::{Addresses, Deployment, FaultInjection, TcpNetwork};
-use crate::{Error, Result, error};
+use crate::network::{Addresses, Deployment, FaultInjection, PeerState, TcpNetwork};
+use crate::{Error, Result, error, log};
 
 /// The settings of a process. `kvs serve --id …` fills them from its arguments.
 pub struct ProcessSettings {
@@ -21,6 +24,8 @@ pub struct ProcessSettings {
     pub nodes: BTreeSet<NodeId>,
     /// The folder in which each node has a subfolder.
     pub data: PathBuf,
+    /// Whether a new cluster may start if `data` has none.
+    pub may_bootstrap: bool,
     /// The address to listen on, if it differs from the address that `cluster` lists for this process's nodes.
     pub listen: Option<String>,
     /// The secret that encrypts connections. Without it, all addresses must be on this machine.
@@ -38,6 +43,7 @@ impl ProcessSettings {
             cluster,
             nodes,
             data,
+            may_bootstrap: true,
             listen: None,
             secret: None,
             allows_faults: false,
@@ -45,40 +51,55 @@ impl ProcessSettings {
         }
     }
 
-    /// Starts the nodes, and accepts connections.
+    /// Starts the nodes, and accepts connections. In a new cluster, it first waits until all other processes are up.
     ///
-    /// Fails if an address is missing or in use, or if a node can't use its folder: another process or store has it, or
-    /// its files are damaged.
+    /// Fails if an address is missing or in use, or if a node can't use its files: they are missing, damaged or in use,
+    /// or were written by another node, by another cluster or with incompatible options.
     pub fn start(self) -> Result<RunningServer> {
-        let fresh_nodes = self.cluster.config.build();
-        check_encoding(&self.cluster.config)?;
+        let config = &self.cluster.config;
+        let fresh_nodes = config.build();
+        check_encoding(config)?;
         let address = self.listen_address()?;
 
-        let Self {
-            cluster,
-            nodes,
-            data,
-            secret,
-            allows_faults,
-            prints_events,
-            ..
-        } = self;
-        let config = cluster.config.clone();
-        let names = Names::new(&config);
-        let fault_injection = if allows_faults {
+        let nodes: Vec<NodeId> = self.nodes.iter().copied().collect();
+        let fault_injection = if self.allows_faults {
             FaultInjection::Allowed
         } else {
             FaultInjection::Refused
         };
-        let (network, inboxes) = TcpNetwork::join(cluster, nodes.iter().copied(), secret, fault_injection);
+        let (network, inboxes) = TcpNetwork::new(
+            self.cluster.clone(),
+            nodes.clone(),
+            self.secret.clone(),
+            fault_injection,
+        );
+
+        let folder = DataFolder::new(&self.data, config)?;
+        let known_members = self.known_members(&folder)?;
+        let needs_bootstrap = known_members.is_none();
+        let members = match known_members {
+            Some(members) => members,
+            None => {
+                let bootstrap = Bootstrap {
+                    folder: &folder,
+                    nodes: &nodes,
+                    network: &network,
+                };
+                let own_ids = bootstrap.assign_ids()?;
+                listen(&network, &address)?;
+                bootstrap.wait_for_members(&own_ids)?
+            }
+        };
+        let files = folder.open_nodes(&nodes, &members)?;
+        network.join(PeerState::Running(members));
 
         let (exit_sender, exits) = channel();
-        for (node, inbox) in nodes.into_iter().zip(inboxes) {
-            let folder = data.join(names.name(node));
+        for ((node, inbox), files) in nodes.into_iter().zip(inboxes).zip(files) {
             let fresh_node = fresh_nodes[node.index()].clone();
-            let host = NodeHost::with_files(node, fresh_node, &folder, &config, network.clone());
-            let storage_error = move |why| error(format!("{}: {why}", folder.display()));
-            let mut host = host.map_err(&storage_error)?.printing_events(prints_events);
+            let host = NodeHost::with_files(node, fresh_node, files, config, network.clone());
+            let mut host = host.printing_events(self.prints_events);
+            let path = folder.node_path(node);
+            let storage_error = move |why| error_at(&path, why);
             // Boot on this thread, so that damaged files are reported before the process accepts connections.
             host.boot().map_err(&storage_error)?;
 
@@ -90,10 +111,31 @@ impl ProcessSettings {
             });
         }
 
-        network
-            .listen(&address)
-            .map_err(|why| error(format!("can't accept connections at {address}: {why}")))?;
+        if !needs_bootstrap {
+            listen(&network, &address)?;
+        }
         Ok(RunningServer { address, exits })
+    }
+
+    /// Returns the members of the cluster, or `None` if this process has to ask the others for their IDs. Creates the
+    /// cluster if it is new and has no other process.
+    fn known_members(&self, folder: &DataFolder) -> Result<Option<MemberIds>> {
+        if let Some(members) = folder.members()? {
+            return Ok(Some(members));
+        }
+        let path = folder.path().display();
+        if !self.may_bootstrap {
+            return Err(error(format!(
+                "--existing: {path} has no cluster.json. {LOST_FILES_ADVICE}"
+            )));
+        }
+        if self.nodes.len() < self.cluster.addresses.len() {
+            return Ok(None);
+        }
+
+        let members = folder.bootstrap_locally()?;
+        log(format_args!("Created a new, empty cluster in {path}."));
+        Ok(Some(members))
     }
 
     /// Checks all addresses. Returns the one to accept connections at.
@@ -119,6 +161,12 @@ impl ProcessSettings {
         check_addresses("--listen", [listen], self.secret.as_ref())?;
         Ok(listen.clone())
     }
+}
+
+fn listen(network: &Arc<TcpNetwork>, address: &str) -> Result<()> {
+    network
+        .listen(address)
+        .map_err(|why| error(format!("can't accept connections at {address}: {why}")))
 }
 
 fn nodes_at(addresses: &Addresses, wanted: &str) -> BTreeSet<NodeId> {

@@ -39,15 +39,16 @@ impl ClientSession {
         let (cluster, contacted) = discover(addresses, secret.as_ref(), catalog)?;
         let config = cluster.config.clone();
         let id = random_client_id();
-        let (network, inboxes) = TcpNetwork::join(cluster, [id], secret, FaultInjection::Refused);
+        let (network, inboxes) = TcpNetwork::new(cluster, [id], secret, FaultInjection::Refused);
+        network.join(contacted.state);
         let inbox = inboxes.into_iter().next().ok_or_else(stopped_error)?;
 
         let reachable = network.reachable(CONNECT_TIMEOUT);
         // The process that just described the cluster is up, even if the new connection to it is slow.
-        let is_up = |node| reachable.contains(&node) || contacted.contains(&node);
+        let is_up = |node| reachable.contains(&node) || contacted.nodes.contains(&node);
         let first = config
             .entry_points()
-            .find(|node| contacted.contains(node))
+            .find(|node| contacted.nodes.contains(node))
             .unwrap_or(NodeId(0));
         let client = config
             .new_client(0)

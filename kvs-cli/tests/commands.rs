@@ -299,10 +299,13 @@ fn servers_on_a_network_need_a_secret() -> Result<()> {
             String::from_utf8(refused.stderr)?.contains("add --secret FILE"),
             "{peers}"
         );
-        let mut server = Running(command.arg("--secret").arg(&secret).stderr(Stdio::piped()).spawn()?);
-        let printed = wait_until_ready(&mut server, &format!("S{id}"))?;
+        servers.push(Running(
+            command.arg("--secret").arg(&secret).stderr(Stdio::piped()).spawn()?,
+        ));
+    }
+    for (server, id) in servers.iter_mut().zip(1..) {
+        let printed = wait_until_ready(server, &format!("S{id}"))?;
         assert!(printed.contains("other users of this machine can read it"), "{printed}");
-        servers.push(server);
     }
     std::fs::set_permissions(&secret, PermissionsExt::from_mode(0o600))?;
     let server = format!("--server {} --secret {}", addresses[1], secret.display());

@@ -6,6 +6,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
@@ -14,7 +15,7 @@ use kvs_cli::cluster::{ClusterSettings, LocalCluster};
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 /// A server that ends with the test.
-struct Server(Child);
+pub(crate) struct Server(pub Child);
 
 impl Drop for Server {
     fn drop(&mut self) {
@@ -25,7 +26,7 @@ impl Drop for Server {
 }
 
 impl Server {
-    fn start(store: &str, name: &str, peers: &str, data: &Path) -> Result<Self> {
+    pub(crate) fn start(store: &str, name: &str, peers: &str, data: &Path) -> Result<Self> {
         let mut command = Command::new(crate::KVS);
         command
             .arg("serve")
@@ -45,6 +46,24 @@ impl Server {
             thread::sleep(Duration::from_millis(10));
         }
         Ok(self)
+    }
+
+    /// Waits until the server logs a line that contains `text`, and returns that line.
+    pub(crate) fn wait_for_line(&mut self, text: &'static str) -> Result<String> {
+        let mut log = self.0.stderr.take().ok_or("there is a pipe")?;
+        let (sender, receiver) = channel();
+        thread::spawn(move || {
+            // A larger buffer would swallow the lines that follow.
+            let lines = BufReader::with_capacity(1, &mut log).lines();
+            let line = lines.map_while(std::io::Result::ok).find(|line| line.contains(text));
+            sender.send((log, line))
+        });
+
+        let Ok((log, Some(line))) = receiver.recv_timeout(Duration::from_secs(60)) else {
+            return Err(format!("the server did not log `{text}`").into());
+        };
+        self.0.stderr = Some(log);
+        Ok(line)
     }
 
     /// Kills the server, and returns what it has printed.
@@ -67,7 +86,13 @@ impl Server {
     }
 
     /// Waits until the server refuses to start, and returns its message.
-    fn refusal(mut self) -> Result<String> {
+    pub(crate) fn refusal(mut self) -> Result<String> {
+        let began = Instant::now();
+        while self.0.try_wait()?.is_none() {
+            assert!(began.elapsed() < Duration::from_secs(60), "the server keeps running");
+            thread::sleep(Duration::from_millis(2));
+        }
+
         let mut message = String::new();
         self.0
             .stderr
@@ -79,7 +104,15 @@ impl Server {
     }
 }
 
-fn free_addresses<const N: usize>() -> Result<[String; N]> {
+/// Waits until the servers of a new cluster have found each other.
+pub(crate) fn wait_for_bootstrap(mut servers: [Server; 3]) -> Result<[Server; 3]> {
+    for server in &mut servers {
+        server.wait_for_line("accepts connections")?;
+    }
+    Ok(servers)
+}
+
+pub(crate) fn free_addresses<const N: usize>() -> Result<[String; N]> {
     let listeners = [(); N].map(|()| TcpListener::bind("127.0.0.1:0"));
     let mut addresses = [const { String::new() }; N];
     for (address, listener) in addresses.iter_mut().zip(listeners) {
@@ -175,7 +208,7 @@ fn damaged_replica_does_not_bring_an_old_value_back() -> Result<()> {
         .collect();
     let start = |place: usize| Server::start("abd", &format!("R{place}"), &peers.join(","), folder.path());
     let up = |place: usize| start(place)?.wait_for(&addresses[place - 1]);
-    let (first, second, third) = (up(1)?, up(2)?, up(3)?);
+    let [first, second, third] = wait_for_bootstrap([up(1)?, up(2)?, up(3)?])?;
     for (key, value) in [("x", "old"), ("y", "2222")] {
         put_everywhere(
             &addresses[0],
@@ -313,8 +346,8 @@ fn a_server_says_what_it_drops_and_takes_no_used_folder_for_a_new_one() -> Resul
 
     fs::remove_dir_all(&folder)?;
     let said = start()?.refusal()?;
-    assert!(said.contains("the node has run before"), "{said}");
-    fs::remove_file(data.path().join("S1.used"))?;
+    assert!(said.contains("the files of S1 are missing"), "{said}");
+    fs::remove_file(data.path().join("cluster.json"))?;
     let _server = start()?.wait_for(&address)?;
     assert_eq!(ask(&address, "get a")?, "none\n");
     Ok(())
@@ -334,7 +367,7 @@ fn a_raft_server_without_its_last_block_elects_no_leader_that_lacks_it() -> Resu
         Server::start("raft", &format!("S{place}"), &peers.join(","), data.path())?.wait_for(&addresses[place - 1])
     };
     let insist = |words| insist(&addresses[1], words);
-    let (first, second, third) = (up(1)?, up(2)?, up(3)?);
+    let [first, second, third] = wait_for_bootstrap([up(1)?, up(2)?, up(3)?])?;
     assert_eq!(insist("put x old"), "ok\n");
     drop(third);
     assert_eq!(insist("put x new"), "ok\n");
@@ -384,13 +417,13 @@ fn a_server_whose_folder_is_moved_confirms_no_more_writes() -> Result<()> {
 }
 
 /// Repeats a request until the store answers it: an election can take longer than a client waits.
-fn insist(servers: &str, words: &str) -> String {
+pub(crate) fn insist(servers: &str, words: &str) -> String {
     let mut replies = (0..20).map(|_| ask(servers, words).unwrap_or_default());
     replies.find(|reply| !reply.starts_with("un")).unwrap_or_default()
 }
 
 /// Runs `kvs serve` for a whole cluster. Returns the addresses of the processes that run, with commas.
-fn start_cluster(store: &str, data: &Path) -> Result<(Server, String)> {
+pub(crate) fn start_cluster(store: &str, data: &Path) -> Result<(Server, String)> {
     let mut command = Command::new(crate::KVS);
     command
         .arg("serve")

@@ -11,6 +11,7 @@ mod author;
 mod client;
 mod commands;
 mod damage;
+mod data_folder;
 mod draw;
 mod encodings;
 mod hunt;

@@ -15,13 +15,14 @@ use kvs_process::store::{Catalog, ClusterConfig, Names};
 use serde_json::json;
 
 use super::output::{BOLD, OutputFormat, Status, paint, say, warn};
-use crate::cluster::{ClusterSettings, LocalCluster};
+use crate::cluster::{ClusterSettings, LocalCluster, absolute, shell_quote};
+use crate::data_folder::DataFolder;
 use crate::encryption::Secret;
 use crate::maelstrom::{self, MaelstromWorkload};
 use crate::network::{Addresses, Deployment};
 use crate::server::{ProcessSettings, check_encoding};
 use crate::survival::Availability;
-use crate::{Result, assign_servers, error, files, log, parse_store, survival};
+use crate::{Result, assign_servers, error, log, parse_store, survival};
 
 const DEFAULT_PORT: u16 = 7001;
 /// How often to check the child processes for new log lines and exits.
@@ -30,7 +31,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const AFTER_HELP: &str = "\
 Examples:
   kvs serve raft                     three processes on this machine; Ctrl-C stops them
-  kvs serve raft replicas=5 --cluster 5 --events
+  kvs serve raft replicas=5 --cluster 5 --data five --events
   kvs serve raft --id S1 --peers S1=a:7001,S2=b:7001,S3=c:7001 --secret FILE";
 
 /// Run a store as real processes, with real disks and TCP
@@ -87,6 +88,9 @@ struct MemberArgs {
     /// The address to accept connections at [default: the one in --peers]
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<String>,
+    /// Never start a new cluster: fail if --data has none
+    #[arg(long)]
+    existing: bool,
     /// Let clients cut links, for tests
     #[arg(long)]
     allow_faults: bool,
@@ -115,14 +119,16 @@ impl Arguments {
         let data = self
             .data
             .clone()
-            .unwrap_or_else(|| Path::new("kvs-data").join(&self.store));
+            .unwrap_or_else(|| Path::new("kvs-data").join(config.info().common_name()));
         if let Some(id) = &self.member.id
             && let Some(peers) = &self.member.peers
         {
             return self.run_member(&config, id, peers, data);
         }
-        check_restart(&config, &data)?;
-        self.run_cluster(&words, &data, format, library.catalog())
+
+        let folder = DataFolder::new(&data, &config)?;
+        check_restart(&config, &folder)?;
+        self.run_cluster(&words, &folder, format, library.catalog())
     }
 
     /// Runs the nodes listed in `id` in this process, until one of them fails.
@@ -142,6 +148,7 @@ impl Arguments {
             addresses,
         };
         let settings = ProcessSettings {
+            may_bootstrap: !self.member.existing,
             listen: self.member.listen.clone(),
             secret: self.secret.as_deref().map(Secret::read).transpose()?,
             allows_faults: self.member.allow_faults,
@@ -159,7 +166,19 @@ impl Arguments {
     }
 
     /// Starts the child processes, and relays their logs until all of them have exited.
-    fn run_cluster(&self, words: &[String], data: &Path, format: OutputFormat, catalog: &Catalog) -> Result<Status> {
+    fn run_cluster(
+        &self,
+        words: &[String],
+        folder: &DataFolder,
+        format: OutputFormat,
+        catalog: &Catalog,
+    ) -> Result<Status> {
+        let data = folder.path();
+        let folder_note = match folder.members()? {
+            Some(_) => format!("The cluster continues with its files in {}.", data.display()),
+            None => format!("Created a new, empty cluster in {}.", data.display()),
+        };
+
         let program = std::env::current_exe().map_err(|why| error(why.to_string()))?;
         let settings = ClusterSettings {
             secret: self.secret.clone(),
@@ -168,7 +187,7 @@ impl Arguments {
         };
         let mut cluster = LocalCluster::spawn(&program, words, self.local.cluster.into(), data, settings, catalog)?;
         wait_for_start(&mut cluster)?;
-        self.announce(&cluster, data, format)?;
+        self.announce(&cluster, &folder_note, format)?;
 
         while (0..cluster.size()).any(|member| cluster.is_up(member)) {
             cluster.take_log_lines().iter().for_each(log);
@@ -184,15 +203,12 @@ impl Arguments {
     }
 
     /// Prints the address of each process, warnings about single points of failure, and an example request.
-    fn announce(&self, cluster: &LocalCluster, data: &Path, format: OutputFormat) -> Result<()> {
+    fn announce(&self, cluster: &LocalCluster, folder_note: &str, format: OutputFormat) -> Result<()> {
         print_processes(cluster, format)?;
         self.warn_about_single_points_of_failure(cluster.config());
         if format == OutputFormat::Text {
-            say!(
-                "The files are in {}. Ctrl-C stops the cluster. In another terminal, try: kvs {}",
-                data.display(),
-                self.example_request(cluster)
-            )?;
+            let request = self.example_request(cluster)?;
+            say!("{folder_note} Ctrl-C stops it. In another terminal, try: {request}")?;
         }
         Ok(())
     }
@@ -208,20 +224,27 @@ impl Arguments {
         }
     }
 
-    /// Returns example `kvs` arguments that write to this cluster, such as `put x 1`.
-    fn example_request(&self, cluster: &LocalCluster) -> String {
-        let mut request = String::from(if cluster.config().workload().has_keys() {
-            "put x 1"
+    /// Returns a shell command that writes to this cluster from any folder, such as `kvs put x 1`.
+    fn example_request(&self, cluster: &LocalCluster) -> Result<String> {
+        let mut program = PathBuf::from(std::env::args_os().next().unwrap_or_else(|| "kvs".into()));
+        // The shell has found a bare name on the PATH, and will find it again.
+        if program.components().count() > 1 {
+            program = absolute(&program)?;
+        }
+
+        let mut request = shell_quote(program.as_os_str());
+        request += if cluster.config().workload().has_keys() {
+            " put x 1"
         } else {
-            "add 1"
-        });
+            " add 1"
+        };
         if self.local.port != DEFAULT_PORT {
             request += &format!(" --server {}", cluster.addresses().join(","));
         }
         if let Some(secret) = &self.secret {
-            request += &format!(" --secret {}", secret.display());
+            request += &format!(" --secret {}", shell_quote(absolute(secret)?.as_os_str()));
         }
-        request
+        Ok(request)
     }
 }
 
@@ -244,17 +267,15 @@ fn print_processes(cluster: &LocalCluster, format: OutputFormat) -> Result<()> {
 }
 
 /// Fails if the store has already run in this folder, but can't recover from a restart of all its servers.
-fn check_restart(config: &ClusterConfig, data: &Path) -> Result<()> {
-    let names = Names::new(config);
-    let has_run = config
-        .server_ids()
-        .all(|node| files::has_run(&data.join(names.name(node))));
+fn check_restart(config: &ClusterConfig, folder: &DataFolder) -> Result<()> {
+    // `members` compares the options first: a user who forgot `journal=on` must not be told to remove the folder.
+    let has_run = folder.members()?.is_some() && config.server_ids().all(|node| folder.has_run(node));
     let absent_servers = [];
     if has_run && survival::availability_without(config, &absent_servers) == Availability::Stopped {
         return Err(error(format!(
             "this store already ran in {}. It keeps its data only in memory, so it stops for good once all its \
              processes exit. Remove that folder, or choose another --data",
-            data.display()
+            folder.path().display()
         )));
     }
     Ok(())

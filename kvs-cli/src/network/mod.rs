@@ -27,8 +27,9 @@ pub(crate) use self::wire::Addresses;
 use self::wire::{
     FRAME_BYTES_MAX, Frame, HANDSHAKE_BYTES_MAX, PeerConnection, protocol_error, read_frame, write_frame,
 };
-pub use self::wire::{LinkFault, PeerInfo, inject_faults, query_peer};
+pub use self::wire::{LinkFault, PeerInfo, PeerState, inject_faults, query_peer};
 use crate::connection::{ConnectionLimiter, PEER_TIMEOUT, TcpConnection};
+use crate::data_folder::MemberIds;
 use crate::encryption::{HandshakeRole, Incoming, Outgoing, Secret, secure};
 use crate::host::{Inbox, InboxMessage, Transport};
 
@@ -67,6 +68,7 @@ type WriterQueue = SyncSender<WriterCommand>;
 /// Routes the messages of this process's nodes, both among themselves and to other processes.
 pub struct TcpNetwork {
     cluster: Deployment,
+    state: RwLock<PeerState>,
     secret: Option<Secret>,
     fault_injection: FaultInjection,
     /// The inboxes of the nodes in this process.
@@ -83,9 +85,9 @@ pub struct TcpNetwork {
 }
 
 impl TcpNetwork {
-    /// Creates the network of a process that runs `nodes`, and starts connecting to all other servers. Also returns an
-    /// inbox for each of the nodes, in the same order.
-    pub fn join(
+    /// Creates the network of a process that runs `nodes`. Also returns an inbox for each of the nodes, in the same
+    /// order. Messages to other processes are lost until it [joins](Self::join) a cluster.
+    pub fn new(
         cluster: Deployment,
         nodes: impl IntoIterator<Item = NodeId>,
         secret: Option<Secret>,
@@ -99,15 +101,9 @@ impl TcpNetwork {
             inboxes.push(inbox);
         }
 
-        let mut by_address: BTreeMap<String, Vec<NodeId>> = BTreeMap::new();
-        for (node, address) in &cluster.addresses {
-            if !local_nodes.contains_key(node) {
-                by_address.entry(address.clone()).or_default().push(*node);
-            }
-        }
-
         let network = Arc::new(Self {
             cluster,
+            state: RwLock::new(PeerState::Bootstrapping(MemberIds::new())),
             secret,
             fault_injection,
             local_nodes,
@@ -117,15 +113,49 @@ impl TcpNetwork {
             first_attempts: Mutex::default(),
             attempt_finished: Condvar::new(),
         });
+        (network, inboxes)
+    }
 
-        for (address, nodes) in by_address {
+    /// Starts connecting to the other servers of the cluster that `state` names. Call it only once.
+    pub fn join(self: &Arc<Self>, state: PeerState) {
+        self.set_state(state);
+        for (address, nodes) in self.remote_processes() {
             let (queue, commands) = sync_channel(QUEUE_CAPACITY);
             let queue = Arc::new(queue);
-            write_lock(&network.remote_nodes).extend(nodes.iter().map(|node| (*node, queue.clone())));
-            let network = network.clone();
+            write_lock(&self.remote_nodes).extend(nodes.iter().map(|node| (*node, queue.clone())));
+            let network = self.clone();
             thread::spawn(move || network.keep_connected(&address, &nodes, &queue, &commands));
         }
-        (network, inboxes)
+    }
+
+    /// Sets what this process tells others in the handshake.
+    pub(crate) fn set_state(&self, state: PeerState) {
+        *write_lock(&self.state) = state;
+    }
+
+    /// Asks each other server process for its state, and yields that with its address. If a process is down or was
+    /// started with other settings, logs why, and yields no state.
+    pub(crate) fn peer_states(&self) -> impl Iterator<Item = (String, Option<PeerState>)> {
+        self.remote_processes()
+            .into_iter()
+            .map(|(address, nodes)| match self.connect(&address, &nodes) {
+                Ok(peer) => (address, Some(peer.info.state)),
+                Err(why) => {
+                    self.error_log.print(&format!("connection to {address}"), &why);
+                    (address, None)
+                }
+            })
+    }
+
+    /// Returns the servers of other processes, by address.
+    fn remote_processes(&self) -> BTreeMap<String, Vec<NodeId>> {
+        let mut by_address: BTreeMap<String, Vec<NodeId>> = BTreeMap::new();
+        for (node, address) in &self.cluster.addresses {
+            if !self.local_nodes.contains_key(node) {
+                by_address.entry(address.clone()).or_default().push(*node);
+            }
+        }
+        by_address
     }
 
     /// Returns the servers that were reached at the first attempt to connect. Waits up to `timeout` for attempts that
@@ -200,6 +230,7 @@ impl TcpNetwork {
             config: EncodedConfig::from(&self.cluster.config),
             addresses: self.cluster.addresses.clone(),
             nodes: self.local_nodes.keys().copied().collect(),
+            state: read_lock(&self.state).clone(),
         };
         write_frame(&mut outgoing, &Frame::Welcome(Box::new(info)))?;
         outgoing.flush()?;
@@ -238,7 +269,7 @@ impl TcpNetwork {
         let name = format!("connection to {address}");
         let mut pause = RETRY_DELAY;
         loop {
-            let attempt = self.connect(address, nodes);
+            let attempt = self.connect_to_member(address, nodes);
             self.record_attempt(address, attempt.is_ok());
             if attempt.is_ok() {
                 self.error_log.forget(&name);
@@ -278,7 +309,19 @@ impl TcpNetwork {
         self.attempt_finished.notify_all();
     }
 
-    /// Connects to a process, and checks that it runs our store and the given `nodes`.
+    /// Like [`connect`](Self::connect), but also checks that the process belongs to our cluster.
+    fn connect_to_member(&self, address: &str, nodes: &[NodeId]) -> io::Result<PeerConnection> {
+        let peer = self.connect(address, nodes)?;
+        peer.info.state.check_running()?;
+        if peer.info.state != *read_lock(&self.state) {
+            return Err(io::Error::other(
+                "it belongs to another cluster: check --peers and --data on both sides",
+            ));
+        }
+        Ok(peer)
+    }
+
+    /// Connects to a process, and checks that it runs our store and the given `nodes`, and knows our address.
     fn connect(&self, address: &str, nodes: &[NodeId]) -> io::Result<PeerConnection> {
         let local_nodes = self.local_nodes.keys().copied().collect();
         let peer = wire::connect(address, self.secret.as_ref(), local_nodes)?;
@@ -290,6 +333,13 @@ impl TcpNetwork {
         if !nodes.iter().all(|node| peer.info.nodes.contains(node)) {
             return Err(io::Error::other(
                 "it doesn't run the nodes in --peers: start all nodes with the same --peers",
+            ));
+        }
+        // Otherwise, a second process could speak for our nodes, from a copy of their files.
+        let knows_address = |node| peer.info.addresses.get(node) == self.cluster.addresses.get(node);
+        if !self.local_nodes.keys().all(knows_address) {
+            return Err(io::Error::other(
+                "it has another address for this process: start all nodes with the same --peers",
             ));
         }
         Ok(peer)

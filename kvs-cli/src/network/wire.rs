@@ -14,6 +14,7 @@ use kvs_process::store::EncodedConfig;
 use serde::{Deserialize, Serialize};
 
 use crate::connection::{PEER_TIMEOUT, TcpConnection};
+use crate::data_folder::MemberIds;
 use crate::encryption::{HandshakeRole, Incoming, Outgoing, Secret, secure};
 
 const MIB: u32 = 1024 * 1024;
@@ -46,6 +47,29 @@ pub struct PeerInfo {
     pub addresses: Addresses,
     /// The nodes that run in this process.
     pub nodes: Vec<NodeId>,
+    /// Which cluster the process belongs to.
+    pub state: PeerState,
+}
+
+/// Which cluster a process belongs to. Processes exchange messages only if they run with the same members.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PeerState {
+    /// The process waits for the other members of a new cluster. It knows only the IDs of its own nodes.
+    Bootstrapping(MemberIds),
+    /// The process belongs to the cluster that has these members.
+    Running(MemberIds),
+}
+
+impl PeerState {
+    pub(super) fn check_running(&self) -> io::Result<()> {
+        match self {
+            Self::Running(_) => Ok(()),
+            Self::Bootstrapping(_) => Err(io::Error::new(
+                io::ErrorKind::NotConnected,
+                "it is new, and waits until all nodes in its --peers are up",
+            )),
+        }
+    }
 }
 
 /// A change to the links of a process, for tests.
@@ -65,9 +89,11 @@ pub(super) struct PeerConnection {
     pub(super) info: PeerInfo,
 }
 
-/// Asks the process at `address` to describe itself and its cluster.
+/// Asks the process at `address` to describe itself and its cluster. Fails if its nodes don't run yet.
 pub fn query_peer(address: &str, secret: Option<&Secret>) -> io::Result<PeerInfo> {
-    Ok(connect(address, secret, Vec::new())?.info)
+    let info = connect(address, secret, Vec::new())?.info;
+    info.state.check_running()?;
+    Ok(info)
 }
 
 /// Tells the process at `address` to cut or heal network links. That process must have been started with

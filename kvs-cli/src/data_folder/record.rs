@@ -1,0 +1,46 @@
+//! Small JSON files that a crash leaves either as they were or completely written.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write};
+use std::path::Path;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// The name under which a record is written, before it is renamed. A crash can leave this file behind.
+pub(super) const TEMP_FILE: &str = "record.new";
+
+/// Reads a record. Returns `None` if the file doesn't exist.
+pub(super) fn read<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
+    let bytes = match fs::read(path) {
+        Err(why) if why.kind() == ErrorKind::NotFound => return Ok(None),
+        result => result?,
+    };
+    serde_json::from_slice(&bytes)
+        .map(Some)
+        .map_err(|why| io::Error::other(format!("this file is damaged ({why}): restore it")))
+}
+
+/// Writes a record durably, and creates its folder if necessary. The caller must keep other writers out of that folder.
+pub(super) fn write(path: &Path, record: &impl Serialize) -> io::Result<()> {
+    let folder = path.parent().ok_or(ErrorKind::InvalidInput)?;
+    create_folder(folder)?;
+
+    let temp_path = folder.join(TEMP_FILE);
+    let mut file = File::create(&temp_path)?;
+    writeln!(file, "{}", serde_json::to_string_pretty(record)?)?;
+    file.sync_all()?;
+
+    fs::rename(temp_path, path)?;
+    File::open(folder)?.sync_all()
+}
+
+/// Creates a folder and its missing parents durably. The path must be absolute.
+pub(super) fn create_folder(path: &Path) -> io::Result<()> {
+    let missing = path.ancestors().take_while(|folder| !folder.exists()).count();
+    fs::create_dir_all(path)?;
+    for parent in path.ancestors().skip(1).take(missing) {
+        File::open(parent)?.sync_all()?;
+    }
+    Ok(())
+}
