@@ -10,6 +10,7 @@ use std::time::Duration;
 use kvs_process::client::ClientNode;
 use kvs_process::message::{Call, Message, Watch};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, OperationKind, Outcome};
+use kvs_process::options::OptionValue;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, Node};
 use kvs_sim::{Input, Refusal, Sim};
@@ -160,6 +161,13 @@ impl ClientSession {
     }
 
     fn check_call(&self, op: &KVSOperation) -> Result<()> {
+        // Such a store would confirm the put, and keep the value forever.
+        if matches!(op, KVSOperation::PutFor(..))
+            && self.config.option("expiration") == Some(OptionValue::Switch(false))
+        {
+            return Err(error(format!("{op}: --ttl needs a cluster with expiration=on")));
+        }
+
         let call = Arc::new(Call {
             op: op.clone(),
             to: None,
@@ -173,9 +181,10 @@ impl ClientSession {
         let client = self.config.client_ids().next().ok_or_else(stopped_error)?;
         let any_seed = 0;
         let sim = Sim::new(&self.config, any_seed, &mut ());
-        sim.check(&input(client)).map_err(|refusal| {
+        let input = input(client);
+        sim.check(&input).map_err(|refusal| {
             let store = self.config.info().common_name();
-            let why = explain_refusal(&refusal);
+            let why = explain_refusal(&refusal, &input);
             error(format!("{request}: the cluster runs {store}, and {why}"))
         })
     }
@@ -237,7 +246,21 @@ impl ClientSession {
 }
 
 /// Rewords the simulator's refusal for the command line, to complete the sentence "the cluster runs raft, and …".
-fn explain_refusal(refusal: &Refusal) -> String {
+fn explain_refusal(refusal: &Refusal, input: &Input) -> String {
+    // If only an option of `put` is at fault, name that option.
+    if let Input::Call { call, .. } = input
+        && *refusal != Refusal::NoKeys
+    {
+        match call.op {
+            KVSOperation::PutIf(..) if *refusal == Refusal::NoVersions => {
+                return "this store has no versions: --if-version needs the store versioned".into();
+            }
+            KVSOperation::PutIf(..) => return "--if-version needs the store versioned".into(),
+            KVSOperation::PutFor(..) => return "its values don't expire: --ttl needs the store rabia".into(),
+            _ => {}
+        }
+    }
+
     match refusal {
         Refusal::NoKeys => "it keeps a counter or a set: use add and read".into(),
         Refusal::NeedsKeyless => "that needs the store gossip with values=counter or values=set".into(),

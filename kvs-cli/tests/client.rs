@@ -209,6 +209,27 @@ fn operations_that_a_store_would_ignore_are_refused() -> Result<()> {
 }
 
 #[test]
+fn a_refused_put_names_the_option_that_the_store_lacks() -> Result<()> {
+    for (store, option, expected) in [
+        ("raft replicas=1", "--if-version 5", "this store has no versions"),
+        (
+            "transactions",
+            "--if-version 0",
+            "--if-version needs the store versioned",
+        ),
+        ("versioned", "--ttl 1s", "--ttl needs the store rabia"),
+        ("rabia expiration=off", "--ttl 1s", "expiration=on"),
+    ] {
+        let zoo = Zoo::start(store)?;
+
+        let (_, text) = zoo.kvs(&format!("put x 1 {option}"))?;
+
+        assert!(text.contains(expected), "{store}: {text}");
+    }
+    Ok(())
+}
+
+#[test]
 fn a_versioned_key_can_be_updated() -> Result<()> {
     Zoo::start("versioned")?.expect(&[
         ("put k 1", 0, "ok v1"),
