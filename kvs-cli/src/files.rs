@@ -22,11 +22,17 @@ pub(crate) struct NodeFiles {
 }
 
 /// Locks the directory of a node, reads all but the `ignored` files into a [`Disk`], and collects warnings about any
-/// damage.
+/// damage. Fails if synced data is lost, unless the store can get it back from other nodes.
 ///
 /// Also syncs the files, because the previous process may have died between writing and syncing them.
 pub(crate) fn open(path: &Path, ignored: &[&str], config: &ClusterConfig) -> Result<NodeFiles, StorageFault> {
     let mut directory = Directory::open(path)?;
+    // Don't leave this to the node: one that reads its own files would take a missing file for a first start.
+    let can_recover = !config.protocol.vocabulary().damage_marks.is_empty();
+    if !can_recover {
+        directory.verify()?;
+    }
+
     let mut disk = Disk::new(Honesty::Honest);
     let mut warnings = Vec::new();
     let files: Vec<String> = directory

@@ -196,6 +196,22 @@ fn single_server_refuses_to_start_and_names_the_damaged_file() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn a_store_that_reads_its_own_files_refuses_to_start_without_one() -> Result<()> {
+    let data = tempfile::tempdir()?;
+    let [address] = free_addresses()?;
+    let start = || Server::start("one-server", "S1", &format!("S1={address}"), data.path());
+    let server = start()?.wait_for(&address)?;
+    assert_eq!(ask(&address, "put a 1")?, "ok\n");
+    drop(server);
+
+    fs::remove_file(data.path().join("S1/log"))?;
+
+    let message = start()?.refusal()?;
+    assert!(message.contains("log: this file is missing"), "{message}");
+    Ok(())
+}
+
 /// `x=newer` is confirmed by R1 and R2. Then a bit of an older record on R2's disk flips, and R1 is off.
 #[test]
 #[ignore = "slow: the second tier runs it"]
