@@ -367,7 +367,7 @@ pub enum Refusal {
     #[error("this request needs a counter or a set: use `zoo gossip` with values=counter or values=set")]
     NeedsKeyless,
     /// The operation is a conditional put, but the store's values have no versions to compare.
-    #[error("this store can't create a key only if it doesn't exist: its values have no versions")]
+    #[error("this store has no versions, so a put can't depend on one")]
     NoVersions,
     /// The operation is neither a put nor a get, which are all that a versioned store supports.
     #[error("this store supports only put and get")]
