@@ -7,7 +7,7 @@ use kvs_process::store::ClusterConfig;
 use serde::{Deserialize, Serialize};
 
 use super::random::{Odds, pick};
-use super::{Fit, Move, MoveInput, Play};
+use super::{Fit, MessageName, Move, MoveInput, Play};
 use crate::{Fate, Input, ManualNetwork};
 
 /// The maximum number of extra messages that are delivered in a row, enough for a few new round trips.
@@ -47,6 +47,7 @@ impl Attack {
         let mut extras = ExtraDeliveries {
             random,
             odds,
+            moves: &self.moves,
             last_id: self.moves.iter().map(|made| made.id).max().unwrap_or(0),
         };
 
@@ -76,7 +77,9 @@ impl Attack {
 }
 
 /// Delivers random messages between the moves of an attack.
-struct ExtraDeliveries {
+struct ExtraDeliveries<'a> {
+    /// The attack's own moves. Their messages are left to them, because the failure depends on when they arrive.
+    moves: &'a [Move],
     random: Stream,
     /// The chance of delivering one more message, although no move needs it.
     odds: Odds,
@@ -84,7 +87,7 @@ struct ExtraDeliveries {
     last_id: u32,
 }
 
-impl ExtraDeliveries {
+impl ExtraDeliveries<'_> {
     /// Delivers messages until `wanted` is possible, and makes that move. Returns `None` if it stays impossible.
     fn lead_to(&mut self, wanted: &Move, mut play: Play) -> Option<Play> {
         for _ in 0..EXTRA_DELIVERIES_MAX {
@@ -106,8 +109,9 @@ impl ExtraDeliveries {
     }
 
     fn deliver_one(&mut self, play: &mut Play) {
-        let waiting = play.waiting().map(|(.., info)| &info.name).collect();
-        let Some(name) = pick(waiting, &mut self.random) else {
+        let waiting = play.waiting().map(|(.., info)| &info.name);
+        let unknown = waiting.filter(|name| !self.has_move_for(name)).collect();
+        let Some(name) = pick(unknown, &mut self.random) else {
             return;
         };
         self.last_id += 1;
@@ -116,5 +120,12 @@ impl ExtraDeliveries {
             action: MoveInput::Message(Fate::Deliver, name.clone()),
         };
         play.make(&delivery, &mut ());
+    }
+
+    fn has_move_for(&self, message: &MessageName) -> bool {
+        self.moves.iter().any(|made| match &made.action {
+            MoveInput::Message(_, name) => name.to == message.to && name.content == message.content,
+            MoveInput::Reboot(_) | MoveInput::Input(_) => false,
+        })
     }
 }

@@ -49,6 +49,9 @@ impl GuaranteeChecks {
 
     /// Returns the guarantees whose violation the search could have found.
     pub(super) fn tested(&self) -> Vec<Guarantee> {
-        self.decided.difference(&self.out_of_budget).copied().collect()
+        let decided = self.decided.iter().copied();
+        decided
+            .filter(|guarantee| !self.out_of_budget.contains(guarantee))
+            .collect()
     }
 }
