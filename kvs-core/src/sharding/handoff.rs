@@ -90,10 +90,7 @@ impl Sharding {
             .shards
             .iter()
             .filter(|shard| self.waiting_for.contains(&shard.name));
-        for node in old_owners
-            .flat_map(|shard| shard.nodes.iter())
-            .filter(|node| **node != self.me)
-        {
+        for node in old_owners.flat_map(|shard| shard.nodes.iter()) {
             cx.send_common(*node, Message::HandoffRequest { epoch: self.epoch() });
         }
     }
@@ -255,9 +252,9 @@ impl Sharding {
         }
     }
 
-    /// Records that each owner of `key` needs a handoff from this server.
+    /// Records that each owner of `key`, which is another shard's, needs a handoff from this server.
     pub(super) fn queue_handoff(&mut self, key: &Key) {
-        for node in self.map.shard_of(key).nodes.iter().filter(|node| **node != self.me) {
+        for node in self.map.shard_of(key).nodes.iter() {
             self.unacknowledged.entry(*node).or_insert(0);
         }
     }

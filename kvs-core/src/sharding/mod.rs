@@ -270,10 +270,9 @@ impl Sharding {
         if !self.map.owns(self.me, key) {
             return Ownership::Elsewhere;
         }
-        let is_incoming = self.previous_map().is_some_and(|before| {
-            let old_owner = before.shard_of(key);
-            !old_owner.nodes.contains(&self.me) && self.waiting_for.contains(&old_owner.name)
-        });
+        let is_incoming = self
+            .previous_map()
+            .is_some_and(|before| self.waiting_for.contains(&before.shard_of(key).name));
         if is_incoming || self.is_in_lost_shard(self.me) {
             Ownership::Incoming
         } else {

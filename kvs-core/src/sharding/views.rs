@@ -133,6 +133,10 @@ impl Sharding {
         };
         let mut sources = self.map.handoff_sources(before, self.me);
         sources.retain(|shard| !self.is_lost(shard, before.view().epoch));
+        // A server that changes its shard brings the old shard's keys along. There may be no other server to send them.
+        if let Some(old_shard) = before.view().shard_of(self.me) {
+            sources.remove(&old_shard.name);
+        }
         sources
     }
 
