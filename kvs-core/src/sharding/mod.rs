@@ -23,7 +23,9 @@
 //! **Limits**: data that only a crashed server had is not restored. If all servers of a shard are gone forever, view
 //! changes stop until an administrator declares the shard [lost](Message::Lost). From then on, the other servers
 //! neither wait for it nor send it anything. Keys that it was to receive but has not acknowledged go to their owners in
-//! the next view. If its servers come back after all, they serve nothing until a later view includes them.
+//! the next view. But a value that can't be merged is lost if its next owner is a third server that expects no handoff
+//! from the old one. So the next view should give such keys back to their old owners. If the lost shard's servers come
+//! back after all, they serve nothing until a later view includes them.
 
 mod durable;
 mod handoff;

@@ -172,7 +172,9 @@ impl Sharding {
             return Ownership::Elsewhere;
         }
 
-        let waits = if matches!(request.op, KVSOperation::GetAll) {
+        let waits = if self.is_in_lost_shard(self.me) {
+            true
+        } else if matches!(request.op, KVSOperation::GetAll) {
             !self.waiting_for.is_empty()
         } else if self.can_merge && request.op.is_write() {
             // If values can be merged, a write needn't wait for the handoff. The old value is merged in when it
