@@ -23,6 +23,7 @@ mod exports;
 mod file_stores;
 mod flipped_bits;
 mod gossip;
+mod guards;
 mod invariants;
 mod isolation;
 mod known;

@@ -1,0 +1,89 @@
+//! What a server writes to its disk, and when.
+
+use super::run::Run;
+
+const REPLICAS: &str = "zoo replicated replicas=2 journal=on anti-entropy=off";
+
+#[test]
+fn checkpoints_keep_the_journal_from_growing() {
+    for (store, server) in [
+        ("local journal=on", "S1"),
+        ("primary-backup journal=on", "S1"),
+        ("linearizable checkpoint-frequency=2", "A1"),
+        ("smr snapshot-every=2", "N1"),
+    ] {
+        let early = Run::play(&format!(
+            "zoo {store} limits=small\ntraffic every 200ms keys 1 reads 0%\nrun 1s"
+        ));
+
+        let late = early.then("run 5s");
+
+        assert!(late.bytes_on_disk(server) < 3 * early.bytes_on_disk(server), "{store}");
+    }
+}
+
+#[test]
+fn gossiped_value_survives_a_crash() {
+    Run::play(&format!(
+        "{REPLICAS} rumors=off direct-mail=on
+         put x=1 -> R1
+         run 5s
+         crash R2
+         restart R2
+         expect R2 x = 1"
+    ));
+}
+
+#[test]
+fn gossip_waits_until_the_write_is_on_disk() {
+    Run::play(&format!(
+        "{REPLICAS} direct-mail=on gossip-interval=50ms sync-latency=500ms
+         put x=1 -> R1
+         run 400ms
+         expect R2 x = none
+         run 1s
+         expect R2 x = 1"
+    ));
+}
+
+/// The first restart reads the clock from a record, and the second from a checkpoint.
+#[test]
+fn write_after_a_crash_wins_although_the_clock_was_set_back() {
+    Run::play(&format!(
+        "{REPLICAS} values=lww timestamps=wall-clock
+         clock R1 +60s
+         C1: put x=1 -> R1 expect ok
+         clock R1 +0s
+         crash R1
+         restart R1
+         run 5s
+         crash R1
+         restart R1
+         C2: put x=2 -> R1 expect ok
+         expect R1 x = 2"
+    ));
+}
+
+#[test]
+fn idle_replica_writes_nothing() {
+    let run = Run::play(&format!(
+        "{REPLICAS}
+         put x=1 -> R1
+         run 5s"
+    ));
+
+    let later = run.then("run 5s");
+
+    assert_eq!(later.bytes_on_disk("R1"), run.bytes_on_disk("R1"));
+}
+
+#[test]
+fn server_without_a_journal_writes_nothing() {
+    let run = Run::play(
+        "zoo local
+         put x=1
+         run 3s",
+    );
+
+    assert_eq!(run.bytes_on_disk("S1"), 0);
+}
