@@ -92,7 +92,7 @@ impl Review {
             workbench,
         )?;
 
-        // Code that matches the reference answer normally skips the random search. That is fine for the book's stores,
+        // Code that matches the reference answer skips the random search here. That is fine for the book's stores,
         // which have their own tests, but an author's reference answer may itself be wrong.
         let is_right = kind == DraftKind::RightSuggestion;
         let differs_from_reference = matches!(verdict(workbench)?, TestVerdict::Differs(_));

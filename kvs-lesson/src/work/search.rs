@@ -22,6 +22,8 @@ use crate::workbench::{LabTest, Submission, TaskError, TaskReply, TestPhase, Tes
 
 /// How many random runs the search of a scene tries.
 pub const SCENE_SEARCH_RUNS: u32 = 1_000;
+/// The search of a hole ends with one round of random walks for this many runs.
+const RUNS_PER_ROUND_OF_WALKS: u32 = 30;
 
 /// Describes a search: which store to run, what to check, and how many runs to try.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -142,7 +144,9 @@ impl SearchJob {
         });
 
         let result = match verdict {
-            SearchVerdict::Passed(summary) => JobReport::NoViolation(summary.runs, describe_coverage(&summary)),
+            SearchVerdict::Passed(summary) => self
+                .find_failing_walk(summary.runs, library, report)
+                .unwrap_or_else(|| JobReport::NoViolation(summary.runs, describe_coverage(&summary))),
             SearchVerdict::Failed {
                 run,
                 runs,
@@ -165,6 +169,22 @@ impl SearchJob {
             SearchVerdict::Invalid(why) => JobReport::Refused(why),
         };
         report(result);
+    }
+
+    /// Tests the code in a hole on random walks, after it has passed this many runs. Walks have more keys and clients
+    /// than most runs. Returns `None` if they pass, or if the search isn't about a hole.
+    fn find_failing_walk(&self, runs: u32, library: &Library, report: &mut impl FnMut(JobReport)) -> Option<JobReport> {
+        let code = self.code.as_ref().filter(|code| code.scene.is_some())?;
+        let tester = match Tester::load(code, library) {
+            Ok(tester) => tester,
+            Err(error) => return Some(JobReport::Refused(error.to_string())),
+        };
+        let verdict = (0..runs / RUNS_PER_ROUND_OF_WALKS).find_map(|round| {
+            // The page stops a worker that stays silent.
+            report(JobReport::Searching(runs));
+            tester.test_walks(round.into(), &mut |reply| report(JobReport::Workbench(reply)))
+        })?;
+        Some(JobReport::Workbench(TaskReply::Tested(verdict)))
     }
 }
 

@@ -22,6 +22,14 @@ impl<'a> WorkBudget<'a> {
         }
     }
 
+    /// Takes from `runs` until the budget is spent. The work of checking a run counts, too.
+    pub(super) fn limit<T>(mut self, runs: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
+        runs.take_while(move |_| {
+            self.charge();
+            !self.is_spent()
+        })
+    }
+
     /// Deducts the work that the program has done since the last call.
     pub(super) fn charge(&mut self) {
         self.operations_left = self.operations_left.saturating_sub(self.program.take_work());

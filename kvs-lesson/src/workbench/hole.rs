@@ -9,7 +9,7 @@
 //!
 //! 1. the moves with which the reader has won the scene's puzzle,
 //! 2. the runs of the scenes that use the same store,
-//! 3. random [variations](super::variations) of their puzzles,
+//! 3. random [variations](super::variations) of their puzzles, and [random walks](super::walk),
 //! 4. fully random runs.
 
 use std::iter;
@@ -90,6 +90,13 @@ impl Tester {
         }
         let run = variations.find_failure(&difference, programs).unwrap_or(difference);
         Ok(self.explain_run(run, reply))
+    }
+
+    /// Takes another round of random walks, which lasts about half a second. Returns a verdict if one of them fails.
+    pub(crate) fn test_walks(&self, seed: u64, reply: &mut dyn FnMut(TaskReply)) -> Option<TestVerdict> {
+        let variations = Variations::new(self.scene.as_slice(), &self.sizes);
+        let failure = variations.find_failing_walk(self.programs.as_ref()?, seed)?;
+        Some(self.explain_run(failure, reply))
     }
 
     /// Repeats the run of the reader's own scene, and then those of the other scenes, until one fails.

@@ -37,6 +37,7 @@ mod steps;
 mod task;
 mod tester;
 mod variations;
+mod walk;
 
 use std::mem;
 use std::ops::{Deref, DerefMut};

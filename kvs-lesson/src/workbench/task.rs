@@ -54,7 +54,7 @@ pub enum WorkerTask {
         /// The rest of the file.
         after: String,
     },
-    /// Test the server code in a hole against the book's answer. A longer random search may follow as a separate job.
+    /// Test the server code in a hole against the book's answer. A longer random search follows as a separate job.
     Test {
         /// The reader's code.
         code: Submission,
