@@ -58,11 +58,14 @@ const virtualModule = (path, contents) => ({
   },
 });
 
-/** Returns the scenes that turn an option off, separated by form feeds. They serve as attacks on a reader's code. */
+/**
+ * Returns the scenes that turn an option off, separated by form feeds. They serve as attacks on a reader's code, unless
+ * a comment says otherwise.
+ */
 function attacks() {
   const paths = readdirSync(join(root, "book/src/scenes"), { recursive: true }).filter((path) => path.endsWith(".kvs"));
   const scenes = paths.sort().map((path) => read(`book/src/scenes/${path}`));
-  return scenes.filter((scene) => /^zoo .*=off/m.test(scene)).join("\f");
+  return scenes.filter((scene) => /^zoo .*=off/m.test(scene) && !scene.includes("# no attack:")).join("\f");
 }
 
 /** Returns a JavaScript module with the Rust functions that the playground can show, from our crates and `crate`. */

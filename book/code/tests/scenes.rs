@@ -97,12 +97,13 @@ fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
     }
 }
 
-/// Returns the scenes of the same chapter that switch something off.
+/// Returns the scenes of the same chapter that switch something off, unless they say that they are no attack.
 pub(crate) fn attacks_on(name: &str) -> Vec<String> {
     let folder = fs::read_dir(format!("{ROOT}/book/src/scenes/{}", name.split('/').next().unwrap()));
     let mut paths: Vec<_> = folder.unwrap().map(|entry| entry.unwrap().path()).collect();
     paths.sort();
-    paths.iter().map(|path| fs::read_to_string(path).unwrap()).filter(|text| text.contains("=off")).collect()
+    let texts = paths.iter().map(|path| fs::read_to_string(path).unwrap());
+    texts.filter(|text| text.contains("=off") && comment(text, "# no attack:").is_none()).collect()
 }
 
 /// Returns the scenes that have a line with this first word.
