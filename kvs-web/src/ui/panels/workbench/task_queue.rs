@@ -16,8 +16,10 @@ use crate::ui::worker::Worker;
 /// A worker that sends nothing for this long is terminated. This is the last resort against slow code that the
 /// interpreter's own limits don't catch.
 pub const SILENCE_MS: u32 = 30_000;
-/// The message that the reader sees when a worker has timed out.
-pub const TOO_SLOW: &str = "this code took too long, so it was stopped";
+/// The message that the reader sees when a worker has timed out. It doesn't blame the code, because the cause can just
+/// as well be a slow device or one of our own checks.
+pub const TOO_SLOW: &str =
+    "this took too long on this device, and was stopped. That doesn't mean that your code is wrong. Please try again";
 
 /// Runs tasks on a worker, one at a time. The worker is only started when the first task arrives.
 pub struct TaskQueue {
