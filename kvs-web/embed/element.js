@@ -192,7 +192,9 @@ export class KvsZoo extends HTMLElement {
 
     // In a book, the arrow keys would otherwise turn the page.
     stopKeyPropagation(this);
-    this.#root.addEventListener("kvs-zoo:solved", ({ type, detail }) => emit(this, type, detail));
+    for (const type of ["kvs-zoo:solved", "kvs-zoo:refuted"]) {
+      this.#root.addEventListener(type, ({ detail }) => emit(this, type, detail));
+    }
   }
 
   /** Returns whether the page has put a picture between the element's tags. */

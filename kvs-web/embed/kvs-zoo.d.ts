@@ -46,6 +46,8 @@ declare global {
     "kvs-zoo:change": CustomEvent<Change>;
     /** The reader has solved the scene, or has been shown the author's solution. */
     "kvs-zoo:solved": CustomEvent<"reader" | "author">;
+    /** A longer search has refuted the code with which the reader had solved the scene. */
+    "kvs-zoo:refuted": CustomEvent<void>;
     "kvs-zoo:error": CustomEvent<string>;
   }
 }

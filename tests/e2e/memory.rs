@@ -41,6 +41,19 @@ fn play(page: &Page, scene: &str, labels: &[&str]) {
     }
 }
 
+/// Replaces the text of a scene's hole.
+fn write(page: &Page, scene: &str, code: &str) {
+    let content = "find('kvs-editor')?.shadowRoot?.querySelector('.cm-content:has(.hole)')";
+    reach(page, scene);
+    until(page, scene, "the editor is open", &format!("!!{content}"));
+
+    look(page, scene, &format!("{content}.focus()"));
+    page.press_with_control('a');
+    page.type_in(code);
+    let has_code = format!("{content}.textContent.includes({})", json!(code));
+    until(page, scene, "the editor has the code", &has_code);
+}
+
 /// Waits until the answer of a scene is open, and returns the scene's mark.
 fn mark_with_answer(page: &Page, scene: &str) -> Value {
     reach(page, scene);
@@ -122,6 +135,24 @@ fn a_hole_is_solved_by_a_right_suggestion_and_not_by_a_wrong_one_or_by_the_books
         play(&page, scene, &["Show suggestions", right]);
         until(&page, scene, "it is solved", "'solved' in it.dataset");
     }
+}
+
+#[test]
+fn solved_is_taken_back_when_the_long_search_refutes_the_code() {
+    // Only a long run uses this key, and the search takes hundreds of other runs to get to one.
+    let code = r#"let waits = true; assert!(op.key().is_none_or(|key| key.as_str() != "k8"));"#;
+    let entry = "kvs-zoo/solved/scenes/one_server/who_waits.kvs";
+    let page = browse(LAPTOP);
+    page.go(&address("one-server.html"));
+    write(&page, "who_waits", code);
+
+    look(&page, "who_waits", "find('[data-testid=test-code]').click()");
+    until(&page, "who_waits", "it is solved", "'solved' in it.dataset");
+    assert_eq!(saved(&page)[entry], "true");
+
+    until(&page, "who_waits", "it fails", "find('[data-verdict=fails]') !== null");
+    assert_eq!(look(&page, "who_waits", "it.dataset.solved"), Value::Null);
+    assert_eq!(saved(&page)[entry], Value::Null);
 }
 
 #[test]

@@ -27,7 +27,7 @@ impl Page {
         self.until(&format!("{selector} of the editor says `{words}`"), &has_words);
     }
 
-    fn type_in(&self, text: &str) {
+    pub(crate) fn type_in(&self, text: &str) {
         for key in text.chars() {
             self.press(key);
         }
@@ -104,7 +104,7 @@ fn with_keys_alone_a_rule_is_typed_refuted_and_stepped_through() {
 }
 
 #[test]
-fn on_a_phone_suggestions_are_tried_and_the_whole_search_is_on_offer() {
+fn on_a_phone_suggestions_are_tried_and_the_whole_search_runs_by_itself() {
     let page = browse(NARROW);
     open_scene(&page, OLD_IDS);
     for button in ["fix-it", "suggestions", "suggestion"] {
@@ -122,8 +122,8 @@ fn on_a_phone_suggestions_are_tried_and_the_whole_search_is_on_offer() {
         page.click(&format!("[data-testid={button}]"));
     }
     page.verdict_is("alike");
+    page.says("[data-testid=verdict]", "That is not a proof");
     page.click("[data-testid=run-tab]");
-    page.click("[data-testid=search-code]");
     page.says("[data-testid=checks] ul", "1000 random runs");
 }
 

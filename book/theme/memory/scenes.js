@@ -1,7 +1,7 @@
 // Marks the scenes that the reader has solved, and opens their answers: each <details class="answer"> belongs to the
 // last scene above it.
 import { precedes } from "../../../kvs-web/dom.js";
-import { isSolved, load, notifyWatchers, save, watch } from "./storage.js";
+import { isSolved, load, notifyWatchers, remove, save, watch } from "./storage.js";
 
 /** If only this many pixels at the bottom of a scene are still visible, the reader has scrolled past the scene. */
 const CAPTION_HEIGHT = 80;
@@ -21,6 +21,7 @@ export function followScenes() {
       record(scene, detail);
       answers.forEach(openAnswer);
     });
+    scene.addEventListener("kvs-zoo:refuted", () => takeBack(scene));
     for (const answer of answers) answer.querySelector("summary").onclick = (event) => skipToAnswer(event, answer);
   }
 }
@@ -29,6 +30,13 @@ export function followScenes() {
 function record(scene, solver) {
   if (solver === "author") save(`seen/${nameOf(scene)}`, true);
   else if (!save(`solved/${nameOf(scene)}`, true)) unsaved.add(scene);
+  notifyWatchers();
+}
+
+/** Saves that a scene isn't solved after all. Its answer stays open for now, because the reader may be reading it. */
+function takeBack(scene) {
+  remove(`solved/${nameOf(scene)}`);
+  unsaved.delete(scene);
   notifyWatchers();
 }
 

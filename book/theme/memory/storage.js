@@ -33,6 +33,11 @@ export function save(name, value, storage = "localStorage") {
   }
 }
 
+/** Removes a value. A blocked storage has none, and isn't touched. */
+export function remove(name) {
+  if (load(name) !== null) localStorage.removeItem(PREFIX + name);
+}
+
 export const isSolved = (scene) => load(`solved/${scene}`) === true;
 
 /** Calls a function now, and whenever this tab or another may have changed the entries. */

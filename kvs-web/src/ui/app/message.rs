@@ -61,6 +61,8 @@ pub enum Msg {
     Judged(Rc<Verdicts>),
     /// The workbench reports whether its coding exercise is solved, and if so, by the reader's code or by the author's.
     Solved(Option<Success>),
+    /// A run has refuted the code with which the reader had solved the coding exercise.
+    Refuted,
     /// The window was resized, or the user's preference for reduced motion changed.
     DisplayChanged,
     /// The tab was hidden or shown again.
@@ -125,6 +127,10 @@ impl App {
             }
             Msg::Solved(solved_by) => {
                 self.report_solved(ctx, solved_by);
+                return false;
+            }
+            Msg::Refuted => {
+                Self::report_refuted(ctx);
                 return false;
             }
             Msg::VisibilityChanged => {

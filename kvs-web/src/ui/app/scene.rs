@@ -237,12 +237,13 @@ impl<'a> SceneView<'a> {
             .unwrap_or_default();
         let on_reveal = ctx.link().callback(|()| Msg::Redraw);
         let on_solved = ctx.link().callback(Msg::Solved);
+        let on_refuted = ctx.link().callback(|()| Msg::Refuted);
         let on_report = self.on_problem_report();
         let on_restore = self.on_action.reform(|moves| SceneAction::Turn(Turn::Restore(moves)));
         html! {
             <WorkbenchLoader scene={playthrough.scene().clone()} clients={self.clients.clone()}
                 attack={playthrough.attack().to_vec()} {playground_url} is_finished={playthrough.is_finished()}
-                {on_reveal} {on_solved} {on_report} {on_restore}>
+                {on_reveal} {on_solved} {on_refuted} {on_report} {on_restore}>
                 { self.body() }
             </WorkbenchLoader>
         }

@@ -1,7 +1,8 @@
 //! The methods with which the [`App`] notifies the embedding page that a scene has been solved.
 //!
 //! The app dispatches a DOM event on its root element, and `embed/kvs-zoo.js` forwards it. The event's `detail` says
-//! whether the reader found the solution, or asked to see the author's.
+//! whether the reader found the solution, or asked to see the author's. A second event takes that back if the long
+//! search refutes the reader's code.
 
 use kvs_lesson::playthrough::Success;
 use wasm_bindgen::JsValue;
@@ -9,8 +10,6 @@ use web_sys::{CustomEvent, Element};
 use yew::Context;
 
 use super::App;
-
-const EVENT: &str = "kvs-zoo:solved";
 
 impl App {
     /// Notifies the page if the scene has just been solved. A scene with a workbench is skipped, since the workbench
@@ -35,12 +34,14 @@ impl App {
         }
         self.solved_by = solved_by;
 
-        if let Some(solver) = solved_by
-            && let Some(embedding) = ctx.props().embedding()
-        {
-            let sent = dispatch_event(solver, &embedding.root);
-            debug_assert!(sent.is_ok(), "a new event can be sent");
+        if let Some(solver) = solved_by {
+            notify_page(ctx, "kvs-zoo:solved", &solver_name(solver).into());
         }
+    }
+
+    /// Tells the embedding page that the reader's code doesn't solve the scene after all.
+    pub(super) fn report_refuted(ctx: &Context<Self>) {
+        notify_page(ctx, "kvs-zoo:refuted", &JsValue::NULL);
     }
 }
 
@@ -52,9 +53,15 @@ pub(super) fn solver_name(solver: Success) -> &'static str {
     }
 }
 
-fn dispatch_event(solver: Success, root: &Element) -> Result<bool, JsValue> {
-    let detail = solver_name(solver);
-    let event = CustomEvent::new(EVENT)?;
-    event.init_custom_event_with_can_bubble_and_cancelable_and_detail(EVENT, false, false, &detail.into());
+fn notify_page(ctx: &Context<App>, name: &str, detail: &JsValue) {
+    if let Some(embedding) = ctx.props().embedding() {
+        let sent = dispatch_event(name, detail, &embedding.root);
+        debug_assert!(sent.is_ok(), "a new event can be sent");
+    }
+}
+
+fn dispatch_event(name: &str, detail: &JsValue, root: &Element) -> Result<bool, JsValue> {
+    let event = CustomEvent::new(name)?;
+    event.init_custom_event_with_can_bubble_and_cancelable_and_detail(name, false, false, detail);
     root.dispatch_event(&event)
 }

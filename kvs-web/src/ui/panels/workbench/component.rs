@@ -6,6 +6,7 @@
 use std::mem;
 use std::rc::Rc;
 
+use kvs_lesson::playthrough::Success;
 use kvs_lesson::words::sentence;
 use kvs_lesson::workbench::{Chapter, Workbench, schedules_of};
 use kvs_sim::schedule::ChapterRole;
@@ -68,8 +69,12 @@ impl Component for WorkbenchLoader {
 
         match (&mut self.state, msg) {
             (PanelState::Ready(panel), msg) => {
+                let was_solved = panel.solved_by() == Some(Success::Reader);
                 panel.update(msg, ctx.props());
                 panel.reveal_failure();
+                if was_solved && panel.is_refuted() {
+                    ctx.props().on_refuted.emit(());
+                }
             }
             (PanelState::Loading, Msg::ChapterLoaded(scenes)) => self.state = PanelState::open_ending(&scenes, ctx),
             _ => return false,

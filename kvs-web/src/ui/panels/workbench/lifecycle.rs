@@ -6,8 +6,7 @@
 //! Idle -> Fetching -> Testing -> Searching -> Searched
 //! ```
 //!
-//! It returns to `Idle` early if its verdict is final, or if it is canceled. If it has passed without a search through
-//! random runs, the reader can still start one from there.
+//! It returns to `Idle` early if its verdict is final, or if it is canceled.
 //!
 //! [`testing`](super::testing) starts the workers and handles their reports. The results, including the verdict, are
 //! stored in a [`TestState`](kvs_lesson::workbench::TestState).
@@ -80,7 +79,7 @@ impl TestLifecycle {
         self.activity = TestActivity::Idle;
     }
 
-    /// Ends a test whose verdict is final, and can therefore be shown at once.
+    /// Terminates the test's workers, and shows their verdict at once.
     pub(super) fn finish(&mut self) {
         self.stop();
         self.reveal_verdict();

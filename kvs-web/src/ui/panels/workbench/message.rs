@@ -57,8 +57,6 @@ pub enum Msg {
         scenes: Rc<[String]>,
     },
     TestReport(JobReport),
-    /// Starts the long search through random runs.
-    Search,
     /// The reader has broken the program in the live cluster, and wants to step through that run.
     Explained(TestVerdict),
     /// The test has run for long enough that a preliminary verdict may be shown.
@@ -109,7 +107,6 @@ impl WorkbenchPanel {
 
             Msg::ScenesFetched { test_id, scenes } => self.continue_test(test_id, &scenes),
             Msg::TestReport(report) => self.handle_test_report(report),
-            Msg::Search => self.start_search(),
             Msg::Explained(verdict) => self.show_cluster_failure(verdict),
             Msg::VerdictDelayElapsed => self.test.reveal_verdict(),
             Msg::SilenceTimeout => self.stop_silent_workers(),

@@ -81,6 +81,8 @@ pub struct WorkbenchProps {
     /// Called after each render with whose code solves the exercise (the reader's or the author's), or with `None` if
     /// it is unsolved.
     pub on_solved: Callback<Option<Success>>,
+    /// Called when a run refutes the code with which the reader had solved the exercise.
+    pub on_refuted: Callback<()>,
     /// Called with a link to the reader's code when the reader wants to report a problem.
     pub on_report: Callback<String>,
     /// The scene's puzzle or stage, which is shown on the first tab.

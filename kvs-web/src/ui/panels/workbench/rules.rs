@@ -170,7 +170,9 @@ impl WorkbenchPanel {
     fn restore_previous_answer(&mut self) {
         let previous = self.test.previous_answer.take();
         if let Some(PreviousAnswer(answer)) = previous {
-            self.keep_rule(answer);
+            // The refuted code may have been saved before, by a test whose search was interrupted.
+            let refuted = self.bench.answer();
+            self.keep_rule(answer.filter(|answer| *answer != refuted));
         }
     }
 

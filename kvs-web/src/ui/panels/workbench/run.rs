@@ -93,7 +93,7 @@ impl WorkbenchPanel {
             if let Some((traced, step)) = run {
                 { self.tools.debugger(traced, step, clients, progress) }
             } else if let Some(test) = self.bench.test() && shows_checklist {
-                { self.test_checklist(test, status) }
+                { self.test_checklist(test) }
             }
         </> }
     }
@@ -150,7 +150,12 @@ impl WorkbenchPanel {
                 format!("{search} {difference}")
             }
             TestStatus::Alike { steps } => {
-                format!("**Your code acts like the book's rule** in all {steps} steps that were compared.")
+                let caveat = if self.test.is_running() {
+                    "A longer search is still running."
+                } else {
+                    "That is not a proof."
+                };
+                format!("**Your code acts like the book's rule** in all {steps} steps that were compared. {caveat}")
             }
         }
     }
@@ -181,17 +186,11 @@ impl WorkbenchPanel {
     }
 
     /// Renders the phases of a test, and checks off those that have passed.
-    fn test_checklist(&self, test: &TestState, status: TestStatus<'_>) -> Html {
-        let (random_runs, caveat) = match self.test.activity() {
-            TestActivity::Searched { runs, coverage } => {
-                (Some(*runs), format!("Tested: {coverage} That is not a proof."))
-            }
-            _ => (
-                test.runs_of(TestPhase::Search),
-                "That is not a proof: other steps may differ.".into(),
-            ),
+    fn test_checklist(&self, test: &TestState) -> Html {
+        let (random_runs, coverage) = match self.test.activity() {
+            TestActivity::Searched { runs, coverage } => (Some(*runs), Some(coverage)),
+            _ => (test.runs_of(TestPhase::Search), None),
         };
-        let can_search = matches!(self.test.activity(), TestActivity::Idle) && !self.bench.is_stale();
 
         html! {
             <div class="bench-checks" data-testid="checks">
@@ -200,13 +199,8 @@ impl WorkbenchPanel {
                     { checklist_item(test.runs_of(TestPhase::Scenes), "run", "from the book's scenes") }
                     { checklist_item(random_runs, "random run", "with faults") }
                 </ul>
-                if status.has_verdict() { <small>{ caveat }</small> }
+                if let Some(coverage) = coverage { <small>{ format!("Tested: {coverage}") }</small> }
                 { self.search_progress() }
-                if can_search {
-                    <button data-testid="search-code" onclick={self.on_click(|| Msg::Search)}>
-                        { format!("Search {SCENE_SEARCH_RUNS} random runs") }
-                    </button>
-                }
             </div>
         }
     }

@@ -29,7 +29,8 @@ impl WorkbenchPanel {
     /// a correct suggestion counts as the reader's own solution.
     pub(super) fn solved_by(&self) -> Option<Success> {
         if self.ends_chapter() {
-            return self.has_searched_enough().then_some(Success::Reader);
+            let has_survived = self.has_searched_enough() && !self.is_refuted();
+            return has_survived.then_some(Success::Reader);
         }
         if self.bench.chapter().is_revisiting() {
             // The editor is showing another scene's exercise, so its code can't solve this one.
@@ -41,6 +42,15 @@ impl WorkbenchPanel {
             TextOrigin::Suggestion(_) | TextOrigin::Reader if self.has_passed() => Some(Success::Reader),
             _ => None,
         }
+    }
+
+    /// Whether a run has failed because of the code that this exercise asks for, and not because of another rule.
+    pub(super) fn is_refuted(&self) -> bool {
+        let has_failed = matches!(
+            self.latest_verdict(),
+            Some(TestVerdict::Fails(_) | TestVerdict::Error(_))
+        );
+        has_failed && (self.ends_chapter() || self.bench.blamed_rule().is_none())
     }
 
     fn has_searched_enough(&self) -> bool {

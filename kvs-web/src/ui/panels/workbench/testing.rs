@@ -3,8 +3,8 @@
 //! A test fetches the book's scenes, and hands them to a single worker, which replays them on the reader's code and
 //! gives a first verdict. The worker may send a preview of that verdict while it is still shrinking the run.
 //!
-//! A long search through random runs can follow on a pool of workers, and can still turn the verdict into a failure.
-//! The search starts automatically if the code behaves differently from the book's, or at the end of a chapter.
+//! Unless the code has failed, a long search through random runs follows on a pool of workers. It can still turn the
+//! verdict into a failure.
 
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::{Job, JobReport, SearchJob};
@@ -108,7 +108,7 @@ impl WorkbenchPanel {
         }
     }
 
-    pub(super) fn start_search(&mut self) {
+    fn start_search(&mut self) {
         let Some(test) = self.bench.test() else { return };
         let job = SearchJob::for_scene(&self.scene, &self.bench.exercise().config, Some(test.code.clone()));
         let shrinker = match self.test.take_activity() {
@@ -154,7 +154,11 @@ impl WorkbenchPanel {
             // The worker has finished shrinking the run in which the code differs from the book's. Drop that worker,
             // but let the search continue.
             TaskReply::Tested(TestVerdict::Differs(_)) if is_searching => self.test.stop_shrinker(),
-            TaskReply::Tested(TestVerdict::MatchesReference(_)) if self.ends_chapter() => self.start_search(),
+            // Show the pass right away, but keep looking for a mistake that takes a rare state.
+            TaskReply::Tested(TestVerdict::MatchesReference(_)) => {
+                self.test.finish();
+                self.start_search();
+            }
             // Any other verdict is final.
             _ => self.test.finish(),
         }
@@ -189,7 +193,7 @@ impl WorkbenchPanel {
     }
 
     /// Terminates the workers, because no message has arrived for `SILENCE_MS`. If one of them was still busy, tells
-    /// the reader that the code took too long.
+    /// the reader.
     pub(super) fn stop_silent_workers(&mut self) {
         let was_working = self.tools.tasks.is_busy() || self.test.is_running();
         self.tools.tasks.stop();
