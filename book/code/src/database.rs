@@ -26,6 +26,8 @@ pub struct Database {
     queue: Vec<(RequestId, KVSOperation)>,
     /// The last transaction whose commit was refused, so that the invariant in `show.rs` can check the refusal.
     last_refused: Option<Transaction>,
+    /// Likewise, the last transaction that has committed while the rule `CheckWrites` was on.
+    last_committed: Option<Transaction>,
 }
 
 // ANCHOR: state
@@ -91,7 +93,7 @@ impl Database {
             (op, Some(_)) if self.oldest_lock(client, &op, cx).is_some() => CONFLICT,
             (KVSOperation::Get(key), Some(txn)) => self.read(txn, key, cx),
             (KVSOperation::Put(key, value), Some(txn)) => self.write(txn, key, value, cx),
-            (KVSOperation::Transaction(TransactionOp::Commit), Some(txn)) => self.commit(txn, cx),
+            (KVSOperation::Transaction(TransactionOp::Commit), Some(txn)) => self.commit_and_record(txn, cx),
             (KVSOperation::Transaction(TransactionOp::Abort), Some(txn)) => self.abort(&txn),
             _ => KVSResponse::UNSUPPORTED,
         }
@@ -145,10 +147,20 @@ impl Database {
         self.versions.iter().any(|version| version.key == *key && version.timestamp > since)
     }
 
+    /// Tries to commit, and records the outcome for the invariants.
+    fn commit_and_record(&mut self, txn: Transaction, cx: &mut Cx<'_>) -> KVSResponse {
+        let response = self.commit(txn.clone(), cx);
+        if response == CONFLICT {
+            self.last_refused = Some(txn);
+        } else if cx.options().rules.is_on(Rule::CheckWrites) {
+            self.last_committed = Some(txn);
+        }
+        response
+    }
+
     // ANCHOR: commit
     fn commit(&mut self, txn: Transaction, cx: &mut Cx<'_>) -> KVSResponse {
         if self.writes_conflict(&txn, cx) || self.reads_conflict(&txn, cx) {
-            self.last_refused = Some(txn);
             return CONFLICT;
         }
         self.clock += 1;

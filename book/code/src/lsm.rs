@@ -260,6 +260,8 @@ impl SmallLsm {
             job.next_step += 1;
             cx.set_timer(step, cx.options().step_time);
         } else {
+            let is_clean = job.old_files.iter().all(|file| cx.disk().read(file).is_none());
+            assert!(is_clean, "the last step is done, but the old files are still on the disk");
             self.job = None;
         }
     }

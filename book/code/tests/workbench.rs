@@ -1,10 +1,12 @@
 //! The holes of the book: the verdicts on the answers of `answers.txt`, and what the reader sees.
 //!
 //! `KVS_SCENES=raft/,promise` selects scenes by their paths. With `--nocapture`, the tests print each verdict.
+//! `KVS_ANSWERS=/path/to/file` replaces `answers.txt`, and `KVS_RUNS=1000` searches as long as the page does.
 
 use kvs_interpreter::Difference;
 use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::{env, fs};
 
 use kvs_lesson::author::first_different_run;
 use kvs_lesson::scene::Scene;
@@ -19,7 +21,7 @@ use kvs_sim::moves::Move;
 use kvs_sim::schedule::{CodeReplacement, Schedule, Suggestion};
 
 use crate::effort::effort;
-use crate::scenes::{Checked, attacks_on, check_all, scenes_with, server_scenes_with, text_of};
+use crate::scenes::{Checked, ROOT, attacks_on, check_all, scenes_with, server_scenes_with, text_of};
 
 /// A workbench, and what the page and its workers do for it.
 pub(crate) struct Page {
@@ -57,19 +59,38 @@ impl Page {
 
     /// Tests the code. After a difference, searches this many runs.
     pub(crate) fn test(&mut self, runs: u32) -> &TestVerdict {
-        let code = self.bench.begin_test();
-        let task = if self.bench.is_lattice() {
-            WorkerTask::Judge(code.clone())
-        } else {
-            WorkerTask::Test { code: code.clone(), attack: self.attack.clone(), scenes: self.scenes.clone() }
-        };
-        Job::Workbench(task).execute(crate::library(), &mut |report| self.receive(&report));
+        self.test_quickly();
         if let TestVerdict::Differs(_) = self.verdict() {
-            let search =
-                SearchJob { runs, ..SearchJob::for_scene(&self.scene, &self.bench.exercise().config, Some(code)) };
-            search.execute(crate::library(), &mut |report| self.receive(&report));
+            self.search(runs);
         }
         self.verdict()
+    }
+
+    fn test_quickly(&mut self) {
+        let code = self.bench.begin_test();
+        let task = if self.bench.is_lattice() {
+            WorkerTask::Judge(code)
+        } else {
+            WorkerTask::Test { code, attack: self.attack.clone(), scenes: self.scenes.clone() }
+        };
+        Job::Workbench(task).execute(crate::library(), &mut |report| self.receive(&report));
+    }
+
+    fn search(&mut self, runs: u32) {
+        let search = SearchJob::for_scene(&self.scene, &self.bench.exercise().config, Some(self.bench.submission()));
+        SearchJob { runs, ..search }.execute(crate::library(), &mut |report| self.receive(&report));
+    }
+
+    /// Returns the verdict as `answers.txt` names it, or an error if the code hasn't run.
+    fn verdict_name(&self) -> Result<&'static str, String> {
+        match self.verdict() {
+            TestVerdict::Fails(_) => Ok("fails"),
+            TestVerdict::Differs(_) => Ok("differs"),
+            TestVerdict::MatchesReference(1..) => Ok("alike"),
+            TestVerdict::Judged(lattice) if lattice.counterexample.is_some() => Ok("fails"),
+            TestVerdict::Judged(_) => Ok("passes"),
+            other => Err(format!("{other:?}")),
+        }
     }
 
     fn verdict(&self) -> &TestVerdict {
@@ -98,25 +119,32 @@ impl Page {
         Some(found.values.iter().map(|value| &*value.text).collect::<Vec<_>>().join("; "))
     }
 
-    /// Tests the code. Its verdict must be one of these, and a run must have a circle and a picture.
-    fn check(&mut self, expected: &[&str], words: &str) -> Checked {
-        let (verdict, has_run) = match self.test(if expected == ["fails"] { 300 } else { effort(4, 100) }) {
-            TestVerdict::Fails(_) => ("fails", true),
-            TestVerdict::Differs(_) => ("differs", true),
-            TestVerdict::MatchesReference(steps) if *steps > 0 => ("alike", false),
-            other => return Err(format!("{other:?}")),
-        };
-        let code = self.bench.draft().code.split_whitespace().collect::<Vec<_>>().join(" ");
-        println!("{verdict}: {code}");
-        if !expected.contains(&verdict) {
-            return Err(format!("{verdict}, and not {expected:?}: {code}"));
+    /// Tests the code as the page does. It must get this verdict, and a run must have a circle and a picture.
+    fn check(&mut self, expected: &str, words: &str) -> Checked {
+        self.test_quickly();
+        let quick = self.verdict_name()?;
+        if ["alike", "differs"].contains(&quick) {
+            let usual = if expected == "fails" { 300 } else { effort(4, 100) };
+            self.search(env::var("KVS_RUNS").map_or(usual, |runs| runs.parse().unwrap()));
         }
-        if !has_run {
+        let verdict = self.verdict_name()?;
+
+        let code = self.bench.draft().code.split_whitespace().collect::<Vec<_>>().join(" ");
+        println!("{quick}, then {verdict}: {code}");
+        if let TestVerdict::Fails(run) = self.verdict() {
+            println!("    {}", run.headline);
+        }
+        if verdict != expected {
+            return Err(format!("{verdict}, and not {expected}: {code}"));
+        }
+        if quick == "alike" && verdict == "fails" {
+            return Err(format!("this counts as solved until the long search refutes it: {code}"));
+        }
+        if verdict == "alike" || self.bench.is_lattice() {
             return Ok(());
         }
-        let (TracedRun { headline, steps, panic, .. }, TracedStep { when: place, difference, .. }) =
-            (self.replay(), self.step());
-        println!("    {headline}\n    {} steps; {place}: {difference:?}", steps.len());
+        let (TracedRun { steps, panic, .. }, TracedStep { when: place, difference, .. }) = (self.replay(), self.step());
+        println!("    {} steps; {place}: {difference:?}", steps.len());
         if panic.is_none()
             && !difference.as_ref().is_some_and(|Difference { own, reference }| own != reference && own.contains(words))
         {
@@ -138,7 +166,8 @@ fn all_problems(results: impl Iterator<Item = Checked>) -> Checked {
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn each_typed_answer_gets_its_verdict() {
-    let text = include_str!("answers.txt").replace("\n    ", " ");
+    let path = env::var("KVS_ANSWERS").unwrap_or_else(|_| format!("{ROOT}/book/code/tests/answers.txt"));
+    let text = format!("\n{}", fs::read_to_string(path).unwrap()).replace("\n    ", " ");
     let sections = text.split("\n[").skip(1).map(|section| section.split_once("]\n").unwrap());
     let selected = scenes_with("hole");
     let sections = sections.map(|(name, answers)| (format!("{name}.kvs"), answers.into()));
@@ -148,7 +177,7 @@ fn each_typed_answer_gets_its_verdict() {
         all_problems(answers.lines().map(|line| {
             let (head, code) = line.split_once(": ").unwrap();
             let (verdict, words) = head.split_once(' ').unwrap_or((head, ""));
-            page.write(code).check(&[verdict], words.trim_matches('"'))
+            page.write(code).check(verdict, words.trim_matches('"'))
         }))
     });
 }
@@ -204,6 +233,17 @@ fn a_verdict_says_when_its_run_has_more_servers_than_the_scene() {
     assert!(["With 4 servers: ", "With 5 servers: "].iter().any(|start| headline.starts_with(start)), "{headline}");
     page.write("").test(0);
     assert_eq!(page.replay().servers, None);
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn a_tombstone_that_stays_after_a_write_of_another_key_is_refuted() {
+    let mut page = Page::open("merge/tombstone_rule");
+
+    page.write("self.heard.values().all(|c| c.get(delete.replica) == delete.count)").test(300);
+
+    let headline = &page.replay().headline;
+    assert!(headline.contains("never drops its tombstone"), "{headline}");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Connects the transactional database to the simulator. The algorithm itself is in the parent module.
 //!
-//! This module describes the server's state for pictures and failure reports, and defines an invariant. [`server`]
+//! This module describes the server's state for pictures and failure reports, and defines invariants. [`server`]
 //! configures the cluster, and [`store`] adds the name and description for the catalog.
 
 use std::fmt;
@@ -49,6 +49,22 @@ fn no_needless_refusal(servers: &[&Database]) -> Result<(), String> {
     Ok(())
 }
 
+/// Checks that no commit overwrites a change that its transaction couldn't see. The isolation checks only notice that
+/// if the transaction has also read the key.
+fn first_committer_wins(servers: &[&Database]) -> Result<(), String> {
+    for server in servers {
+        let Some(txn) = &server.last_committed else { continue };
+        for key in txn.writes.keys() {
+            let changes = server.versions.iter().filter(|version| version.key == *key && version.timestamp > txn.start);
+            // One of the changes is the transaction's own.
+            if changes.count() > 1 {
+                return Err(format!("a commit overwrote a change of {key} that its transaction couldn't see"));
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Configures one server, with clients that run transactions. The server has no disk, so its guarantee ends if it
 /// crashes.
 pub fn server() -> Servers<Database> {
@@ -57,6 +73,7 @@ pub fn server() -> Servers<Database> {
     Servers::<Database>::new(1)
         .with_transactions()
         .invariant("no needless refusal", no_needless_refusal)
+        .invariant("first committer wins", first_committer_wins)
         .surviving_with(|options| (!options.locks).then_some(Survives::TransientFaults))
         .claiming(serializable)
 }

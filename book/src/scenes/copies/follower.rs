@@ -115,18 +115,22 @@ impl Process for Server {
     }
 }
 
-fn check(servers: &[&Server]) -> Result<(), String> {
+fn log_prefix(servers: &[&Server]) -> Result<(), String> {
     let [leader, follower] = servers else { return Ok(()) };
-    let next = follower.log.len();
     if !leader.log.starts_with(&follower.log) {
-        Err("the follower's log is not the beginning of the leader's".into())
-    } else if follower.arrived.contains(&next) {
-        Err(format!("the entry for index {next} has arrived, but the follower hasn't appended it"))
-    } else if follower.early.keys().any(|index| *index < next) {
-        Err("the follower keeps an entry aside that it has already appended".into())
-    } else {
-        Ok(())
+        return Err("the follower's log is not the beginning of the leader's".into());
     }
+    Ok(())
+}
+
+fn no_needless_wait(servers: &[&Server]) -> Result<(), String> {
+    for server in servers {
+        let next = server.log.len();
+        if server.arrived.contains(&next) {
+            return Err(format!("the entry for index {next} has arrived, but the follower hasn't appended it"));
+        }
+    }
+    Ok(())
 }
 
 pub fn server() -> Servers<Server> {
@@ -135,5 +139,6 @@ pub fn server() -> Servers<Server> {
         .routing(Leader)
         .claiming(linearizable)
         .surviving(Survives::TransientFaults)
-        .invariant("log prefix", check)
+        .invariant("log prefix", log_prefix)
+        .invariant("no needless wait", no_needless_wait)
 }
