@@ -44,7 +44,7 @@ impl Bootstrap<'_> {
         ));
         loop {
             if let Some(members) = self.ask_peers(own_ids)? {
-                self.folder.save_members(&members)?;
+                self.folder.save_members(self.nodes, &members)?;
                 return Ok(members);
             }
             thread::sleep(POLL_INTERVAL);

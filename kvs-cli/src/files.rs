@@ -39,6 +39,8 @@ pub(crate) fn open(path: &Path, ignored: &[&str], config: &ClusterConfig) -> Res
         .list()?
         .into_iter()
         .filter(|file| !ignored.contains(&file.as_str()))
+        // A node creates no folders, but a file system may, such as `lost+found`.
+        .filter(|file| !path.join(file).is_dir())
         .collect();
     // The directory keeps a ledger (the file `synced`) of how much of each file was synced. A file that no longer
     // matches the ledger has lost data.

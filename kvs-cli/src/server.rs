@@ -125,9 +125,7 @@ impl ProcessSettings {
         }
         let path = folder.path().display();
         if !self.may_bootstrap {
-            return Err(error(format!(
-                "--existing: {path} has no cluster.json. {LOST_FILES_ADVICE}"
-            )));
+            return Err(error(format!("--existing: {path} has no cluster. {LOST_FILES_ADVICE}")));
         }
         if self.nodes.len() < self.cluster.addresses.len() {
             return Ok(None);

@@ -362,8 +362,8 @@ fn a_server_says_what_it_drops_and_takes_no_used_folder_for_a_new_one() -> Resul
 
     fs::remove_dir_all(&folder)?;
     let said = start()?.refusal()?;
-    assert!(said.contains("the files of S1 are missing"), "{said}");
-    fs::remove_file(data.path().join("cluster.json"))?;
+    assert!(said.contains("the files of its nodes are missing"), "{said}");
+    fs::remove_file(data.path().join("has-cluster"))?;
     let _server = start()?.wait_for(&address)?;
     assert_eq!(ask(&address, "get a")?, "none\n");
     Ok(())

@@ -173,7 +173,7 @@ fn a_node_refuses_a_folder_from_another_cluster_of_the_same_shape() -> Result<()
     fs::remove_dir_all(data.path().join("S1"))?;
     fs::rename(other.path().join("S1"), data.path().join("S1"))?;
 
-    assert_s1_refuses("raft", ABSENT_PEERS, data.path(), "from another cluster")
+    assert_s1_refuses("raft", ABSENT_PEERS, data.path(), "are from different clusters")
 }
 
 #[test]
@@ -190,12 +190,53 @@ fn a_node_that_has_only_its_id_left_refuses_to_start() -> Result<()> {
 }
 
 #[test]
-fn a_node_that_has_run_joins_no_new_cluster() -> Result<()> {
+fn the_folder_of_a_node_is_all_that_it_needs() -> Result<()> {
+    let old = tempdir()?;
+    let new = tempdir()?;
+    let cluster = launch("local journal=on", old.path())?;
+    assert_eq!(insist(&cluster.addresses()[0], "put x 1"), "ok\n");
+    drop(cluster);
+
+    fs::rename(old.path().join("S1"), new.path().join("S1"))?;
+    let cluster = launch("local journal=on", new.path())?;
+
+    assert_eq!(insist(&cluster.addresses()[0], "get x"), "1\n");
+    Ok(())
+}
+
+#[test]
+fn no_cluster_is_created_beside_the_nodes_of_another_store() -> Result<()> {
     let data = used_folder("raft")?;
+    fs::remove_file(data.path().join("has-cluster"))?;
 
-    fs::remove_file(data.path().join("cluster.json"))?;
+    let (cluster, _) = start_cluster("paxos", data.path())?;
 
-    assert_s1_refuses("raft", ABSENT_PEERS, data.path(), "cluster.json: this file is missing")
+    let message = cluster.refusal()?;
+    assert!(message.contains("the store raft, not paxos"), "{message}");
+    Ok(())
+}
+
+#[test]
+fn a_damaged_record_stops_only_its_own_node() -> Result<()> {
+    let data = used_folder("raft")?;
+    fs::write(data.path().join("S1/node.json"), "{")?;
+
+    let (_cluster, addresses) = start_cluster("raft", data.path())?;
+
+    assert_eq!(addresses.split(',').count(), 2);
+    Ok(())
+}
+
+#[test]
+fn files_of_the_system_are_not_data() -> Result<()> {
+    let data = tempdir()?;
+    fs::create_dir_all(data.path().join("S1/lost+found"))?;
+    fs::write(data.path().join("S1/.DS_Store"), "icons")?;
+
+    let cluster = launch("local journal=on", data.path())?;
+
+    assert_eq!(insist(&cluster.addresses()[0], "put x 1"), "ok\n");
+    Ok(())
 }
 
 #[test]
@@ -209,12 +250,7 @@ fn the_folder_of_a_node_is_no_data_folder() -> Result<()> {
 fn existing_starts_no_new_cluster() -> Result<()> {
     let empty = tempdir()?;
 
-    assert_s1_refuses(
-        "local --existing",
-        "S1=127.0.0.1:1",
-        empty.path(),
-        "has no cluster.json",
-    )
+    assert_s1_refuses("local --existing", "S1=127.0.0.1:1", empty.path(), "has no cluster.")
 }
 
 #[test]

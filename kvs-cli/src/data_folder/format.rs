@@ -28,7 +28,7 @@ const TUNABLE: [&str; 14] = [
 ];
 
 /// What the meaning of a cluster's files depends on.
-#[derive(Serialize, Deserialize)]
+#[derive(PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct DataFormat {
     release: String,
     store: String,

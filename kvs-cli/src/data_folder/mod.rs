@@ -1,8 +1,8 @@
 //! The folder of `--data`, which knows its cluster and its nodes.
 //!
 //! ```text
-//! cluster.json     the store, its fixed options, and the IDs of all members; the same on every machine
-//! S1/node.json     the name and the member ID of the node whose files are in S1
+//! S1/node.json     the node's name and member ID, and its cluster: the store, its fixed options, and all member IDs
+//! has-cluster      empty; tells a folder that has lost all its nodes from a new one
 //! ```
 //!
 //! A node gets a random member ID along with its folder, and the IDs of all members together identify the cluster. No
@@ -12,7 +12,8 @@
 mod format;
 mod record;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::fmt::Display;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
@@ -26,7 +27,7 @@ use self::format::DataFormat;
 use crate::files::{self, NodeFiles};
 use crate::{Error, Result, error, random_u64};
 
-const CLUSTER_FILE: &str = "cluster.json";
+const MARKER_FILE: &str = "has-cluster";
 const NODE_FILE: &str = "node.json";
 /// The files in a node's folder that say nothing about its data. `Directory` counts its starts in `incarnations`.
 const BOOKKEEPING_FILES: [&str; 3] = [NODE_FILE, record::TEMP_FILE, "incarnations"];
@@ -39,8 +40,8 @@ pub(crate) const LOST_FILES_ADVICE: &str = "A member can't start empty, because 
 /// The member IDs of nodes, by name.
 pub(crate) type MemberIds = BTreeMap<String, u64>;
 
-/// The content of [`CLUSTER_FILE`]. It never changes.
-#[derive(Serialize, Deserialize)]
+/// What all members know about their cluster. It never changes.
+#[derive(PartialEq, Eq, Serialize, Deserialize)]
 struct ClusterRecord {
     format: DataFormat,
     members: MemberIds,
@@ -48,11 +49,14 @@ struct ClusterRecord {
 
 /// The content of [`NODE_FILE`].
 #[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 struct NodeRecord {
     name: String,
     id: u64,
     /// Tells a first start that was interrupted, and may continue, from a node whose other files are gone.
     has_run: bool,
+    /// `None` until the IDs of all members are known.
+    cluster: Option<ClusterRecord>,
 }
 
 /// A data folder, and the store that is to run in it. Several processes can share it, if they run different nodes.
@@ -91,8 +95,7 @@ impl DataFolder {
     /// Returns the members of the folder's cluster, or `None` if it has no cluster yet. Fails if that cluster has
     /// another store, other fixed options or other nodes.
     pub(crate) fn members(&self) -> Result<Option<MemberIds>> {
-        let path = self.path.join(CLUSTER_FILE);
-        let Some(ClusterRecord { format, members }) = record::read(&path).map_err(|why| error_at(&path, why))? else {
+        let Some(ClusterRecord { format, members }) = self.read_cluster()? else {
             return Ok(None);
         };
 
@@ -105,6 +108,52 @@ impl DataFolder {
             )));
         }
         Ok(Some(members))
+    }
+
+    /// Returns the cluster that the nodes in this folder have joined. Fails if they disagree, or if all are lost.
+    fn read_cluster(&self) -> Result<Option<ClusterRecord>> {
+        // Look at the marker first, because a process that is creating the cluster writes it last.
+        let had_cluster = self.path.join(MARKER_FILE).exists();
+
+        let mut clusters = Vec::new();
+        let mut damage = None;
+        for folder in self.node_folders()? {
+            let path = folder.join(NODE_FILE);
+            match record::read::<NodeRecord>(&path) {
+                Ok(record) => {
+                    let cluster = record.and_then(|record| record.cluster);
+                    clusters.extend(cluster.map(|cluster| (folder, cluster)));
+                }
+                // This stops only the damaged node, as long as another one knows the cluster.
+                Err(why) => damage = Some(error_at(&path, why)),
+            }
+        }
+
+        let Some((folder, cluster)) = clusters.pop() else {
+            return match damage {
+                Some(damage) => Err(damage),
+                None if had_cluster => Err(error_at(
+                    &self.path,
+                    format!("this folder had a cluster, but the files of its nodes are missing. {LOST_FILES_ADVICE}"),
+                )),
+                None => Ok(None),
+            };
+        };
+        if let Some((other_folder, _)) = clusters.iter().find(|(_, other)| *other != cluster) {
+            return Err(error(format!(
+                "{} and {} are from different clusters: move the one that doesn't belong here out of --data",
+                other_folder.display(),
+                folder.display()
+            )));
+        }
+        Ok(Some(cluster))
+    }
+
+    /// Returns the folders of all nodes that are here, including those of another store.
+    fn node_folders(&self) -> Result<Vec<PathBuf>> {
+        let names = list(&self.path).map_err(|why| error_at(&self.path, why))?;
+        let paths = names.iter().map(|name| self.path.join(name));
+        Ok(paths.filter(|path| path.join(NODE_FILE).exists()).collect())
     }
 
     /// Compares the names of the nodes, because a store that is built in Rust may have no option for its size.
@@ -124,26 +173,17 @@ impl DataFolder {
 
         let servers: Vec<NodeId> = self.config.server_ids().collect();
         let members = self.write_missing_ids(&servers)?;
-        self.write_cluster(&members)?;
+        self.write_cluster(&servers, &members)?;
         Ok(members)
     }
 
-    /// Returns the IDs that an interrupted first start has given to `nodes`, in a folder that has no cluster yet. Fails
-    /// if one of the nodes has run.
+    /// Returns the IDs that an interrupted first start has given to `nodes`, in a folder that has no cluster yet.
     pub(crate) fn unused_ids(&self, nodes: &[NodeId]) -> Result<MemberIds> {
         let mut ids = MemberIds::new();
         for &node in nodes {
-            let Some(NodeRecord { name, id, has_run }) = self.read_node(node)? else {
-                continue;
-            };
-            if has_run {
-                let why = format!(
-                    "this file is missing, but {name} has run before. Restore it, or copy it from the --data of \
-                     another member"
-                );
-                return Err(error_at(&self.path.join(CLUSTER_FILE), why));
+            if let Some(NodeRecord { name, id, .. }) = self.read_node(node)? {
+                ids.insert(name, id);
             }
-            ids.insert(name, id);
         }
         Ok(ids)
     }
@@ -154,11 +194,11 @@ impl DataFolder {
         self.write_missing_ids(nodes)
     }
 
-    /// Makes this the folder of the cluster of `members`. Fails if another cluster has taken it in the meantime.
-    pub(crate) fn save_members(&self, members: &MemberIds) -> Result<()> {
+    /// Records that `nodes` are among `members`. Fails if another cluster has taken the folder in the meantime.
+    pub(crate) fn save_members(&self, nodes: &[NodeId], members: &MemberIds) -> Result<()> {
         let _lock = self.lock()?;
         match self.members()? {
-            None => self.write_cluster(members),
+            None => self.write_cluster(nodes, members),
             Some(saved) if saved == *members => Ok(()),
             Some(_) => Err(error_at(
                 &self.path,
@@ -186,6 +226,8 @@ impl DataFolder {
             let files = files::open(&path, &BOOKKEEPING_FILES, &self.config).map_err(|why| error_at(&path, why))?;
             if !record.has_run {
                 record.has_run = true;
+                // So far, only another node in this folder may have recorded the cluster.
+                record.cluster = Some(self.cluster_record(members));
                 self.write_node(node, &record)?;
             }
             opened.push(files);
@@ -201,10 +243,7 @@ impl DataFolder {
 
         let record = self.read_node(node)?.ok_or_else(lost_files)?;
         if members.get(name) != Some(&record.id) {
-            let why = format!(
-                "these files are from another cluster than the {CLUSTER_FILE} beside this folder: put this cluster's \
-                 {name} back"
-            );
+            let why = format!("these files are from another cluster: put this cluster's {name} back");
             return Err(error_at(&path, why));
         }
         if record.has_run && !has_data_files(&path).map_err(|why| error_at(&path, why))? {
@@ -244,6 +283,7 @@ impl DataFolder {
                 name: name.to_owned(),
                 id: random_u64(),
                 has_run: false,
+                cluster: None,
             };
             self.write_node(node, &record)?;
             ids.insert(record.name, record.id);
@@ -256,13 +296,23 @@ impl DataFolder {
         record::write(&path, record).map_err(|why| error_at(&path, why))
     }
 
-    fn write_cluster(&self, members: &MemberIds) -> Result<()> {
-        let path = self.path.join(CLUSTER_FILE);
-        let record = ClusterRecord {
+    fn write_cluster(&self, nodes: &[NodeId], members: &MemberIds) -> Result<()> {
+        for &node in nodes {
+            let mut record = self.read_member(node, members)?;
+            record.cluster = Some(self.cluster_record(members));
+            self.write_node(node, &record)?;
+        }
+
+        let fail = |why| error_at(&self.path, why);
+        File::create(self.path.join(MARKER_FILE)).map_err(fail)?;
+        File::open(&self.path).map_err(fail)?.sync_all().map_err(fail)
+    }
+
+    fn cluster_record(&self, members: &MemberIds) -> ClusterRecord {
+        ClusterRecord {
             format: DataFormat::new(&self.config),
             members: members.clone(),
-        };
-        record::write(&path, &record).map_err(|why| error_at(&path, why))
+        }
     }
 
     /// Creates the folder if necessary. Until the result is dropped, no other process can add a cluster or a node.
@@ -277,17 +327,20 @@ impl DataFolder {
 
 /// Whether a node's folder has data, or the file `synced`, which says what data it should have.
 fn has_data_files(folder: &Path) -> io::Result<bool> {
-    let entries = match fs::read_dir(folder) {
-        Err(why) if why.kind() == ErrorKind::NotFound => return Ok(false),
-        result => result?,
-    };
-    for entry in entries {
-        let name = entry?.file_name();
-        if BOOKKEEPING_FILES.iter().all(|file| name != *file) {
-            return Ok(true);
-        }
+    Ok(list(folder)?.iter().any(|name| is_data_file(&name.to_string_lossy())))
+}
+
+fn is_data_file(name: &str) -> bool {
+    let is_from_system = name == "lost+found" || name.starts_with('.');
+    !is_from_system && !BOOKKEEPING_FILES.contains(&name)
+}
+
+/// Returns the names in a folder. A missing folder has none.
+fn list(folder: &Path) -> io::Result<BTreeSet<OsString>> {
+    match fs::read_dir(folder) {
+        Err(why) if why.kind() == ErrorKind::NotFound => Ok(BTreeSet::new()),
+        entries => entries?.map(|entry| Ok(entry?.file_name())).collect(),
     }
-    Ok(false)
 }
 
 /// Creates an error about a file or a folder.
