@@ -104,6 +104,7 @@ fn strangers_cannot_stop_a_server_or_keep_clients_out() -> Result<()> {
         second.contains("another process is using this directory: stop it, or choose another"),
         "{second}"
     );
+    assert_eq!(second.matches(&*folder.path().to_string_lossy()).count(), 1, "{second}");
     Ok(())
 }
 

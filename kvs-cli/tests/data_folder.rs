@@ -372,3 +372,18 @@ fn printed_commands_work_in_another_folder() -> Result<()> {
     assert_eq!(shell(&get, elsewhere.path()).output()?.stdout, b"1\n");
     Ok(())
 }
+
+#[test]
+fn a_cluster_does_not_start_while_one_of_its_nodes_runs() -> Result<()> {
+    let data = tempdir()?;
+    let mut first = launch("primary-backup", data.path())?;
+    first.kill(0);
+    first.kill(2);
+
+    let (second, _) = start_cluster("primary-backup", data.path())?;
+
+    let message = second.refusal()?;
+    let expected = format!("is still running ({})", first.names(1));
+    assert!(message.contains(&expected), "{message}");
+    Ok(())
+}

@@ -127,6 +127,7 @@ impl Arguments {
         }
 
         let folder = DataFolder::new(&data, &config)?;
+        folder.check_not_in_use()?;
         check_restart(&config, &folder)?;
         self.run_cluster(&words, &folder, format, library.catalog())
     }

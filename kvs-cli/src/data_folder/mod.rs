@@ -15,10 +15,13 @@ mod record;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fmt::Display;
-use std::fs::{self, File};
+use std::fs::{self, File, TryLockError};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::Duration;
 
+use kvs_process::disk::StorageFault;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
 use serde::{Deserialize, Serialize};
@@ -31,6 +34,8 @@ const MARKER_FILE: &str = "has-cluster";
 const NODE_FILE: &str = "node.json";
 /// The files in a node's folder that say nothing about its data. `Directory` counts its starts in `incarnations`.
 const BOOKKEEPING_FILES: [&str; 3] = [NODE_FILE, record::TEMP_FILE, "incarnations"];
+/// How long the processes of a cluster that was just stopped get to release their locks.
+const EXIT_GRACE: Duration = Duration::from_millis(500);
 
 /// What an operator can do about a member whose files are gone.
 pub(crate) const LOST_FILES_ADVICE: &str = "A member can't start empty, because confirmed writes could be lost. Check \
@@ -207,6 +212,39 @@ impl DataFolder {
         }
     }
 
+    /// Fails if any process runs a node from this folder.
+    pub(crate) fn check_not_in_use(&self) -> Result<()> {
+        if self.nodes_in_use()?.is_empty() {
+            return Ok(());
+        }
+        thread::sleep(EXIT_GRACE);
+
+        let nodes = self.nodes_in_use()?;
+        if nodes.is_empty() {
+            return Ok(());
+        }
+        Err(error(format!(
+            "the cluster in {} is still running ({}). Keep using it, or choose another --data and --port for a second \
+             cluster. To restart it, stop all its processes first, which loses any data that is only in memory",
+            self.path.display(),
+            nodes.join(",")
+        )))
+    }
+
+    /// Returns the names of the folders that are locked. A running node's `Directory` holds that lock.
+    fn nodes_in_use(&self) -> Result<Vec<String>> {
+        let mut names = Vec::new();
+        for path in self.node_folders()? {
+            let folder = File::open(&path).map_err(|why| error_at(&path, why))?;
+            match folder.try_lock_shared() {
+                Ok(()) => {}
+                Err(TryLockError::WouldBlock) => names.extend(path.file_name().map(|name| name.display().to_string())),
+                Err(TryLockError::Error(why)) => return Err(error_at(&path, why)),
+            }
+        }
+        Ok(names)
+    }
+
     /// Whether a node is known to have run in this folder.
     pub(crate) fn has_run(&self, node: NodeId) -> bool {
         matches!(self.read_node(node), Ok(Some(NodeRecord { has_run: true, .. })))
@@ -223,7 +261,7 @@ impl DataFolder {
         let mut opened = Vec::new();
         for (&node, mut record) in nodes.iter().zip(records) {
             let path = self.node_path(node);
-            let files = files::open(&path, &BOOKKEEPING_FILES, &self.config).map_err(|why| error_at(&path, why))?;
+            let files = files::open(&path, &BOOKKEEPING_FILES, &self.config).map_err(|why| fault_at(&path, why))?;
             if !record.has_run {
                 record.has_run = true;
                 // So far, only another node in this folder may have recorded the cluster.
@@ -340,6 +378,14 @@ fn list(folder: &Path) -> io::Result<BTreeSet<OsString>> {
     match fs::read_dir(folder) {
         Err(why) if why.kind() == ErrorKind::NotFound => Ok(BTreeSet::new()),
         entries => entries?.map(|entry| Ok(entry?.file_name())).collect(),
+    }
+}
+
+/// Creates an error that names a node's folder once, even if the fault is about the folder itself.
+fn fault_at(folder: &Path, fault: StorageFault) -> Error {
+    match fault {
+        StorageFault::Io { file, why } if Path::new(&file) == folder => error_at(folder, why),
+        fault => error_at(folder, fault),
     }
 }
 
