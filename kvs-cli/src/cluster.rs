@@ -57,6 +57,8 @@ struct ClusterMember {
     address: String,
     /// The child process, or `None` while the member is down.
     process: Option<Child>,
+    /// The log file, once the process has started. We keep it open, because its folder may be moved or removed.
+    log: Option<File>,
     /// The byte offset at which the unread part of the log file begins. It moves to the end of the file whenever the
     /// process starts, to skip the output of earlier runs.
     log_offset: u64,
@@ -202,6 +204,7 @@ impl LocalCluster {
 
     fn spawn_child(&mut self, member: usize) -> io::Result<Child> {
         let log = File::options().create(true).append(true).open(self.log_path(member))?;
+        self.members[member].log = Some(File::open(self.log_path(member))?);
         self.members[member].log_offset = log.metadata()?.len();
 
         // With `--until-eof` and a pipe as its input, the child exits when this process does, even after a crash.
@@ -333,11 +336,11 @@ impl LocalCluster {
 
     fn unread_log(&self, member: usize) -> Vec<u8> {
         let mut text = Vec::new();
-        // Ignore errors: if the log can't be read, there is simply nothing to show.
-        let _ = File::open(self.log_path(member)).and_then(|mut log| {
-            log.seek(SeekFrom::Start(self.members[member].log_offset))?;
-            log.read_to_end(&mut text)
-        });
+        if let Some(mut log) = self.members[member].log.as_ref() {
+            let start = SeekFrom::Start(self.members[member].log_offset);
+            // Ignore errors: if the log can't be read, there is simply nothing to show.
+            let _ = log.seek(start).and_then(|_| log.read_to_end(&mut text));
+        }
         text
     }
 
@@ -372,6 +375,7 @@ fn assign_ports(groups: Vec<Vec<NodeId>>, first_port: u16) -> Result<Vec<Cluster
             nodes,
             address,
             process: None,
+            log: None,
             log_offset: 0,
         });
         listeners.push(listener);

@@ -10,6 +10,8 @@ use kvs_process::store::{ClusterConfig, LinkOptions, Names};
 use kvs_process::time::Span;
 use kvs_sim::{Input, Recording, Runner};
 
+use crate::set_options;
+
 /// The seed of every simulation. It is fixed, so that the same cluster always gets the same warnings.
 const SEED: u64 = 1;
 /// The minimum time that a store gets to elect a leader, replace a server or replicate a write.
@@ -20,6 +22,8 @@ const ATTEMPTS: usize = 2;
 const STEPS_MAX: u32 = 100_000;
 /// How many candidate keys are generated in order to find one that belongs to each shard.
 const KEYS_MAX: u32 = 1_000;
+/// The options with which some stores keep their data on disk.
+const DISK_OPTIONS: [&str; 2] = ["journal=on", "engine=embedded"];
 
 /// Returns a sentence for each process whose death stops the store, or some of its shards. `processes` has the nodes of
 /// each process.
@@ -42,6 +46,27 @@ pub(crate) fn warnings(config: &ClusterConfig, processes: &[Vec<NodeId>]) -> Vec
         ));
     }
     warnings
+}
+
+/// Returns a warning if the store keeps its data only in memory. It names the option that changes this, if any.
+pub(crate) fn memory_warning(config: &ClusterConfig) -> Option<String> {
+    if !CrashExperiment::new(config).restart_loses_data() {
+        return None;
+    }
+
+    let mut warning = "this store keeps its data only in memory, and loses it when its processes stop".to_owned();
+    if let Some(option) = disk_option(config) {
+        warning += &format!(". To keep data on disk, use {option} with a new --data");
+    }
+    Some(warning)
+}
+
+/// Returns an option with which the store's data survives a restart.
+fn disk_option(config: &ClusterConfig) -> Option<&'static str> {
+    DISK_OPTIONS.into_iter().find(|&option| {
+        let changed = set_options(config.clone(), &[option.to_owned()]);
+        changed.is_ok_and(|config| !CrashExperiment::new(&config).restart_loses_data())
+    })
 }
 
 /// How many of a store's shards accept writes.
@@ -107,7 +132,7 @@ impl CrashExperiment {
     fn outage_without(mut self, nodes: &[NodeId]) -> Option<ProcessOutage> {
         let probes = probes(self.runner.config());
         self.write_initial_values(&probes);
-        let before: Vec<_> = probes.iter().map(|probe| self.read(&probe.read)).collect();
+        let before = self.read_all(&probes);
 
         let all = self.live_servers.clone();
         self.live_servers.retain(|server| !nodes.contains(server));
@@ -126,6 +151,22 @@ impl CrashExperiment {
             is_total: stopped.len() == probes.len(),
             loses_data,
         })
+    }
+
+    /// Whether values are gone after all servers have crashed and restarted.
+    fn restart_loses_data(mut self) -> bool {
+        let probes = probes(self.runner.config());
+        self.write_initial_values(&probes);
+        let before = self.read_all(&probes);
+
+        let servers: Vec<NodeId> = self.runner.config().server_ids().collect();
+        self.act(&servers, Input::Crash);
+        self.act(&servers, Input::Restart);
+        self.read_all(&probes) != before
+    }
+
+    fn read_all(&mut self, probes: &[ShardProbe]) -> Vec<Option<Vec<Value>>> {
+        probes.iter().map(|probe| self.read(&probe.read)).collect()
     }
 
     /// Writes to each shard of a new store.

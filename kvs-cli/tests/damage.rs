@@ -67,7 +67,7 @@ impl Server {
     }
 
     /// Kills the server, and returns what it has printed.
-    fn stop(mut self) -> Result<String> {
+    pub(crate) fn stop(mut self) -> Result<String> {
         self.0.kill()?;
         Ok(std::io::read_to_string(self.0.stderr.take().ok_or("there is a pipe")?)?)
     }
@@ -494,7 +494,7 @@ fn restart_damaged(store: &str, nodes: &[&str], damage: Damage, data: &Path) -> 
 #[ignore = "slow: the second tier runs it"]
 fn a_cluster_goes_on_with_a_damaged_node() -> Result<()> {
     for (store, node, processes, piece) in [
-        ("abd", "R2", 2, "Without R2, the store keeps running."),
+        ("abd", "R2", 2, "warning: R2 did not start"),
         ("raft", "S1", 3, "warning: S1: its disk is damaged"),
         ("paxos", "A1", 3, "warning: A1: its disk is damaged"),
         ("sharded-raft replicas=3", "B2", 3, "warning: B2: its disk is damaged"),
@@ -523,7 +523,11 @@ fn a_cluster_goes_on_with_a_damaged_node() -> Result<()> {
 fn a_cluster_that_cannot_go_on_says_why() -> Result<()> {
     for (store, nodes, piece) in [
         ("abd", &["R1", "R3"][..], "The store can't run without R1 and R3."),
-        ("local journal=on", &["S1"], "The store can't run without S1."),
+        (
+            "local journal=on",
+            &["S1"],
+            "without S1. If a file is damaged or missing, restore it",
+        ),
         ("primary-backup journal=on", &["VS"], "The store can't run without VS."),
         ("raft replicas=1", &["S1"], "no other node has a copy of its data"),
         ("transactions", &["S1"], "The store can't run without S1,T1."),

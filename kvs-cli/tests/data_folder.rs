@@ -387,3 +387,55 @@ fn a_cluster_does_not_start_while_one_of_its_nodes_runs() -> Result<()> {
     assert!(message.contains(&expected), "{message}");
     Ok(())
 }
+
+#[test]
+fn a_cluster_says_why_a_process_has_exited() -> Result<()> {
+    let root = tempdir()?;
+    let data = root.path().join("data");
+    let (cluster, address) = start_cluster("local journal=on", &data)?;
+
+    fs::rename(&data, root.path().join("moved"))?;
+    let mut put = Command::new(KVS);
+    put.args(["put", "x", "1", "--server", &address]);
+    let _client = Server(put.stderr(Stdio::null()).spawn()?);
+
+    let message = cluster.refusal()?;
+    assert!(message.contains("was removed, moved or replaced"), "{message}");
+    Ok(())
+}
+
+#[test]
+fn a_store_in_memory_says_so_and_names_its_option_for_the_disk() -> Result<()> {
+    for (store, expected) in [
+        ("local", "use journal=on"),
+        ("primary-backup", "use journal=on"),
+        ("versioned", "use engine=embedded"),
+        ("gossip", "loses it when its processes stop\n"),
+    ] {
+        let data = tempdir()?;
+
+        let (cluster, _) = start_cluster(store, data.path())?;
+
+        let warnings = cluster.stop()?;
+        assert!(warnings.contains(expected), "{store}: {warnings}");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_restarted_cluster_says_whether_it_still_has_its_data() -> Result<()> {
+    for (store, expected) in [
+        ("local", "starts empty again"),
+        ("local journal=on", "continues with its files"),
+    ] {
+        let data = used_folder(store)?;
+        let command = format!("'{KVS}' serve {store} --port 0 --data .");
+
+        let mut cluster = Server(shell(&command, data.path()).spawn()?);
+
+        let output = BufReader::new(cluster.0.stdout.take().ok_or("no pipe")?);
+        let note = output.lines().nth(1).ok_or("no note")??;
+        assert!(note.contains(expected), "{store}: {note}");
+    }
+    Ok(())
+}

@@ -161,6 +161,7 @@ impl Arguments {
         if !self.member.quiet {
             log(format_args!("{id} accepts connections at {}", running.address()));
             let processes: Vec<_> = processes.into_values().collect();
+            survival::memory_warning(config).iter().for_each(warn);
             survival::warnings(config, &processes).iter().for_each(warn);
         }
         Err(running.wait())
@@ -175,10 +176,7 @@ impl Arguments {
         catalog: &Catalog,
     ) -> Result<Status> {
         let data = folder.path();
-        let folder_note = match folder.members()? {
-            Some(_) => format!("The cluster continues with its files in {}.", data.display()),
-            None => format!("Created a new, empty cluster in {}.", data.display()),
-        };
+        let is_new = folder.members()?.is_none();
 
         let program = std::env::current_exe().map_err(|why| error(why.to_string()))?;
         let settings = ClusterSettings {
@@ -188,18 +186,29 @@ impl Arguments {
         };
         let mut cluster = LocalCluster::spawn(&program, words, self.local.cluster.into(), data, settings, catalog)?;
         wait_for_start(&mut cluster)?;
+
+        let memory_warning = survival::memory_warning(cluster.config());
+        memory_warning.iter().for_each(warn);
+        let folder_note = if is_new {
+            format!("Created a new, empty cluster in {}.", data.display())
+        } else if memory_warning.is_some() {
+            format!("The cluster in {} starts empty again.", data.display())
+        } else {
+            format!("The cluster continues with its files in {}.", data.display())
+        };
         self.announce(&cluster, &folder_note, format)?;
 
         while (0..cluster.size()).any(|member| cluster.is_up(member)) {
+            // Look for an exit first, so that its reason is among the lines that we print before the news.
+            let exited = cluster.take_exited();
             cluster.take_log_lines().iter().for_each(log);
-            if let Some(member) = cluster.take_exited() {
+            if let Some(member) = exited {
                 let names = cluster.names(member);
                 let command = cluster.command(member);
                 log(format_args!("{names} has exited. To start it again:\n  {command}"));
             }
             thread::sleep(POLL_INTERVAL);
         }
-        cluster.take_log_lines().iter().for_each(log);
         Err(error("all processes have exited"))
     }
 
@@ -304,17 +313,18 @@ fn wait_for_start(cluster: &mut LocalCluster) -> Result<()> {
         .map(|member| cluster.names(*member))
         .collect::<Vec<_>>()
         .join(" and ");
-    let consequence = match survival::availability_without(cluster.config(), &nodes) {
-        Availability::All => "the store keeps running",
-        Availability::Partial => "some keys are unavailable",
+    // The prediction assumes that the other nodes have intact files, so only its bad news is certain.
+    match survival::availability_without(cluster.config(), &nodes) {
+        Availability::All => warn(&failures),
+        Availability::Partial => warn(format_args!("{failures}\nWithout {names}, some keys are unavailable.")),
         Availability::Stopped => {
             return Err(error(format!(
-                "{failures}\nThe store can't run without {names}. For an empty store, choose another --data."
+                "{failures}\nThe store can't run without {names}. If a file is damaged or missing, restore it (not an \
+                 older copy). For an empty store, choose another --data."
             )));
         }
-    };
+    }
 
-    warn(format_args!("{failures}\nWithout {names}, {consequence}."));
     for member in absent {
         log(format_args!(
             "To start {} after a repair:\n  {}",
