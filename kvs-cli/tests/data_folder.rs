@@ -410,7 +410,7 @@ fn a_store_in_memory_says_so_and_names_its_option_for_the_disk() -> Result<()> {
         ("local", "use journal=on"),
         ("primary-backup", "use journal=on"),
         ("versioned", "use engine=embedded"),
-        ("gossip", "loses it when its processes stop\n"),
+        ("gossip", "use journal=on"),
     ] {
         let data = tempdir()?;
 
