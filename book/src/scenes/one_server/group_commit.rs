@@ -51,6 +51,7 @@ impl Process for Server {
 
     fn on_timer(&mut self, (): (), cx: &mut Cx<'_>) {
         self.handle(Event::Tick, cx);
+        assert!(self.replies.is_empty(), "a tick must empty the list of replies");
         cx.set_timer((), TICK);
     }
 
