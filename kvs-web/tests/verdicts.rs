@@ -87,10 +87,8 @@ fn a_search_can_break_a_guarantee_that_the_store_does_not_give() {
     let JobReport::NoViolation(20, said) = last(&order(None, 20)) else {
         panic!("it keeps what it claims")
     };
-    assert!(
-        said.contains("Checked: Durable") && !said.contains("Linearizable"),
-        "{said}"
-    );
+    assert!(said.contains("Checked: Durable, progress"), "{said}");
+    assert!(said.ends_with("Not tested: Linearizable."), "{said}");
 
     let goal = Guarantee::Linearizability;
     let JobReport::Found(found) = last(&order(Some(goal), 200)) else {
