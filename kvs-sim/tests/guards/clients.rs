@@ -291,3 +291,23 @@ fn traffic_of_reads_writes_nothing() {
          expect S1 k1 = none",
     );
 }
+
+/// Only the client can tell R2 about the timestamp from R1's fast clock.
+#[test]
+fn write_in_a_new_session_wins_over_what_the_client_has_seen() {
+    for sees in ["C1: get x -> R1 expect 1", "C1: put x=2 -> R1 expect ok"] {
+        Run::play(&format!(
+            "zoo replicated replicas=2 values=lww timestamps=hybrid retries=0
+             cut R1 | R2
+             clock R1 +60s
+             C2: put x=1 -> R1 expect ok
+             {sees}
+             drop next Request
+             C1: put y=1 -> R1 expect unknown
+             C1: put x=3 -> R2 expect ok
+             heal
+             run 5s
+             expect R1 x = 3"
+        ));
+    }
+}

@@ -230,3 +230,26 @@ fn proxy_drops_the_refusal_of_an_earlier_request() {
 
     assert_eq!(run.sent("WrongShard P1->C1"), 1);
 }
+
+/// S3 would execute the write again. S1 recovers its destination from a record, or from the new view's checkpoint.
+#[test]
+fn retry_is_forwarded_to_the_old_owner_even_after_a_crash() {
+    let restart = "crash S1\nrestart S1";
+    for (first, second) in [(restart, "join S3"), ("join S3", restart)] {
+        Run::play(&format!(
+            "{SHARDS} misrouted=forwarded journal=on
+             drop next Response S2->S1
+             C1: put b=1 -> S1
+             run 200ms
+             {first}
+             run 1s
+             {second}
+             C2: get b expect 1
+             C2: put b=2 expect ok
+             fire Retry C1
+             run 200ms
+             expect C1 ok
+             C2: get b expect 2"
+        ));
+    }
+}

@@ -87,3 +87,26 @@ fn server_without_a_journal_writes_nothing() {
 
     assert_eq!(run.bytes_on_disk("S1"), 0);
 }
+
+/// The first restart reads the response from a record, and the second from a checkpoint.
+#[test]
+fn retry_is_recognized_after_two_crashes() {
+    for (store, server) in [("local", "S1"), ("replicated values=lww", "R1")] {
+        Run::play(&format!(
+            "zoo {store} journal=on retry-after=60s
+             drop next Response
+             C1: put x=1 -> {server}
+             run 100ms
+             C2: put x=2 -> {server} expect ok
+             crash {server}
+             restart {server}
+             run 5s
+             crash {server}
+             restart {server}
+             fire Retry C1
+             run 100ms
+             expect C1 ok
+             expect {server} x = 2"
+        ));
+    }
+}

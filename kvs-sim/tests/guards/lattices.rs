@@ -110,3 +110,19 @@ fn dependencies_keep_the_greater_version_of_a_key() {
 
     assert_join(&on(1), &on(2), &on(2));
 }
+
+#[test]
+fn register_drops_the_retry_of_a_deleted_write() {
+    let mut deleted = MvRegister::default();
+    deleted.put(replica(0), 1, &VectorClock::default(), Some(request(1)));
+    deleted.delete(&deleted.context().clone(), None);
+
+    for (sequence, kept) in [(1, 0), (2, 1)] {
+        let mut other = MvRegister::default();
+        other.put(replica(1), 1, &VectorClock::default(), Some(request(sequence)));
+
+        other.merge(&deleted);
+
+        assert_eq!(other.versions().count(), kept, "request {sequence}");
+    }
+}

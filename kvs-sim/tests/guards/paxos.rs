@@ -430,3 +430,35 @@ fn server_with_all_roles_repeats_a_lost_request() {
          expect C1 ok",
     );
 }
+
+#[test]
+fn minority_of_acceptors_renews_no_lease() {
+    Run::play(
+        "zoo linearizable reads=lease lease=2s
+         run 1s
+         cut L1 | A2 A3
+         run 3s
+         get x
+         run 200ms
+         expect C1 pending",
+    );
+}
+
+#[test]
+fn second_damage_does_not_make_an_acceptor_forget_that_it_has_lost_votes() {
+    let run = Run::play(&format!(
+        "{NO_TIMERS}
+         run 100ms
+         crash A1
+         flip-bit A1 20
+         restart A1
+         run 5s
+         crash A1"
+    ));
+
+    for byte in (0..run.bytes_on_disk("A1")).step_by(5) {
+        let election = run.then(&format!("flip-bit A1 {byte}\nrestart A1\n{L2_CAMPAIGNS}"));
+
+        assert_eq!(election.sent("P1b A1->L2"), 0, "byte {byte}");
+    }
+}

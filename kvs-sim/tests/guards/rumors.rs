@@ -201,3 +201,20 @@ fn without_common_rounds_a_rumor_is_new_only_once() {
         assert_eq!(run.status("R1").spreading, 0, "{delivery}");
     }
 }
+
+#[test]
+fn update_that_has_waited_for_its_dependencies_starts_a_rumor() {
+    let run = Run::play(&format!(
+        "{PAIR} delivery=causal direct-mail=on gossip-interval=60s
+         hold Mail
+         put x=1 -> R1 expect ok
+         put y=1 -> R1 expect ok
+         deliver Mail R1->R2 #2"
+    ));
+
+    assert_eq!(run.status("R2").spreading, 0);
+
+    let later = run.then("deliver Mail R1->R2");
+
+    assert_eq!(later.status("R2").spreading, 2);
+}
