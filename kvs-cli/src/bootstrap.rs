@@ -13,7 +13,7 @@ use kvs_process::process::NodeId;
 
 use crate::data_folder::{DataFolder, LOST_FILES_ADVICE, MemberIds};
 use crate::network::{PeerState, TcpNetwork};
-use crate::{Result, error, log};
+use crate::{Error, Result, error, log};
 
 /// How often to ask the other processes.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -43,12 +43,23 @@ impl Bootstrap<'_> {
             self.folder.path().display()
         ));
         loop {
-            if let Some(members) = self.ask_peers(own_ids)? {
+            let members = self.ask_peers(own_ids).map_err(|why| self.with_unused_folders(&why))?;
+            if let Some(members) = members {
                 self.folder.save_members(self.nodes, &members)?;
                 return Ok(members);
             }
             thread::sleep(POLL_INTERVAL);
         }
+    }
+
+    /// Adds to an error that the folders from `assign_ids` may be removed. They would be in the way of the real ones.
+    fn with_unused_folders(&self, why: &Error) -> Error {
+        let mut message = why.to_string();
+        for &node in self.nodes {
+            let path = self.folder.node_path(node);
+            message += &format!("\n  {} is new and has no data: you can remove it", path.display());
+        }
+        error(message)
     }
 
     /// Asks each other process once. Returns the members, or `None` if a reply is missing.

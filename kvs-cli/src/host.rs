@@ -322,7 +322,10 @@ impl NodeHost {
                 why,
             });
         }
-        self.warnings.push(mark.0.to_owned());
+        self.warnings.push(format!(
+            "{}. If too many nodes have lost the same data, the store stays unavailable",
+            mark.0
+        ));
     }
 
     /// Makes the node's writes durable if something is waiting for them or the write-back deadline has passed, and then

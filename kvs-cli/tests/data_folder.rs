@@ -286,6 +286,7 @@ fn a_majority_without_its_files_waits_and_is_refused_by_the_last_member() -> Res
     for server in waiting {
         let message = server.refusal()?;
         assert!(message.contains("has already joined the cluster"), "{message}");
+        assert!(message.contains("is new and has no data"), "{message}");
     }
     Ok(())
 }

@@ -309,25 +309,31 @@ impl TcpNetwork {
         self.attempt_finished.notify_all();
     }
 
-    /// Like [`connect`](Self::connect), but also checks that the process belongs to our cluster.
+    /// Like [`connect`](Self::connect), but also checks that the process has joined the cluster.
     fn connect_to_member(&self, address: &str, nodes: &[NodeId]) -> io::Result<PeerConnection> {
         let peer = self.connect(address, nodes)?;
         peer.info.state.check_running()?;
-        if peer.info.state != *read_lock(&self.state) {
+        Ok(peer)
+    }
+
+    /// Connects to a process, and checks that it is in no other cluster, runs our store and the given `nodes`, and knows
+    /// our address.
+    fn connect(&self, address: &str, nodes: &[NodeId]) -> io::Result<PeerConnection> {
+        let local_nodes = self.local_nodes.keys().copied().collect();
+        let peer = wire::connect(address, self.secret.as_ref(), local_nodes)?;
+        // This comes first, because the advice below would make things worse for a process of another cluster.
+        if let PeerState::Running(ours) = &*read_lock(&self.state)
+            && let PeerState::Running(theirs) = &peer.info.state
+            && ours != theirs
+        {
             return Err(io::Error::other(
                 "it belongs to another cluster: check --peers and --data on both sides",
             ));
         }
-        Ok(peer)
-    }
-
-    /// Connects to a process, and checks that it runs our store and the given `nodes`, and knows our address.
-    fn connect(&self, address: &str, nodes: &[NodeId]) -> io::Result<PeerConnection> {
-        let local_nodes = self.local_nodes.keys().copied().collect();
-        let peer = wire::connect(address, self.secret.as_ref(), local_nodes)?;
         if peer.info.config != EncodedConfig::from(&self.cluster.config) {
             return Err(io::Error::other(
-                "it runs a different store: start all nodes with the same STORE and options",
+                "it runs another store or other options: start all nodes with the same ones. First copy out any data \
+                 that is only in memory, because a restart loses it",
             ));
         }
         if !nodes.iter().all(|node| peer.info.nodes.contains(node)) {
