@@ -8,6 +8,11 @@ use crate::{fails, passes};
 const SERVERS: u32 = 3;
 const OWNER: NodeId = NodeId(0);
 
+// What a store leaks. A const parameter can't be an enum.
+const NOTHING: u8 = 0;
+const VALUES: u8 = 1;
+const DELETES: u8 = 2;
+
 #[derive(Clone, Debug)]
 enum Message {
     Read(RequestId, KVSOperation),
@@ -15,14 +20,14 @@ enum Message {
 }
 
 /// The servers form a chain, along which reads travel to the owner of the data and back. The owner's replies to clients
-/// wait for its disk, but its answers to the next server only do if the store `IS_RIGHT`.
+/// wait for its disk, but its answers to the next server don't if they are of the kind that `LEAKS`.
 #[derive(Clone, Debug)]
-struct Relay<const IS_RIGHT: bool> {
+struct Relay<const LEAKS: u8> {
     data: KeyValue,
     own_reads: Vec<RequestId>,
 }
 
-impl<const IS_RIGHT: bool> Process for Relay<IS_RIGHT> {
+impl<const LEAKS: u8> Process for Relay<LEAKS> {
     type Message = Message;
     type Timer = ();
     type Options = ();
@@ -53,11 +58,16 @@ impl<const IS_RIGHT: bool> Process for Relay<IS_RIGHT> {
         let NodeId(position) = cx.me();
         match message {
             Message::Read(id, op) if cx.me() == OWNER => {
-                let answer = Message::Answer(id, self.data.apply_command(&op));
-                if IS_RIGHT {
-                    cx.durably().send(from, answer);
+                let response = self.data.apply_command(&op);
+                let kind = if response == KVSResponse::found(None) {
+                    DELETES
                 } else {
-                    cx.send(from, answer);
+                    VALUES
+                };
+                if kind == LEAKS {
+                    cx.send(from, Message::Answer(id, response));
+                } else {
+                    cx.durably().send(from, Message::Answer(id, response));
                 }
             }
             Message::Read(..) => cx.send(NodeId(position - 1), message),
@@ -69,25 +79,34 @@ impl<const IS_RIGHT: bool> Process for Relay<IS_RIGHT> {
     }
 }
 
-/// Makes a fifth of the default search's runs.
-fn search<const IS_RIGHT: bool>(first_seed: u64) -> Result<Summary, Error> {
-    let store = Servers::<Relay<IS_RIGHT>>::minimal(SERVERS)
+/// Makes half of the default search's runs.
+fn search<const LEAKS: u8>(first_seed: u64) -> Result<Summary, Error> {
+    let store = Servers::<Relay<LEAKS>>::minimal(SERVERS)
         .with_clone()
+        .with_deletes()
         .routing(RoundRobin);
-    let search = hunt(&store).seed(Seed(first_seed)).runs(100);
+    let search = hunt(&store).seed(Seed(first_seed)).runs(250);
     search.check(Guarantee::Linearizability)
 }
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn value_that_leaks_through_another_server_is_found_from_any_seed() {
-    for first_seed in (1..10_000).step_by(1_000) {
-        fails(search::<false>(first_seed), "not linearizable", 7);
+    for first_seed in (1..5_000).step_by(1_000) {
+        fails(search::<VALUES>(first_seed), "not linearizable", 7);
     }
 }
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
 fn store_whose_answers_wait_for_the_disk_passes() {
-    passes(search::<true>(1));
+    passes(search::<NOTHING>(1));
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn delete_that_leaks_through_another_server_is_found_from_any_seed() {
+    for first_seed in (1..5_000).step_by(1_000) {
+        fails(search::<DELETES>(first_seed), "not linearizable", 8);
+    }
 }

@@ -19,12 +19,12 @@ use crate::{Input, Runner};
 /// One in this many seeds also gets a batch of runs on slow disks. The other runs come first, because their failures
 /// can usually be reduced to moves, which are easier to read.
 const SEEDS_PER_BATCH: u64 = 50;
-const BATCH_RUNS: u32 = 10;
+const BATCH_RUNS: u32 = 12;
 /// How many message delays a sync can take. Slower disks let data travel farther, but can keep elections from ending.
 const SYNC_DELAYS: [u64; 4] = [2, 4, 8, 16];
 /// The largest value that the option `sync-latency` accepts.
 const SYNC_LATENCY_MAX: Span = Span::from_secs(10);
-/// The number of writes that a run interrupts. Later ones can overwrite a value that is already durable.
+/// The number of writes that a run interrupts.
 const WRITES: u32 = 2;
 /// How many times the idle clients read during a sync. Early reads have time to be forwarded, and late ones can see
 /// data that was pushed to other servers.
@@ -46,6 +46,10 @@ impl RandomRuns {
             style: Some(Style::OneKey),
             ..self.clone()
         };
+        // A delete can only be seen if it has a value to remove, so it needs more chances than a put.
+        if self.workload.deletes_percent > 0 {
+            settings.workload.deletes_percent = 50;
+        }
         if self
             .varied_options
             .iter()
@@ -68,46 +72,76 @@ fn play(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     if !run.swarm.allowed.contains(Fault::Crash) {
         return Ok(());
     }
+    // With equal latencies, a read that is sent right after a write also arrives right after it.
+    if run.swarm.allowed.contains(Fault::BadLinks) && run.random.one_in(3) {
+        let mut links = run.config.links;
+        links.latency_min = links.latency_max;
+        run.act(Input::LinksEverywhere(links))?;
+    }
+
+    // One client makes all writes, so that even the checkers of weak guarantees know which value is newer.
+    let writer = run.any_client();
     for _ in 0..WRITES {
-        if run.has_terms() {
-            run.await_leader()?;
-        }
-        let Some(server) = start_write(run)? else { break };
-        read_during_sync(run)?;
-
-        // Either that server fails, or the power does, which also erases the copies that others haven't synced.
-        let victims = if run.random.one_in(2) {
-            vec![server]
-        } else {
-            servers_with_unsynced_writes(&run.runner)
-        };
-        for victim in victims {
-            run.reboot(victim)?;
-        }
-
-        for client in run.clients.clone() {
-            send(run, client, ReadOrWrite::Read)?;
-        }
-        run.await_idle_clients()?;
+        interrupt_write(run, writer)?;
     }
     run.checks.judge(&run.runner)
 }
 
+fn interrupt_write(run: &mut RandomRun<'_>, writer: NodeId) -> Result<(), Violation> {
+    if run.has_terms() {
+        run.await_leader()?;
+    }
+    // Usually, give the interrupted write something to replace.
+    if !run.random.one_in(4) {
+        let server = run.any_server();
+        send(run, writer, ReadOrWrite::Write, server)?;
+        run.await_idle_clients()?;
+    }
+
+    let Some(server) = start_write(run, writer)? else {
+        return Ok(());
+    };
+    read_during_sync(run)?;
+
+    // Either that server fails, or the power does, which also erases the copies that others have only in memory.
+    let victims = if run.random.one_in(2) {
+        vec![server]
+    } else {
+        run.servers.clone()
+    };
+    for victim in victims {
+        run.reboot(victim)?;
+    }
+
+    // Read before the writer can retry, and again later, because a server that has just restarted may refuse.
+    for _ in 0..2 {
+        read_anywhere(run, run.clients.clone())?;
+        run.await_idle_clients()?;
+    }
+    Ok(())
+}
+
 /// Sends a write, and runs until a server starts to store something. Returns that server, or `None` if none does.
-fn start_write(run: &mut RandomRun<'_>) -> Result<Option<NodeId>, Violation> {
+fn start_write(run: &mut RandomRun<'_>, writer: NodeId) -> Result<Option<NodeId>, Violation> {
     let timeout = run.election_time();
-    run.run_until(timeout, &mut (), |runner, ()| {
-        servers_with_unsynced_writes(runner).is_empty()
-    })?;
-    let client = run.any_client();
-    send(run, client, ReadOrWrite::Write)?;
+    run.run_until(timeout, &mut (), |runner, ()| are_disks_synced(runner))?;
+    let contacted = run.any_server();
+    send(run, writer, ReadOrWrite::Write, contacted)?;
+
+    // A server may apply a write some time before it stores it, as in a group commit. Only a read that is already on
+    // its way can arrive in between.
+    if run.random.one_in(2)
+        && let Some(&reader) = run.idle_clients().first()
+    {
+        send(run, reader, ReadOrWrite::Read, contacted)?;
+    }
 
     // A write may be stored in several phases, so don't always aim at the first.
-    let mut writer = await_disk_write(run, timeout)?;
-    while writer.is_some() && run.random.one_in(3) {
-        writer = await_disk_write(run, timeout)?;
+    let mut storing = await_disk_write(run, timeout)?;
+    while storing.is_some() && run.random.one_in(3) {
+        storing = await_disk_write(run, timeout)?;
     }
-    Ok(writer)
+    Ok(storing)
 }
 
 /// Runs until a server writes to its disk, and returns that server.
@@ -125,27 +159,29 @@ fn await_disk_write(run: &mut RandomRun<'_>, timeout: Span) -> Result<Option<Nod
 fn read_during_sync(run: &mut RandomRun<'_>) -> Result<(), Violation> {
     let unsynced_us = run.config.disks.sync_latency.as_us().saturating_sub(1);
     for _ in 0..READ_ROUNDS {
-        for client in run.idle_clients() {
-            send(run, client, ReadOrWrite::Read)?;
-        }
+        read_anywhere(run, run.idle_clients())?;
         run.wait(Span::from_us(unsynced_us / READ_ROUNDS))?;
     }
     Ok(())
 }
 
-/// Lets a client send a request, to a random server if clients may roam.
-fn send(run: &mut RandomRun<'_>, client: NodeId, kind: ReadOrWrite) -> Result<(), Violation> {
+fn read_anywhere(run: &mut RandomRun<'_>, clients: Vec<NodeId>) -> Result<(), Violation> {
+    for client in clients {
+        let server = run.any_server();
+        send(run, client, ReadOrWrite::Read, server)?;
+    }
+    Ok(())
+}
+
+/// Lets a client send a request to `server`. If clients may not roam, its router chooses the server instead.
+fn send(run: &mut RandomRun<'_>, client: NodeId, kind: ReadOrWrite, server: NodeId) -> Result<(), Violation> {
     let Some(op) = run.draw_preferring(kind) else {
         return Ok(());
     };
-    let server = run.any_server();
     run.act(Input::call(client, op, run.addressable(server)))
 }
 
-fn servers_with_unsynced_writes(runner: &Runner) -> Vec<NodeId> {
-    let has_unsynced_writes = |server: &NodeId| {
-        let disk = runner.world().disk(*server);
-        disk.last_write() != disk.durable()
-    };
-    runner.config().server_ids().filter(has_unsynced_writes).collect()
+fn are_disks_synced(runner: &Runner) -> bool {
+    let mut disks = runner.config().server_ids().map(|server| runner.world().disk(server));
+    disks.all(|disk| disk.last_write() == disk.durable())
 }
