@@ -98,3 +98,23 @@ fn guarantee_that_two_claims_imply_is_listed_once() {
     claims.retain(|claim| claim.guarantee == Guarantee::ReadYourWrites);
     assert_eq!(claims, [Claim::new(Guarantee::ReadYourWrites, &[])]);
 }
+
+#[test]
+fn run_with_a_listed_network_fault_does_not_count_for_the_claim() {
+    for fault in [Fault::Loss, Fault::Duplicate, Fault::Pause] {
+        let search = hunt(&store(&[linearizable_until(fault)])).without_faults().with(fault);
+
+        let summary = search.runs(100).check_all().unwrap();
+
+        assert_ne!(summary.unclaimed, 0, "{summary}");
+    }
+}
+
+#[test]
+fn claim_that_covers_lost_disks_is_not_passed_in_silence() {
+    let bold = summary(&[Claim::new(Guarantee::Linearizability, &[])]);
+    let modest = summary(&[linearizable_until(Fault::Wipe)]);
+
+    assert!(bold.to_string().contains("not tested: lost disks"), "{bold}");
+    assert!(!modest.to_string().contains("lost disks"), "{modest}");
+}

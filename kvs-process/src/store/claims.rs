@@ -318,7 +318,7 @@ fn with_implied(stated: &[Claim]) -> Vec<Claim> {
     claims
 }
 
-/// Adds a claim to a list. A guarantee is only listed twice if each of its claims survives a fault that voids the other.
+/// Adds a claim to a list. A guarantee is only listed twice if each claim survives a fault that voids the other.
 fn add_claim(claims: &mut Vec<Claim>, new: Claim) {
     let replaces = |claim: &Claim, other: &Claim| claim.guarantee == other.guarantee && claim.implies(other);
     if claims.iter().any(|known| replaces(known, &new)) {

@@ -9,8 +9,9 @@
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
+use kvs_process::random::Probability;
 use kvs_process::routing::map::ShardMap;
-use kvs_process::store::{ClusterConfig, Fault, Role};
+use kvs_process::store::{ClusterConfig, Fault, LinkOptions, Role};
 use kvs_process::time::{Span, Time, is_drift_tolerable};
 
 use super::run::CheckedRun;
@@ -26,6 +27,7 @@ impl CheckedRun<'_> {
     /// Returns the kinds of fault that have occurred so far and that can void a store's claim to a guarantee.
     pub(super) fn faults(&self, initial_map: &ShardMap) -> SortedSet<Fault> {
         let mut faults = SortedSet::new();
+        add_link_faults(&mut faults, &self.config.links);
         let mut clock_speeds: SortedMap<NodeId, u32> = self
             .config
             .server_ids()
@@ -35,10 +37,7 @@ impl CheckedRun<'_> {
             let fault = match input {
                 // A crash of the view service loses nothing: it stores no values, and its view is on disk.
                 Input::Crash(node) if self.config.role(*node) == Role::ViewService => continue,
-                Input::Crash(_) => Fault::Crash,
-                Input::Wipe(_) => Fault::Wipe,
                 Input::FlipBit { .. } | Input::DamageFile { .. } => Fault::DamagedDisk,
-                Input::Clock { offset_us, .. } if *offset_us != 0 => Fault::Skew,
                 Input::ClockSpeed { node, percent } => {
                     clock_speeds.insert(*node, *percent);
                     if is_drift_tolerable(clock_speeds.values().copied()) {
@@ -47,6 +46,20 @@ impl CheckedRun<'_> {
                     Fault::Drift
                 }
                 Input::View { .. } => Fault::Resharding,
+                // With two servers, cutting a single link is the same as a partition.
+                Input::Cut(_) if self.config.servers == 2 => {
+                    faults.insert(Fault::CutLink);
+                    Fault::Partition
+                }
+                Input::LinksEverywhere(links) | Input::LinksBetween(_, links) => {
+                    add_link_faults(&mut faults, links);
+                    // Going back to the store's own links is a repair.
+                    if *links == self.config.links {
+                        continue;
+                    }
+                    Fault::BadLinks
+                }
+                _ if let Some(fault) = input.fault() => fault,
                 _ => continue,
             };
             faults.insert(fault);
@@ -226,4 +239,13 @@ fn needs_damaged_server(config: &ClusterConfig, world: &World) -> bool {
             let is_unreplicated = matches!(config.role(node), Role::ViewService | Role::TimestampServer);
             !can_spare_replica || (is_unreplicated && !world.is_up(node))
         })
+}
+
+fn add_link_faults(faults: &mut SortedSet<Fault>, links: &LinkOptions) {
+    if links.loss != Probability::NEVER {
+        faults.insert(Fault::Loss);
+    }
+    if links.duplication != Probability::NEVER {
+        faults.insert(Fault::Duplicate);
+    }
 }

@@ -13,7 +13,7 @@ use kvs_process::process::Server;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee};
 
 use crate::check::can_judge;
-use crate::explore::{Coverage, RandomRuns, Tally};
+use crate::explore::{CheckTarget, Coverage, RandomRuns, Tally};
 use crate::{Recording, Runner};
 
 const HASH_ORDER_NOTE: &str =
@@ -117,6 +117,10 @@ impl Summary {
             } else {
                 guarantees.push((claim, runs));
             }
+        }
+        if skips_claimed_wipes(settings) {
+            let hint = "a claim covers them: list `Fault::Wipe` in the claim, or add that fault to the search";
+            untested.push(Untested::new("lost disks", hint));
         }
         for guarantee in settings.dropped_guarantees() {
             let hint = "with these options, the store doesn't claim it";
@@ -289,6 +293,16 @@ fn untested(settings: &RandomRuns, tally: &Tally) -> Vec<Untested> {
         add("retries", "see the option `retries`");
     }
     untested
+}
+
+/// Whether the store claims a guarantee even after a lost disk, which most searches don't inject.
+fn skips_claimed_wipes(settings: &RandomRuns) -> bool {
+    // A server that loses its disk also crashes.
+    let survives_wipes =
+        |claim: &Claim| !claim.ended_by.contains(&Fault::Wipe) && !claim.ended_by.contains(&Fault::Crash);
+    settings.target == CheckTarget::Claims
+        && !settings.faults.contains(Fault::Wipe)
+        && settings.claims().iter().any(survives_wipes)
 }
 
 /// Explains why no run has checked progress.
