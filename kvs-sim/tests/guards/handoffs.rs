@@ -233,6 +233,23 @@ fn server_does_not_move_on_before_a_new_replica_of_its_shard_answers() {
     assert_eq!(run.marks("A1", INSTALLED), 2);
 }
 
+/// B1 has finished its own handoff, and has no timer left, when the key arrives.
+#[test]
+fn late_keys_for_another_shard_are_passed_on() {
+    Run::play(&format!(
+        "{REPLICAS}
+         put x=1 -> A2 expect ok
+         hold from A2
+         view B = B1
+         view C = CR1
+         run 1s
+         expect CR1 x = none
+         deliver Handoff A2->B1
+         run 50ms
+         expect CR1 x = 1"
+    ));
+}
+
 #[test]
 fn late_keys_for_another_shard_are_on_disk_before_they_are_acknowledged() {
     Run::play(&format!(

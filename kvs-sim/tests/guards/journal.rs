@@ -35,6 +35,18 @@ fn gossiped_value_survives_a_crash() {
 }
 
 #[test]
+fn reply_to_a_retry_waits_until_the_write_is_on_disk() {
+    Run::play(
+        "zoo local journal=on sync-latency=500ms retry-after=300ms
+         put x=1
+         run 400ms
+         expect C1 pending
+         run 1s
+         expect C1 ok",
+    );
+}
+
+#[test]
 fn gossip_waits_until_the_write_is_on_disk() {
     Run::play(&format!(
         "{REPLICAS} direct-mail=on gossip-interval=50ms sync-latency=500ms

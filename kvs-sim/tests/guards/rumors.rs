@@ -53,6 +53,20 @@ fn without_feedback_each_contact_is_a_miss() {
 }
 
 #[test]
+fn round_contacts_no_peer_twice() {
+    let run = Run::play(
+        "zoo replicated replicas=5 fanout=4 anti-entropy=off cooling=coin tombstone-prob=0%
+         put x=1 -> R1 expect ok",
+    );
+
+    let ten_rounds = run.then("run 5s");
+
+    for peer in ["R2", "R3", "R4", "R5"] {
+        assert_eq!(ten_rounds.sent(&format!("Rumor R1->{peer}")), 10, "{peer}");
+    }
+}
+
+#[test]
 fn rumor_that_no_coin_cools_goes_to_a_random_peer_in_each_round() {
     let run = Run::play(
         "zoo replicated anti-entropy=off cooling=coin tombstone-prob=0%
