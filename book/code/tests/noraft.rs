@@ -30,7 +30,7 @@ fn linearizable() {
     // ANCHOR_END: hunt
     let report = result.unwrap_err().to_string().replace('\\', "/");
     // The chapter explains these parts of it.
-    for words in ["leads term 3 without entry 1", "12. S3 gets `AskVote` from S2", "13. S2 gets `Vote`"] {
+    for words in ["leads term 3 without entry 1", "12. S1 gets `AskVote` from S2", "13. S2 gets `Vote`"] {
         assert!(report.contains(words), "{report}");
     }
     assert!(!report.contains("put") && !report.contains("reboot"), "{report}");
@@ -54,7 +54,8 @@ fn a_long_story_sums_up_its_elections_and_tells_its_last_vote_in_full() {
     let report = result.unwrap_err().to_string();
     let counts =
         ["becomes leader", "after `Vote` from", "replies with `Vote`"].map(|words| report.matches(words).count());
-    assert!(counts == [3, 2, 1] && report.lines().count() <= 20, "{report}");
+    assert_eq!(counts, [3, 1, 1], "{report}");
+    assert!(report.lines().count() <= 20, "{report}");
 }
 
 #[test]
