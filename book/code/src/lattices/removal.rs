@@ -45,9 +45,9 @@ impl Crdt for Milk {
 }
 
 impl Milk {
-    /// Returns the amounts that a shopper can want.
+    /// Returns the amounts that a shopper can want. The last one refutes code that only has room for a few digits.
     pub fn updates() -> Vec<(String, u32)> {
-        [0, 1, 2, 3, 12].into_iter().map(|amount| (words(amount), amount)).collect()
+        [0, 1, 2, 3, 100_000].into_iter().map(|amount| (words(amount), amount)).collect()
     }
 
     /// Returns it in words.

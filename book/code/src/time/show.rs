@@ -33,10 +33,10 @@ fn check(replicas: &[&Leaderless]) -> Result<(), String> {
             }
         }
 
-        // Conversely, a write must be dropped once a client has read and overwritten it.
+        // Conversely, a write must be dropped once a client that read or wrote it has overwritten it.
         for old in &replica.current {
-            if let Some(new) = replica.log.iter().find(|new| new.key == old.key && new.context.covers(old.dot)) {
-                return Err(format!("a replica keeps {old:?}, although a client read it and then wrote {new:?}"));
+            if let Some(new) = replica.log.iter().find(|new| new.key == old.key && new.author_had_seen(old)) {
+                return Err(format!("a replica keeps {old:?}, although a client had seen it and then wrote {new:?}"));
             }
         }
 
