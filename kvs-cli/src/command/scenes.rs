@@ -94,8 +94,10 @@ fn scenes_at(path: &Path) -> Result<Vec<ScheduleSource>> {
 fn attacks_of_book() -> Vec<String> {
     static SCENES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../book/src/scenes");
     let is_attack = |text: &&str| {
-        text.lines()
-            .any(|line| line.starts_with("zoo ") && line.contains("=off"))
+        let switches_off = |line: &str| line.starts_with("zoo ") && line.contains("=off");
+        // With the options of such a scene, even correct code fails.
+        let is_exempt = text.contains("# no attack:");
+        text.lines().any(switches_off) && !is_exempt
     };
     SCENES
         .dirs()
