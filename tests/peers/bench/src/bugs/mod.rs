@@ -97,8 +97,16 @@ pub fn rows() -> Vec<Row> {
     let shrinking = median(ours.iter().flatten().map(|found| found.shrinking));
     vec![
         Row::new(task, "stateright", found),
-        Row::new("find a failing run", "stateright", Figures::Seconds(finding, median_time(theirs))),
-Row::new("shrink that run, and write its report", "stateright", Figures::OnlyOurs(shrinking)),
+        Row::new(
+            "find a failing run",
+            "stateright",
+            Figures::Seconds(finding, median_time(theirs)),
+        ),
+        Row::new(
+            "shrink that run, and write its report",
+            "stateright",
+            Figures::OnlyOurs(shrinking),
+        ),
     ]
 }
 
@@ -123,7 +131,10 @@ fn hunt_cells(bug: &Bug) -> String {
     let shrinking = time(median(all.iter().map(|found| found.shrinking)));
     let steps = median(all.iter().map(|found| found.steps as f64));
     let lines = median(all.iter().map(|found| found.lines as f64));
-    format!("{} of {SEARCHES} | {runs} | {finding} | {shrinking} | {steps} | {lines}", all.len())
+    format!(
+        "{} of {SEARCHES} | {runs} | {finding} | {shrinking} | {steps} | {lines}",
+        all.len()
+    )
 }
 
 fn stateright_cells(rule: usize) -> String {
