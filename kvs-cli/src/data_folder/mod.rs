@@ -137,10 +137,7 @@ impl DataFolder {
         let Some((folder, cluster)) = clusters.pop() else {
             return match damage {
                 Some(damage) => Err(damage),
-                None if had_cluster => Err(error_at(
-                    &self.path,
-                    format!("this folder had a cluster, but the files of its nodes are missing. {LOST_FILES_ADVICE}"),
-                )),
+                None if had_cluster => Err(self.lost_cluster_error()),
                 None => Ok(None),
             };
         };
@@ -152,6 +149,15 @@ impl DataFolder {
             )));
         }
         Ok(Some(cluster))
+    }
+
+    /// Explains why no node knows the cluster that this folder had. A node may have lost only its [`NODE_FILE`].
+    fn lost_cluster_error(&self) -> Error {
+        let node_error = self.config.server_ids().find_map(|node| self.read_node(node).err());
+        node_error.unwrap_or_else(|| {
+            let why = format!("this folder had a cluster, but the files of its nodes are missing. {LOST_FILES_ADVICE}");
+            error_at(&self.path, why)
+        })
     }
 
     /// Returns the folders of all nodes that are here, including those of another store.
