@@ -316,8 +316,8 @@ impl TcpNetwork {
         Ok(peer)
     }
 
-    /// Connects to a process, and checks that it is in no other cluster, runs our store and the given `nodes`, and knows
-    /// our address.
+    /// Connects to a process, and checks that it is in no other cluster, runs our store and the given `nodes`, and
+    /// knows our address.
     fn connect(&self, address: &str, nodes: &[NodeId]) -> io::Result<PeerConnection> {
         let local_nodes = self.local_nodes.keys().copied().collect();
         let peer = wire::connect(address, self.secret.as_ref(), local_nodes)?;
