@@ -59,7 +59,7 @@ builds_for_wasm() (
     # A folder of its own, because `scripts/serve` and `scripts/test` may start at the same time.
     folder=$(mktemp -d)
     trap 'rm -rf "$folder"' EXIT
-    echo | "$1" - --test --crate-name probe --target "$wasm" --out-dir "$folder" >/dev/null 2>&1
+    "$1" - --test --crate-name probe --target "$wasm" --out-dir "$folder" </dev/null >/dev/null 2>&1
 )
 
 bring_rust() {
