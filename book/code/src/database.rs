@@ -26,8 +26,8 @@ pub struct Database {
     queue: Vec<(RequestId, KVSOperation)>,
     /// The last transaction whose commit was refused, so that the invariant in `show.rs` can check the refusal.
     last_refused: Option<Transaction>,
-    /// Likewise, the last transaction that has committed while the rule `CheckWrites` was on.
-    last_committed: Option<Transaction>,
+    /// Likewise, a key whose change was overwritten by a transaction that couldn't see it.
+    overwritten: Option<Key>,
 }
 
 // ANCHOR: state
@@ -152,8 +152,14 @@ impl Database {
         let response = self.commit(txn.clone(), cx);
         if response == CONFLICT {
             self.last_refused = Some(txn);
-        } else if cx.options().rules.is_on(Rule::CheckWrites) {
-            self.last_committed = Some(txn);
+            return response;
+        }
+        for key in txn.writes.keys() {
+            let changes = self.versions.iter().filter(|version| version.key == *key && version.timestamp > txn.start);
+            // One of the changes is the transaction's own.
+            if cx.rule(Rule::CheckWrites, changes.count() > 1) {
+                self.overwritten = Some(key.clone());
+            }
         }
         response
     }

@@ -52,17 +52,10 @@ fn no_needless_refusal(servers: &[&Database]) -> Result<(), String> {
 /// Checks that no commit overwrites a change that its transaction couldn't see. The isolation checks only notice that
 /// if the transaction has also read the key.
 fn first_committer_wins(servers: &[&Database]) -> Result<(), String> {
-    for server in servers {
-        let Some(txn) = &server.last_committed else { continue };
-        for key in txn.writes.keys() {
-            let changes = server.versions.iter().filter(|version| version.key == *key && version.timestamp > txn.start);
-            // One of the changes is the transaction's own.
-            if changes.count() > 1 {
-                return Err(format!("a commit overwrote a change of {key} that its transaction couldn't see"));
-            }
-        }
+    match servers.iter().find_map(|server| server.overwritten.as_ref()) {
+        Some(key) => Err(format!("a commit overwrote a change of {key} that its transaction couldn't see")),
+        None => Ok(()),
     }
-    Ok(())
 }
 
 /// Configures one server, with clients that run transactions. The server has no disk, so its guarantee ends if it
