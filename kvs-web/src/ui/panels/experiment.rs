@@ -9,6 +9,7 @@ use std::rc::Rc;
 use kvs_lesson::playthrough::{ExperimentAction, RuleExperiment, SearchState};
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::{JobReport, SCENE_SEARCH_RUNS, SearchJob};
+use kvs_sim::words::counted;
 use yew::prelude::*;
 
 use super::emphasis::rich_text_with_clients;
@@ -41,7 +42,8 @@ fn status_text(experiment: &RuleExperiment) -> Html {
         None if experiment.failure().is_some() => "The search found this failure before your last change.".into(),
         None => "The search tries this code in random runs, with crashes and lost messages.".into(),
         Some(SearchState::Searching(runs)) => {
-            html! { <>{ "Searching…" }<span aria-hidden="true">{ format!(" {runs} runs") }</span></> }
+            let runs = counted(*runs as usize, "run");
+            html! { <>{ "Searching…" }<span aria-hidden="true">{ format!(" {runs}") }</span></> }
         }
         Some(SearchState::Shrinking(_)) => "A run fails. Making it smaller…".into(),
         Some(SearchState::Found(run)) => html! { <b class="trouble">{ format!("Run {run} fails.") }</b> },

@@ -2,6 +2,7 @@
 
 use base64ct::{Base64, Encoding};
 use kvs_lesson::workshop::WorkshopFile;
+use kvs_sim::words::counted;
 use yew::prelude::*;
 
 use crate::ui::panels::clipboard::use_clipboard;
@@ -27,7 +28,7 @@ pub fn progress_bar(passed_runs: u32, total_runs: u32) -> Html {
     html! {
         <label class="bench-progress">
             <progress max={total_runs.to_string()} value={passed_runs.to_string()} />
-            { format!("{passed_runs} runs") }
+            { counted(passed_runs as usize, "run") }
         </label>
     }
 }
