@@ -27,7 +27,7 @@ pub struct Failure {
     pub(crate) is_shrunk: bool,
     /// The steps of the run in words, followed by any advice on how to prevent the failure.
     pub(crate) story: String,
-    /// What is unusual about the run, such as the options that the search has varied.
+    /// Remarks on the run, such as the options that the search has varied.
     pub(crate) remark: Option<String>,
     /// The content of the `.run` file.
     pub(crate) saved: Option<String>,

@@ -27,7 +27,7 @@ const TUNABLE: [&str; 14] = [
     "window",
 ];
 
-/// What the meaning of a cluster's files depends on.
+/// The settings that determine how a cluster's files are read.
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct DataFormat {
     release: String,

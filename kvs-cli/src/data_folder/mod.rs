@@ -37,7 +37,7 @@ const BOOKKEEPING_FILES: [&str; 3] = [NODE_FILE, record::TEMP_FILE, "incarnation
 /// How long the processes of a cluster that was just stopped get to release their locks.
 const EXIT_GRACE: Duration = Duration::from_millis(500);
 
-/// What an operator can do about a member whose files are gone.
+/// Advice for the operator of a member whose files are gone.
 pub(crate) const LOST_FILES_ADVICE: &str = "A member can't start empty, because confirmed writes could be lost. Check \
     --id and --data, or put its files back (not an older copy). If they are gone, run the cluster without this member, \
     or start a new cluster with another --data for every member";
@@ -45,7 +45,7 @@ pub(crate) const LOST_FILES_ADVICE: &str = "A member can't start empty, because 
 /// The member IDs of nodes, by name.
 pub(crate) type MemberIds = BTreeMap<String, u64>;
 
-/// What all members know about their cluster. It never changes.
+/// The identity of a cluster. Every member stores it, and it never changes.
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
 struct ClusterRecord {
     format: DataFormat,

@@ -1,4 +1,4 @@
-//! What the clerk of the versioned store concludes from a refusal.
+//! Tests how the clerk of the versioned store handles a refusal.
 
 use super::run::Run;
 

@@ -1,4 +1,4 @@
-//! What a client's requests depend on, and how long a causal store hides a write.
+//! Tests the dependencies of a client's requests, and how long a causal store hides a write.
 
 use kvs_core::server::PARKED;
 

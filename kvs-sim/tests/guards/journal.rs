@@ -1,4 +1,4 @@
-//! What a server writes to its disk, and when.
+//! Tests which data a server writes to its disk, and when.
 
 use super::run::Run;
 

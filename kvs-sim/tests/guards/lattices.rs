@@ -1,4 +1,4 @@
-//! What a merge keeps, and whether it reports a change. Gossip spreads and stores only the changes that are reported.
+//! Tests the result of each merge, and whether it reports a change. Gossip spreads and stores only reported changes.
 
 use std::fmt::Debug;
 
