@@ -1,11 +1,11 @@
-//! Marks: short notes with which a node explains its decisions in the event log.
+//! Marks: short notes with which a node explains its decisions.
 
 use serde::Serialize;
 
-/// An entry in the event log, such as "ignored: duplicate request". A node records a mark when it does something that
-/// can't be seen from its messages or its state.
+/// A decision of a node that can't be seen from its messages or its state, or the reason for one that can.
 ///
-/// Each protocol defines its marks as constants.
+/// The text continues a sentence that begins with the node's name, and has no period: "ignores the vote, because it is
+/// from an earlier term". Each protocol defines its marks as constants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(transparent)]
 pub struct Mark(pub &'static str);

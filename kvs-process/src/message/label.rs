@@ -13,6 +13,9 @@ use core::fmt::{self, Debug, Display, Write as _};
 use super::{Color, MessageKind, RoundId, RoundStep, Routine};
 use crate::model::{Key, Request, Response, Value, Write};
 
+/// The most characters of a message that a sentence quotes, which is about one line of a report.
+const QUOTED_LENGTH_MAX: usize = 100;
+
 /// The presentation of a message whose kind the protocol doesn't list.
 const GENERIC_KIND: MessageKind = MessageKind::new("Message", Color::Data, "a message between servers");
 
@@ -155,6 +158,17 @@ impl<'a> Label<'a> {
         match self.payload().and_then(Payload::brief) {
             Some(contents) => self.with_name(contents),
             None => self.text(),
+        }
+    }
+
+    /// Returns the message in backticks, as every sentence quotes it. A long message is reduced to its kind, unless it
+    /// is a client's request.
+    pub fn quoted(&self) -> String {
+        let text = self.brief();
+        if text.chars().count() <= QUOTED_LENGTH_MAX || self.request().is_some() {
+            format!("`{text}`")
+        } else {
+            format!("`{}`", self.kind)
         }
     }
 

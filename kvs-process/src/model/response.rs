@@ -3,6 +3,7 @@
 //! A [`KVSResponse`] is what a server answers. An [`Outcome`] is what the client knows in the end, which includes the
 //! cases in which no response arrived.
 
+use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
@@ -101,6 +102,14 @@ impl KVSResponse {
             Self::GetResult { values, .. } => Some(values),
             Self::GetAt(Versioned { value, .. }) => Some(core::slice::from_ref(value)),
             _ => None,
+        }
+    }
+
+    /// Returns the response as every sentence quotes it: in backticks, or as "no value" for an empty read.
+    pub fn quoted(&self) -> String {
+        match self.values() {
+            Some([]) => "no value".into(),
+            _ => format!("`{self}`"),
         }
     }
 

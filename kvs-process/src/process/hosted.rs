@@ -20,7 +20,7 @@ use crate::data::fail;
 use crate::message::{Codec, Message};
 use crate::model::{KVSResponse, StateMachine, from_request};
 use crate::options::OptionSpec;
-use crate::status::{ServerStatus, ServerValues};
+use crate::status::{ServerStatus, ServerValues, Wait};
 
 /// The optional capabilities of a process `P`.
 pub(crate) struct Capabilities<P> {
@@ -62,6 +62,7 @@ pub(super) trait AnyHosted: Send + Sync {
     fn inspect(&self) -> Option<&dyn Inspect>;
     fn actions(&self) -> Vec<Timer>;
     fn status(&self) -> ServerStatus<'_>;
+    fn waits(&self, me: NodeId) -> Vec<Wait>;
     fn values(&self) -> ServerValues<'_>;
 }
 
@@ -165,6 +166,13 @@ impl<P: Process<M>, M: StateMachine> AnyHosted for Hosted<P, M> {
 
     fn status(&self) -> ServerStatus<'_> {
         self.process.as_ref().map_or_else(ServerStatus::default, P::status)
+    }
+
+    fn waits(&self, me: NodeId) -> Vec<Wait> {
+        match &self.process {
+            Some(process) => process.waits(me, &self.servers, &self.options),
+            None => Vec::new(),
+        }
     }
 
     fn values(&self) -> ServerValues<'_> {

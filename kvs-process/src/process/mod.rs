@@ -32,7 +32,7 @@ pub use crate::mark::Mark;
 use crate::message::{Label, Message, PeerMessage, PlainMessage, Timer, TimerName};
 use crate::model::{KeyValue, Request, StateMachine};
 pub use crate::node_id::NodeId;
-use crate::status::{ServerStatus, ServerValues};
+use crate::status::{ServerStatus, ServerValues, Wait};
 
 /// The state of one server, with a handler for each kind of event.
 pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'static {
@@ -81,6 +81,15 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
     /// Returns the server's role, term, log and the like, for figures and explanations.
     fn status(&self) -> ServerStatus<'_> {
         ServerStatus::default()
+    }
+
+    /// Returns what the server is waiting for, with the oldest wait first. Explanations use this to say why a request
+    /// has no reply yet. It is separate from [`status`](Self::status), because a search never calls it.
+    ///
+    /// `me`, `servers` and `options` are the same as in the [`Context`].
+    fn waits(&self, me: NodeId, servers: &[NodeId], options: &Self::Options) -> Vec<Wait> {
+        let _ = (me, servers, options);
+        Vec::new()
     }
 
     /// Returns the keys and values that the server holds. This is separate from [`status`](Self::status), because

@@ -21,7 +21,7 @@ use crate::message::{Codec, Message, sharding};
 use crate::model::{KVSResponse, Key, KeyValue, RequestId, StateMachine, Value};
 use crate::options::OptionSpec;
 use crate::routing::map::ShardMap;
-use crate::status::{ServerStatus, ServerValues, ShardStatus, StorageRef};
+use crate::status::{ServerStatus, ServerValues, ShardStatus, StorageRef, Wait};
 
 /// A server of any store: a [`Process`] with its type erased.
 pub struct Server {
@@ -179,6 +179,11 @@ impl Server {
             });
         }
         status
+    }
+
+    /// Returns what the process [waits for](Process::waits). `me` is the ID of this server.
+    pub fn waits(&self, me: NodeId) -> Vec<Wait> {
+        self.hosted.waits(me)
     }
 
     /// Returns the [actions](Process::actions) that the process offers now.

@@ -14,6 +14,7 @@ mod role;
 mod snapshot;
 mod storage;
 mod term;
+mod wait;
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -28,6 +29,7 @@ pub use self::role::ServerRole;
 pub use self::snapshot::{LogChanges, StatusSnapshot};
 pub use self::storage::{MergedValues, StorageRef};
 pub use self::term::{Ballot, Term};
+pub use self::wait::{Blocked, Need, Wait};
 use crate::model::{Key, SubscriptionId, Value};
 use crate::node_id::NodeId;
 use crate::routing::map::ShardMap;
@@ -92,6 +94,9 @@ pub struct ServerStatus<'a> {
     pub fields: Option<Box<dyn FnOnce() -> Vec<Field> + 'a>>,
     /// Computes the contents of the memory: see [`with_memory`](Self::with_memory).
     pub memory: Option<Box<dyn FnOnce() -> Memory + 'a>>,
+    /// If the server confirms writes without waiting for another server: what the store gains and loses by that, in a
+    /// sentence or two.
+    pub trade_off: Option<&'static str>,
 }
 
 impl<'a> ServerStatus<'a> {
