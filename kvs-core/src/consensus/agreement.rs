@@ -4,6 +4,7 @@
 //! machine" is the server's state machine, and a "slot" is one position in the agreed order.
 
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 use core::fmt::Debug;
 
 use kvs_process::data::Data;
@@ -11,7 +12,7 @@ use kvs_process::message::{Label, TimerName};
 use kvs_process::model::Request;
 use kvs_process::process::{Event, NodeId, Protocol};
 use kvs_process::routing::view::ShardView;
-use kvs_process::status::ServerStatus;
+use kvs_process::status::{ServerStatus, Wait};
 use serde::Serialize;
 
 use super::ReplicaContext;
@@ -28,6 +29,9 @@ pub trait Agreement: Protocol<Message: Data, Timer: TimerName> + AgreementProgre
 
     /// Handles a membership change from an administrator. `views` are the announced configurations, oldest first.
     fn announce(&mut self, _views: &[Arc<ShardView>], _cx: &mut ReplicaContext<'_, Self>) {}
+
+    /// Returns what the server `me` is waiting for, with the oldest wait first.
+    fn waits(&self, me: NodeId) -> Vec<Wait>;
 
     /// Returns the label of a message, for diagrams and the event log.
     fn describe(message: &Self::Message) -> Label<'_>;

@@ -54,6 +54,11 @@ impl Updates {
         self.waiting.len()
     }
 
+    /// Returns the key of each update that waits for its dependencies.
+    pub(crate) fn waiting_keys(&self) -> impl Iterator<Item = &Key> {
+        self.waiting.values().map(|item| &item.id.key)
+    }
+
     /// Returns how many updates this replica spreads as rumors.
     pub(crate) fn hot_count(&self) -> usize {
         self.hot.len()

@@ -100,6 +100,11 @@ impl EpidemicGossip {
         self.peers.includes(node)
     }
 
+    /// Returns the other replicas.
+    pub(crate) fn peers(&self) -> impl Iterator<Item = NodeId> {
+        self.peers.iter()
+    }
+
     pub(crate) fn rumors(&self) -> &Rumors {
         &self.rumors
     }

@@ -24,3 +24,10 @@ pub const REPEATED: Mark = Mark("repeated request: answered from memory");
 pub const OUTDATED: Mark = Mark("outdated request: ignored");
 /// A server has recovered its state from the journal.
 pub const RECOVERED: Mark = Mark("recovered from the journal");
+
+/// The trade-off of a server that has the only copy of its keys.
+pub(crate) const ONE_COPY: &str = "Only one server has this key, so it has no other server to wait for. The price is \
+                                   that the key can't be read or written while that server is down.";
+/// The trade-off of a replica that confirms a write before the others have it.
+pub(crate) const ANSWERS_ALONE: &str = "A replica confirms a write before the others have it, so the reply is fast. \
+                                        The price is that the others have old data until the write reaches them.";

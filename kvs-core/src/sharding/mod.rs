@@ -31,6 +31,7 @@ mod durable;
 mod handoff;
 mod requests;
 mod views;
+mod waits;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -49,6 +50,7 @@ pub use self::durable::Durable;
 use self::handoff::MissingHandoffs;
 pub use self::handoff::digest;
 pub use self::requests::{RequestSource, ShardAdmission};
+pub(crate) use self::waits::{incoming_keys_wait, outgoing_keys_wait};
 use crate::gossip::{self, EpidemicGossip};
 use crate::storage::Entries;
 

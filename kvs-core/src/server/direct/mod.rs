@@ -13,16 +13,18 @@ mod durable;
 mod requests;
 mod seen;
 mod visibility;
+mod waits;
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::{Label, Message, sharding};
 use kvs_process::model::{ClientId, Request};
 use kvs_process::process::{Context, Event, Inspect, NodeId, Process, StoreContext, SyncContext};
-use kvs_process::status::{ServerStatus, ServerValues};
+use kvs_process::status::{ServerStatus, ServerValues, Wait};
 use kvs_process::store::component::server::{KEPT_APART, Pipeline, ReplicatedInto, ServerOptions};
 use kvs_process::time::Span;
 use serde::Serialize;
@@ -144,6 +146,7 @@ impl Process for DirectServer {
     fn status(&self) -> ServerStatus<'_> {
         let mut status = ServerStatus {
             waiting: self.parked.len(),
+            trade_off: Some(self.trade_off()),
             shards: self.sharding.as_deref().map(Sharding::status),
             read_copy: self.snapshot.as_deref().map(Entries::as_storage),
             ..ServerStatus::default()
@@ -159,6 +162,13 @@ impl Process for DirectServer {
             status = status.with_fields(|| gossip.fields());
         }
         status
+    }
+
+    fn waits(&self, me: NodeId, _servers: &[NodeId], _options: &Self) -> Vec<Wait> {
+        let peers: Vec<NodeId> = self.gossip.iter().flat_map(EpidemicGossip::peers).collect();
+        let mut waits = self.held_write_waits(me, &peers);
+        waits.extend(self.request_waits(&peers));
+        waits
     }
 
     fn values(&self) -> ServerValues<'_> {

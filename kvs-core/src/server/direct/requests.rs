@@ -32,7 +32,7 @@ pub const PARKED: Mark = Mark("request waits: its client has seen updates that t
 pub(super) struct ParkedRequest {
     /// The node that gets the reply.
     from: NodeId,
-    request: Arc<Request>,
+    pub(super) request: Arc<Request>,
     /// Whether `from` has forwarded the request for a client.
     is_proxied: bool,
 }
@@ -131,15 +131,18 @@ impl DirectServer {
         self.parked.insert(request.id.client, parked);
     }
 
+    /// Whether a request waits for keys that another shard has not handed over yet.
+    pub(super) fn awaits_handoff(&self, parked: &ParkedRequest) -> bool {
+        self.sharding
+            .as_ref()
+            .is_some_and(|sharding| sharding.awaits_handoff(&parked.request, parked.source()))
+    }
+
     /// Serves the parked requests that no longer need to wait.
     pub(super) fn serve_parked(&mut self, cx: &mut Context<'_, Self>) {
         let mut ready = Vec::new();
         for (client, parked) in &self.parked {
-            let awaits_handoff = self
-                .sharding
-                .as_ref()
-                .is_some_and(|sharding| sharding.awaits_handoff(&parked.request, parked.source()));
-            if !awaits_handoff && self.has_seen_updates(&parked.request, cx) {
+            if !self.awaits_handoff(parked) && self.has_seen_updates(&parked.request, cx) {
                 ready.push(*client);
             }
         }

@@ -22,7 +22,7 @@ use crate::sharding::Ownership;
 use crate::storage::{Entries, LatticeKVSCore};
 
 impl DirectServer {
-    fn updates(&self) -> Option<&gossip::Updates> {
+    pub(super) fn updates(&self) -> Option<&gossip::Updates> {
         self.gossip.as_ref()?.updates()
     }
 

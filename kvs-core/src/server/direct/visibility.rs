@@ -126,6 +126,21 @@ impl Visibility {
         new
     }
 
+    /// Returns a key that a held version depends on, and whose needed version is not known to be visible at this site.
+    pub(super) fn missing_dependency<'a>(&self, held: &'a StoredCrdt) -> Option<&'a Key> {
+        for (key, version) in &held.dependencies()?.0 {
+            let is_here = self.visible.get(key).and_then(StoredCrdt::version) >= Some(*version);
+            let is_reported = self
+                .inventories
+                .values()
+                .any(|other| other.visible.0.get(key) >= Some(version));
+            if !is_here && !is_reported {
+                return Some(key);
+            }
+        }
+        None
+    }
+
     fn is_held(&self, key: &Key, stored: &StoredCrdt) -> bool {
         self.held
             .iter()

@@ -7,12 +7,13 @@
 mod mover;
 
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
 use kvs_process::message::{Label, Message, sharding};
 use kvs_process::model::{ClientId, KVSOperation, KVSResponse, KVStoreError, Request, RequestId};
 use kvs_process::process::{Context, Event, Inspect, NodeId, Process, StoreContext};
-use kvs_process::status::{ServerStatus, ServerValues, ShardStatus};
+use kvs_process::status::{ServerStatus, ServerValues, ShardStatus, Wait};
 use serde::Serialize;
 
 use self::mover::{MoveAttempt, Mover};
@@ -123,6 +124,12 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
             subscribers: self.subscribers.iter().collect(),
             ..self.agreement.status()
         }
+    }
+
+    fn waits(&self, me: NodeId, _servers: &[NodeId], _options: &Self) -> Vec<Wait> {
+        let mut waits = self.agreement.waits(me);
+        waits.extend(self.handoff_waits());
+        waits
     }
 
     fn values(&self) -> ServerValues<'_> {

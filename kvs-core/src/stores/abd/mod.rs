@@ -60,6 +60,7 @@ mod message;
 mod options;
 mod registers;
 mod store;
+mod waits;
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -70,7 +71,7 @@ use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVSOperation, KVSResponse, Key, KeyEntry, Request, Sender, Value};
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext};
-use kvs_process::status::{ServerStatus, ServerValues, StorageRef};
+use kvs_process::status::{ServerStatus, ServerValues, StorageRef, Wait};
 pub use message::{Message, Register, RegisterList, Round, Tag, Timer};
 use options::QuorumSizes;
 pub use options::{Options, Rule};
@@ -226,8 +227,16 @@ impl Process for Abd {
     fn status(&self) -> ServerStatus<'_> {
         ServerStatus {
             lines: Some(Box::new(|| self.registers.lines())),
+            trade_off: self.trade_off(),
             ..ServerStatus::default()
         }
+    }
+
+    fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &AbdConfig) -> Vec<Wait> {
+        self.operations
+            .values()
+            .map(|operation| self.phase_wait(operation))
+            .collect()
     }
 
     fn values(&self) -> ServerValues<'_> {

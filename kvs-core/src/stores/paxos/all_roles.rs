@@ -5,12 +5,13 @@
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 
 use kvs_process::message::Label;
 use kvs_process::model::Request;
 use kvs_process::process::{Event, NodeId, Process, Protocol, SendWhen, StoreContext};
 use kvs_process::replication::ReadMode;
-use kvs_process::status::{ServerRole, ServerStatus};
+use kvs_process::status::{ServerRole, ServerStatus, Wait};
 use serde::Serialize;
 
 use super::{Acceptor, Message, PaxosGroup, Proposer, Proxy, Replica, Timer};
@@ -63,6 +64,15 @@ impl Agreement for AllRoles {
             }
         }
         self.handle_own_messages(cx);
+    }
+
+    fn waits(&self, me: NodeId) -> Vec<Wait> {
+        let mut waits = self.proposer.phase_waits();
+        waits.extend(self.replica.waits(me));
+        if waits.is_empty() && self.proposer.leader().is_none() {
+            waits.extend(self.proxy.leader_wait(me));
+        }
+        waits
     }
 
     fn describe(message: &Message) -> Label<'_> {

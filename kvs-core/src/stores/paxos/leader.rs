@@ -16,11 +16,12 @@ use kvs_process::data::SortedMap;
 use kvs_process::model::{Request, RequestId, Sender};
 use kvs_process::process::{Context, Mark, NodeId, StoreContext};
 use kvs_process::replication::{LogCommand, ReadMode, Votes};
-use kvs_process::status::{EntryState, LogEntry};
+use kvs_process::status::{EntryState, LogEntry, Wait};
 use kvs_process::time::{Instant, Span};
 use serde::Serialize;
 
 use super::message::SLOTS_AT_ONCE;
+use super::waits::{WHY_LEASE, WHY_READ, WHY_VOTES, acceptors_wait};
 use super::{Ballot, Message, P2a, PaxosConfig, PaxosNodes, Proposer, Rule, Timer, TruncatesAt};
 
 /// A new leader fills a gap: a slot for which no acceptor has reported a command.
@@ -580,6 +581,39 @@ impl Leader {
             let trusted = Span::from_us(self.config.lease.as_us() / 10 * TRUSTED_LEASE_TENTHS);
             self.leases.until = Some(self.leases.requested_at + trusted);
         }
+    }
+
+    // ---- status
+
+    /// Returns a wait for each open slot, for each unconfirmed read, and for the first lease.
+    pub(super) fn waits(&self) -> Vec<Wait> {
+        let wait = |goal, votes, reason| acceptors_wait(&self.config, &self.cluster, goal, votes, reason);
+        let mut waits = Vec::new();
+        for (slot, proposal) in self
+            .log
+            .range(self.commit..)
+            .filter(|(_, proposal)| !proposal.is_chosen)
+        {
+            let mut blocked: Vec<_> = proposal.command.requests().iter().map(|request| request.id).collect();
+            if *slot == self.commit {
+                // Requests that haven't started yet are waiting for the commit index to move.
+                let unstarted_reads = self.reads.values().filter(|read| read.index.is_none());
+                blocked.extend(unstarted_reads.map(|read| read.request.id));
+                blocked.extend(self.queue.iter().map(|request| request.id));
+            }
+            waits.push(wait(format!("commit slot {slot}"), &proposal.votes, WHY_VOTES).blocking(blocked));
+        }
+
+        for read in self.reads.values().filter(|read| read.index.is_some()) {
+            let id = read.request.id;
+            let goal = format!("let a replica answer {}'s read", id.client.node);
+            waits.push(wait(goal, &read.votes, WHY_READ).blocking([id]));
+        }
+
+        if self.config.reads == ReadMode::Lease && self.leases.until.is_none() {
+            waits.push(wait("get a lease".into(), &self.leases.grants, WHY_LEASE));
+        }
+        waits
     }
 
     /// Returns the log, for the proposer's status.

@@ -33,6 +33,7 @@ mod proxy;
 mod replica;
 mod slot_order;
 mod store;
+mod waits;
 
 use alloc::sync::Arc;
 

@@ -14,11 +14,12 @@ use kvs_process::message::Label;
 use kvs_process::model::Request;
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext};
 use kvs_process::replication::{LogCommand, ReadMode, Votes};
-use kvs_process::status::{ServerRole, ServerStatus};
+use kvs_process::status::{ServerRole, ServerStatus, Wait};
 use kvs_process::time::Span;
 use serde::Serialize;
 
 use super::leader::Leader;
+use super::waits::{WHY_PROMISES, acceptors_wait};
 use super::{Adopts, Ballot, LogValue, Message, PaxosConfig, PaxosGroup, PaxosNodes, Reproposes, Rule, Timer};
 
 /// A proposer becomes leader.
@@ -185,6 +186,10 @@ impl Process for Proposer {
             timer: (role == ServerRole::Follower).then(|| (Timer::CheckIAmLeader.into(), longest_timeout)),
             ..ServerStatus::new(role)
         }
+    }
+
+    fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &PaxosGroup) -> Vec<Wait> {
+        self.phase_waits()
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -479,6 +484,19 @@ impl Proposer {
             self.await_heartbeat(cx);
         } else {
             self.start_election(cx);
+        }
+    }
+
+    /// Returns the waits of the current phase.
+    pub(super) fn phase_waits(&self) -> Vec<Wait> {
+        match &self.phase {
+            ProposerPhase::Follower => Vec::new(),
+            ProposerPhase::Prepare(prepare) => {
+                let goal = "win the election".into();
+                let wait = acceptors_wait(&self.config, &self.cluster, goal, &prepare.votes, WHY_PROMISES);
+                vec![wait.blocking_all()]
+            }
+            ProposerPhase::Lead(leader) => leader.waits(),
         }
     }
 

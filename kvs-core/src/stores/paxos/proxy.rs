@@ -11,9 +11,10 @@ use kvs_process::message::{Label, Message as Common, sharding};
 use kvs_process::model::{Request, RequestId, Sender};
 use kvs_process::process::{Context, Inspect, NodeId, Process, StoreContext};
 use kvs_process::replication::ReadMode;
-use kvs_process::status::{ServerRole, ServerStatus};
+use kvs_process::status::{ServerRole, ServerStatus, Wait};
 use serde::Serialize;
 
+use super::waits::WHY_PROXY;
 use super::{Ballot, Message, PaxosConfig, PaxosGroup, PaxosNodes, Timer};
 use crate::storage::{Machine, RequestStatus};
 
@@ -87,6 +88,24 @@ impl Process for Proxy {
         }
     }
 
+    fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &PaxosGroup) -> Vec<Wait> {
+        if self.pending.is_empty() {
+            return Vec::new();
+        }
+
+        let PaxosNodes {
+            proposers, replicas, ..
+        } = &*self.cluster;
+        let wait = if self.pending.values().all(|request| self.is_local_read(request)) {
+            Wait::needing("answer a read", "a replica", replicas)
+        } else {
+            let sources = [&proposers[..], &replicas[..]].concat();
+            Wait::needing("answer a request", "both a leader and a replica", &sources)
+        };
+        // The proxy can't tell how far a request has come, so it leaves naming the request to the role that holds it.
+        vec![wait.because(WHY_PROXY).blocking_all()]
+    }
+
     fn inspect(&self) -> Option<&dyn Inspect> {
         Some(self)
     }
@@ -139,13 +158,26 @@ impl Proxy {
             return;
         };
 
-        let is_local_read = !request.op.is_write() && self.config.reads == ReadMode::Local;
-        if !is_local_read {
+        if !self.is_local_read(&request) {
             cx.send(self.target(), Message::Propose { request });
         } else if let Some(replica) = super::next_round_robin(&self.cluster.replicas, &mut self.replica_cursor) {
             // With slot 0, the replica has no slots to wait for, and answers at once.
             cx.send(replica, Message::ReadAt { slot: 0, request });
         }
+    }
+
+    fn is_local_read(&self, request: &Request) -> bool {
+        !request.op.is_write() && self.config.reads == ReadMode::Local
+    }
+
+    /// On a server that plays all roles and doesn't lead: returns the wait for a leader, if a request is pending.
+    pub(super) fn leader_wait(&self, me: NodeId) -> Option<Wait> {
+        if self.pending.is_empty() {
+            return None;
+        }
+        let mut others = self.cluster.proposers.to_vec();
+        others.retain(|proposer| *proposer != me);
+        Some(Wait::needing("answer a request", "to hear from a leader", &others).blocking_all())
     }
 
     /// Returns the proposer that probably leads, or the next one after a timeout.

@@ -16,11 +16,12 @@ use kvs_process::message::Label;
 use kvs_process::model::{Request, Sender};
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::{LogCommand, READ_LOCALLY, ReadMode};
-use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus};
+use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus, Wait};
 use serde::{Deserialize, Serialize};
 
 use super::message::SLOTS_AT_ONCE;
 use super::options::LOST_ORDER;
+use super::waits::WHY_SLOT_ORDER;
 use super::{Ballot, GapBuffer, Message, PaxosConfig, PaxosGroup, PaxosNodes, Rule, SlotOrderEnforcer, Timer};
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, ReplyRoute};
 use crate::storage::MachineSnapshot;
@@ -131,6 +132,28 @@ impl Agreement for Replica {
                 request: request.clone(),
             },
         );
+    }
+
+    fn waits(&self, me: NodeId) -> Vec<Wait> {
+        let lacks_slot = self.is_behind() || !self.reads.is_empty();
+        // Only `GapBuffer::Kept` keeps track of which slot is missing.
+        if !lacks_slot || self.config.gap_buffer != GapBuffer::Kept {
+            return Vec::new();
+        }
+
+        let mut sources = self.cluster.replicas.to_vec();
+        if let Some(leader) = self.cluster.proposer(self.leader_ballot.proposer_id)
+            && !sources.contains(&leader)
+        {
+            sources.push(leader);
+        }
+        sources.retain(|source| *source != me);
+
+        let buffered = self.buffer.waiting().values().flat_map(LogCommand::requests);
+        let blocked = buffered.chain(self.reads.values().map(|read| &read.request));
+        let goal = format!("execute slot {}", self.next_slot());
+        let wait = Wait::needing(goal, "the command for that slot", &sources).because(WHY_SLOT_ORDER);
+        vec![wait.blocking(blocked.map(|request| request.id))]
     }
 
     fn describe(message: &Message) -> Label<'_> {

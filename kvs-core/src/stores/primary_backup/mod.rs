@@ -43,6 +43,7 @@ mod store;
 mod view;
 mod view_change;
 mod view_service;
+mod waits;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -54,7 +55,7 @@ use kvs_process::message::Label;
 use kvs_process::model::{KVStoreError, Request, Response};
 use kvs_process::process::{Event, Mark, NodeId, Protocol};
 use kvs_process::routing::view::ShardView;
-use kvs_process::status::StatusSnapshot;
+use kvs_process::status::{StatusSnapshot, Wait};
 use kvs_process::time::Instant;
 pub use lease::{LEASED, NO_LEASE};
 pub use message::{Message, Timer};
@@ -204,6 +205,10 @@ impl Agreement for PrimaryBackup {
 
     fn announce(&mut self, views: &[Arc<ShardView>], cx: &mut Cx<'_>) {
         self.on_announced(views, cx);
+    }
+
+    fn waits(&self, _me: NodeId) -> Vec<Wait> {
+        self.replication_waits()
     }
 
     fn describe(message: &Message) -> Label<'_> {

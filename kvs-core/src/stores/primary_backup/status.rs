@@ -19,6 +19,7 @@ impl AgreementProgress for PrimaryBackup {
             term,
             log: Some(Box::new(self.log_entries())),
             next_to_apply: self.last_op + 1,
+            trade_off: self.trade_off(),
             ..ServerStatus::new(self.role())
         }
     }

@@ -12,11 +12,12 @@ use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::Request;
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext};
-use kvs_process::status::{Activity, ServerRole, ServerStatus};
+use kvs_process::status::{Activity, ServerRole, ServerStatus, Wait};
 use kvs_process::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::options::{DEAD_AFTER_CHECKS, PING_CHECK_INTERVAL, Rule};
+use super::waits::{WHY_LATEST_DATA, WHY_LEASE};
 use super::{Form, Member, Message, Options, PrimaryView, Reads, Timer};
 
 /// The view service has announced a new view.
@@ -116,6 +117,30 @@ impl Process for ViewService {
             timer: Some((Timer::PingCheck.into(), PING_CHECK_INTERVAL)),
             ..ServerStatus::new(ServerRole::ViewService)
         }
+    }
+
+    fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &Options) -> Vec<Wait> {
+        let goal = format!("announce view {}", self.view.number + 1);
+        // There is no clock outside a step. Running servers ping often, so the latest ping is close to the present.
+        let now = self
+            .last_pings
+            .values()
+            .map(|ping| ping.received_at)
+            .max()
+            .unwrap_or(Instant::START);
+
+        let wait = match self.next_view() {
+            ViewDecision::Stuck => {
+                let candidates: Vec<NodeId> = self.members_with_state().map(|member| member.node).collect();
+                Wait::needing(goal, "a server that is known to have the latest data", &candidates)
+                    .because(WHY_LATEST_DATA)
+            }
+            ViewDecision::Change(_) if self.options.rules.is_on(Rule::LeasesBind) && self.waits_for_lease(now) => {
+                Wait::needing(goal, "the silent server's lease to end", &[]).because(WHY_LEASE)
+            }
+            ViewDecision::Change(_) | ViewDecision::Keep => return Vec::new(),
+        };
+        vec![wait.blocking_all()]
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -359,8 +384,7 @@ impl ViewService {
         }
 
         let needed = self.last_acked_view();
-        let backups: &[Member] = if self.acked { &self.view.backups } else { &[] };
-        for member in self.view.primary.iter().chain(backups) {
+        for member in self.members_with_state() {
             let has_kept_state = needed > 0
                 && self
                     .last_pings
@@ -371,6 +395,12 @@ impl ViewService {
             }
         }
         None
+    }
+
+    /// Returns the members that are known to have received the view's state. They may have lost it in a crash since.
+    fn members_with_state(&self) -> impl Iterator<Item = &Member> {
+        let backups: &[Member] = if self.acked { &self.view.backups } else { &[] };
+        self.view.primary.iter().chain(backups)
     }
 
     /// Returns the number of the newest confirmed view. The next view starts from that view's state.

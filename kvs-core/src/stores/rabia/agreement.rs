@@ -229,6 +229,17 @@ impl SlotAgreement {
         }
     }
 
+    /// Whether the message from `replica` for the current round has arrived.
+    pub(super) fn has_heard_from(&self, replica: NodeId) -> bool {
+        let messages = self.phases.get(&self.phase());
+        match self.stage {
+            AgreementStage::Proposals => self.proposals.contains_key(&replica),
+            AgreementStage::States(_) => messages.is_some_and(|messages| messages.states.contains_key(&replica)),
+            AgreementStage::Votes(_) => messages.is_some_and(|messages| messages.votes.contains_key(&replica)),
+            AgreementStage::Decided(_) => false,
+        }
+    }
+
     /// Enters a phase with `value` as the replica's state, and returns the message that announces it.
     fn begin_phase(&mut self, phase: u32, value: bool) -> SlotMessage {
         self.stage = AgreementStage::States(phase);

@@ -35,6 +35,7 @@ mod options;
 mod pending;
 mod store;
 mod stragglers;
+mod waits;
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -46,7 +47,7 @@ use kvs_process::message::Label;
 use kvs_process::model::{KVSOperation, Request, RequestId};
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::{LogCommand, READ_LOCALLY, ReadMode};
-use kvs_process::status::{Activity, EntryState, LogEntry, ServerRole, ServerStatus};
+use kvs_process::status::{Activity, EntryState, LogEntry, ServerRole, ServerStatus, Wait};
 use kvs_process::time::Span;
 use serde::Serialize;
 
@@ -180,6 +181,10 @@ impl Agreement for Rabia {
         }
         self.make_progress(cx);
         self.set_resend_timer(cx);
+    }
+
+    fn waits(&self, _me: NodeId) -> Vec<Wait> {
+        self.slot_wait().into_iter().collect()
     }
 
     fn describe(message: &Message) -> Label<'_> {

@@ -31,7 +31,11 @@ impl Pending {
     }
 
     pub(super) fn includes(&self, id: RequestId) -> bool {
-        self.0.keys().flatten().any(|(_, waiting)| *waiting == id)
+        self.ids().any(|waiting| waiting == id)
+    }
+
+    pub(super) fn ids(&self) -> impl Iterator<Item = RequestId> {
+        self.0.keys().flatten().map(|(_, id)| *id)
     }
 
     /// Returns the next command to propose.

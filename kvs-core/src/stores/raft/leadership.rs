@@ -209,7 +209,7 @@ pub(super) struct FollowerProgress {
     /// The last index in flight: sent and not acknowledged.
     pub(super) in_flight: Option<u64>,
     /// The last heartbeat round that the follower has answered.
-    round: u64,
+    pub(super) round: u64,
     /// When the follower last replied. Until its first reply: when the leader started to replicate to it.
     pub(super) heard_at: Instant,
     /// The log index that a joining server must reach before it may vote. None once it has caught up, and for all other

@@ -195,6 +195,7 @@ mod replication;
 mod store;
 #[cfg(test)]
 mod tests;
+mod waits;
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -205,7 +206,7 @@ use kvs_process::model::Request;
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::{Members, Votes};
 use kvs_process::routing::view::ShardView;
-use kvs_process::status::{EntryState, Field, LogEntry, ServerRole, ServerStatus, Term};
+use kvs_process::status::{EntryState, Field, LogEntry, ServerRole, ServerStatus, Term, Wait};
 use kvs_process::time::Instant;
 pub use log::{Entry, Log, Position};
 pub use message::{AppendResult, Message, Timer};
@@ -335,6 +336,10 @@ impl Agreement for Raft {
         if let Some(newest) = views.last() {
             self.request_members(newest, cx);
         }
+    }
+
+    fn waits(&self, _me: NodeId) -> Vec<Wait> {
+        self.role_waits()
     }
 
     fn describe(message: &Message) -> Label<'_> {

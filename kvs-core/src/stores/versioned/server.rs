@@ -10,11 +10,11 @@ use kvs_process::data::{CustomPart, SortedMap};
 use kvs_process::message::{Label, Message};
 use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Request, Response, Seen, Sender};
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext, SyncContext};
-use kvs_process::status::{ServerValues, StorageRef};
+use kvs_process::status::{ServerStatus, ServerValues, StorageRef};
 use kvs_process::time::Span;
 use serde::Serialize;
 
-use crate::server::RECOVERED;
+use crate::server::{ONE_COPY, RECOVERED};
 use crate::storage::engine::CustomEngine;
 use crate::stores::versioned::storage::KeyValueServer;
 use crate::stores::versioned::{ClerkMessage, Insert, PacketLossWrapper, Rule, VersionedOptions};
@@ -92,6 +92,13 @@ impl Process for VersionedServer {
             self.options.reply_loss = loss.replies;
         } else if let Some(ClerkMessage::Ask { request, attempt }) = message.to_library() {
             self.serve(from, &request, attempt, cx);
+        }
+    }
+
+    fn status(&self) -> ServerStatus<'_> {
+        ServerStatus {
+            trade_off: Some(ONE_COPY),
+            ..ServerStatus::default()
         }
     }
 

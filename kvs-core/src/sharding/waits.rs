@@ -1,0 +1,59 @@
+//! What a server waits for while keys move between shards, and why.
+
+use alloc::vec::Vec;
+
+use kvs_process::model::{KVSOperation, Request};
+use kvs_process::process::NodeId;
+use kvs_process::routing::view::ShardName;
+use kvs_process::status::Wait;
+
+use super::Sharding;
+
+/// Creates the wait for the keys that `shard`, which runs on `servers`, has to hand over.
+pub(crate) fn incoming_keys_wait(shard: &ShardName, servers: &[NodeId]) -> Wait {
+    Wait::needing(format!("take over keys from shard {shard}"), "their values", servers)
+        .because("Without those values, a read could miss a write that the old owner has confirmed.")
+}
+
+/// Creates the wait for `shard`, which runs on `servers`, to acknowledge its new keys.
+pub(crate) fn outgoing_keys_wait(shard: &ShardName, servers: &[NodeId]) -> Wait {
+    Wait::needing(
+        format!("finish moving keys to shard {shard}"),
+        "an acknowledgment",
+        servers,
+    )
+    .because("If the old owner deleted its copy before that, the keys could be lost.")
+}
+
+impl Sharding {
+    /// Returns a wait for each unfinished handoff. `parked` are the requests that wait for keys to arrive.
+    pub(crate) fn waits(&self, parked: &[&Request]) -> Vec<Wait> {
+        let mut waits = Vec::new();
+        let Some(before) = self.previous_map() else {
+            return waits;
+        };
+
+        for shard in before
+            .view()
+            .shards
+            .iter()
+            .filter(|shard| self.waiting_for.contains(&shard.name))
+        {
+            let comes_from_shard = |key| before.shard_of(key).name == shard.name;
+            let blocked = parked.iter().filter(|request| {
+                matches!(request.op, KVSOperation::GetAll) || request.op.keys().iter().any(comes_from_shard)
+            });
+            waits.push(incoming_keys_wait(&shard.name, &shard.nodes).blocking(blocked.map(|request| request.id)));
+        }
+        for shard in self
+            .map
+            .view()
+            .shards
+            .iter()
+            .filter(|shard| !self.is_handoff_done(shard))
+        {
+            waits.push(outgoing_keys_wait(&shard.name, &shard.nodes));
+        }
+        waits
+    }
+}
