@@ -401,7 +401,10 @@ fn a_raft_server_without_its_last_block_elects_no_leader_that_lacks_it() -> Resu
     let _first = up(1)?;
     assert_eq!(insist("get x"), "new\n");
     let said = second.stop()?;
-    assert!(said.contains("warning: S2: its disk is damaged"), "{said}");
+    assert!(
+        said.contains("warning: S2: can't lead for now, because its disk is damaged"),
+        "{said}"
+    );
     Ok(())
 }
 
@@ -495,11 +498,31 @@ fn restart_damaged(store: &str, nodes: &[&str], damage: Damage, data: &Path) -> 
 fn a_cluster_goes_on_with_a_damaged_node() -> Result<()> {
     for (store, node, processes, piece) in [
         ("abd", "R2", 2, "warning: R2 did not start"),
-        ("raft", "S1", 3, "warning: S1: its disk is damaged"),
-        ("paxos", "A1", 3, "warning: A1: its disk is damaged"),
-        ("sharded-raft replicas=3", "B2", 3, "warning: B2: its disk is damaged"),
+        (
+            "raft",
+            "S1",
+            3,
+            "warning: S1: can't lead for now, because its disk is damaged",
+        ),
+        (
+            "paxos",
+            "A1",
+            3,
+            "warning: A1: makes no promises for now, because its disk is damaged",
+        ),
+        (
+            "sharded-raft replicas=3",
+            "B2",
+            3,
+            "warning: B2: can't lead for now, because its disk is damaged",
+        ),
         ("rabia", "N1", 3, "warning: N1: "),
-        ("primary-backup journal=on", "S1", 3, "warning: S1: its disk is damaged"),
+        (
+            "primary-backup journal=on",
+            "S1",
+            3,
+            "warning: S1: starts with no data, because its disk is damaged",
+        ),
     ] {
         let data = tempfile::tempdir()?;
         let (mut cluster, servers) = restart_damaged(store, &[node], zero_last_block, data.path())?;

@@ -268,7 +268,7 @@ fn hybrid_clocks_lose_no_write_to_clock_skew() {
              C1: put k=old -> R1 expect ok
              C1: delete k -> R1 expect ok
              run 5s
-             expect mark \"tombstone expired\" R1
+             expect mark \"lets a tombstone expire\" R1
              C1: put k=new -> R2 expect ok
              run 5s
              expect R1 k = {left}

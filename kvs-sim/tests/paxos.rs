@@ -281,7 +281,7 @@ fn ballots_with_equal_numbers_are_ordered_by_their_proposers() {
              cut L1 | {new} {other}\nC1: put k=v\nrun 100ms\ncrash L1\ncrash P1\ncut L2 | {old}\nfire CheckIAmLeader \
              L2\nrun 300ms\n\
              crash L2\ncut L3 | {other}\nfire CheckIAmLeader L3\nrun 300ms\n\
-             expect mark \"becomes leader: a majority of acceptors promised\" L3\n"
+             expect mark \"wins the election\" L3\n"
         );
         assert_eq!(first_violation(&text), None, "{text}");
     }

@@ -224,7 +224,7 @@ fn moved_keys_match_the_captions_of_scenes() {
 fn misrouted_requests_are_forwarded_and_answered() {
     run("zoo sharded misrouted=forwarded
          C1: put x=1 -> S1 expect ok
-         expect mark \"wrong shard: request forwarded\" S1
+         expect mark \"forwards the request to the key's shard\" S1
          expect S3 x = 1
          C2: get x -> S2 expect 1
          drop next Response S3->S1
@@ -255,13 +255,13 @@ fn data_survives_the_loss_of_two_of_three_replicas() {
 fn server_outside_the_view_refuses_requests() {
     run("zoo sharded-causal replicas=2 misrouted=refused
          put x=1 -> CR1 expect ok
-         expect mark \"wrong shard: request rejected\" CR1
+         expect mark \"refuses the request, because its shard can't serve it\" CR1
          expect CR1 x = none
          expect B1 x = 1
          leave B2
          settle
          get x -> B2 expect 1
-         expect mark \"wrong shard: request rejected\" B2
+         expect mark \"refuses the request, because its shard can't serve it\" B2
          expect B2 x = none");
 }
 

@@ -75,7 +75,7 @@ fn packet_loss_can_change_during_a_run_and_survives_a_crash() {
         C1: put x=b @1
         run 100ms
         expect S1 x = b
-        expect mark \"executed, but the reply is dropped\" S1
+        expect mark \"handles the request, but drops its reply\" S1
         crash S1
         restart S1
         C2: get x expect unavailable
@@ -83,7 +83,7 @@ fn packet_loss_can_change_during_a_run_and_survives_a_crash() {
         C2: get x expect b @2
         packet-loss requests=100%
         C2: put y=c @0 expect unavailable
-        expect mark \"request dropped before it was sent: no copy can arrive\" C2
+        expect mark \"drops the request before sending it\" C2
         expect S1 y = none
         packet-loss requests=0% replies=0%
         C2: put y=c @0 expect ok @1";

@@ -14,6 +14,7 @@
 //! `KVSServer` doesn't use them: it keeps one value of the type under each key and takes typed updates. The only verb
 //! that the `kvs` command can send to real processes is `add`.
 
+pub mod conflicts;
 mod counter;
 mod registers;
 mod set;

@@ -150,7 +150,7 @@ impl Updates {
         while let Some((dot, item)) = self.take_ready(cx) {
             self.applied.bump(dot.replica);
             store.observe(&item.value);
-            store.merge(&item.id.key, &item.value);
+            super::merge_item(&item, store, cx);
             self.log.insert(dot, item);
             delivered.push(dot);
         }

@@ -78,9 +78,9 @@ impl Certificates {
 }
 
 /// Logged when a death certificate expires, and is either dropped or kept as a dormant copy.
-pub const DROPPED: Mark = Mark("tombstone expired");
+pub const DROPPED: Mark = Mark("lets a tombstone expire");
 /// Logged when an old value of a deleted key arrives, which makes the key's dormant death certificate spread again.
-pub const AWAKENED: Mark = Mark("dormant tombstone awakened");
+pub const AWAKENED: Mark = Mark("revives its tombstone, because an older write has turned up");
 
 /// The expired death certificates that a replica still keeps in case an old value of a deleted key shows up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -170,12 +170,11 @@ fn write_items(f: &mut fmt::Formatter<'_>, items: &[Item]) -> fmt::Result {
 
     for (index, item) in items.iter().take(SHOWN_MAX).enumerate() {
         let separator = if index == 0 { "" } else { ", " };
-        write!(
-            f,
-            "{separator}{} = {}",
-            item.id.key,
-            DisplayValues(&item.value.values())
-        )?;
+        let key = &item.id.key;
+        match &item.value.values()[..] {
+            [] => write!(f, "{separator}{key} has no value")?,
+            values => write!(f, "{separator}{key} = {}", DisplayValues(values))?,
+        }
     }
     if items.len() > SHOWN_MAX {
         write!(f, " and {} more", items.len() - SHOWN_MAX)?;
@@ -280,10 +279,10 @@ impl Timer {
     /// Describes what happens when the timer fires.
     pub fn label(&self) -> Label<'_> {
         let words = match self {
-            Self::GossipTick => "time to gossip",
-            Self::AntiEntropyTick => "time for anti-entropy",
-            Self::DcSweep => "time to drop expired tombstones",
+            Self::GossipTick => "starts a round of gossip",
+            Self::AntiEntropyTick => "starts a round of anti-entropy",
+            Self::DcSweep => "checks for expired tombstones",
         };
-        Label::new(self.into(), words)
+        Label::action(self.into(), words)
     }
 }

@@ -41,14 +41,15 @@ pub use self::options::{Contacts, Cooling, Delivery, GossipConfig, Rule, RumorId
 use self::peers::Peers;
 use self::rumor::Subject;
 pub use self::rumor::{Rumor, Rumors};
+use crate::crdt::conflicts::merge_conflict;
 use crate::storage::LatticeKVSCore;
 
 /// The replica stops spreading a rumor.
-pub const COOLED: Mark = Mark("rumor went cold");
+pub const COOLED: Mark = Mark("stops spreading a rumor");
 /// An update has arrived before its dependencies.
-pub const WAITING: Mark = Mark("update waits for its dependencies");
+pub const WAITING: Mark = Mark("holds the write back, because an earlier write is missing");
 /// Anti-entropy found a difference.
-pub const DIFFERENCE_FOUND: Mark = Mark("anti-entropy found a difference");
+pub const DIFFERENCE_FOUND: Mark = Mark("finds that the sender's data differs from its own");
 
 type Cx<'a> = Context<'a, EpidemicGossip>;
 
@@ -222,7 +223,8 @@ impl EpidemicGossip {
                 return false;
             }
         }
-        let is_new = cx.changed(store.merge(&item.id.key, &item.value));
+        let has_changed = merge_item(item, store, cx);
+        let is_new = cx.changed(has_changed);
         if is_new {
             self.start_rumor(&item.id);
         }
@@ -262,6 +264,23 @@ impl EpidemicGossip {
             _ => self.rumors.start_rumor(&id.key, self.config.rumor_identity),
         }
     }
+}
+
+/// Merges an item into the store, and leaves a mark if that settles a conflict. Returns whether the store changed.
+fn merge_item<R: Protocol>(item: &Item, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> bool {
+    let key = &item.id.key;
+    let mine = match store.get(key) {
+        None => return store.merge(key, &item.value),
+        Some(mine) if mine.is_same(&item.value) => return false,
+        Some(mine) => mine.clone(),
+    };
+
+    let has_changed = store.merge(key, &item.value);
+    let merged = if has_changed { store.get(key) } else { None };
+    if let Some(mark) = merge_conflict(key, &mine, &item.value, merged) {
+        cx.mark(mark, 0);
+    }
+    has_changed
 }
 
 /// Sets a periodic timer to a random point in its first interval, so that the replicas don't all send at once.

@@ -19,11 +19,13 @@ use kvs_process::process::Mark;
 pub use replicated_log::{LogTimer, ReplicatedLog};
 
 /// A retry was answered with the stored response.
-pub const REPEATED: Mark = Mark("repeated request: answered from memory");
+pub const REPEATED: Mark = Mark("sends the saved reply, because the request was already executed");
 /// A request was ignored: a later request of the same client has been served.
-pub const OUTDATED: Mark = Mark("outdated request: ignored");
+pub const OUTDATED: Mark = Mark("ignores the request, because the client has sent a newer one");
 /// A server has recovered its state from the journal.
-pub const RECOVERED: Mark = Mark("recovered from the journal");
+pub const RECOVERED: Mark = Mark("recovers its data from disk");
+/// A server that writes no values to disk has restarted.
+pub const STARTS_EMPTY: Mark = Mark("starts with no data, because it kept its data only in memory");
 
 /// The trade-off of a server that has the only copy of its keys.
 pub(crate) const ONE_COPY: &str = "Only one server has this key, so it has no other server to wait for. The price is \

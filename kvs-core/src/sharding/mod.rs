@@ -55,19 +55,19 @@ use crate::gossip::{self, EpidemicGossip};
 use crate::storage::Entries;
 
 /// A request for another shard's key was refused.
-pub const WRONG_SHARD: Mark = Mark("wrong shard: request rejected");
+pub const WRONG_SHARD: Mark = Mark("refuses the request, because its shard can't serve it");
 /// A request was forwarded to the shard that owns its key.
-pub const FORWARDED: Mark = Mark("wrong shard: request forwarded");
+pub const FORWARDED: Mark = Mark("forwards the request to the key's shard");
 /// A request waits for a key that has not been handed over yet.
-pub const AWAITS_HANDOFF: Mark = Mark("request waits: its key has not arrived yet");
+pub const AWAITS_HANDOFF: Mark = Mark("holds the request, because the data has not been handed over yet");
 /// A server has entered a new view.
 pub const INSTALLED: Mark = Mark("installs a new shard map");
 /// A server has deleted keys after handing them over.
-pub const HANDED_OVER: Mark = Mark("keys handed over: deletes its own copy");
+pub const HANDED_OVER: Mark = Mark("deletes its copy of the keys, because the new owner has them");
 /// A server has deleted keys that it could not hand over.
-pub const GAVE_AWAY: Mark = Mark("could not hand over the keys: deletes its copy anyway");
+pub const GAVE_AWAY: Mark = Mark("deletes its copy of the keys without an acknowledgment");
 /// Gossip contained another shard's key.
-pub const STRAY: Mark = Mark("gossip about another shard's key: forwarded");
+pub const STRAY: Mark = Mark("passes a write on, because another shard owns its key");
 
 /// Where a key belongs, from a server's point of view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

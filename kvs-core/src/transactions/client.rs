@@ -13,13 +13,16 @@ use kvs_process::client::{ClientLibrary, ClientNode, ClientTimer, Connection};
 use kvs_process::message::{Call, Traffic};
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Request, Response};
-use kvs_process::process::{Context, NodeId};
+use kvs_process::process::{Context, Mark, NodeId, StoreContext};
 use kvs_process::time::Span;
 use serde::Serialize;
 
 use super::TransactionOptions;
 use super::bank::{self, Bank};
 use super::coordinator::{Coordinator, NextAction};
+
+/// The client pauses, because the transaction that holds a lock may still commit.
+pub const AWAITS_LOCK: Mark = Mark("waits, because another transaction has locked the key");
 
 /// The shortest pause before a client checks again whether another transaction has released its lock.
 const LOCK_POLL_MIN_MS: u64 = 50;
@@ -155,6 +158,7 @@ impl ClientLibrary for TransactionClient {
         };
 
         let Some(action) = self.coordinator.on_response(sent, &response.result, cx.now()) else {
+            cx.mark(AWAITS_LOCK, u64::from(response.id.sequence));
             pause_for_lock(cx);
             return;
         };

@@ -23,6 +23,7 @@ use kvs_process::model::{MachineState, OperationKind, OperationKinds};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::{Claim, ClusterConfig, Guarantee, InitialState, ValueType};
 
+pub use self::client::AWAITS_LOCK;
 use self::client::TransactionClient;
 pub use self::options::{Isolation, Rule, TimestampSource, TransactionOptions};
 use self::records::Records;

@@ -59,11 +59,11 @@ impl ClientTimer {
 
     fn label(&self) -> Label<'_> {
         match *self {
-            Self::Retry => Label::new("Retry", "time to ask again"),
-            Self::NextRequest => Label::new("NextRequest", "time for the next request"),
-            Self::Arrival => Label::new("Arrival", "time for the next request"),
-            Self::OpenRetry => Label::new("OpenRetry", "got no reply in time"),
-            Self::Library { name, words } => Label::new(name, words),
+            Self::Retry => Label::action("Retry", "reaches the retry timeout"),
+            Self::NextRequest => Label::action("NextRequest", "is due to send another request"),
+            Self::Arrival => Label::action("Arrival", "is due to send another request"),
+            Self::OpenRetry => Label::action("OpenRetry", "checks for unanswered requests"),
+            Self::Library { name, words } => Label::action(name, words),
         }
     }
 }

@@ -202,9 +202,9 @@ impl Timer {
     /// Describes what happens when the timer fires.
     pub fn label(&self) -> Label<'_> {
         let words = match self {
-            Self::Handoff => "resends unacknowledged keys",
-            Self::DepCheck => "time to check dependencies",
+            Self::Handoff => "checks for keys that still have to move",
+            Self::DepCheck => "checks for writes that are still hidden",
         };
-        Label::new(self.into(), words)
+        Label::action(self.into(), words)
     }
 }

@@ -86,7 +86,7 @@ pub enum Statement {
     ExpectUp { node: NodeId, up: bool },
     /// Expects that the last operation of `client` has the outcome `expected`.
     ExpectLast { client: NodeId, expected: ExpectedOutcome },
-    /// Expects that a node has reported an event, such as "elected leader".
+    /// Expects that a node has reported an event, such as "wins the election".
     ExpectMark { mark: String, node: NodeId },
     /// Expects that `notices` are the last notifications that the client has received.
     ExpectNotified { client: NodeId, notices: Vec<String> },

@@ -15,10 +15,10 @@ use crate::support::catalog;
 
 /// The marks that occur only if a safety option is off.
 const UNSAFE_MARKS: [&str; 6] = [
-    "could not hand over the keys: deletes its copy anyway",
+    "deletes its copy of the keys without an acknowledgment",
     "gave up an operation that a backup had not acknowledged",
     "found that the key exists, and went on to overwrite it",
-    "version checked: stores the value later",
+    "checks the version now, but stores the value later",
     "took a refused retry for the success of its write",
     "got a version conflict, and overwrote the new version unread",
 ];

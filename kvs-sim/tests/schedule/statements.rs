@@ -37,7 +37,7 @@ fn written_order_of_messages_holds_with_any_seed() {
             deliver RequestVote from Lima to Tokyo Berlin
             deliver RequestVote from Berlin to Tokyo
             deliver VoteReply from Berlin Tokyo to Lima
-            expect mark \"elected leader\" Lima
+            expect mark \"wins the election\" Lima
             Alice: put x=1 -> Lima
             deliver from Alice
             drop all
@@ -236,7 +236,7 @@ fn statements_crash_and_restart_servers() {
          R3 -500ms",
     );
     holds(
-        "zoo local retries=1\ncrash S1\nput k=x expect unknown\nexpect mark \"request timed out: outcome unknown\" C1",
+        "zoo local retries=1\ncrash S1\nput k=x expect unknown\nexpect mark \"gives up, because no result has arrived in time\" C1",
     );
 }
 

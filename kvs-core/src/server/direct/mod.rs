@@ -36,6 +36,7 @@ pub use self::visibility::HELD_BACK;
 use self::visibility::Visibility;
 use crate::gossip;
 use crate::gossip::EpidemicGossip;
+use crate::server::STARTS_EMPTY;
 use crate::sharding::{Forwarded, HostState, RequestSource, Sharding};
 use crate::storage::{Entries, LatticeKVSCore, Sessions};
 
@@ -185,7 +186,7 @@ impl Process for DirectServer {
 
     fn describe_timer(timer: &DirectTimer) -> Label<'_> {
         match timer {
-            DirectTimer::Snapshot => Label::new(Self::SNAPSHOT_TIMER, "takes a snapshot for reads"),
+            DirectTimer::Snapshot => Label::action(Self::SNAPSHOT_TIMER, "takes a snapshot for reads"),
             DirectTimer::Gossip(timer) => timer.label(),
             DirectTimer::Sharding(timer) => timer.label(),
         }
@@ -263,6 +264,9 @@ impl DirectServer {
     fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
         if let Err(fault) = self.recover(cx) {
             return cx.refuse_to_start(fault);
+        }
+        if !self.options.journal && cx.incarnation() > 0 {
+            cx.mark(STARTS_EMPTY, 0);
         }
 
         self.show_new_versions(cx);

@@ -20,12 +20,13 @@ use serde::Serialize;
 
 use super::DirectServer;
 use super::durable::Record;
+use crate::crdt::conflicts::write_conflict;
 use crate::server::{OUTDATED, REPEATED};
 use crate::sharding::{RequestSource, ShardAdmission};
 use crate::storage::{Entries, RequestStatus, WriteOutcome};
 
 /// Logged when a request has to wait because its client has seen updates that this replica doesn't have yet.
-pub const PARKED: Mark = Mark("request waits: its client has seen updates that this replica lacks");
+pub const PARKED: Mark = Mark("holds the request, because it lacks an earlier write");
 
 /// A request that can't be executed yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -244,12 +245,25 @@ impl DirectServer {
             clocks: Clocks::default(),
         };
         let WriteOutcome { response, has_changed } = self.entries.write(&request.op, replica);
+        if response.refusal().is_none()
+            && let Some(mark) = self.conflict_of(&request.op, has_changed)
+        {
+            cx.mark(mark, u64::from(request.id.sequence));
+        }
 
         if has_changed {
             self.gossip_write(&request.op, me, cx);
         }
         self.check_new_versions(cx);
         response
+    }
+
+    /// Returns why a write that was just executed has not simply replaced the key's value.
+    fn conflict_of(&self, op: &KVSOperation, has_changed: bool) -> Option<Mark> {
+        let Entries::Lattice(store) = &self.entries else {
+            return None;
+        };
+        write_conflict(op, store.get(op.written()?)?, has_changed)
     }
 
     /// Starts to spread a write that has changed the store, if this server has replicas to gossip with.

@@ -34,7 +34,7 @@ use crate::crdt::Causal;
 use crate::storage::{Entries, LatticeKVSCore};
 
 /// Logged when a replica has stored a write, but hides it from readers until its dependencies have arrived.
-pub const HELD_BACK: Mark = Mark("holds a write back until its site has all that the writer had seen");
+pub const HELD_BACK: Mark = Mark("hides the write until its site has all that the writer had seen");
 
 type Cx<'a> = Context<'a, DirectServer>;
 

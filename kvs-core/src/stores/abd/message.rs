@@ -152,7 +152,7 @@ impl fmt::Display for Message {
                 keys => write!(f, "{} keys", keys.len()),
             },
             Self::QueryReply { entries, .. } | Self::Update { entries, .. } => match &entries[..] {
-                [] => f.write_str("nothing"),
+                [] => f.write_str("no value"),
                 [entry] => entry.fmt(f),
                 entries => write!(f, "{} keys", entries.len()),
             },
@@ -172,8 +172,8 @@ pub enum Timer {
 impl Timer {
     pub(super) fn label(&self) -> Label<'_> {
         let words = match self {
-            Self::Resend => "resends what replicas haven't answered",
+            Self::Resend => "checks for missing answers",
         };
-        Label::new(self.into(), words)
+        Label::action(self.into(), words)
     }
 }

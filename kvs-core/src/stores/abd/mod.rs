@@ -82,11 +82,11 @@ pub use self::store::store;
 use crate::server::{OUTDATED, RECOVERED};
 
 /// A read has found replicas with outdated values, so it stores the newest value at a majority before it returns.
-pub const WRITES_BACK: Mark = Mark("replicas differ: stores the newest value at a majority first");
+pub const WRITES_BACK: Mark = Mark("writes the result back, because too few replicas have reported it");
 /// A retried write reuses the tag of its first attempt.
-pub const KEEPS_TAG: Mark = Mark("repeated write: continues with the same tag");
+pub const KEEPS_TAG: Mark = Mark("reuses the write's tag, because it has seen this request before");
 /// A replica has ignored an update, because it already has a value with a newer tag.
-pub const HAS_NEWER: Mark = Mark("keeps its newer value");
+pub const HAS_NEWER: Mark = Mark("ignores the update, because it has a newer tag");
 
 /// The minimum number of journal records between checkpoints, unless the `limits` option lowers it.
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;

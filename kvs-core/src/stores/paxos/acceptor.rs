@@ -19,12 +19,12 @@ use serde::{Deserialize, Serialize};
 use super::{Ballot, LogValue, Message, P2a, PaxosConfig, PaxosGroup, Rule, Timer};
 
 /// A request was rejected: the acceptor has promised a higher ballot.
-pub const STALE_BALLOT: Mark = Mark("rejected: promised a higher ballot");
+pub const STALE_BALLOT: Mark = Mark("refuses, because it has promised a higher ballot");
 /// A request was ignored: the acceptor has granted a lease to another leader.
-pub const LEASED: Mark = Mark("no reply: its lease binds it to another leader");
+pub const LEASED: Mark = Mark("doesn't answer, because a lease binds it to another ballot");
 
 /// The acceptor won't promise a new ballot, because disk damage may have destroyed some of its votes.
-pub const LOST_VOTES: Mark = Mark("its disk is damaged: no promise until the lost slots are truncated");
+pub const LOST_VOTES: Mark = Mark("makes no promises for now, because its disk is damaged");
 
 /// The minimum number of journal records between checkpoints, unless the `limits` option lowers it.
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;

@@ -25,13 +25,13 @@ use super::waits::{WHY_LEASE, WHY_READ, WHY_VOTES, acceptors_wait};
 use super::{Ballot, Message, P2a, PaxosConfig, PaxosNodes, Proposer, Rule, Timer, TruncatesAt};
 
 /// A new leader fills a gap: a slot for which no acceptor has reported a command.
-pub const FILLED_GAP: Mark = Mark("fills a gap with a no-op");
+pub const FILLED_GAP: Mark = Mark("proposes a no-op for a slot that holds no request");
 /// A vote for another ballot, or for a slot that is not in the leader's log, was ignored.
-pub const STALE_VOTE: Mark = Mark("ignored: vote from another ballot");
+pub const STALE_VOTE: Mark = Mark("ignores the answer, because it is outdated");
 /// A request waits, because the leader already has the maximum number of slots that are proposed but not yet chosen.
-pub const QUEUED: Mark = Mark("request waits: too many open slots");
+pub const QUEUED: Mark = Mark("queues the request, because too many slots are open");
 /// A read found no valid lease, so the leader asks the acceptors.
-pub const NO_LEASE: Mark = Mark("no lease: asks the acceptors first");
+pub const NO_LEASE: Mark = Mark("asks the acceptors first, because it has no lease");
 
 /// The maximum number of decisions that are resent to a replica per heartbeat, unless the `limits` option lowers it.
 const RESENT_AT_ONCE: u32 = 8;

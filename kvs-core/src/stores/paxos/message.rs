@@ -242,7 +242,13 @@ impl Payload for Message {
             Self::P2a(P2a { slot, command, .. }) => format!("{} for slot {slot}", command.brief()),
             Self::P2b { slot, truncated, .. } if slot >= truncated => "accepted".into(),
             Self::Decide { slot, command } => format!("{} in slot {slot}", command.brief()),
-            Self::IAmLeader { .. } | Self::Applied { .. } | Self::ReadIndexReply { .. } => String::new(),
+            Self::NotLeader { .. }
+            | Self::Lease { .. }
+            | Self::LeaseGrant { .. }
+            | Self::IAmLeader { .. }
+            | Self::Applied { .. }
+            | Self::ReadIndexReply { .. } => String::new(),
+            Self::ReadAt { request, .. } => request.op.brief(),
             _ => return None,
         })
     }
@@ -303,7 +309,7 @@ impl fmt::Display for Message {
         match self {
             Self::Propose { request } | Self::NeedsSlot { request } => write!(f, "{}", request.op),
             Self::NotLeader { ballot, .. } if *ballot == Ballot::default() => f.write_str("no leader"),
-            Self::NotLeader { ballot, .. } => write!(f, "the leader is {ballot}"),
+            Self::NotLeader { ballot, .. } => write!(f, "the highest ballot is {ballot}"),
             Self::P1a { ballot, .. } => write!(f, "ballot {ballot}"),
             Self::P1b { promised, ballot, .. } if promised > ballot => write!(f, "no, promised {promised}"),
             Self::P1b { ballot, accepted, .. } => match accepted.len() {
@@ -336,7 +342,7 @@ impl fmt::Display for Message {
                 write!(f, "promised {promised}; nothing from slot {next} on")
             }
             Self::ReadAt { slot, request } => write!(f, "{} at slot {slot}", request.op),
-            Self::Lease { ballot, .. } | Self::LeaseGrant { ballot, .. } => write!(f, "for {ballot}"),
+            Self::Lease { ballot, .. } | Self::LeaseGrant { ballot, .. } => write!(f, "ballot {ballot}"),
         }
     }
 }
@@ -359,12 +365,12 @@ pub enum Timer {
 impl Timer {
     pub(super) fn label(&self) -> Label<'_> {
         let words = match self {
-            Self::SendIAmLeader => "sends a heartbeat",
+            Self::SendIAmLeader => "starts a round of heartbeats",
             Self::CheckIAmLeader => "checks for a leader's heartbeat",
-            Self::Resend => "resends what acceptors haven't answered",
-            Self::ProxyRetry => "forwards unanswered requests again",
+            Self::Resend => "checks for missing answers",
+            Self::ProxyRetry => "checks for unanswered requests",
             Self::Gap => "checks for missing slots",
         };
-        Label::new(self.into(), words)
+        Label::action(self.into(), words)
     }
 }

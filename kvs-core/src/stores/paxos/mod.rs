@@ -44,7 +44,7 @@ use kvs_process::status::Ballot;
 pub use leader::{FILLED_GAP, NO_LEASE, QUEUED, STALE_VOTE};
 pub use message::{LogValue, Message, P2a, Timer};
 pub use options::{Adopts, GapBuffer, PaxosConfig, PaxosNodes, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
-pub use proposer::{LEADS, Proposer, STEPPED_DOWN};
+pub use proposer::{LEADER_SILENT, LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
 pub use replica::{BEHIND, CAUGHT_UP, CHECKPOINT, FORWARDED_TO_PROXY, LOST_SNAPSHOT, Replica};
 pub use slot_order::SlotOrderEnforcer;

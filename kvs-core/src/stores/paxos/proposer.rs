@@ -23,9 +23,11 @@ use super::waits::{WHY_PROMISES, acceptors_wait};
 use super::{Adopts, Ballot, LogValue, Message, PaxosConfig, PaxosGroup, PaxosNodes, Reproposes, Rule, Timer};
 
 /// A proposer becomes leader.
-pub const LEADS: Mark = Mark("becomes leader: a majority of acceptors promised");
+pub const LEADS: Mark = Mark("wins the election");
+/// No heartbeat has arrived since the last check.
+pub const LEADER_SILENT: Mark = Mark("has not heard from a leader in time");
 /// A proposer has seen a higher ballot than its own.
-pub const STEPPED_DOWN: Mark = Mark("steps down: preempted by a higher ballot");
+pub const STEPPED_DOWN: Mark = Mark("learns of a higher ballot");
 
 /// The random part of the leader timeout doubles with each failed election, up to this many times.
 const DOUBLINGS_MAX: u32 = 3;
@@ -273,6 +275,7 @@ impl Proposer {
             self.failed_elections = 0;
             self.await_heartbeat(cx);
         } else {
+            cx.mark(LEADER_SILENT, u64::from(self.highest_ballot.num));
             self.start_election(cx);
         }
     }

@@ -27,15 +27,15 @@ use crate::consensus::{Agreement, AgreementProgress, ReplicaContext, ReplyRoute}
 use crate::storage::MachineSnapshot;
 
 /// A replica lacks chosen slots and asks for them.
-pub const BEHIND: Mark = Mark("slots are missing: asks for them");
+pub const BEHIND: Mark = Mark("asks for the slots that it has missed");
 /// A replica has installed another replica's snapshot.
 pub const CAUGHT_UP: Mark = Mark("installs another replica's snapshot");
 /// A replica has written a snapshot to disk.
 pub const CHECKPOINT: Mark = Mark("writes a snapshot to disk");
 /// A replica's disk is damaged.
-pub const LOST_SNAPSHOT: Mark = Mark("its snapshot is damaged: asks another replica");
+pub const LOST_SNAPSHOT: Mark = Mark("starts without its snapshot, because its disk is damaged");
 /// A client contacted the replica directly; it forwards the request to the proxy.
-pub const FORWARDED_TO_PROXY: Mark = Mark("direct request: forwards it to the proxy");
+pub const FORWARDED_TO_PROXY: Mark = Mark("forwards the request to a proxy");
 
 /// The prefix of the names of checkpoint files.
 const FILE_PREFIX: &str = "journal-snapshot-";

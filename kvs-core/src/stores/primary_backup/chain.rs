@@ -37,7 +37,7 @@ use super::{Cx, Message, PrimaryBackup, REPEATED};
 use crate::storage::{MachineSnapshot, RequestStatus};
 
 /// Operations have reached the tail.
-pub const REACHED_TAIL: Mark = Mark("reached the tail: the whole chain has it");
+pub const REACHED_TAIL: Mark = Mark("learns that the whole chain has the entry");
 
 impl PrimaryBackup {
     /// Returns the server's position in the chain of its view; the head's is 0.

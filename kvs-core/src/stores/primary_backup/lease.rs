@@ -13,9 +13,9 @@ use kvs_process::time::Instant;
 use super::{Cx, Form, PrimaryBackup, PrimaryView, Reads};
 
 /// The view service waits for a lease to end before it changes the view.
-pub const LEASED: Mark = Mark("no new view yet: a lease has not ended");
+pub const LEASED: Mark = Mark("keeps the view, because a silent server may still hold a lease");
 /// The server that answers reads has no valid lease.
-pub const NO_LEASE: Mark = Mark("no lease: the read goes through the backups");
+pub const NO_LEASE: Mark = Mark("treats the read like a write, because it has no lease");
 
 impl PrimaryBackup {
     /// Handles a reply from the view service, and enters the view in it if that is newer. If this server answers reads

@@ -138,9 +138,9 @@ impl fmt::Display for Message {
                 None => f.write_str("no newer view"),
             },
             Self::GetView { view } => write!(f, "after view {view}"),
-            Self::Replicate { view, opn, request } => write!(f, "{} as operation {view}.{opn}", request.op),
-            Self::ReplicateAck { view, opn } => write!(f, "operation {view}.{opn}"),
-            Self::GetOperations { view, opn } => write!(f, "after {view}.{opn}"),
+            Self::Replicate { view, opn, request } => write!(f, "{} as entry {opn}, view {view}", request.op),
+            Self::ReplicateAck { view, opn } => write!(f, "entry {opn}, view {view}"),
+            Self::GetOperations { opn, .. } => write!(f, "after entry {opn}"),
             Self::OldView { views } => match views.last() {
                 Some(view) => write!(f, "the current view is {}", view.number),
                 None => Ok(()),
@@ -175,10 +175,10 @@ pub enum Timer {
 impl Timer {
     pub(super) fn label(&self) -> Label<'_> {
         let words = match self {
-            Self::Ping => "sends a ping",
-            Self::PingCheck => "checks for pings",
-            Self::Resend => "resends unacknowledged operations",
+            Self::Ping => "pings the view service",
+            Self::PingCheck => "checks which servers have pinged",
+            Self::Resend => "checks for missing answers",
         };
-        Label::new(self.into(), words)
+        Label::action(self.into(), words)
     }
 }

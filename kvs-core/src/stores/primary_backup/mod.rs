@@ -53,7 +53,7 @@ use kvs_process::data::SortedMap;
 use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::{KVStoreError, Request, Response};
-use kvs_process::process::{Event, Mark, NodeId, Protocol};
+use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::routing::view::ShardView;
 use kvs_process::status::{StatusSnapshot, Wait};
 use kvs_process::time::Instant;
@@ -62,33 +62,36 @@ pub use message::{Message, Timer};
 pub use options::{AnsweredBy, Form, Options, Reads, Resends, Rule, Views};
 use serde::Serialize;
 pub use view::{Member, PrimaryView};
-pub use view_service::{STUCK, VIEW_CHANGED, ViewService};
+pub use view_service::{
+    BACKUP_SILENT, CHAIN_SERVER_SILENT, MEMBER_RESTARTED, PRIMARY_SILENT, STUCK, VIEW_CHANGED, ViewService,
+};
 
 use self::acks::Acks;
 use self::durable::{Checkpoint, Record};
 pub use self::store::store;
 use crate::consensus::{Agreement, ReplicaContext};
+use crate::server::STARTS_EMPTY;
 
 /// The server enters a new view.
-pub const ENTERED: Mark = Mark("enters a new view");
+pub const ENTERED: Mark = Mark("learns of a new view");
 /// All backups have the primary's state, so the primary starts to reply.
-pub const IN_PLACE: Mark = Mark("becomes primary: all backups have the state");
+pub const IN_PLACE: Mark = Mark("starts to serve requests, because the new view is ready");
 /// The view names this server as primary, but it lacks the state and does not lead.
-pub const WITHOUT_STATE: Mark = Mark("named primary, but has no state: does not lead");
+pub const WITHOUT_STATE: Mark = Mark("can't serve requests, because it lacks the latest data");
 /// A backup has installed the primary's state.
-pub const INSTALLED: Mark = Mark("installs the primary's state");
+pub const INSTALLED: Mark = Mark("installs the data that the new view starts with");
 /// A message was rejected because its sender is in an older view.
-pub const REFUSED: Mark = Mark("rejected: the sender is in an older view");
+pub const REFUSED: Mark = Mark("refuses, because the sender is in an older view");
 /// A message is from a newer view; the server asks for that view first.
-pub const BEHIND: Mark = Mark("a newer view exists: asks for it first");
+pub const BEHIND: Mark = Mark("asks for the new view, because the sender is already in it");
 /// An operation has arrived before its predecessor.
-pub const GAP: Mark = Mark("an operation is missing: asks for it");
+pub const GAP: Mark = Mark("asks for an entry that it has missed");
 /// The server is no longer primary.
-pub const DEPOSED: Mark = Mark("no longer primary: forwards requests");
+pub const DEPOSED: Mark = Mark("redirects clients from now on, because it has been replaced");
 /// A retried request was answered from the client table.
-pub const REPEATED: Mark = Mark("repeated request: sends the known reply");
+pub const REPEATED: Mark = Mark("sends the saved reply, because the request was already executed");
 /// The journal is damaged.
-pub const LOST_STATE: Mark = Mark("its disk is damaged: begins without its state");
+pub const LOST_STATE: Mark = Mark("starts with no data, because its disk is damaged");
 /// The primary gave up an operation. Its number stays unused.
 pub const ABANDONED: Mark = Mark("gave up an operation that a backup had not acknowledged");
 
@@ -276,6 +279,8 @@ impl PrimaryBackup {
             if !may_start {
                 return;
             }
+        } else if self.incarnation > 0 {
+            cx.mark(STARTS_EMPTY, 0);
         }
         if self.incarnation == 0 {
             self.enter_first_view();

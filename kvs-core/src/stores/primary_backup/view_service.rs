@@ -22,8 +22,16 @@ use super::{Form, Member, Message, Options, PrimaryView, Reads, Timer};
 
 /// The view service has announced a new view.
 pub const VIEW_CHANGED: Mark = Mark("announces a new view");
+/// The primary has just missed too many checks.
+pub const PRIMARY_SILENT: Mark = Mark("considers the primary dead, because its pings have stopped");
+/// A backup has just missed too many checks.
+pub const BACKUP_SILENT: Mark = Mark("considers a backup dead, because its pings have stopped");
+/// A server of the chain has just missed too many checks.
+pub const CHAIN_SERVER_SILENT: Mark = Mark("considers a server of the chain dead, because its pings have stopped");
+/// A ping comes from a newer incarnation of a member.
+pub const MEMBER_RESTARTED: Mark = Mark("learns that a server of the current view has restarted");
 /// The primary is dead, and no other server is known to have the latest state.
-pub const STUCK: Mark = Mark("no server can become primary: the latest data may be lost");
+pub const STUCK: Mark = Mark("hears from no server that is sure to have the latest data");
 
 /// The view service's knowledge of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -236,6 +244,9 @@ impl ViewService {
         if incarnation < ping.incarnation {
             return;
         }
+        if incarnation > ping.incarnation && self.view.members().any(|member| member.node == from) {
+            cx.mark(MEMBER_RESTARTED, u64::from(self.view.number));
+        }
         // Pings can arrive out of order, so keep the highest view. Only a restart can make a server lose its state.
         let state_view = if incarnation == ping.incarnation {
             ping.state_view.max(view)
@@ -273,6 +284,7 @@ impl ViewService {
             };
             ping.has_pinged = false;
         }
+        self.mark_silent_members(cx);
 
         let now = cx.now();
         if cx.rule(Rule::LeasesBind, self.waits_for_lease(now)) {
@@ -292,6 +304,21 @@ impl ViewService {
             ViewDecision::Stuck => cx.mark(STUCK, u64::from(self.view.number)),
         }
         cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
+    }
+
+    /// Leaves a mark for each member that counts as dead from this check on.
+    fn mark_silent_members(&self, cx: &mut Context<'_, Self>) {
+        for member in self.view.members() {
+            let ping = self.last_pings.get(&member.node);
+            if ping.is_some_and(|ping| ping.missed_checks == DEAD_AFTER_CHECKS) {
+                let mark = match self.options.form {
+                    Form::Chain => CHAIN_SERVER_SILENT,
+                    Form::PrimaryBackup if self.view.primary == Some(member) => PRIMARY_SILENT,
+                    Form::PrimaryBackup => BACKUP_SILENT,
+                };
+                cx.mark(mark, u64::from(self.view.number));
+            }
+        }
     }
 
     /// Whether a member that no longer pings may still hold a lease to answer reads. There is no new view until the

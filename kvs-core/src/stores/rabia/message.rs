@@ -98,10 +98,10 @@ pub enum Timer {
 impl Timer {
     pub(super) fn label(&self) -> Label<'_> {
         let words = match self {
-            Self::Resend => "resends its messages about the slot",
+            Self::Resend => "checks whether it has to resend anything",
             Self::SendBatch => "stops waiting for more requests",
         };
-        Label::new(self.into(), words)
+        Label::action(self.into(), words)
     }
 }
 

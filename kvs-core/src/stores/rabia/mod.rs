@@ -68,25 +68,25 @@ const AHEAD_MAX: u32 = 64;
 // Marks are notes that a replica leaves in the event log, to explain what it did in a step.
 
 /// An idle replica proposes a request that it learned from another replica's proposal.
-pub const ADOPTED: Mark = Mark("has no request of its own, and proposes that of another replica");
+pub const ADOPTED: Mark = Mark("adopts that request, because it has none of its own");
 /// No request was proposed by a majority, so the slot stays empty.
-pub const FORFEITED: Mark = Mark("proposals differ: the slot stays empty");
+pub const FORFEITED: Mark = Mark("leaves the slot empty, because the proposals differed");
 /// This replica's proposal was not chosen.
-pub const PUSHED_BACK: Mark = Mark("its proposal lost: proposes it again");
+pub const PUSHED_BACK: Mark = Mark("keeps its waiting requests for a later slot");
 /// All votes received were `?`, so the coin decides.
-pub const TOSSED: Mark = Mark("received only votes of ?: tosses the coin");
+pub const TOSSED: Mark = Mark("tosses a coin, because all the votes that it got are unsure");
 /// A decision was sent to a replica that is still working on that slot.
-pub const STRAGGLER_TOLD: Mark = Mark("sends decisions to a replica that is behind");
+pub const STRAGGLER_TOLD: Mark = Mark("shares its decision, because the sender is still on that slot");
 /// The disk is damaged: the replica may have lost votes.
-pub const SILENT: Mark = Mark("its disk is damaged: doesn't vote until the others have decided this slot");
+pub const SILENT: Mark = Mark("doesn't vote on the open slot, because its disk is damaged");
 /// This replica has installed another replica's snapshot.
 pub const CAUGHT_UP: Mark = Mark("catches up with a snapshot");
 /// The replica has deleted old decisions that a majority has executed.
 pub const COMPACTED: Mark = Mark("deletes decisions that a majority has");
 /// A restarted replica resends its messages about the open slot.
-pub const RESUMED: Mark = Mark("continues the slot after the crash");
+pub const RESUMED: Mark = Mark("resumes the slot that it was working on before the crash");
 /// A message is about a slot or phase too far ahead.
-pub const TOO_FAR: Mark = Mark("ignored: too far ahead");
+pub const TOO_FAR: Mark = Mark("ignores the message, because the sender is too far ahead");
 
 type Cx<'a> = ReplicaContext<'a, Rabia>;
 

@@ -13,8 +13,8 @@ use kvs_process::time::{Instant, Span};
 use super::leadership::Leadership;
 use super::log::Position;
 use super::{
-    Cx, DEPOSED, ELECTED, LEADER_HEARD, LOST_ENTRIES, Message, OLD_TERM, OUTDATED_LOG, REFUSED_VOTE, Raft, RaftRole,
-    Rule, Timer,
+    Cx, DEPOSED, ELECTED, LEADER_HEARD, LEADER_SILENT, LOST_ENTRIES, Message, NO_MAJORITY, OLD_TERM, OUTDATED_LOG,
+    REFUSED_VOTE, Raft, RaftRole, Rule, Timer,
 };
 
 impl Raft {
@@ -45,6 +45,9 @@ impl Raft {
     /// Becomes a follower of `leader`, if that is known. Adopts and persists `term` if it is newer.
     pub(super) fn step_down(&mut self, term: u64, leader: Option<NodeId>, cx: &mut Cx<'_>) {
         if term > self.term {
+            if self.leads() {
+                cx.mark(DEPOSED, term);
+            }
             self.term = term;
             self.voted_for = None;
             self.persist_vote(cx);
@@ -52,7 +55,6 @@ impl Raft {
         self.leader = leader;
 
         if let RaftRole::Leader(leadership) = core::mem::replace(&mut self.role, RaftRole::Follower) {
-            cx.mark(DEPOSED, self.term);
             cx.cancel_timer(Timer::Heartbeat);
             for read in leadership.reads {
                 cx.redirect(read.request.id, leader);
@@ -100,6 +102,7 @@ impl Raft {
             // for it. Thesis, section 6.2.
             let responsive = leadership.take_responsive(&members);
             if responsive < members.majority() {
+                cx.mark(NO_MAJORITY, self.term);
                 self.step_down(self.term, None, cx);
             } else {
                 cx.set_timer(Timer::Election, self.options.election_timeout);
@@ -127,6 +130,9 @@ impl Raft {
             return;
         }
 
+        if matches!(self.role, RaftRole::Follower) {
+            cx.mark(LEADER_SILENT, self.term);
+        }
         if self.options.pre_vote {
             self.ask_for_pre_votes(cx);
         } else {

@@ -171,29 +171,29 @@ impl fmt::Display for Message {
                 commit,
                 ..
             } => match &entries[..] {
-                [] => write!(f, "term {term}, no entries, committed up to slot {commit}"),
-                [one] => write!(f, "term {term}, {} in slot {}", one.command, prev.index + 1),
+                [] => write!(f, "term {term}, no entries, committed up to entry {commit}"),
+                [one] => write!(f, "term {term}, {} as entry {}", one.command, prev.index + 1),
                 several => {
                     let last = prev.index + several.len() as u64;
-                    write!(f, "term {term}, slots {} to {last}", prev.index + 1)
+                    write!(f, "term {term}, entries {} to {last}", prev.index + 1)
                 }
             },
             Self::AppendReply {
                 result: AppendResult::UpTo(index),
                 ..
-            } => write!(f, "yes, up to slot {index}"),
+            } => write!(f, "yes, up to entry {index}"),
             Self::AppendReply {
                 result: AppendResult::Refused { index, .. },
                 ..
             } => {
-                write!(f, "no, resend from slot {index}")
+                write!(f, "no, resend from entry {index}")
             }
             Self::AppendReply {
                 term,
                 result: AppendResult::TermIsOver,
                 ..
             } => write!(f, "no, the term is {term}"),
-            Self::InstallSnapshot { last, .. } => write!(f, "up to slot {}", last.index),
+            Self::InstallSnapshot { last, .. } => write!(f, "up to entry {}", last.index),
         }
     }
 }
@@ -210,9 +210,9 @@ pub enum Timer {
 impl Timer {
     pub(super) fn label(&self) -> Label<'_> {
         let words = match self {
-            Self::Election => "election timeout fires",
-            Self::Heartbeat => "time to send heartbeats",
+            Self::Election => "reaches its election timeout",
+            Self::Heartbeat => "starts a round of heartbeats",
         };
-        Label::new(self.into(), words)
+        Label::action(self.into(), words)
     }
 }

@@ -222,42 +222,46 @@ use crate::storage::MachineSnapshot;
 // Marks are notes that a server leaves in the event log, to explain what it did in a step.
 
 /// A candidate received votes from a majority.
-pub const ELECTED: Mark = Mark("elected leader");
-/// A leader has seen a greater term, lost contact with a majority, or left the cluster.
-pub const DEPOSED: Mark = Mark("steps down");
+pub const ELECTED: Mark = Mark("wins the election");
+/// A follower's election timeout has passed.
+pub const LEADER_SILENT: Mark = Mark("has not heard from a leader in time");
+/// A leader steps down: it has seen a greater term.
+pub const DEPOSED: Mark = Mark("learns of a newer term");
+/// A leader steps down: too few members have replied since its last election timeout.
+pub const NO_MAJORITY: Mark = Mark("can't reach a majority");
 /// A vote was refused: this server voted for another candidate in the same term.
-pub const REFUSED_VOTE: Mark = Mark("no vote: already voted in this term");
+pub const REFUSED_VOTE: Mark = Mark("refuses, because it has already voted in this term");
 /// A vote or a pre-vote was refused: the candidate's log is less up to date.
-pub const OUTDATED_LOG: Mark = Mark("no vote: the candidate's log is behind");
+pub const OUTDATED_LOG: Mark = Mark("refuses, because the candidate's log is behind its own");
 /// A vote or a pre-vote was refused: this server still hears from a leader.
-pub const LEADER_HEARD: Mark = Mark("no vote: still hears from a leader");
+pub const LEADER_HEARD: Mark = Mark("supports no election, because it believes that there is a leader");
 /// A message from an earlier term was ignored.
-pub const OLD_TERM: Mark = Mark("ignored: from an earlier term");
+pub const OLD_TERM: Mark = Mark("rejects the message, because its term is outdated");
 /// The consistency check of AppendEntries failed: the entry before the new ones is missing or has another term.
-pub const LOG_MISMATCH: Mark = Mark("rejected: previous log entry doesn't match");
+pub const LOG_MISMATCH: Mark = Mark("refuses, because its log doesn't match the leader's");
 /// Conflicting entries were replaced with the leader's.
-pub const OVERWRITTEN: Mark = Mark("deletes conflicting entries");
+pub const OVERWRITTEN: Mark = Mark("deletes the entries that conflict with the leader's");
 /// Executed entries were replaced with a snapshot.
 pub const COMPACTED: Mark = Mark("replaces executed entries with a snapshot");
 /// A snapshot from the leader was installed.
 pub const INSTALLED: Mark = Mark("installs a snapshot");
 /// Disk damage has destroyed some of the server's log entries.
-pub const LOST_ENTRIES: Mark = Mark("its disk is damaged: can't lead until it has the lost entries again");
+pub const LOST_ENTRIES: Mark = Mark("can't lead for now, because its disk is damaged");
 /// A majority has stored an entry from an earlier term, but that is not enough to commit the entry.
-pub const NOT_YET_COMMITTED: Mark = Mark("stored by a majority, but from an earlier term: not committed yet");
+pub const NOT_YET_COMMITTED: Mark = Mark("can't commit yet, because the entry is from an earlier term");
 /// A retried request was dropped: its first copy is in the log and not executed yet.
-pub const ALREADY_IN_LOG: Mark = Mark("repeated request: already in the log");
+pub const ALREADY_IN_LOG: Mark = Mark("ignores the request, because it is already in the log");
 /// A read waits until a majority confirms that this server still leads.
-pub const READ_WAITS: Mark = Mark("read waits: asks the others whether it still leads");
+pub const READ_WAITS: Mark = Mark("holds the read until a majority confirms that it still leads");
 
 /// The leader starts to replicate its log to a new server.
 pub const JOINS: Mark = Mark("sends its log to a joining server");
 /// A learner has caught up.
-pub const CATCHES_UP: Mark = Mark("a joining server has caught up");
+pub const CATCHES_UP: Mark = Mark("sees that a joining server has caught up");
 /// The leader stops replicating to a removed server, after one last message.
 pub const LEAVES: Mark = Mark("tells a server that it was removed");
 /// A server has learned that it was removed from the cluster.
-pub const RETIRED: Mark = Mark("was removed from the cluster");
+pub const RETIRED: Mark = Mark("learns that it is no longer a member");
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 enum RaftRole {

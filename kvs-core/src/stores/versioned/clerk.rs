@@ -92,21 +92,20 @@ choices! {
 }
 
 /// The client has dropped its own request.
-pub const REQUEST_DROPPED: Mark = Mark("request dropped before it was sent: no copy can arrive");
+pub const REQUEST_DROPPED: Mark = Mark("drops the request before sending it");
 /// A put got a version conflict. It was sent only once, so it certainly didn't happen.
-pub const CONFLICT_ON_ONLY_ATTEMPT: Mark = Mark("version conflict on the only attempt: the write did not happen");
+pub const CONFLICT_ON_ONLY_ATTEMPT: Mark = Mark("knows that the put failed, because the only copy met a conflict");
 /// A retried put got a version conflict, possibly because an earlier attempt succeeded.
-pub const MAY_HAVE_ARRIVED: Mark = Mark("version conflict on retry: the first attempt may have succeeded (ErrMaybe)");
+pub const MAY_HAVE_ARRIVED: Mark = Mark("reports ErrMaybe, because an earlier attempt may have succeeded");
 /// A put was refused, but the server has restarted and may have executed a copy of the put before that.
-pub const BEFORE_RESTART: Mark =
-    Mark("version conflict after a server restart: an earlier attempt may have succeeded (ErrMaybe)");
+pub const BEFORE_RESTART: Mark = Mark("reports ErrMaybe, because a copy may have succeeded before a restart");
 /// A put got a version conflict, possibly because the network duplicated it and the duplicate succeeded.
-pub const COPIES_POSSIBLE: Mark = Mark("version conflict, but the network may have duplicated the request (ErrMaybe)");
+pub const COPIES_POSSIBLE: Mark = Mark("reports ErrMaybe, because the network may have duplicated the put");
 /// A put was refused because its key doesn't exist. It was sent only once, so it certainly didn't happen.
-pub const NO_KEY_ON_ONLY_ATTEMPT: Mark = Mark("no such key on the only attempt: the write did not happen");
+pub const NO_KEY_ON_ONLY_ATTEMPT: Mark = Mark("knows that the put failed, because the only copy found no such key");
 /// A put was refused because the key hasn't reached the expected version yet. A delayed copy of the put may still
 /// succeed.
-pub const MAY_STILL_ARRIVE: Mark = Mark("no such version yet: another copy of the request may still succeed");
+pub const MAY_STILL_ARRIVE: Mark = Mark("can't tell the outcome, because another copy may still succeed");
 /// The clerk has reported a refused retry as a success. This is unsafe, because the conflict may come from another
 /// client's write.
 pub const TAKEN_FOR_SUCCESS: Mark = Mark("took a refused retry for the success of its write");

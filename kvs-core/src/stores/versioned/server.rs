@@ -14,18 +14,20 @@ use kvs_process::status::{ServerStatus, ServerValues, StorageRef};
 use kvs_process::time::Span;
 use serde::Serialize;
 
-use crate::server::{ONE_COPY, RECOVERED};
-use crate::storage::engine::CustomEngine;
+use crate::server::{ONE_COPY, RECOVERED, STARTS_EMPTY};
+use crate::storage::engine::{CustomEngine, EngineOptions};
 use crate::stores::versioned::storage::KeyValueServer;
 use crate::stores::versioned::{ClerkMessage, Insert, PacketLossWrapper, Rule, VersionedOptions};
 
 /// The server has executed a request and dropped its own response.
-pub const REPLY_DROPPED: Mark = Mark("executed, but the reply is dropped");
+pub const REPLY_DROPPED: Mark = Mark("handles the request, but drops its reply");
 /// The server has ignored a request that is a duplicate or is outdated.
-pub const COPY_DROPPED: Mark = Mark("duplicate request: ignored");
+pub const COPY_DROPPED: Mark = Mark("ignores the request, because it is a duplicate or outdated");
+/// A put names a version other than the key's current one.
+pub const VERSION_CONFLICT: Mark = Mark("refuses the put, because the key doesn't have the expected version");
 /// The server has checked a put's version, but stores its value in a later step. This is the deliberate mistake
 /// [`Insert::AfterCheck`].
-pub const CHECKED: Mark = Mark("version checked: stores the value later");
+pub const CHECKED: Mark = Mark("checks the version now, but stores the value later");
 
 /// The delay between checking a put's version and storing its value. It only applies with `Insert::AfterCheck`.
 const INSERT_DELAY: Span = Span::from_ms(5);
@@ -67,6 +69,8 @@ impl Process for VersionedServer {
         });
         if !store.values().is_empty() {
             cx.mark(RECOVERED, store.values().len() as u64);
+        } else if incarnation > 0 && custom.is_none() && options.engine == EngineOptions::Memory {
+            cx.mark(STARTS_EMPTY, 0);
         }
         Self {
             options: *options,
@@ -111,7 +115,7 @@ impl Process for VersionedServer {
     }
 
     fn describe_timer((): &()) -> Label<'_> {
-        Label::new("Insert", "stores the value that it checked before")
+        Label::action("Insert", "stores the value that it checked before")
     }
 }
 
@@ -149,6 +153,9 @@ impl VersionedServer {
             KVSOperation::Get(key) => self.store.get(cx.disk(), key),
             _ => KVSResponse::Refused(KVStoreError::Unsupported),
         };
+        if let Some(KVStoreError::VersionMismatch { .. } | KVStoreError::KeyAlreadyExists) = result.refusal() {
+            cx.mark(VERSION_CONFLICT, u64::from(request.id.sequence));
+        }
         self.respond(from, request, result, cx);
     }
 

@@ -13,7 +13,7 @@ use crate::model::{KVSOperation, KVSResponse, KVStoreError, Key, KeyEntry, Merge
 use crate::process::{Context, Mark, NodeId, StoreContext};
 
 /// A multi-key read has returned values that depend on newer versions of other keys, so the client rereads those keys.
-pub const SECOND_ROUND: Mark = Mark("the values depend on newer versions: reads those, too");
+pub const SECOND_ROUND: Mark = Mark("reads again, because one value depends on a newer version of another");
 
 impl Connection {
     /// Updates the session and the router from a response to the pending request. Returns false, and changes nothing,

@@ -14,16 +14,16 @@ use crate::process::{Context, Mark, NodeId, StoreContext};
 use crate::routing::view::ShardView;
 
 /// The client retries after a timeout.
-pub const RETRIED: Mark = Mark("no reply: retries");
+pub const RETRIED: Mark = Mark("sends the request again");
 
 /// The client has given up; the outcome of the operation is unknown.
-pub const GAVE_UP: Mark = Mark("request timed out: outcome unknown");
+pub const GAVE_UP: Mark = Mark("gives up, because no result has arrived in time");
 
 /// The client has learned that another shard owns its key.
-pub const REROUTED: Mark = Mark("wrong shard: contacts the owner");
+pub const REROUTED: Mark = Mark("sends the request to the key's owner");
 
 /// A server has redirected the client to another server.
-pub const REDIRECTED: Mark = Mark("redirected: contacts the other server");
+pub const REDIRECTED: Mark = Mark("follows the redirect");
 
 /// The maximum number of redirects that a client follows before it waits for the retry timer. Without a limit, two
 /// servers that each consider the other the leader would send the client back and forth.

@@ -12,7 +12,7 @@ use crate::process::{Effect, Mark, NodeId, Protocol, SendWhen, SourceLine};
 
 /// The mark of a node that refuses to start because its disk is damaged. Having lost data, it could otherwise break
 /// promises that it has made.
-pub const DAMAGED: Mark = Mark("refuses to start: its disk is damaged");
+pub const DAMAGED: Mark = Mark("refuses to start, because its disk is damaged");
 
 /// The methods of a [`Context`] that only the built-in stores and the interpreter need.
 pub trait StoreContext<P: Protocol<M>, M> {

@@ -23,7 +23,7 @@ impl Cursor<'_> {
             return Ok(Statement::ExpectAgree(false));
         }
         if self.take_word("mark") {
-            let mark = self.text("a mark, such as \"rumor went cold\"")?;
+            let mark = self.text("a mark, such as \"stops spreading a rumor\"")?;
             return Ok(Statement::ExpectMark {
                 mark,
                 node: self.node()?,

@@ -26,7 +26,7 @@ use crate::{Operation, TraceEntry, TraceEvent};
 /// The past events of a run that `expect mark` and `expect heard` lines are checked against.
 #[derive(Clone, Default)]
 pub struct Observations {
-    /// The notable events, such as "elected leader", that each node has reported.
+    /// The notable events, such as "wins the election", that each node has reported.
     marks: SortedSet<(NodeId, Mark)>,
     /// The notifications that each client has received.
     notices: SortedMap<NodeId, Vec<String>>,
