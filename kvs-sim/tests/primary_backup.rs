@@ -47,7 +47,8 @@ fn view(world: &World) -> (u32, u32, Vec<u32>, bool) {
 fn deposed_primary_is_rejected_and_its_client_redirected() {
     let outcome = run("zoo primary-backup\nC1: put k=1 expect ok\ncut VS | S1\nrun 2s\n\
                        C1: get k -> S1 expect 1\nexpect mark \"refuses, because the sender is in an older view\" S2\n\
-                       expect mark \"redirects clients from now on, because it has been replaced\" S1\nexpect linearizable holds\n");
+                       expect mark \"redirects clients from now on, because it has been replaced\" S1\n\
+                       expect linearizable holds\n");
     assert_eq!(view(&world_of(&outcome)), (2, 1, vec![2], true));
 }
 
@@ -97,7 +98,8 @@ fn without_resends_a_lost_message_blocks_later_writes() {
 fn servers_learn_of_new_views_from_each_other() {
     run(
         "zoo primary-backup views=external replicas=3\nC1: put k=1 expect ok\nview all = S2 S3 -> S2\nrun 500ms\n\
-         expect mark \"asks for the new view, because the sender is already in it\" S3\nC1: put k=2 expect ok\nexpect S3 k = 2\n\
+         expect mark \"asks for the new view, because the sender is already in it\" S3\n\
+         C1: put k=2 expect ok\nexpect S3 k = 2\n\
          expect S1 k = 1\nview all = S1 -> S1\nrun 500ms\nexpect S1 k = 2\nC2: get k expect 2\n\
          expect linearizable holds\n",
     );

@@ -18,32 +18,32 @@ pub(crate) const END: Time = Time::from_us(8_000_000);
 
 /// A store with its options, a seed, and the hash of the run's trace.
 const RUNS: [(&str, u64, u64); 14] = [
-    ("local journal=on loss=10% crash-fate=torn", 7, 0xf955_fd7f_df6b_9693),
+    ("local journal=on loss=10% crash-fate=torn", 7, 0x9daf_a8f4_48c9_0724),
     (
         "replicated replicas=5 duplication=5% direct-mail=on",
         42,
-        0x0f1e_b418_6440_49f6,
+        0x7a5b_b984_3522_8806,
     ),
     (
         "replicated values=lww cooling=coin contacts=blind",
         u64::MAX,
-        0x795e_d0ea_9475_89a5,
+        0xfa81_82bf_f4cc_4fcf,
     ),
     (
         "sharded loss=5% misrouted=forwarded virtual-nodes=8",
         11,
-        0xbbb4_cf30_c287_94ec,
+        0x3b6c_b911_dda2_10c3,
     ),
-    ("sharded-causal duplication=5%", 12, 0x86bd_14ea_63cf_b64b),
-    ("sharded-replicated loss=5% duplication=5%", 13, 0x086c_e236_e7af_816f),
-    ("primary-backup loss=5% duplication=5%", 14, 0x8e4a_9370_8866_4dfd),
-    ("abd loss=5% duplication=5%", 15, 0x9579_c695_d8d5_9ddd),
-    ("raft loss=5% duplication=5%", 17, 0x1de6_69a9_65db_0cd4),
-    ("sharded-raft loss=5% duplication=5%", 18, 0xd219_6568_72cf_653d),
-    ("paxos loss=5% duplication=5%", 19, 0xafda_bfc0_0b0a_5102),
-    ("rabia loss=5% duplication=5%", 20, 0xa112_665f_3fd8_fbda),
-    ("versioned loss=5% duplication=5%", 21, 0xb50a_b444_5427_9e29),
-    ("transactions loss=5% duplication=5%", 22, 0x285a_c309_496b_98d1),
+    ("sharded-causal duplication=5%", 12, 0xe437_7569_b4bd_b95a),
+    ("sharded-replicated loss=5% duplication=5%", 13, 0xcfb6_2ae1_f7c1_124e),
+    ("primary-backup loss=5% duplication=5%", 14, 0x29e1_3017_ccae_e708),
+    ("abd loss=5% duplication=5%", 15, 0x8ba6_a2bc_6c61_30fa),
+    ("raft loss=5% duplication=5%", 17, 0x9ffc_94b1_823e_a6ae),
+    ("sharded-raft loss=5% duplication=5%", 18, 0x857b_f967_2e72_fb4d),
+    ("paxos loss=5% duplication=5%", 19, 0xa211_7564_53df_7444),
+    ("rabia loss=5% duplication=5%", 20, 0x2dd5_2cf1_cfbd_6459),
+    ("versioned loss=5% duplication=5%", 21, 0xd84e_dd38_7953_b40b),
+    ("transactions loss=5% duplication=5%", 22, 0x8000_04db_6583_4f8f),
 ];
 
 /// A run, and the hash of its trace.

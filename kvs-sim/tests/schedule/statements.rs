@@ -236,7 +236,8 @@ fn statements_crash_and_restart_servers() {
          R3 -500ms",
     );
     holds(
-        "zoo local retries=1\ncrash S1\nput k=x expect unknown\nexpect mark \"gives up, because no result has arrived in time\" C1",
+        "zoo local retries=1\ncrash S1\nput k=x expect unknown\n\
+         expect mark \"gives up, because no result has arrived in time\" C1",
     );
 }
 
