@@ -1,0 +1,103 @@
+//! Stores explain failures and conflicts when they happen, and only then.
+
+use kvs_core::crdt::conflicts::{
+    EARLIER_TIMESTAMP, HIGHER_VERSION, KEEPS_BOTH, LATER_TIMESTAMP, LEAVES_SIBLING, SURVIVES_DELETE,
+};
+use kvs_core::server::STARTS_EMPTY;
+use kvs_core::stores::primary_backup::{BACKUP_SILENT, CHAIN_SERVER_SILENT, MEMBER_RESTARTED, PRIMARY_SILENT};
+use kvs_core::stores::versioned::VERSION_CONFLICT;
+use kvs_core::stores::{paxos, raft};
+use kvs_core::transactions::AWAITS_LOCK;
+use kvs_process::process::Mark;
+use kvs_sim::{Trace, TraceEvent};
+
+use crate::support::parse_schedule;
+
+/// Whether any node leaves the mark during these statements, or soon afterward.
+fn is_marked(store: &str, statements: &str, wanted: Mark) -> bool {
+    let text = format!("zoo {store}\n{statements}\nrun 3s");
+    let mut trace = Trace::default();
+    let outcome = parse_schedule(&text).expect("a valid schedule").run(&mut trace);
+    assert_eq!(outcome.failure, None, "{text}");
+
+    trace
+        .entries()
+        .iter()
+        .any(|entry| matches!(entry.event, TraceEvent::Marked { mark, .. } if mark == wanted))
+}
+
+#[test]
+fn failure_is_noticed_only_if_it_happens() {
+    for (store, fault, mark) in [
+        ("raft", "cut S1 | S2 | S3", raft::NO_MAJORITY),
+        ("paxos", "crash L1", paxos::LEADER_SILENT),
+        ("primary-backup", "crash S1", PRIMARY_SILENT),
+        ("primary-backup", "crash S2", BACKUP_SILENT),
+        ("primary-backup form=chain", "crash S2", CHAIN_SERVER_SILENT),
+        ("primary-backup", "crash S2\nrestart S2", MEMBER_RESTARTED),
+    ] {
+        assert!(is_marked(store, &format!("run 1s\n{fault}"), mark), "{mark:?}");
+        assert!(!is_marked(store, "run 1s", mark), "{mark:?}");
+    }
+}
+
+#[test]
+fn server_starts_empty_only_without_a_disk() {
+    let reboot = "put x=1 expect ok\ncrash S1\nrestart S1";
+    for (in_memory, on_disk) in [
+        ("local journal=off", "local journal=on"),
+        ("primary-backup journal=off", "primary-backup journal=on"),
+        ("versioned engine=memory", "versioned engine=flat-file"),
+    ] {
+        assert!(is_marked(in_memory, reboot, STARTS_EMPTY), "{in_memory}");
+        assert!(!is_marked(on_disk, reboot, STARTS_EMPTY), "{on_disk}");
+    }
+}
+
+#[test]
+fn write_conflicts_only_with_a_value_that_its_client_has_not_read() {
+    for (store, write, mark) in [
+        ("replicated", "delete x", SURVIVES_DELETE),
+        ("replicated", "put x=2", LEAVES_SIBLING),
+        ("versioned", "put x=2", VERSION_CONFLICT),
+    ] {
+        let blind = format!("put x=1 expect ok\nsettle\nC2: {write}");
+        let informed = format!("put x=1 expect ok\nsettle\nC2: get x expect 1\nC2: {write}");
+
+        assert!(is_marked(store, &blind, mark), "{mark:?}");
+        assert!(!is_marked(store, &informed, mark), "{mark:?}");
+    }
+}
+
+#[test]
+fn merge_explains_how_it_settles_concurrent_writes() {
+    let concurrent = "hold Mail\nput x=1 -> R1 expect ok\nC2: put x=2 -> R2 expect ok\nrelease Mail";
+    let successive = "put x=1 -> R1 expect ok\nsettle\nput x=2 -> R1";
+    for (values, mark) in [
+        ("mv-register", KEEPS_BOTH),
+        ("lww", LATER_TIMESTAMP),
+        ("lww", EARLIER_TIMESTAMP),
+        ("causal", HIGHER_VERSION),
+    ] {
+        let store = format!("replicated values={values} direct-mail=on rumors=off anti-entropy=off");
+
+        assert!(is_marked(&store, concurrent, mark), "{mark:?}");
+        assert!(!is_marked(&store, successive, mark), "{mark:?}");
+    }
+}
+
+#[test]
+fn client_says_that_it_waits_for_a_lock() {
+    let locked = "run 2s\nbegin expect ok\nget x expect none\nput x=1\nhold Request C1->T1\ncommit\nrun 1s";
+
+    assert!(is_marked(
+        "transactions lock-timeout=10s",
+        &format!("{locked}\nC2: get x"),
+        AWAITS_LOCK
+    ));
+    assert!(!is_marked(
+        "transactions lock-timeout=10s",
+        &format!("{locked}\nC2: get y"),
+        AWAITS_LOCK
+    ));
+}
