@@ -1,6 +1,6 @@
 //! The holes of the book: the verdicts on the answers of `answers.txt`, and what the reader sees.
 //!
-//! `KVS_SCENES=raft/,promise` selects scenes by their paths. With `--nocapture`, the tests print each verdict.
+//! `KVS_SCENES=raft/,promise` selects scenes by their paths. With `--nocapture`, the tests print each refutation.
 //! `KVS_ANSWERS=/path/to/file` replaces `answers.txt`, and `KVS_RUNS=1000` searches as long as the page does.
 
 use kvs_interpreter::Difference;
@@ -105,6 +105,20 @@ impl Page {
         &self.replay().steps[self.bench.test().unwrap().step]
     }
 
+    /// Returns the headline, the bold sentence and the steps.
+    fn refutation(&self) -> String {
+        let TracedRun { headline, steps, run, .. } = self.replay();
+        let mut lines = vec![format!("    {headline}")];
+        if let Some(TracedStep { when, server: Some(server), difference: Some(difference), .. }) =
+            run.mistake.map(|index| &steps[index])
+        {
+            let Difference { own, reference } = difference;
+            lines.push(format!("    **{when}, {server} {own}.** With the book's rule, it {reference}."));
+        }
+        lines.extend(steps.iter().map(|step| format!("      {}: {}", step.when, step.caption)));
+        lines.join("\n")
+    }
+
     fn picture(&self) -> String {
         let mut replies = Vec::new();
         self.bench.draw_task((640, 400)).unwrap().execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
@@ -131,8 +145,8 @@ impl Page {
 
         let code = self.bench.draft().code.split_whitespace().collect::<Vec<_>>().join(" ");
         println!("{quick}, then {verdict}: {code}");
-        if let TestVerdict::Fails(run) = self.verdict() {
-            println!("    {}", run.headline);
+        if let TestVerdict::Fails(_) | TestVerdict::Differs(_) = self.verdict() {
+            println!("{}", self.refutation());
         }
         if verdict != expected {
             return Err(format!("{verdict}, and not {expected}: {code}"));
@@ -143,8 +157,7 @@ impl Page {
         if verdict == "alike" || self.bench.is_lattice() {
             return Ok(());
         }
-        let (TracedRun { steps, panic, .. }, TracedStep { when: place, difference, .. }) = (self.replay(), self.step());
-        println!("    {} steps; {place}: {difference:?}", steps.len());
+        let (TracedRun { panic, .. }, TracedStep { difference, .. }) = (self.replay(), self.step());
         if panic.is_none()
             && !difference.as_ref().is_some_and(|Difference { own, reference }| own != reference && own.contains(words))
         {
