@@ -3,9 +3,10 @@
 //! [`Process::status`](crate::Process::status) returns a [`ServerStatus`]. If the status includes a role, a term and a
 //! log, searches aim their faults at the leader, and check the usual invariants of consensus.
 //! [`Process::describe`](crate::Process::describe) gives each message a [`Label`].
+//! [`Process::waits`](crate::Process::waits) returns a [`Wait`] for each thing that the server can't do yet.
 
 pub use kvs_process::message::{Color, Label, MessageKind, Payload, RoundId, RoundStep, Routine};
 pub use kvs_process::status::{
-    Ballot, Field, LogEntry, Lookup, Memory, Record, ServerRole, ServerStatus, ServerValues, Term,
+    Ballot, Blocked, Field, LogEntry, Lookup, Memory, Need, Record, ServerRole, ServerStatus, ServerValues, Term, Wait,
 };
 pub use kvs_process::store::Figure;

@@ -29,11 +29,17 @@ fn entry_eventually(servers: &[&ProcessState]) -> Option<String> {
 
 // These entry points call optional methods of the reader's `impl Process`.
 fn entry_status(server: &ProcessState) -> (StatusHead, Option<Vec<LogEntry>>) {
-    let ServerStatus { role, leads, term, snapshot, applied, may_diverge, votes, timer, waiting, log, .. } =
-        server.status();
-    (StatusHead { role, leads, term, snapshot, applied, may_diverge, votes, timer, waiting }, log)
+    let status = server.status();
+    let ServerStatus { role, leads, term, snapshot, applied, may_diverge, votes, timer, waiting, .. } = status;
+    let ServerStatus { tombstones, trade_off, log, .. } = status;
+    let head =
+        StatusHead { role, leads, term, snapshot, applied, may_diverge, votes, timer, waiting, tombstones, trade_off };
+    (head, log)
 }
 fn entry_fields(server: &ProcessState) -> Option<Vec<Field>> { Some((server.status().fields?)()) }
+fn entry_waits(server: &ProcessState, me: NodeId, servers: &[NodeId], options: &ProcessOptions) -> Vec<Wait> {
+    server.waits(me, servers, options)
+}
 fn entry_values(server: &ProcessState) -> ServerValues { server.values() }
 fn entry_actions(server: &ProcessState) -> Vec<ProcessTimer> { server.actions() }
 fn entry_describe(message: &ProcessMessage) -> Label { ProcessState::describe(message) }
@@ -156,6 +162,8 @@ struct ServerStatus {
     pub votes: Option<(u32, u32)>,
     pub timer: Option<(&str, Span)>,
     pub waiting: usize,
+    pub tombstones: Vec<&Key>,
+    pub trade_off: Option<&str>,
     snapshot: u64,
     applied: u64,
     log: Option<Vec<LogEntry>>,
@@ -173,6 +181,8 @@ struct StatusHead {
     votes: Option<(u32, u32)>,
     timer: Option<(&str, Span)>,
     waiting: usize,
+    tombstones: Vec<&Key>,
+    trade_off: Option<&str>,
 }
 
 impl ServerStatus {
@@ -188,6 +198,40 @@ impl ServerStatus {
         let _next_index = applied.max(snapshot + log.len() as u64) + 1;
         Self { log: Some(log), snapshot, applied, ..self }
     }
+}
+
+#[derive(Clone)]
+struct Wait {
+    goal: String,
+    needed: usize,
+    what: Option<String>,
+    among: Vec<NodeId>,
+    noun: &str,
+    answered: Vec<NodeId>,
+    blocked: Option<Vec<RequestId>>,
+    reason: &str,
+}
+
+impl Wait {
+    pub fn quorum(goal: impl Into<String>, needed: usize, among: &[NodeId]) -> Self {
+        let goal: String = goal.into();
+        let among = among.to_vec();
+        Self { goal, needed, what: None, among, noun: "server", answered: vec![], blocked: Some(vec![]), reason: "" }
+    }
+    pub fn all(goal: impl Into<String>, servers: &[NodeId]) -> Self { Self::quorum(goal, servers.len(), servers) }
+    pub fn needing(goal: impl Into<String>, what: impl Into<String>, sources: &[NodeId]) -> Self {
+        Self { what: Some(what.into()), ..Self::all(goal, sources) }
+    }
+    pub fn called(self, noun: &str) -> Self { Self { noun, ..self } }
+    pub fn answered_by(mut self, servers: impl IntoIterator<Item = NodeId>) -> Self {
+        self.answered.extend(servers);
+        self
+    }
+    pub fn blocking(self, requests: impl IntoIterator<Item = RequestId>) -> Self {
+        Self { blocked: Some(Vec::from_iter(requests)), ..self }
+    }
+    pub fn blocking_all(self) -> Self { Self { blocked: None, ..self } }
+    pub fn because(self, reason: &str) -> Self { Self { reason, ..self } }
 }
 
 enum LogCommand { Nothing, Request(RequestId, KVSOperation), Custom(String) }

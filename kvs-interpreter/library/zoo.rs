@@ -56,6 +56,7 @@ impl Context<ProcessState> {
     pub fn wall_clock(&self) -> Time;
     pub fn random_below(&mut self, bound: u32) -> u32;
     pub fn rule(&mut self, rule: Process::Rule, applies: bool) -> bool;
+    pub fn explain(&mut self, decision: &str);
     fn start_timer(&mut self, timer: ProcessTimer, after: Span);
     pub fn set_timer(&mut self, timer: ProcessTimer, after: impl Into<Span>) { self.start_timer(timer, after.into()) }
     pub fn cancel_timer(&mut self, timer: ProcessTimer);

@@ -181,6 +181,7 @@ pub(crate) enum HostCall {
     RandomBelow,
     HashSeed,
     Rule,
+    Explain,
     SendMessage,
     SendReply,
     SendRedirect,

@@ -17,7 +17,7 @@ use kvs_process::store::ProcessOptions;
 pub use self::context::AsyncContext;
 use self::server::NoState;
 pub use self::server::Tokio;
-use crate::status::{Label, ServerStatus};
+use crate::status::{Label, ServerStatus, Wait};
 use crate::values::KeyValue;
 use crate::{NodeId, Request, StateMachine};
 
@@ -103,6 +103,13 @@ pub trait AsyncProcess<M: StateMachine = KeyValue>: Sized + Send + Sync + 'stati
     /// `.await`.
     fn status(&self) -> ServerStatus<'_> {
         ServerStatus::default()
+    }
+
+    /// Returns what the server is waiting for, like [`Process::waits`](crate::Process::waits). Like
+    /// [`status`](Self::status), this method must not block.
+    fn waits(&self, me: NodeId, servers: &[NodeId], options: &Self::Options) -> Vec<Wait> {
+        let _ = (me, servers, options);
+        Vec::new()
     }
 
     /// Describes a call, for reports and for the search. By default, as `Debug` prints it.

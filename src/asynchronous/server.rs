@@ -10,7 +10,7 @@ use tokio::sync::SetOnce;
 
 use super::runtime::SteppedRuntime;
 use super::{AsyncContext, AsyncProcess};
-use crate::status::{Label, ServerStatus};
+use crate::status::{Label, ServerStatus, Wait};
 use crate::values::KeyValue;
 use crate::{Context, NodeId, Process, Request, StateMachine};
 
@@ -145,6 +145,11 @@ impl<P: AsyncProcess<M>, M: StateMachine> Process<M> for Tokio<P, M> {
 
     fn status(&self) -> ServerStatus<'_> {
         self.get().map(P::status).unwrap_or_default()
+    }
+
+    fn waits(&self, me: NodeId, servers: &[NodeId], options: &Self::Options) -> Vec<Wait> {
+        self.get()
+            .map_or_else(Vec::new, |process| process.waits(me, servers, options))
     }
 
     fn describe(message: &Self::Message) -> Label<'_> {

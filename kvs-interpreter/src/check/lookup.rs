@@ -35,6 +35,7 @@ const REQUIRED_IMPORTS: [(&str, &[&str]); 11] = [
             "ServerStatus",
             "ServerValues",
             "Term",
+            "Wait",
         ],
     ),
     ("kvs_zoo::time", &["Time"]),

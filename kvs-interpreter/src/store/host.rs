@@ -15,6 +15,7 @@ use kvs_process::time::{Instant, Span};
 use super::code::StoreCode;
 use super::encoding::{RawBytes, newtype, node_value};
 use super::execution::RecordedCall;
+use super::file::intern;
 use super::limits::{self, ResourceUsage, SIZE_MAX, SMALL_SIZE_MAX, file_name};
 use super::options::InterpretedOptions;
 use super::payload::InterpretedPayload;
@@ -134,7 +135,7 @@ impl<'a, 'b, P: InterpretedProcess> StepHost<'a, 'b, P> {
         }
     }
 
-    /// Performs a call that sends something, changes a timer, or writes to the disk.
+    /// Performs a call that sends something, changes a timer, explains a decision, or writes to the disk.
     fn perform_effect(
         &mut self,
         kind: HostCall,
@@ -170,6 +171,11 @@ impl<'a, 'b, P: InterpretedProcess> StepHost<'a, 'b, P> {
             (HostCall::CancelTimer, [_, timer]) => {
                 self.cx.cancel_timer(InterpretedPayload::timer(code, timer, fuel)?);
                 self.usage.end_timer(timer, fuel);
+            }
+            (HostCall::Explain, [_, decision]) => {
+                let decision = decision.text()?;
+                fuel.burn(decision.len())?;
+                self.cx.explain(intern(decision)?);
             }
             (HostCall::Save, [_, state]) => {
                 let bytes = limits::encode(layout, state, SIZE_MAX, "saving so much", fuel)?;

@@ -13,7 +13,7 @@ use kvs_process::data::to_bytes;
 use kvs_process::message::{Label, PeerMessage, Timer};
 use kvs_process::model::{KVSResponse, Request};
 use kvs_process::process::{Context, NodeId, Process, Server};
-use kvs_process::status::{ServerStatus, ServerValues};
+use kvs_process::status::{ServerStatus, ServerValues, Wait};
 
 use super::code::{Describer, ServerEvent, StoreCode};
 use super::compiled::InspectState;
@@ -256,6 +256,14 @@ impl Process for InterpretedServer {
         self.inspectable
             .as_deref()
             .map(InspectState::status)
+            .unwrap_or_default()
+    }
+
+    /// An edited listing states no waits. Those of its compiled version describe the book's rule, so they could be
+    /// false for the reader's code, and would give the answer away.
+    fn waits(&self, me: NodeId, servers: &[NodeId], options: &InterpretedOptions) -> Vec<Wait> {
+        self.file_state()
+            .and_then(|state| state.waits(me, servers, &options.value).ok())
             .unwrap_or_default()
     }
 

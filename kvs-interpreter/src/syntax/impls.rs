@@ -29,7 +29,7 @@ enum MethodUse {
 
 fn classify_method(method: &str, kind: &ImplKind) -> MethodUse {
     match (kind, method) {
-        (ImplKind::Entry("Process"), "status" | "values" | "actions" | "describe" | "describe_timer")
+        (ImplKind::Entry("Process"), "status" | "waits" | "values" | "actions" | "describe" | "describe_timer")
         | (ImplKind::Entry("Crdt") | ImplKind::Inherent, "invariant") => MethodUse::Descriptive,
         (ImplKind::Entry("Crdt"), "random_update") => MethodUse::Unused,
         (ImplKind::Entry("Process"), "boot" | "on_request" | "on_message" | "on_timer")

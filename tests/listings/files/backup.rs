@@ -15,7 +15,8 @@ rules! {
     pub(crate) enum Rule {
         /// On: a backup ignores a shorter log.
         /// Off: it can lose entries.
-        KeepLonger = ("keep-longer", "Keep the longer log", "took a shorter log").saying("mine is longer"),
+        KeepLonger = ("keep-longer", "Keep the longer log", "took a shorter log")
+            .saying("keeps its log, which is longer"),
         /// On: the primary waits for its disk.
         SyncFirst = ("sync-first", "Sync first", "didn't wait for its disk"),
     }

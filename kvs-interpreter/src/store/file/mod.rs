@@ -54,6 +54,7 @@ pub(super) struct FileHooks {
     // These call optional methods of the file's `impl Process`.
     status: Option<EntryPoint>,
     fields: Option<EntryPoint>,
+    waits: Option<EntryPoint>,
     values: Option<EntryPoint>,
     actions: Option<EntryPoint>,
     describe: Option<EntryPoint>,
@@ -92,6 +93,7 @@ impl FileHooks {
             // The fields of a `ServerStatus` are computed only on demand, so the `status` method gets a second entry
             // point for them.
             fields: optional("fields", "status")?,
+            waits: optional("waits", "waits")?,
             values: optional("values", "values")?,
             actions: optional("actions", "actions")?,
             describe: optional("describe", "describe")?,
@@ -154,7 +156,7 @@ impl EntryPoint {
 }
 
 /// Interns a name, because the simulator's API takes names as `&'static str`.
-fn intern(name: &str) -> TrapResult<&'static str> {
+pub(super) fn intern(name: &str) -> TrapResult<&'static str> {
     static NAMES: boxcar::Vec<String> = boxcar::Vec::new();
     intern_in(&NAMES, shortened(name, TEXT_MAX)).map(String::as_str)
 }

@@ -1,4 +1,4 @@
-//! What the interpreted `status` and `values` methods of a standalone file report about a server.
+//! What the interpreted `status`, `waits` and `values` methods of a standalone file report about a server.
 //!
 //! Their results reach compiled code as bytes, which are decoded into the types here, and then converted to those of
 //! the simulator. The encoding has no names, so fields and variants must be in the same order as in `library/file.rs`.
@@ -8,11 +8,12 @@ use alloc::vec::Vec;
 
 use kvs_process::model::{self, KVSOperation, Key, RequestId};
 use kvs_process::process::NodeId;
-use kvs_process::status::{FieldValue, LogEntry, ServerRole, Term};
+use kvs_process::status::{Blocked, FieldValue, LogEntry, Need, ServerRole, Term, Wait};
 use kvs_process::time::Span;
 use serde::Deserialize;
 
-use super::TEXT_MAX;
+use super::{TEXT_MAX, intern};
+use crate::error::TrapResult;
 use crate::view::shortened;
 
 /// The parts of a [`ServerStatus`](kvs_process::status::ServerStatus) other than its log entries and its fields.
@@ -28,6 +29,40 @@ pub(super) struct StatusHead {
     pub(super) votes: Option<(u32, u32)>,
     pub(super) timer: Option<(String, Span)>,
     pub(super) waiting: u32,
+    pub(super) tombstones: Vec<Key>,
+    pub(super) trade_off: Option<String>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct ReportedWait {
+    goal: String,
+    needed: u32,
+    /// What the server needs, if it isn't answers.
+    what: Option<String>,
+    among: Vec<NodeId>,
+    noun: String,
+    answered: Vec<NodeId>,
+    /// `None` stands for all requests.
+    blocked: Option<Vec<RequestId>>,
+    reason: String,
+}
+
+impl ReportedWait {
+    pub(super) fn into_wait(self) -> TrapResult<Wait> {
+        let wait = Wait {
+            goal: shortened(&self.goal, TEXT_MAX),
+            need: match self.what {
+                Some(what) => Need::Other(shortened(&what, TEXT_MAX)),
+                None => Need::Answers(self.needed as usize),
+            },
+            among: self.among,
+            noun: intern(&self.noun)?,
+            answered: Vec::new(),
+            blocked: self.blocked.map_or(Blocked::All, Blocked::Requests),
+            reason: intern(&self.reason)?,
+        };
+        Ok(wait.answered_by(self.answered))
+    }
 }
 
 #[derive(Deserialize)]

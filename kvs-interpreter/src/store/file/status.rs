@@ -10,16 +10,18 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
-use kvs_process::status::{Field, LogEntry, ServerStatus, ServerValues};
+use kvs_process::process::NodeId;
+use kvs_process::status::{Field, LogEntry, ServerStatus, ServerValues, Wait};
 use kvs_process::time::Span;
 
-use super::reported::{ReportedFieldValue, ReportedLogEntry, ReportedValues, StatusHead};
+use super::reported::{ReportedFieldValue, ReportedLogEntry, ReportedValues, ReportedWait, StatusHead};
 use super::{EntryPoint, FileHooks, intern};
 use crate::error::{Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::store::code::StoreCode;
 use crate::store::compiled::InspectState;
+use crate::store::encoding::node_value;
 use crate::store::payload::InterpretedPayload;
 use crate::value::Value;
 use crate::view::{Collection, Printer, View};
@@ -42,6 +44,7 @@ pub(in crate::store) struct FileState {
     head: StatusHead,
     /// The timer from `head`, with its name interned.
     timer: Option<(&'static str, Span)>,
+    trade_off: Option<&'static str>,
     log: Option<Vec<CachedLogEntry>>,
     values: ReportedValues,
     /// The encoded timers that the file's `actions` method has returned.
@@ -81,12 +84,24 @@ impl FileState {
             code: code.clone(),
             hooks: hooks.clone(),
             state: state.clone(),
+            trade_off: head.trade_off.as_deref().map(intern).transpose()?,
             head,
             timer,
             log,
             values,
             actions,
         })
+    }
+
+    /// Calls the file's `waits` method. This happens on demand, so that a search doesn't pay for it.
+    pub(in crate::store) fn waits(&self, me: NodeId, servers: &[NodeId], options: &Value) -> TrapResult<Vec<Wait>> {
+        let Some(entry) = &self.hooks.waits else {
+            return Ok(Vec::new());
+        };
+        let servers: Vec<Value> = servers.iter().copied().map(node_value).collect();
+        let arguments = vec![self.state.clone(), node_value(me), servers.into(), options.clone()];
+        let waits: Vec<ReportedWait> = entry.call_as(&self.code.program, arguments, &mut Fuel::full())?;
+        waits.into_iter().map(ReportedWait::into_wait).collect()
     }
 
     fn view(&self) -> View<'_> {
@@ -175,6 +190,8 @@ impl InspectState for FileState {
             votes,
             timer: self.timer,
             waiting: waiting as usize,
+            tombstones: self.head.tombstones.iter().collect(),
+            trade_off: self.trade_off,
             ..Default::default()
         };
         if let Some(log) = &self.log {

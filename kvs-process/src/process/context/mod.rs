@@ -227,6 +227,13 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
         applies && self.apply_rule(&R::OPTIONS[rule.index()])
     }
 
+    /// Explains a decision in this step. Reports put the text after the server's name, so write it in the present
+    /// tense, without a period: `cx.explain("ignores the vote, because its term is over")`. It never affects the run.
+    #[track_caller]
+    pub fn explain(&mut self, decision: &'static str) {
+        self.mark(super::Mark(decision), 0);
+    }
+
     /// Returns a context that adds its effects to `effects` instead of the host's list, so that the caller can filter
     /// them before it [requests](Self::request) them.
     pub(crate) fn collecting<'b>(&'b mut self, effects: &'b mut Vec<Effect>) -> Context<'b, P, M> {
