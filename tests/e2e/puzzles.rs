@@ -40,7 +40,7 @@ fn smoke_a_puzzle_is_won_with_the_keyboard_and_its_rule_repels_the_attack() {
     assert_eq!(page.script(animation), "none", "with reduced motion");
     press_by_keys(&page, "Rule 8");
     page.shows("[data-testid=scene-repelled]");
-    page.says("[data-testid=board]", "your log is behind");
+    page.says("[data-testid=board]", "log is behind");
     assert_clean(&page, "a puzzle");
     page.in_the_dark();
     assert_clean(&page, "a puzzle in the dark");

@@ -8,7 +8,7 @@
 use std::collections::VecDeque;
 
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Label, ServerStatus, ServerValues};
+use kvs_zoo::status::{Label, ServerStatus, ServerValues, Wait};
 
 mod rules;
 mod show;
@@ -128,6 +128,10 @@ impl Process for Copies {
 
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
+    }
+
+    fn waits(&self, _me: NodeId, _servers: &[NodeId], options: &Self::Options) -> Vec<Wait> {
+        show::waits(self, options)
     }
 
     fn values(&self) -> ServerValues<'_> {

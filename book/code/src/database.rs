@@ -4,7 +4,7 @@
 //! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{ServerStatus, ServerValues};
+use kvs_zoo::status::{ServerStatus, ServerValues, Wait};
 use kvs_zoo::values::{ClientId, KVStoreError, TransactionOp};
 
 mod rules;
@@ -75,6 +75,10 @@ impl Process for Database {
     /// Shows the open transactions in the pictures.
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
+    }
+
+    fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &Self::Options) -> Vec<Wait> {
+        show::waits(self)
     }
 
     /// Shows the newest version of each key in the pictures.

@@ -7,7 +7,7 @@
 //! `cx.rule(rule, condition)` returns the condition, or `false` if a reader has switched that safety rule off.
 
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Field, Label, ServerStatus, ServerValues};
+use kvs_zoo::status::{Field, Label, ServerStatus, ServerValues, Wait};
 use kvs_zoo::time::Time;
 
 mod machine;
@@ -131,6 +131,10 @@ impl Process for Fencing {
     fn status(&self) -> ServerStatus<'_> {
         let token = (self.last_token > 0).then_some(self.last_token);
         ServerStatus::default().with_fields(move || vec![Field::text("token", token)])
+    }
+
+    fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &Self::Options) -> Vec<Wait> {
+        show::waits(self)
     }
 
     fn values(&self) -> ServerValues<'_> {

@@ -136,7 +136,7 @@ impl Process for Gossiper {
     // ANCHOR_END: boot
 
     fn status(&self) -> ServerStatus<'_> {
-        ServerStatus { spreading: self.rumors.len(), ..ServerStatus::default() }
+        ServerStatus { spreading: self.rumors.len(), trade_off: Some(show::TRADE_OFF), ..ServerStatus::default() }
     }
 
     fn values(&self) -> ServerValues<'_> {

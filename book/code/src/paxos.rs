@@ -9,7 +9,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Ballot, Label, ServerStatus, ServerValues};
+use kvs_zoo::status::{Ballot, Label, ServerStatus, ServerValues, Wait};
 use kvs_zoo::values::KVStoreError;
 
 mod rules;
@@ -163,6 +163,10 @@ impl Process for SmallPaxos {
 
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
+    }
+
+    fn waits(&self, _me: NodeId, servers: &[NodeId], _options: &Self::Options) -> Vec<Wait> {
+        show::waits(self, servers)
     }
 
     fn values(&self) -> ServerValues<'_> {

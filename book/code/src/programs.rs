@@ -19,7 +19,7 @@ struct ChapterSource {
     listing: &'static str,
     /// The texts of the submodules that become part of the program.
     modules: &'static [&'static str],
-    /// The functions of `show.rs` to leave out, mostly details of pictures that the interpreter can't run.
+    /// The functions of `show.rs` to leave out, mostly because the interpreter can't run them, or they need the rules.
     omitted_functions: &'static [&'static str],
 }
 
@@ -48,7 +48,7 @@ const CHAPTERS: [ChapterSource; 9] = [
         modules: ["rules", "files", "show"],
         omit: ["status", "memory", "lookup", "bits", "records", "record", "decode_file"]
     ),
-    chapter!("copies", "A leader with followers", modules: ["rules", "show"], omit: []),
+    chapter!("copies", "A leader with followers", modules: ["rules", "show"], omit: ["waits"]),
     chapter!(
         "time",
         "Vector clocks",
@@ -58,8 +58,8 @@ const CHAPTERS: [ChapterSource; 9] = [
     chapter!("shards", "Shards that move", modules: ["ring", "show"], omit: []),
     chapter!("quorums", "Quorums", modules: ["rules", "show"], omit: ["status", "fields", "version"]),
     chapter!("paxos", "Paxos", modules: ["rules", "show"], omit: ["with_accepted", "message", "value"]),
-    chapter!("raft", "Raft", modules: ["show"], omit: []),
-    chapter!("two_phase", "Two-phase commit", modules: ["show"], omit: []),
+    chapter!("raft", "Raft", modules: ["show"], omit: ["waits"]),
+    chapter!("two_phase", "Two-phase commit", modules: ["show"], omit: ["waits"]),
 ];
 
 /// Items that contain any of these strings are left out: either only the book needs them, or the interpreter can't run

@@ -9,7 +9,7 @@
 use std::collections::BTreeSet;
 
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Label, ServerStatus, ServerValues};
+use kvs_zoo::status::{Label, ServerStatus, ServerValues, Wait};
 
 mod rules;
 mod show;
@@ -114,6 +114,10 @@ impl Process for SmallQuorums {
 
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
+    }
+
+    fn waits(&self, _me: NodeId, servers: &[NodeId], options: &Self::Options) -> Vec<Wait> {
+        show::waits(self, servers, options)
     }
 
     fn values(&self) -> ServerValues<'_> {

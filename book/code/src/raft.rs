@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::iter::zip;
 
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Label, ServerStatus, ServerValues};
+use kvs_zoo::status::{Label, ServerStatus, ServerValues, Wait};
 
 mod rules;
 mod show;
@@ -177,6 +177,10 @@ impl Process for SmallRaft {
 
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
+    }
+
+    fn waits(&self, me: NodeId, servers: &[NodeId], options: &Self::Options) -> Vec<Wait> {
+        show::waits(self, me, servers, *options)
     }
 
     fn values(&self) -> ServerValues<'_> {

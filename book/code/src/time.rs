@@ -7,7 +7,7 @@
 
 use kvs_zoo::lattice::{Dot, ReplicaId};
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Label, ServerStatus, ServerValues};
+use kvs_zoo::status::{Label, ServerStatus, ServerValues, Wait};
 use kvs_zoo::time::Time;
 
 mod rules;
@@ -128,6 +128,10 @@ impl Process for Leaderless {
 
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
+    }
+
+    fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &Self::Options) -> Vec<Wait> {
+        show::waits(self)
     }
 
     fn values(&self) -> ServerValues<'_> {

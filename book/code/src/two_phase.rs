@@ -11,7 +11,7 @@ use std::mem::take;
 
 use kvs_zoo::disk::SyncContext;
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Label, ServerStatus, ServerValues};
+use kvs_zoo::status::{Label, ServerStatus, ServerValues, Wait};
 
 mod rules;
 mod show;
@@ -139,6 +139,10 @@ impl Process for TwoPhase {
 
     fn status(&self) -> ServerStatus<'_> {
         show::status(self)
+    }
+
+    fn waits(&self, _me: NodeId, servers: &[NodeId], options: &Self::Options) -> Vec<Wait> {
+        show::waits(self, servers, *options)
     }
 
     fn values(&self) -> ServerValues<'_> {

@@ -38,6 +38,7 @@ mod stalls;
 mod templates;
 mod time;
 mod transactions;
+mod waits;
 mod which_store;
 mod workbench;
 mod workshop;

@@ -5,9 +5,9 @@
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Color, Figure, Label, LogEntry, MessageKind, Routine, ServerRole, ServerStatus};
+use kvs_zoo::status::{Color, Figure, Label, LogEntry, MessageKind, Routine, ServerRole, ServerStatus, Wait};
 
-use super::{Copies, Entry, Message, Role, Timer};
+use super::{Copies, Entry, Message, Options, Role, Rule, Timer};
 
 const KINDS: &[MessageKind] = &[
     MessageKind::new("Forward", Color::Request, "a request that only the leader can answer"),
@@ -26,6 +26,24 @@ pub(super) fn status(server: &Copies) -> ServerStatus<'_> {
     // so the usual consensus invariants don't apply.
     let status = ServerStatus { may_diverge: true, ..ServerStatus::new(role) };
     status.in_term(server.saved.term).with_log(log, server.saved.log.len())
+}
+
+pub(super) fn waits(server: &Copies, options: &Options) -> Vec<Wait> {
+    let Role::Leader { stored, waiting } = &server.role else { return Vec::new() };
+    let followers: Vec<NodeId> = stored.keys().copied().collect();
+    let (needed, reason) = if options.rules.is_on(Rule::WaitForAll) {
+        (followers.len(), "Then no follower lacks a confirmed write.")
+    } else {
+        (1, "Then the leader doesn't have the only copy of a confirmed write.")
+    };
+
+    let mut waits = Vec::new();
+    for (length, id, _) in waiting {
+        let up_to_date = followers.iter().copied().filter(|follower| stored[follower] >= *length);
+        let wait = Wait::quorum(format!("reply to {}", id.client.node), needed, &followers).called("follower");
+        waits.push(wait.answered_by(up_to_date).blocking([*id]).because(reason));
+    }
+    waits
 }
 
 /// Labels a message, and attaches the writes that it carries so that pictures can follow them between servers.

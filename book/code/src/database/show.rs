@@ -7,7 +7,7 @@ use std::fmt;
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Field, ServerStatus};
+use kvs_zoo::status::{Field, ServerStatus, Wait};
 
 use super::Database;
 
@@ -18,6 +18,16 @@ pub(super) fn status(server: &Database) -> ServerStatus<'_> {
         let open = (!open.is_empty()).then(|| open.join(", "));
         vec![Field::text("timestamp", Some(server.clock)), Field::text("begun by", open)]
     })
+}
+
+pub(super) fn waits(server: &Database) -> Vec<Wait> {
+    let mut waits = Vec::new();
+    for (id, op) in &server.queue {
+        let wait = Wait::needing(format!("execute `{op}`"), "a lock that another transaction holds", &[])
+            .because("A transaction keeps its locks until it ends.");
+        waits.push(wait.blocking([*id]));
+    }
+    waits
 }
 
 /// Prints only the newest value of each key. Failure reports list every change in this output, so fields that change

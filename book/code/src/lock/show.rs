@@ -5,9 +5,9 @@
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Color, Figure, Label, MessageKind};
+use kvs_zoo::status::{Color, Figure, Label, MessageKind, Wait};
 
-use super::{Fencing, Message};
+use super::{Fencing, Job, LOCK_SERVICE, Message};
 
 const KINDS: &[MessageKind] = &[
     MessageKind::new("Acquire", Color::Query, "a job asks for the lock"),
@@ -16,6 +16,13 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Stored", Color::Ack, "the storage has accepted a write"),
     MessageKind::new("Denied", Color::Rejection, "the storage has refused a write"),
 ];
+
+pub(super) fn waits(server: &Fencing) -> Vec<Wait> {
+    let Some(Job { id, token: None, .. }) = server.job else { return Vec::new() };
+    let wait = Wait::needing("start its job", "the lock", &[LOCK_SERVICE])
+        .because("The lock service grants a lease only when the previous one has expired.");
+    vec![wait.blocking([id])]
+}
 
 pub(super) fn message(message: &Message) -> Label<'_> {
     let label = match message {

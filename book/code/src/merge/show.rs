@@ -15,6 +15,9 @@ use super::{Gossiper, Line, Message, Timer};
 /// The highest amount that clients can write or read.
 const AMOUNT_MAX: u32 = 999;
 
+pub(super) const TRADE_OFF: &str =
+    "Writes succeed even during a partition, but the other replicas are stale until gossip reaches them.";
+
 const KINDS: &[MessageKind] = &[
     MessageKind::new("Rumor", Color::Data, "news about one item"),
     MessageKind::new("Known", Color::Ack, "the rumor was no news"),

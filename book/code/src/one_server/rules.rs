@@ -9,10 +9,10 @@ rules! {
     pub enum Rule {
         /// On: a retry gets the reply of the first attempt. Off: it is executed again, and can undo a later write.
         RepeatReply = ("repeat-reply", "Repeat the reply", "executed a retry again")
-            .saying("I have done that already"),
+            .saying("repeats its reply, because it has already executed this request"),
         /// On: the server ignores a client's earlier requests. Off: a late copy of one is executed again.
         IgnoreOldIds = ("ignore-old-ids", "Ignore earlier requests", "executed a late copy of an earlier request")
-            .saying("that request is over"),
+            .saying("ignores the request, because the client has sent a later one"),
         /// On: a write is confirmed when the disk has it. Off: a crash can undo a confirmed write.
         WritesWait = ("writes-wait", "Writes wait for fsync", "confirmed a write without waiting for its disk"),
         /// On: a read waits for the disk, too. Off: it can return a value that a crash then undoes.

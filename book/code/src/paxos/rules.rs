@@ -12,17 +12,17 @@ rules! {
         AskFirst = ("ask-first", "Ask first", "proposed a value without asking first"),
         /// On: an acceptor refuses ballots below its promise. Off: its report can be out of date when it arrives.
         KeepPromises = ("keep-promises", "Keep promises", "accepted a late proposal")
-            .saying("I promised a higher ballot"),
+            .saying("refuses, because it has promised a higher ballot"),
         /// On: a proposer takes the reported value with the highest ballot. Off: it takes its own.
         TakeHighest = ("take-highest", "Take the highest ballot's value", "picked a risky value")
-            .saying("I take the highest ballot's value"),
+            .saying("takes the value of the highest reported ballot"),
         /// On: a ballot includes its proposer's ID. Off: two proposers can use one ballot for two values.
         UniqueBallots = ("unique-ballots", "Ballots are unique", "used a ballot that others can use"),
         /// On: an acceptor that accepts a ballot also promises it. Off: an older proposal can replace a newer one.
         AcceptingPromises = ("accepting-promises", "To accept is to promise", "stayed open to older proposals"),
         /// On: a proposer counts only replies to its present ballot. Off: it counts promises that weren't given to it.
         IgnoreOldReplies = ("ignore-old-replies", "Ignore old replies", "trusted a late reply")
-            .saying("that ballot is over"),
+            .saying("ignores the reply, because it is for another ballot"),
         /// On: an acceptor remembers its accepted value after a crash. Off: a chosen value can vanish.
         SaveAccepted = ("save-accepted", "Accepted values survive crashes", "forgot the value that it had accepted"),
         /// On: an acceptor remembers its promise after a crash. Off: it accepts what it has promised to refuse.

@@ -9,9 +9,10 @@ use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{
     Color, Field, Figure, Label, LogEntry, MessageKind, Payload, RoundId, RoundStep, ServerRole, ServerStatus, Term,
+    Wait,
 };
 
-use super::{Body, Entry, Message, Proposal, SmallPaxos};
+use super::{Body, Entry, Message, Phase, Proposal, SmallPaxos};
 
 const KINDS: &[MessageKind] = &[
     MessageKind::new("Prepare", Color::Election, "a proposer asks what has been accepted"),
@@ -58,6 +59,26 @@ fn acceptor(server: &SmallPaxos) -> Vec<Field> {
     ];
     fields.extend(last.filter(|(slot, _)| **slot > 0).map(|(slot, _)| Field::text("in slot", Some(slot + 1))));
     fields
+}
+
+pub(super) fn waits(server: &SmallPaxos, servers: &[NodeId]) -> Vec<Wait> {
+    let Some(attempt) = &server.attempt else { return Vec::new() };
+    let slot = server.chosen.len() + 1;
+    let (goal, reason) = match attempt.phase {
+        Phase::Preparing { .. } => (
+            format!("propose a value for slot {slot}"),
+            "If a value is already chosen, every majority includes an acceptor that has accepted it.",
+        ),
+        Phase::Proposing { .. } => (
+            format!("decide slot {slot}"),
+            "Every later majority then includes an acceptor that has accepted this value.",
+        ),
+    };
+    let wait = Wait::quorum(goal, servers.len() / 2 + 1, servers)
+        .called("acceptor")
+        .answered_by(attempt.voters.iter().copied())
+        .blocking(server.waiting.iter().map(|entry| entry.id));
+    vec![wait.because(reason)]
 }
 
 /// Labels a message, and attaches the writes that it carries so that pictures can follow them between servers.

@@ -7,9 +7,9 @@ use std::fmt;
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Color, Field, Label, MessageKind, ServerStatus};
+use kvs_zoo::status::{Color, Field, Label, MessageKind, ServerStatus, Wait};
 
-use super::{Message, SmallQuorums, Stamped};
+use super::{Message, Quorums, SmallQuorums, Stamped};
 
 const KINDS: &[MessageKind] = &[
     MessageKind::new("Ask", Color::Query, "a coordinator asks for a replica's value"),
@@ -59,12 +59,37 @@ fn version(stamped: &Stamped) -> String {
     }
 }
 
+pub(super) fn waits(server: &SmallQuorums, servers: &[NodeId], options: &Quorums) -> Vec<Wait> {
+    let reason = if (options.r + options.w) as usize > servers.len() {
+        "R + W is more than N, so every read quorum shares a replica with every write quorum."
+    } else {
+        "R + W is no more than N, so a read can miss a confirmed write."
+    };
+    let quorum = |goal: String, size: u32, id: RequestId| {
+        Wait::quorum(goal, size as usize, servers).called("replica").blocking([id]).because(reason)
+    };
+
+    let mut waits = Vec::new();
+    for (id, asking) in &server.asking {
+        let goal = match &asking.write {
+            Some(value) => format!("choose a version for `{}={value}`", asking.key),
+            None => format!("read `{}` for {}", asking.key, id.client.node),
+        };
+        waits.push(quorum(goal, options.r, *id).answered_by(asking.replies.keys().copied()));
+    }
+    for (id, storing) in &server.storing {
+        let goal = format!("reply to {}", id.client.node);
+        waits.push(quorum(goal, options.w, *id).answered_by(storing.stored.iter().copied()));
+    }
+    waits
+}
+
 pub(super) fn message(message: &Message) -> Label<'_> {
     let storing = |kind, key, Stamped { value, .. }: &Stamped| Label::new(kind, value.to_string()).carrying(key, value);
     let label = match message {
         Message::Ask(_, key) => Label::new("Ask", key.to_string()),
         Message::Found(_, Some(found)) => Label::new("Found", found.value.to_string()),
-        Message::Found(_, None) => Label::new("Found", "nothing"),
+        Message::Found(_, None) => Label::new("Found", "no value"),
         Message::Store(_, key, stamped) => storing("Store", key, stamped),
         Message::Stored(_) => Label::named("Stored"),
         Message::Repair(key, stamped) => storing("Repair", key, stamped),

@@ -5,9 +5,9 @@
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Color, Field, Figure, Label, LogEntry, MessageKind, Routine, ServerRole, ServerStatus};
+use kvs_zoo::status::{Color, Field, Figure, Label, LogEntry, MessageKind, Routine, ServerRole, ServerStatus, Wait};
 
-use super::{Append, ELECTION_TIMEOUT_MS, Message, Role, SmallRaft, Timer};
+use super::{Append, ELECTION_TIMEOUT_MS, Message, Role, Rule, SmallRaft, Timer};
 
 const KINDS: &[MessageKind] = &[
     MessageKind::new("AskVote", Color::Election, "a candidate asks for a vote"),
@@ -33,6 +33,35 @@ pub(super) fn status(server: &SmallRaft) -> ServerStatus<'_> {
     status
 }
 // ANCHOR_END: status
+
+pub(super) fn waits(server: &SmallRaft, me: NodeId, servers: &[NodeId], rules: RuleSet<Rule>) -> Vec<Wait> {
+    let majority = servers.len() / 2 + 1;
+    let term = server.saved.term;
+    if let Role::Candidate { votes } = &server.role {
+        let wait = Wait::quorum(format!("become the leader of term {term}"), majority, servers)
+            .answered_by(votes.iter().copied())
+            .because("Only one side of a partition can have a majority.");
+        return vec![wait.blocking_all()];
+    }
+
+    let Role::Leader { followers } = &server.role else { return Vec::new() };
+    let mut waits = Vec::new();
+    for (length, entry) in (1..).zip(&server.saved.log).skip(server.committed) {
+        let goal = format!("commit entry {length}");
+        if entry.term != term && rules.is_on(Rule::OwnTerm) {
+            let wait = Wait::needing(goal, "a committed entry of its own term", &[])
+                .because("An entry of an earlier term can still be replaced, even if a majority has it.");
+            waits.push(wait.blocking([entry.id]));
+        } else if rules.is_on(Rule::MajorityCommits) {
+            let wait = Wait::quorum(goal, majority, servers)
+                .answered_by([me])
+                .answered_by(followers.keys().copied().filter(|follower| followers[follower].stored >= length))
+                .because("Every later majority then includes a server that has stored this entry.");
+            waits.push(wait.blocking([entry.id]));
+        }
+    }
+    waits
+}
 
 pub(super) fn message(message: &Message) -> Label<'_> {
     let label = match message {

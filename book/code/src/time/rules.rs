@@ -15,6 +15,6 @@ rules! {
         Dots = ("dots", "Dots and contexts", "went by what replicas had seen, not the writers"),
         /// On: a write waits for all that its replica had applied. Off: a reply can be shown before its question.
         CausalDelivery = ("causal-delivery", "Causal delivery", "applied a write before its causes")
-            .saying("its cause is missing"),
+            .saying("holds a write back, because one of its causes is missing"),
     }
 }

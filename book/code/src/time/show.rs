@@ -8,7 +8,7 @@ use std::fmt;
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::lattice::ReplicaId;
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Color, Field, Label, MessageKind, Routine, ServerStatus, ServerValues};
+use kvs_zoo::status::{Color, Field, Label, MessageKind, Routine, ServerStatus, ServerValues, Wait};
 
 use super::{Leaderless, Message, Write};
 
@@ -66,7 +66,9 @@ impl Leaderless {
 }
 
 pub(super) fn status(replica: &Leaderless) -> ServerStatus<'_> {
-    ServerStatus { waiting: replica.waiting.len(), ..ServerStatus::default() }.with_fields(|| fields(replica))
+    let trade_off = Some("Writes succeed even during a partition, but two replicas can take conflicting writes.");
+    ServerStatus { waiting: replica.waiting.len(), trade_off, ..ServerStatus::default() }
+        .with_fields(|| fields(replica))
 }
 
 /// Shows the vector clock, the Lamport clock, and the writes that can't be applied yet. Failure reports list every
@@ -110,6 +112,15 @@ pub(super) fn values(replica: &Leaderless) -> ServerValues<'_> {
     let mut writes: Vec<&Write> = replica.current.iter().collect();
     writes.sort_by_key(|write| (write.wall_clock, write.dot));
     ServerValues::Siblings(writes.into_iter().map(|write| (&write.key, &write.value)).collect())
+}
+
+pub(super) fn waits(replica: &Leaderless) -> Vec<Wait> {
+    let wait = |write: &Write| {
+        let missing = format!("an earlier write that {} had applied", write.dot.replica.node);
+        Wait::needing(format!("apply `{}={}`", write.key, write.value), missing, &[])
+            .because("Otherwise, a client could see an effect before its cause.")
+    };
+    replica.waiting.iter().map(wait).collect()
 }
 
 pub(super) fn message(message: &Message) -> Label<'_> {

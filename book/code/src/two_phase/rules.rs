@@ -14,13 +14,13 @@ rules! {
         /// On: a participant refuses a key that it has promised to another transaction. Off: both can commit, in
         /// different orders.
         Lock = ("lock", "Lock prepared keys", "prepared a key that was locked")
-            .saying("that key is locked"),
+            .saying("votes no, because the key is locked"),
         /// On: a read of a locked key waits. Off: it can miss a write that is committed and confirmed.
         ReadersWait = ("readers-wait", "Readers wait for locks", "read a key that was locked")
-            .saying("the read must wait"),
+            .saying("holds the read back, because the key is locked"),
         /// On: a prepared participant waits for the decision. Off: it aborts after a timeout, and can be wrong.
         NeverGuess = ("never-guess", "Wait for the decision", "guessed the decision")
-            .saying("I ask again"),
+            .saying("repeats its vote, because it must not guess the decision"),
         /// On: a participant is still prepared after a crash. Off: it can lose its part of a committed transaction.
         KeepPrepared = ("keep-prepared", "Promises survive crashes", "forgot what it had promised"),
         /// On: the coordinator remembers its decisions after a crash. Off: it can abort what it has committed.

@@ -5,9 +5,9 @@
 
 use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Color, Field, Label, LogEntry, MessageKind, ServerRole, ServerStatus};
+use kvs_zoo::status::{Color, Field, Label, LogEntry, MessageKind, ServerRole, ServerStatus, Wait};
 
-use super::{COORDINATOR, Message, Outcome, Saved, Timer, TwoPhase};
+use super::{COORDINATOR, Message, Outcome, Rule, Saved, Timer, TwoPhase};
 
 const KINDS: &[MessageKind] = &[
     MessageKind::new("Prepare", Color::Election, "the coordinator asks for a vote"),
@@ -52,6 +52,33 @@ fn transactions<'a>(name: &'static str, ids: impl Iterator<Item = &'a RequestId>
         _ => Some(format!("{} writes", clients.len())),
     };
     Field::text(name, words)
+}
+
+pub(super) fn waits(server: &TwoPhase, servers: &[NodeId], rules: RuleSet<Rule>) -> Vec<Wait> {
+    let participants = &servers[1..];
+    let mut waits = Vec::new();
+    for (id, votes) in &server.votes {
+        let goal = format!("commit {}'s write", id.client.node);
+        let wait = if rules.is_on(Rule::EveryVote) {
+            Wait::all(goal, participants).because("The write must happen at every participant, or at none.")
+        } else {
+            Wait::quorum(goal, 1, participants)
+        };
+        waits.push(wait.called("participant").answered_by(votes.iter().copied()).blocking([*id]));
+    }
+
+    for (key, _) in server.saved.prepared.values() {
+        let goal = format!("unlock `{key}`");
+        let wait = if rules.is_on(Rule::NeverGuess) {
+            Wait::needing(goal, "the coordinator's decision", &[COORDINATOR])
+                .because("A participant that has voted yes can't tell whether the transaction has committed.")
+        } else {
+            Wait::needing(goal, "the coordinator's decision or a timeout", &[COORDINATOR])
+        };
+        let reads = server.waiting.iter().filter(|(_, wanted)| wanted == key);
+        waits.push(wait.blocking(reads.map(|(id, _)| *id)));
+    }
+    waits
 }
 
 pub(super) fn message(message: &Message) -> Label<'_> {

@@ -179,7 +179,8 @@ impl Process for Server {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        ServerStatus::default().with_fields(|| self.fields())
+        let tombstones = self.entries.keys().filter(|key| self.entries[*key].value.is_none()).collect();
+        ServerStatus { tombstones, ..ServerStatus::default() }.with_fields(|| self.fields())
     }
 
     fn describe(message: &Message) -> Label<'_> {

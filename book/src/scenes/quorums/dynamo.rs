@@ -215,7 +215,7 @@ impl Process for Dynamo {
         let label = match message {
             Message::Read(_, key) => Label::new("Read", key.to_string()),
             Message::Found(_, Some(found)) => Label::new("Found", found.value.to_string()),
-            Message::Found(_, None) => Label::new("Found", "nothing"),
+            Message::Found(_, None) => Label::new("Found", "no value"),
             Message::Write(_, hint) => storing("Write", hint),
             Message::Stored(_) => Label::named("Stored"),
             Message::Repair(hint) => storing("Repair", hint),
