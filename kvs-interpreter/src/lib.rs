@@ -61,8 +61,8 @@ mod view;
 pub use error::Error;
 pub use lattice::{Lattice, LatticeListing, LatticeOp, LatticeValue};
 pub use store::{
-    DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, complete, editable, has_differed,
-    last_step, listing, load,
+    Aspect, DIFFERENCE, Difference, ERROR, Listing, PANIC, Program, StepId, StepRecord, complete, editable,
+    has_differed, last_step, listing, load,
 };
 pub use suggestion::{Completion, CompletionKind};
 pub use switches::without_switches;

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use kvs_interpreter::{DIFFERENCE, ERROR, PANIC, Program, StepRecord, last_step, listing};
+use kvs_interpreter::{Aspect, DIFFERENCE, ERROR, PANIC, Program, StepRecord, last_step, listing};
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_sim::TraceHash;
 use kvs_sim::check::Violation;
@@ -66,7 +66,7 @@ impl Edit {
         let difference = self
             .first_difference()
             .unwrap()
-            .difference(&Names::new(&self.config))
+            .difference(&Aspect::ALL, &Names::new(&self.config))
             .unwrap();
         format!("{} / {}", difference.own, difference.reference)
     }
@@ -83,15 +83,18 @@ fn a_difference_names_its_most_telling_part() {
         ),
         (
             "cx.durably().send(candidate, (99, Message::Vote));",
-            "sends `(99, Vote)` to S2 / sends `(1, Vote)` to S2",
+            "sends `Vote` to S2 with `(99, Vote)` / sends that message with `(1, Vote)`",
         ),
-        ("VOTE self.committed = 2;", "sets `committed` to 2 / leaves it at 0"),
+        (
+            "VOTE self.committed = 2;",
+            "changes `committed` from 0 to 2 / leaves it at 0",
+        ),
         (
             "VOTE cx.save(&Saved { term: 99, ..self.saved.clone() });",
             "saves `term: 99` / saves `term: 1`",
         ),
         ("VOTE cx.disk().truncate(\"notes\");", "empties `notes` / doesn't"),
-        ("VOTE return;", "doesn't set the timer `Election` / sets it"),
+        ("VOTE return;", "doesn't set its `Election` timer / sets it"),
     ]
     .into_iter()
     .map(|(own, sentence)| (Edit::of_vote(own).sentence(), sentence))
@@ -176,7 +179,8 @@ fn a_comment_runs_when_control_reaches_its_place() {
 fn the_reference_corrects_just_one_step() {
     let edit = Edit::of_vote("");
     let first = edit.first_difference().unwrap().id;
-    let (violation, next) = edit.run(&edit.program.failing_at_difference().corrected_at(first));
+    let corrected = edit.program.corrected(vec![(first, Aspect::ALL.into())], &[]).unwrap();
+    let (violation, next) = edit.run(&corrected.failing_at_difference());
     assert_eq!(violation.unwrap().name(), DIFFERENCE);
     assert_ne!(next.unwrap().id, first);
 }

@@ -3,16 +3,48 @@
 //! The reader's code needn't make the same calls as the book's code to be correct. [`StepEffects`] therefore leaves out
 //! what doesn't matter, such as the order of messages, or a saved value that the same step overwrites.
 
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use super::code::StoreCode;
 use super::execution::{Execution, RecordedCall};
 use super::sent::{SentMessage, sent_messages};
 use crate::builtin::HostCall;
 use crate::fuel::Fuel;
 use crate::view::View;
 
+/// One kind of the effects of a step. A wrong step often differs in several, of which only one does harm.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Aspect {
+    /// Replies and redirects to clients.
+    Replies,
+    /// Messages to servers.
+    Messages,
+    /// The server's new state.
+    State,
+    /// The saved value, and writes to files.
+    Disk,
+    /// The timers that are set or canceled.
+    Timers,
+}
+
+impl Aspect {
+    /// All aspects, starting with those that are easiest to see.
+    pub const ALL: [Self; 5] = [Self::Replies, Self::Messages, Self::State, Self::Disk, Self::Timers];
+
+    pub(super) fn of(call: HostCall) -> Option<Self> {
+        match call {
+            HostCall::SendReply | HostCall::SendRedirect => Some(Self::Replies),
+            HostCall::SendMessage => Some(Self::Messages),
+            HostCall::SetTimer | HostCall::CancelTimer => Some(Self::Timers),
+            _ => (call == HostCall::Save || call.writes_file()).then_some(Self::Disk),
+        }
+    }
+}
+
 /// The effects of one [`Execution`] of a step, in a form that can be compared with another execution's.
 pub(super) struct StepEffects<'a> {
+    pub(super) code: &'a Arc<StoreCode>,
     /// The messages, replies and redirects. Their order is ignored, because the network doesn't preserve it.
     pub(super) sent: Vec<SentMessage<'a>>,
     /// The server's state after the step.
@@ -57,6 +89,7 @@ impl Execution {
             }
         }
         Some(StepEffects {
+            code: &self.code,
             sent: sent_messages(&self.code, &self.calls),
             state,
             saved,
@@ -71,17 +104,25 @@ impl Execution {
         let Some(own) = self.effects(fuel) else { return false };
         let Some(other) = other.effects(fuel) else { return false };
 
-        own.sent.len() == other.sent.len()
-            && own.unmatched_messages(&other, fuel).is_empty()
-            && own.state.is_like(other.state, fuel)
-            && own.saves_same_value(&other, fuel)
-            && own.first_differing_write(&other, fuel).is_none()
-            && own.timers.len() == other.timers.len()
-            && own.unmatched_timer(&other, fuel).is_none()
+        !Aspect::ALL.iter().any(|aspect| own.differs_in(*aspect, &other, fuel))
     }
 }
 
 impl<'a> StepEffects<'a> {
+    pub(super) fn differs_in(&self, aspect: Aspect, other: &Self, fuel: &mut Fuel) -> bool {
+        match aspect {
+            Aspect::Replies | Aspect::Messages => {
+                let is_included = |sent: &&SentMessage<'_>| Aspect::of(sent.kind) == Some(aspect);
+                let count = |sent: &[SentMessage<'_>]| sent.iter().filter(is_included).count();
+                let own = count(&self.sent);
+                own != count(&other.sent) || (own > 0 && count(&self.unmatched_messages(other, fuel)) > 0)
+            }
+            Aspect::State => !self.state.is_like(other.state, fuel),
+            Aspect::Disk => !self.saves_same_value(other, fuel) || self.first_differing_write(other, fuel).is_some(),
+            Aspect::Timers => self.timers.len() != other.timers.len() || self.unmatched_timer(other, fuel).is_some(),
+        }
+    }
+
     /// Returns the messages that this step sends and `other` doesn't. If this step sends a message more often than
     /// `other`, the extra copies are included.
     pub(super) fn unmatched_messages(&self, other: &Self, fuel: &mut Fuel) -> Vec<SentMessage<'a>> {

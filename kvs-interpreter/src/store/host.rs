@@ -13,6 +13,7 @@ use kvs_process::process::{Context, NodeId, Process, SourceLine, StoreContext, S
 use kvs_process::time::{Instant, Span};
 
 use super::code::StoreCode;
+use super::effects::Aspect;
 use super::encoding::{RawBytes, newtype, node_value};
 use super::execution::RecordedCall;
 use super::file::intern;
@@ -44,6 +45,8 @@ pub(super) struct StepHost<'a, 'b, P: InterpretedProcess> {
     cx: &'a mut Context<'b, P>,
     usage: &'a mut ResourceUsage,
     hash_seed: &'a mut Option<u32>,
+    /// Calls with these effects are recorded, but not performed.
+    pub(super) withheld: &'a [Aspect],
     /// The calls made so far. Only collected if the program records its steps or compares them with reference code.
     pub(super) calls: Vec<RecordedCall>,
     /// A copy of the disk before the step's first write, on which the reference code can repeat the step.
@@ -129,6 +132,7 @@ impl<'a, 'b, P: InterpretedProcess> StepHost<'a, 'b, P> {
             cx,
             usage,
             hash_seed,
+            withheld: &[],
             calls: Vec::new(),
             disk_before: None,
             first_effect: 0,
@@ -143,6 +147,9 @@ impl<'a, 'b, P: InterpretedProcess> StepHost<'a, 'b, P> {
         layout: &Layout,
         fuel: &mut Fuel,
     ) -> TrapResult<()> {
+        if Aspect::of(kind).is_some_and(|aspect| self.withheld.contains(&aspect)) {
+            return Ok(());
+        }
         let code = self.code;
         match (kind, arguments) {
             (HostCall::SendMessage, [timing, to, message]) => {

@@ -39,6 +39,7 @@ use kvs_process::store::{AnyProtocol, ClusterConfig, Store, StoreInfo};
 
 use self::code::Describer;
 pub use self::difference::Difference;
+pub use self::effects::Aspect;
 pub use self::invariants::{DIFFERENCE, ERROR, PANIC, has_differed};
 pub use self::process::last_step;
 pub use self::program::Program;

@@ -17,6 +17,7 @@ use kvs_process::status::{ServerStatus, ServerValues, Wait};
 
 use super::code::{Describer, ServerEvent, StoreCode};
 use super::compiled::InspectState;
+use super::effects::Aspect;
 use super::encoding::{decode, node_value};
 use super::execution::Execution;
 use super::file::FileState;
@@ -27,7 +28,7 @@ use super::payload::InterpretedPayload;
 use super::record::{StepId, StepRecord};
 use crate::error::{SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
-use crate::machine::{self, MachineOutcome};
+use crate::machine::{self, Host, MachineOutcome};
 use crate::value::Value;
 
 /// Returns the last step of a server whose program is [recording steps](super::Program::recording_steps). If a
@@ -75,15 +76,19 @@ impl InterpretedServer {
         };
         self.steps += 1;
 
-        // If `Program::corrected_at` selected this step, run the reference code instead of the reader's code.
+        // If the whole step is corrected, run the reference code instead of the reader's code.
         let program = &cx.options().program;
-        let correction = program.correction(id);
-        let runs_own_code = correction.is_none();
-        let code = correction.unwrap_or(&program.code).clone();
+        let corrected = program.correction(id);
+        let runs_own_code = corrected != Aspect::ALL;
+        let (code, withheld) = match &program.reference {
+            Some(reference) if !runs_own_code => (reference.code.clone(), &[][..]),
+            _ => (program.code.clone(), corrected),
+        };
 
         let before = self.state.clone();
         let (function, arguments) = code.handler(&before, &event);
         let mut host = StepHost::new(&code, cx, &mut self.usage, &mut self.hash_seed);
+        host.withheld = withheld;
         let outcome = machine::run(&code.program, function, arguments, &mut host);
         let StepHost { calls, disk_before, .. } = host;
         program.count_step(outcome.fuel.burned());
@@ -102,9 +107,14 @@ impl InterpretedServer {
         };
 
         let mut differing_reference = None;
-        if may_differ && let Some(reference) = &program.reference {
+        if (may_differ || !withheld.is_empty())
+            && let Some(reference) = &program.reference
+        {
             program.count_comparison();
             let expected = reference.repeat(&own, disk_before, cx);
+            if let Err(trap) = self.adopt(withheld, &expected, cx) {
+                self.trap = Some(trap);
+            }
             if !own.has_same_effects(&expected) {
                 self.has_differed |= program.fails_at_difference;
                 differing_reference = Some(expected);
@@ -120,6 +130,21 @@ impl InterpretedServer {
                 reference: differing_reference.map(Arc::new),
             });
         }
+    }
+
+    /// Performs these aspects of a step of the reference, in place of the server's own.
+    fn adopt(&mut self, aspects: &[Aspect], expected: &Execution, cx: &mut Context<'_, Self>) -> TrapResult<()> {
+        let fuel = &mut Fuel::full();
+        let mut host = StepHost::new(&expected.code, cx, &mut self.usage, &mut self.hash_seed);
+        for call in &expected.calls {
+            if Aspect::of(call.kind).is_some_and(|aspect| aspects.contains(&aspect)) {
+                host.call(call.kind, &call.arguments, &call.layout, fuel)?;
+            }
+        }
+        if aspects.contains(&Aspect::State) {
+            self.set_state(expected.after.clone()?, &expected.code, fuel)?;
+        }
+        Ok(())
     }
 
     /// Stores and returns the new state, or stops the server if the step has trapped.
@@ -159,18 +184,30 @@ impl InterpretedServer {
     fn set_state(&mut self, state: Value, code: &Arc<StoreCode>, fuel: &mut Fuel) -> TrapResult<()> {
         // Update `inspectable` only if the state has changed, because the conversion is expensive.
         if self.inspectable.is_none() || state.compare(&self.state, fuel)?.is_ne() {
-            let bytes = limits::encode(&code.state.layout, &state, SIZE_MAX, "such a large state", fuel)?;
-            self.inspectable = Some(match &code.describer {
-                Describer::Compiled(compiled) => code
-                    .state
-                    .encode_for_counterpart(&state, &bytes)
-                    .and_then(|bytes| compiled.decode_state(&bytes))
-                    .ok_or_else(|| Trap::not_covered("a state with such large values"))?,
-                Describer::File(hooks) => Arc::new(FileState::new(code, hooks, &state, self.file_state(), fuel)?),
-            });
+            self.inspectable = Some(code.inspect(&state, self.file_state(), fuel)?);
             self.state = state;
         }
         self.usage.count_step(fuel.burned())
+    }
+}
+
+impl StoreCode {
+    /// Converts a state for figures and checkers. Parts that it shares with the `previous` one aren't converted again.
+    pub(super) fn inspect(
+        self: &Arc<Self>,
+        state: &Value,
+        previous: Option<&FileState>,
+        fuel: &mut Fuel,
+    ) -> TrapResult<Arc<dyn InspectState>> {
+        let bytes = limits::encode(&self.state.layout, state, SIZE_MAX, "such a large state", fuel)?;
+        match &self.describer {
+            Describer::Compiled(compiled) => self
+                .state
+                .encode_for_counterpart(state, &bytes)
+                .and_then(|bytes| compiled.decode_state(&bytes))
+                .ok_or_else(|| Trap::not_covered("a state with such large values")),
+            Describer::File(hooks) => Ok(Arc::new(FileState::new(self, hooks, state, previous, fuel)?)),
+        }
     }
 }
 

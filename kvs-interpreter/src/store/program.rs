@@ -5,11 +5,13 @@
 //! is type-checked only once.
 
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 use core::fmt;
 use core::ops::Range;
 use core::sync::atomic::{AtomicU32, Ordering};
 
 use super::code::StoreCode;
+use super::effects::Aspect;
 use super::record::StepId;
 use super::source::Listing;
 use crate::error::Result;
@@ -25,8 +27,9 @@ pub struct Program {
     pub(super) reference: Option<ReferenceCode>,
     pub(super) fails_at_difference: bool,
     pub(super) records_steps: bool,
-    /// The one step, if any, in which the server runs the reference code instead of `code`.
-    corrected_step: Option<StepId>,
+    /// The arguments of [`Self::corrected`].
+    corrected_steps: Vec<(StepId, Vec<Aspect>)>,
+    corrected_elsewhere: Vec<Aspect>,
     compared_steps: Arc<AtomicU32>,
     work: Arc<AtomicU32>,
 }
@@ -55,7 +58,8 @@ impl Program {
             reference: None,
             fails_at_difference: false,
             records_steps: false,
-            corrected_step: None,
+            corrected_steps: Vec::new(),
+            corrected_elsewhere: Vec::new(),
             compared_steps: Arc::default(),
             work: Arc::default(),
         })
@@ -86,15 +90,16 @@ impl Program {
         }
     }
 
-    /// Returns a program that runs the reference's code for the given step, and its own code for all other steps.
+    /// Returns a program that takes some of its effects from the reference. In the `listed` steps, the given aspects
+    /// are corrected, and in all other steps those of `elsewhere`.
     ///
-    /// This has no effect if the program and the reference have different state, message or timer types.
-    #[must_use]
-    pub fn corrected_at(&self, step: StepId) -> Self {
-        Self {
-            corrected_step: Some(step),
+    /// Returns `None` unless the program has a reference with the same state, message and timer types.
+    pub fn corrected(&self, listed: Vec<(StepId, Vec<Aspect>)>, elsewhere: &[Aspect]) -> Option<Self> {
+        self.reference.as_ref()?.has_same_types.then(|| Self {
+            corrected_steps: listed,
+            corrected_elsewhere: elsewhere.into(),
             ..self.clone()
-        }
+        })
     }
 
     /// Returns a program whose servers keep a record of their [last step](super::last_step).
@@ -127,10 +132,12 @@ impl Program {
         self.compared_steps.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Returns the reference code if `step` should run it instead of the reader's code. See [`Self::corrected_at`].
-    pub(super) fn correction(&self, step: StepId) -> Option<&Arc<StoreCode>> {
-        let ReferenceCode { code, has_same_types } = self.reference.as_ref()?;
-        (*has_same_types && self.corrected_step == Some(step)).then_some(code)
+    /// Returns the aspects of `step` that come from the reference. See [`Self::corrected`].
+    pub(super) fn correction(&self, step: StepId) -> &[Aspect] {
+        match self.corrected_steps.iter().find(|(listed, _)| *listed == step) {
+            Some((_, aspects)) => aspects,
+            None => &self.corrected_elsewhere,
+        }
     }
 }
 
@@ -140,7 +147,8 @@ impl PartialEq for Program {
             && self.reference == other.reference
             && self.fails_at_difference == other.fails_at_difference
             && self.records_steps == other.records_steps
-            && self.corrected_step == other.corrected_step
+            && self.corrected_steps == other.corrected_steps
+            && self.corrected_elsewhere == other.corrected_elsewhere
     }
 }
 

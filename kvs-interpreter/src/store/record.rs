@@ -12,6 +12,7 @@ use kvs_process::store::Names;
 use serde::{Deserialize, Serialize};
 
 use super::difference::{self, Difference};
+use super::effects::Aspect;
 use super::execution::Execution;
 use super::sent::{describe_sent, sent_messages};
 use crate::error::Error;
@@ -53,19 +54,29 @@ impl StepRecord {
         self.reference.is_some()
     }
 
-    /// Describes the most significant difference from the reference, if the step [differs](Self::differs).
-    pub fn difference(&self, names: &Names) -> Option<Difference> {
-        Some(difference::describe(
-            self.own.as_ref()?,
-            self.reference.as_ref()?,
-            Printer::new(names),
-        ))
+    /// Returns the aspects in which the step [differs](Self::differs). There are none after a run-time error.
+    pub fn differing_aspects(&self) -> Vec<Aspect> {
+        let fuel = &mut Fuel::for_comparing();
+        let own = self.own.as_ref().and_then(|own| own.effects(fuel));
+        let reference = self.reference.as_ref().and_then(|reference| reference.effects(fuel));
+        let (Some(own), Some(reference)) = (own, reference) else {
+            return Vec::new();
+        };
+
+        let mut aspects = Aspect::ALL.to_vec();
+        aspects.retain(|aspect| own.differs_in(*aspect, &reference, fuel));
+        aspects
+    }
+
+    /// Describes the first of these aspects in which the step [differs](Self::differs), or else its run-time error.
+    pub fn difference(&self, aspects: &[Aspect], names: &Names) -> Option<Difference> {
+        difference::describe(self.own.as_ref()?, self.reference.as_ref()?, aspects, names)
     }
 
     /// Replays the step, and returns the values to show beside each line of the functions that it called.
     ///
     /// If the reader's function ran several times, the values come from the first call whose result or messages differ
-    /// from the reference, or else from the last call. A [corrected](super::Program::corrected_at) step has no values.
+    /// from the reference, or else from the last call. A [corrected](super::Program::corrected) step has no values.
     pub fn line_values(&self, names: &Names) -> Vec<LineValues> {
         let Some(own) = &self.own else { return Vec::new() };
         let Some(trace) = own.trace() else { return Vec::new() };

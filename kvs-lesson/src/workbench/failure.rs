@@ -85,21 +85,25 @@ impl FailingRun {
 
     /// Whether the run still fails if the servers run `program` instead.
     pub(super) fn fails_with(&self, program: &Program) -> bool {
+        self.failure_with(program).is_some()
+    }
+
+    /// Repeats the run with servers that run `program`, and returns its failure.
+    pub(super) fn failure_with(&self, program: &Program) -> Option<Counterexample> {
         let recording = with_program(&self.counterexample.recording, program);
         if self.is_stall() {
-            return stall_after(&recording, &mut Tally::default()).is_some();
+            return stall_after(&recording, &mut Tally::default());
         }
 
         // If the run broke a guarantee to clients, then a broken internal invariant doesn't count as the same failure.
         let checks_invariants = self.counterexample.violation.property.guarantee().is_none();
-        let violation = match &self.play {
+        match &self.play {
             Some(play) => {
                 let again = Play::new(&recording.config, recording.seed, play.network().clone()).after(play.moves());
                 first_violation(again.runner().recording(), again.runner().now(), checks_invariants)
             }
             None => first_violation(&recording, self.counterexample.at + GRACE_PERIOD, checks_invariants),
-        };
-        violation.is_some()
+        }
     }
 
     /// If the store only stalls because a server has panicked, returns the run up to that panic.

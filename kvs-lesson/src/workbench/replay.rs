@@ -10,7 +10,7 @@
 use std::ops::RangeInclusive;
 
 use kvs_draw::figure::{CursorStop, format_duration};
-use kvs_interpreter::{Difference, Error, LineValues, PANIC};
+use kvs_interpreter::{Aspect, Difference, Error, LineValues, PANIC};
 use kvs_process::store::{EncodedConfig, Names};
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::Counterexample;
@@ -62,7 +62,8 @@ pub struct TracedStep {
     pub server: Option<String>,
     /// The values to show beside the lines that have run.
     pub values: Vec<LineValues>,
-    /// What the reader's code and the book's answer each do in this step, if they differ.
+    /// What the reader's code and the book's answer each do in this step, if they differ. In the step that is to
+    /// blame, this is the difference that causes the failure, or `None` if that isn't known.
     pub difference: Option<Difference>,
 }
 
@@ -105,6 +106,8 @@ struct RunTracer<'a> {
     names: Names,
     /// The index in `recorded` of the step that is to blame.
     mistake: Option<usize>,
+    /// The aspect of that step that causes the failure, if it is known.
+    cause: Option<Aspect>,
     story: Story,
     /// The time of each step of the story, up to the violation.
     story_times: Vec<Time>,
@@ -130,7 +133,8 @@ impl<'a> RunTracer<'a> {
             recorded,
             tester,
             names,
-            mistake,
+            mistake: mistake.as_ref().map(|mistake| mistake.step),
+            cause: mistake.and_then(|mistake| mistake.aspect),
             story,
             story_times,
         }
@@ -221,16 +225,21 @@ impl<'a> RunTracer<'a> {
             let is_near = index.abs_diff(center) <= neighbors;
             let is_in_story = traces_full_story && self.story_times.contains(&step.time());
             if (is_near || is_in_story) && window.contains(&step.time()) {
+                let aspects = if self.mistake == Some(index) {
+                    self.cause.as_slice()
+                } else {
+                    &Aspect::ALL
+                };
                 steps.push(PlacedStep {
                     position: step.position,
-                    step: self.code_step(step),
+                    step: self.code_step(step, aspects),
                 });
             }
         }
         steps
     }
 
-    fn code_step(&self, step: &RecordedStep) -> TracedStep {
+    fn code_step(&self, step: &RecordedStep, aspects: &[Aspect]) -> TracedStep {
         let caption = match self.move_at(step.time()) {
             Some(index) => self.story.steps[index].text.clone(),
             None => step.describe(&self.names),
@@ -240,7 +249,7 @@ impl<'a> RunTracer<'a> {
             caption,
             server: Some(self.names.name(step.server).into()),
             values: step.record.line_values(&self.names),
-            difference: step.record.difference(&self.names),
+            difference: step.record.difference(aspects, &self.names),
         }
     }
 

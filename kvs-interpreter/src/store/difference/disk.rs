@@ -9,7 +9,6 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::values::Descent;
 use super::{Differ, Difference, Sides};
 use crate::builtin::HostCall;
 use crate::store::execution::RecordedCall;
@@ -36,8 +35,9 @@ impl Differ<'_> {
             }));
         };
 
-        let part = self.locate(Sides { own, reference }, View::ABSENT, Descent::AnyField);
-        let fields = self.format_field(&part);
+        let parts = self.locate(Sides { own, reference }, View::ABSENT);
+        let part = parts.first()?;
+        let fields = self.format_field(part);
         let own = fields.own.unwrap_or_else(|| part.name());
         let reference = fields.reference.unwrap_or_else(|| "a different value".into());
         Some(Difference {

@@ -1,14 +1,8 @@
 //! Explains in one sentence how a step of the reader's code differs from the same step of the reference code.
 //!
 //! For example: "With your code, Lima *sends nothing*. With the book's, it *sends `Vote` to Tokyo*." Two steps can
-//! differ in many ways, so [`Differ`] reports only the first difference that it finds, looking in this order:
-//!
-//! - `messages`: the messages and replies that were sent.
-//! - `state`: the server's new state.
-//! - `disk`: the saved value, and then the writes to files.
-//! - The timers that were set or canceled.
-//!
-//! `values` has the helpers that locate and format a difference inside two large values.
+//! differ in many ways, so the caller chooses the [`Aspect`] to describe. `values` has the helpers that locate and
+//! format a difference inside two large values.
 
 mod disk;
 mod messages;
@@ -18,10 +12,13 @@ mod values;
 use alloc::string::String;
 use core::ops::Index;
 
+use kvs_process::message::Timer;
+use kvs_process::store::Names;
 use serde::{Deserialize, Serialize};
 
-use super::effects::StepEffects;
+use super::effects::{Aspect, StepEffects};
 use super::execution::Execution;
+use super::payload::InterpretedPayload;
 use crate::view::{Printer, View, format_duration};
 
 /// The preferred width of a value within a sentence, in characters.
@@ -46,22 +43,36 @@ impl Difference {
     }
 }
 
-/// Describes the difference between two executions that are known to differ.
-pub(super) fn describe(own: &Execution, reference: &Execution, mut printer: Printer<'_>) -> Difference {
-    let state_before = View::new(&own.before, &own.code.state.layout);
-    let mut difference = match (own.effects(&mut printer.fuel), reference.effects(&mut printer.fuel)) {
-        (Some(own), Some(reference)) => Differ {
-            effects: &Sides { own, reference },
-            printer,
-        }
-        .first_difference(state_before),
-        _ => describe_trap(own, reference),
+/// Describes the first of `aspects` in which two executions differ.
+pub(super) fn describe(
+    own: &Execution,
+    reference: &Execution,
+    aspects: &[Aspect],
+    names: &Names,
+) -> Option<Difference> {
+    let before = View::new(&own.before, &own.code.state.layout);
+    let mut printer = Printer::new(names);
+    let effects = &match (own.effects(&mut printer.fuel), reference.effects(&mut printer.fuel)) {
+        (Some(own), Some(reference)) => Sides { own, reference },
+        _ => return Some(describe_trap(own, reference)),
     };
+
+    let mut differ = Differ {
+        effects,
+        names,
+        printer,
+    };
+    let mut difference = aspects.iter().find_map(|&aspect| match aspect {
+        Aspect::Replies | Aspect::Messages => differ.diff_messages(aspect),
+        Aspect::State => differ.diff_tombstones(before).or_else(|| differ.diff_state(before)),
+        Aspect::Disk => differ.diff_saved().or_else(|| differ.diff_writes()),
+        Aspect::Timers => differ.diff_timers(),
+    })?;
     // The two phrases can come out identical, because they abbreviate values and may cut off the part that differs.
     if difference.own == difference.reference {
         difference.reference = "does the same with different data".into();
     }
-    difference
+    Some(difference)
 }
 
 /// Describes two executions of which at least one stopped with a run-time error.
@@ -84,32 +95,22 @@ fn describe_trap(own: &Execution, reference: &Execution) -> Difference {
 /// Compares the effects of two steps. Each `diff_…` method returns `None` if it finds no difference to describe.
 struct Differ<'a> {
     effects: &'a Sides<StepEffects<'a>>,
+    names: &'a Names,
     printer: Printer<'a>,
 }
 
-impl<'a> Differ<'a> {
-    fn first_difference(&mut self, state_before: View<'a>) -> Difference {
-        // The steps are known to differ. If no difference turns up, assume that comparing them ran out of fuel.
-        self.diff_messages()
-            .or_else(|| self.diff_state(state_before))
-            .or_else(|| self.diff_saved())
-            .or_else(|| self.diff_writes())
-            .or_else(|| self.diff_timers())
-            .unwrap_or_else(|| Difference {
-                own: "does too much to compare".into(),
-                reference: "may do something else".into(),
-            })
-    }
-
+impl Differ<'_> {
     fn diff_timers(&mut self) -> Option<Difference> {
         let Sides { own, reference } = self.effects;
         let fuel = &mut self.printer.fuel;
-        let timer = own
-            .unmatched_timer(reference, fuel)
-            .or_else(|| reference.unmatched_timer(own, fuel))?;
+        let (timer, code) = match own.unmatched_timer(reference, fuel) {
+            Some(timer) => (timer, own.code),
+            None => (reference.unmatched_timer(own, fuel)?, reference.code),
+        };
         let calls = self.effects.map(|effects| effects.call_for(timer, fuel));
 
-        let name = format!("the timer {}", self.quote(timer));
+        let timer = InterpretedPayload::timer(code, timer.value, fuel).ok()?;
+        let name = format!("its `{}` timer", timer.label(Timer::label).kind);
         Some(Difference::from_fn(&mut |side| {
             let name = side.name_or_pronoun(&name);
             let other_sets_it = calls[side.other()].is_some_and(|call| call.delay.is_some());

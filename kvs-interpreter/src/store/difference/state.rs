@@ -1,7 +1,7 @@
 //! Describes how the reader's code and the reference code differ in the state that they leave behind.
 //!
-//! The result of each version is described as a change from the state before the step: "sets `term` to 3", or "leaves
-//! it at 2". For a collection, the description names the items that only one version removes or adds.
+//! The result of each version is described as a change from the state before the step: "changes `term` from 2 to 3",
+//! or "leaves it at 2". For a collection, it names the items that only one version removes or adds.
 //!
 //! These methods of [`Differ`] return a [`Difference`], which has a phrase for each of the two [`Sides`]: `own` is the
 //! reader's code, and `reference` is the correct code that it is compared with.
@@ -9,7 +9,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::values::{Descent, DifferingPart, with_backticks};
+use super::values::{DifferingPart, with_backticks};
 use super::{CodeSide, Differ, Difference, Sides, WIDTH};
 use crate::store::effects::unmatched;
 use crate::view::{Collection, View};
@@ -18,105 +18,107 @@ use crate::view::{Collection, View};
 const ITEMS_MAX: usize = 500;
 
 impl<'a> Differ<'a> {
-    pub(super) fn diff_state(&mut self, before: View<'a>) -> Option<Difference> {
-        let states = self.effects.map(|effects| effects.state);
-        if states.own.is_like(states.reference, &mut self.printer.fuel) {
-            return None;
-        }
+    /// Describes a tombstone that only one side drops.
+    pub(super) fn diff_tombstones(&mut self, before: View<'a>) -> Option<Difference> {
+        let fuel = &mut self.printer.fuel;
+        let Sides { own, reference } = self.effects;
+        let before = own.code.inspect(before.value, None, fuel).ok()?;
+        let after = Sides {
+            own: own.code.inspect(own.state.value, None, fuel).ok()?,
+            reference: reference.code.inspect(reference.state.value, None, fuel).ok()?,
+        };
+        let kept = after.map(|state| state.status().tombstones);
+        let mut keys = before.status().tombstones.into_iter();
+        let key = keys.find(|key| kept.own.contains(key) != kept.reference.contains(key))?;
 
-        let part = self.locate(states, before, Descent::AnyField);
-        let name = part.name();
-        if let Some(difference) = self.diff_items(&part, &name) {
-            return Some(difference);
-        }
-
-        let is_unchanged = part
-            .values
-            .map(|value| value.is_like(part.before, &mut self.printer.fuel));
+        let name = format!("its tombstone for `{key}`");
         Some(Difference::from_fn(&mut |side| {
-            let name = side.name_or_pronoun(&name);
-            let value = part.values[side];
-            match self.format_if_simple(value).map(|text| with_backticks(value, text)) {
-                Some(text) if is_unchanged[side] => format!("leaves {name} at {text}"),
-                Some(text) => format!("sets {name} to {text}"),
-                None if is_unchanged[side] => format!("leaves {name} unchanged"),
-                None if side == CodeSide::Own || is_unchanged.own => format!("changes {name}"),
-                None => "gives it a different value".into(),
-            }
+            let verb = if kept[side].contains(&key) { "keeps" } else { "drops" };
+            format!("{verb} {}", side.name_or_pronoun(&name))
         }))
     }
 
-    /// If `part` is a collection, describes the items that the reader's code removes or adds and the reference doesn't,
-    /// or vice versa.
-    fn diff_items(&mut self, part: &DifferingPart<'a>, name: &str) -> Option<Difference> {
-        let (kind, before) = part.before.collection()?;
-        let (_, own) = part.values.own.collection()?;
-        let (_, reference) = part.values.reference.collection()?;
-        if own.len().max(reference.len()).max(before.len()) > ITEMS_MAX {
-            return None;
+    pub(super) fn diff_state(&mut self, before: View<'a>) -> Option<Difference> {
+        let parts = self.locate(self.effects.map(|effects| effects.state), before);
+        let first = parts.first()?;
+        if let Some(difference) = self.diff_items(first) {
+            return Some(difference);
         }
 
-        let before: Vec<_> = before.parts().collect();
-        let after: Sides<Vec<_>> = Sides { own, reference }.map(|items| items.parts().collect());
-        let removed = after.map(|after| self.subtract(&before, after));
-        let added = after.map(|after| self.subtract(after, &before));
-        self.diff_removed(kind, &removed, name)
-            .or_else(|| self.diff_added(kind, &added, name))
-    }
-
-    fn diff_removed(&mut self, kind: Collection, removed: &Sides<Vec<View<'a>>>, name: &str) -> Option<Difference> {
-        for side in [CodeSide::Own, CodeSide::Reference] {
-            let lost = self.subtract(&removed[side], &removed[side.other()]);
-            let Some(items) = self.format_items(kind, &lost) else {
-                continue;
-            };
-
-            let them = if lost.len() == 1 { "it" } else { "them" };
-            return Some(match side {
-                CodeSide::Own => Difference {
-                    own: format!("removes {items} from {name}"),
-                    reference: format!("keeps {them}"),
-                },
-                CodeSide::Reference => Difference {
-                    own: format!("keeps {items} in {name}"),
-                    reference: format!("removes {them}"),
-                },
-            });
-        }
-        None
-    }
-
-    fn diff_added(&mut self, kind: Collection, added: &Sides<Vec<View<'a>>>, name: &str) -> Option<Difference> {
-        let exclusive = Sides {
-            own: self.subtract(&added.own, &added.reference),
-            reference: self.subtract(&added.reference, &added.own),
-        };
-
-        // If one side adds `a` and the other adds `a` and `b`, the first has no item of its own to name, but "adds
-        // nothing" would be false. Return `None` then, so that the caller uses more general wording.
-        let mut describe = |side| {
-            if added[side].is_empty() {
-                Some("nothing".into())
-            } else {
-                self.format_items(kind, &exclusive[side])
+        // Code usually replaces an item of a collection as a whole, so its first field alone would be misleading.
+        let second = parts.get(1).filter(|part| part.is_in_collection());
+        Some(Difference::from_fn(&mut |side| match second {
+            None => self.change(first, side, side.name_or_pronoun(&first.name())),
+            Some(second) if side == CodeSide::Reference && self.keeps(first, side) && self.keeps(second, side) => {
+                "changes neither".into()
             }
-        };
-        let own = describe(CodeSide::Own)?;
-        let reference = describe(CodeSide::Reference)?;
-        if own == reference {
+            Some(second) => [first, second]
+                .map(|part| self.change(part, side, &part.name()))
+                .join(", and "),
+        }))
+    }
+
+    fn keeps(&mut self, part: &DifferingPart<'a>, side: CodeSide) -> bool {
+        part.values[side].is_like(part.before, &mut self.printer.fuel)
+    }
+
+    /// Says what one side does with a field that is called `name`.
+    fn change(&mut self, part: &DifferingPart<'a>, side: CodeSide, name: &str) -> String {
+        let [old, new] = [part.before, part.values[side]].map(|value| {
+            let text = value
+                .own_variant()
+                .map(String::from)
+                .or_else(|| self.format_if_simple(value))?;
+            (!value.is_opaque()).then(|| with_backticks(value, text))
+        });
+        match (self.keeps(part, side), old, new) {
+            (true, _, Some(new)) => format!("leaves {name} at {new}"),
+            (true, _, None) => format!("leaves {name} unchanged"),
+            (false, Some(old), Some(new)) if old != new => format!("changes {name} from {old} to {new}"),
+            (false, None, Some(new)) => format!("sets {name} to {new}"),
+            _ if side == CodeSide::Own || self.keeps(part, CodeSide::Own) => format!("changes {name}"),
+            _ => format!("gives {name} a different value"),
+        }
+    }
+
+    /// If `part` is a collection, describes the items that only one side has after the step.
+    fn diff_items(&mut self, part: &DifferingPart<'a>) -> Option<Difference> {
+        let (kind, before) = part.before.collection()?;
+        let after: Sides<Vec<_>> = part.values.map(|value| value.items_or_self().parts().collect());
+        if after.own.len().max(after.reference.len()).max(before.len()) > ITEMS_MAX {
             return None;
         }
-        Some(Difference {
-            own: format!("adds {own} to {name}"),
-            reference: format!("adds {reference}"),
-        })
+
+        let mut items = self.subtract(&after.own, &after.reference);
+        let has_them = !items.is_empty();
+        if !has_them {
+            items = self.subtract(&after.reference, &after.own);
+        }
+        let lacking = if has_them { &after.reference } else { &after.own };
+        let removed = self.subtract(&before.parts().collect::<Vec<_>>(), lacking);
+        let added = self.subtract(&items, &removed);
+        let had_them = added.len() < items.len();
+        if had_them {
+            items = self.subtract(&items, &added);
+        }
+
+        let name = part.name();
+        let them = if items.len() == 1 { "it" } else { "them" };
+        let items = self.format_items(kind, &items)?;
+        let (own, reference) = match (had_them, has_them) {
+            (true, true) => (format!("keeps {items} in {name}"), format!("removes {them}")),
+            (true, false) => (format!("removes {items} from {name}"), format!("keeps {them}")),
+            (false, true) => (format!("adds {items} to {name}"), "doesn't".into()),
+            (false, false) => (format!("doesn't add {items} to {name}"), "does".into()),
+        };
+        Some(Difference { own, reference })
     }
 
     /// Returns the multiset difference of `items` and `others`.
     fn subtract(&mut self, items: &[View<'a>], others: &[View<'a>]) -> Vec<View<'a>> {
         let fuel = &mut self.printer.fuel;
         unmatched(items.len(), others.len(), &mut |item, other| {
-            items[item].is_like(others[other], fuel)
+            identity(items[item]).is_like(identity(others[other]), fuel)
         })
         .into_iter()
         .map(|index| items[index])
@@ -156,4 +158,9 @@ impl<'a> Differ<'a> {
         let client = self.printer.brief(id.client_node(), WIDTH);
         Some(format!("{client}'s {}", self.quote(operation)))
     }
+}
+
+/// Returns the request ID of an item that has one, by which it is recognized even if its other fields change.
+fn identity(item: View<'_>) -> View<'_> {
+    item.parts().find(|part| part.is_request_id()).unwrap_or(item)
 }

@@ -5,7 +5,6 @@
 
 use alloc::string::String;
 use alloc::vec::Vec;
-use core::iter::successors;
 
 use super::{Differ, Sides, WIDTH};
 use crate::error::counted;
@@ -13,7 +12,6 @@ use crate::layout::Layout;
 use crate::view::{Collection, View};
 
 /// A nested field or item in which the reader's value differs from the reference's.
-#[derive(Clone)]
 pub(super) struct DifferingPart<'a> {
     /// The name of the differing field or item, such as `term` or `followers[Lima].stored`. The names of the structs
     /// around it are left out. Empty if the difference isn't inside any named field.
@@ -34,113 +32,77 @@ impl DifferingPart<'_> {
         }
     }
 
-    fn is_in_collection(&self) -> bool {
+    pub(super) fn is_in_collection(&self) -> bool {
         self.path.contains('[')
     }
 }
 
-/// What [`Differ::locate`] does at a struct in which several fields differ.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Descent {
-    /// Stop, and report the whole struct. A field is only entered if no other field differs.
-    OnlyDifference,
-    /// Descend into one of the differing fields, unless the struct is inside a collection.
-    AnyField,
-}
-
 impl<'a> Differ<'a> {
-    /// Returns the innermost named field or item in which the two `values` differ. `before` is the corresponding value
-    /// from before the server's step.
-    pub(super) fn locate(&mut self, values: Sides<View<'a>>, before: View<'a>, descent: Descent) -> DifferingPart<'a> {
-        let mut current = DifferingPart {
+    /// Returns the innermost named fields or items in which the two `values` differ. `before` is the corresponding
+    /// value from before the server's step.
+    pub(super) fn locate(&mut self, values: Sides<View<'a>>, before: View<'a>) -> Vec<DifferingPart<'a>> {
+        self.innermost(DifferingPart {
             path: String::new(),
             values,
             before,
-        };
-        let mut innermost_named = current.clone();
-        while let Some(inner) = self.descend(&current, descent) {
-            // Update the result only if the path has changed. Stepping into a `Some` or a tuple doesn't change it, so
-            // the path still refers to the whole `Option` or tuple.
-            if inner.path != current.path {
-                innermost_named = inner.clone();
-            }
-            current = inner;
-        }
-        innermost_named
+        })
     }
 
-    /// Steps into a differing field or item of `part`. Returns `None` if `part` is best described as a whole.
-    fn descend(&mut self, part: &DifferingPart<'a>, descent: Descent) -> Option<DifferingPart<'a>> {
-        let index = self.choose_child(part, descent)?;
+    fn innermost(&mut self, part: DifferingPart<'a>) -> Vec<DifferingPart<'a>> {
+        if part.values.own.is_like(part.values.reference, &mut self.printer.fuel) {
+            return Vec::new();
+        }
         let Sides { own, reference } = part.values.map(|value| value.items_or_self());
-        let values = Sides {
+        let differs_in_length = part.values.reference.collection().is_some() && own.len() != reference.len();
+        if own.name() != reference.name() || own.is_atom() || differs_in_length {
+            return vec![part];
+        }
+
+        let mut found = Vec::new();
+        for index in 0..reference.len() {
+            let Some(child) = self.child(&part, index) else {
+                return vec![part];
+            };
+            found.extend(self.innermost(child));
+        }
+        // The inside of a `Some` or a tuple has no name of its own, so its path stands for the whole.
+        found.retain(|inner| inner.path != part.path);
+        if found.is_empty() { vec![part] } else { found }
+    }
+
+    /// Steps into a field or an item of `part`. Returns `None` if `part` is a collection that is best described as a
+    /// whole, because the item is new, or has another key on each side.
+    fn child(&mut self, part: &DifferingPart<'a>, index: usize) -> Option<DifferingPart<'a>> {
+        let Sides { own, reference } = part.values.map(|value| value.items_or_self());
+        let mut values = Sides {
             own: own.counterpart(reference, index),
             reference: reference.part(index),
         };
-        let before = part.before.items_or_self().counterpart(reference, index);
+        let old = part.before.items_or_self();
+        let mut before = old.counterpart(reference, index);
 
         let outer = &part.path;
+        let key = values.reference.part(0);
+        let fuel = &mut self.printer.fuel;
         let path = match part.values.reference.collection() {
             None => match reference.field_name(index) {
                 Some(field) if part.is_in_collection() => format!("{outer}.{field}"),
                 Some(field) => field.into(),
                 None => outer.clone(),
             },
-            Some((Collection::List, _)) if !outer.is_empty() && !before.is_opaque() => format!("{outer}[{index}]"),
-            Some((Collection::Map, _)) if !outer.is_empty() => return self.descend_into_entry(part, values),
+            Some(_) if outer.is_empty() => return None,
+            // Log entries are named by their requests, and not by their fields.
+            Some(_) if values.own.parts().any(View::is_operation) => return None,
+            Some((Collection::List, _)) if old.len() == own.len() => format!("{outer}[{index}]"),
+            Some((Collection::Map, _)) if values.own.part(0).is_like(key, fuel) => {
+                let old_entry = old.parts().find(|entry| entry.part(0).is_like(key, fuel));
+                before = old_entry.map_or(View::ABSENT, |entry| entry.part(1));
+                values = values.map(|entry| entry.part(1));
+                format!("{outer}[{}]", self.printer.brief(key, WIDTH))
+            }
             Some(_) => return None,
         };
         Some(DifferingPart { path, values, before })
-    }
-
-    /// Chooses a field or item of `part` in which the two values differ, and returns its index in the reference's
-    /// value. Returns `None` if `part` should be described as a whole.
-    fn choose_child(&mut self, part: &DifferingPart<'a>, descent: Descent) -> Option<usize> {
-        let Sides { own, reference } = part.values.map(|value| value.items_or_self());
-        let is_collection = part.values.reference.collection().is_some();
-        let differs_in_length = is_collection && own.len() != reference.len();
-        if own.name() != reference.name() || own.is_atom() || differs_in_length {
-            return None;
-        }
-
-        let fuel = &mut self.printer.fuel;
-        let first = reference.next_difference(own, 0, fuel);
-        let differing: Vec<_> = successors(first, |index| reference.next_difference(own, index + 1, fuel)).collect();
-        if differing.len() == 1 {
-            return first;
-        }
-        if descent == Descent::OnlyDifference || is_collection || part.is_in_collection() {
-            return None;
-        }
-        if part.before.items_or_self().is_opaque() {
-            // The value didn't exist before the step. Among its differing fields, prefer a collection, because the
-            // other fields are often computed from it.
-            return differing
-                .into_iter()
-                .find(|&index| reference.part(index).collection().is_some())
-                .or(first);
-        }
-        first
-    }
-
-    /// Steps into the values of two `(key, value)` entries of `map`, provided that their keys are equal.
-    fn descend_into_entry(&mut self, map: &DifferingPart<'a>, entries: Sides<View<'a>>) -> Option<DifferingPart<'a>> {
-        let fuel = &mut self.printer.fuel;
-        let key = entries.reference.part(0);
-        if !entries.own.part(0).is_like(key, fuel) {
-            return None;
-        }
-
-        let old_entry = map
-            .before
-            .items_or_self()
-            .parts()
-            .find(|entry| entry.part(0).is_like(key, fuel));
-        Some(DifferingPart {
-            path: format!("{}[{}]", map.path, self.printer.brief(key, WIDTH)),
-            values: entries.map(|entry| entry.part(1)),
-            before: old_entry.map_or(View::ABSENT, |entry| entry.part(1)),
-        })
     }
 
     /// Formats the reader's and the reference's value of a field, as in "`term: 3`". A value that is too complex gives
