@@ -8,8 +8,9 @@
 //! - On the main thread, a [`Bench`] holds the text and its test results, and hands out [`WorkerTask`]s. For a hole, a
 //!   [`Workbench`] wraps the bench, and adds the exercise.
 //! - In a worker, `tester` loads the code, and `hole` or `file` tests it. If a run fails, `shrinking` makes it small,
-//!   `blame` finds the faulty step, and `replay` and `picture` prepare it for the debugger. The results go back to
-//!   the main thread as plain data, in [`TaskReply`]s. A worker also runs the interactive cluster of [`live`].
+//!   `retelling` gives it the scene's story, `blame` finds the faulty step, and `replay` and `picture` prepare it for
+//!   the debugger. The results go back to the main thread as plain data, in [`TaskReply`]s. A worker also runs
+//!   the interactive cluster of [`live`].
 //!
 //! In a [`Chapter`], the reader builds up one program over several scenes, each of which has a hole for one [`Rule`].
 //! The rule in the editor is the *open* rule. It is usually the current scene's, but the reader can *revisit* another.
@@ -29,6 +30,7 @@ mod link;
 pub mod live;
 mod picture;
 mod replay;
+mod retelling;
 mod scaffold;
 mod scene_run;
 mod shrinking;

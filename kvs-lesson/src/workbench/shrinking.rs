@@ -8,14 +8,19 @@
 use kvs_interpreter::{ERROR, PANIC};
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::Property;
-use kvs_sim::explore::{Counterexample, shrink, with_readable_data};
+use kvs_sim::explore::{Counterexample, RunCheck, replay_checked, shrink, with_readable_data};
 use kvs_sim::moves::{Play, needed_moves, reduce, with_scene_requests};
+use kvs_sim::{Input, Recording};
 
 use super::failure::{FailingRun, is_from_interpreter};
+use super::retelling::setup_length;
 use super::scene_run::scene_requests;
+use super::variations::Variations;
 use super::{TaskReply, TestVerdict, Tester};
 use crate::lattice_store::LatticeType;
+use crate::scene::Scene;
 
 /// How many steps may be simulated in the first, quick attempt to shrink a run, before it is converted to puzzle moves.
 const ROUGH_STEPS: u64 = 30_000;
@@ -29,6 +34,10 @@ const STALL_STEPS: u64 = 100_000;
 const FILE_STALL_STEPS: u64 = 2_000_000;
 /// The maximum number of rounds of shrinking for a standalone file. Each round takes up to a few seconds.
 const FILE_ROUNDS_MAX: usize = 3;
+/// A pause between two inputs is cut to this length, which is enough for the timeouts of the book's stores.
+const PAUSE_MAX: Span = Span::from_secs(3);
+/// The seed of the search for a failure that has the scene's key.
+const STORY_SEED: u64 = 3;
 
 /// The requests of a scene's clients. A shrunk run reuses their keys and values, which the reader already knows.
 type SceneRequests = [(NodeId, KVSOperation)];
@@ -51,13 +60,38 @@ impl Tester {
             return preview;
         }
         reply(TaskReply::Preview(preview));
-        self.minimize(run).verdict(self)
+        match &self.scene {
+            Some(scene) => self.minimize_in_story(run, scene).verdict(self),
+            None => self.minimize(run).verdict(self),
+        }
+    }
+
+    fn minimize_in_story(&self, run: FailingRun, scene: &Scene) -> FailingRun {
+        // Moves have no partitions, so they would lose the part that the author has given each server.
+        if run.play.is_none() && is_scene_with_partition(&run.counterexample.recording, scene) {
+            return run;
+        }
+        let mut run = self.minimize(run);
+        run.retell(scene);
+
+        // A key can't be renamed if it determines the servers, so look for another failure with the scene's key.
+        if !run.is_difference()
+            && run.has_only_other_keys(scene)
+            && let Some(programs) = &self.programs
+            && let Some(other) = Variations::with_one_key(self.scene.as_slice()).find_failing_walk(programs, STORY_SEED)
+            && !is_from_interpreter(&other.counterexample)
+        {
+            run = self.minimize(other);
+            run.retell(scene);
+        }
+        run
     }
 
     fn minimize(&self, run: FailingRun) -> FailingRun {
         let FailingRun { counterexample, play } = run;
         if let Some(play) = play
-            && let Some((play, counterexample)) = needed_moves(&play, &counterexample.violation)
+            && let setup = self.scene.as_ref().map_or(0, |scene| setup_length(&play, scene))
+            && let Some((play, counterexample)) = needed_moves(&play, setup, &counterexample.violation)
         {
             return FailingRun::from_moves(play, counterexample);
         }
@@ -139,7 +173,42 @@ impl Tester {
 /// Shrinks a run until `steps` steps have been simulated, and gives it the keys and values of `requests`.
 fn shrink_within(counterexample: &Counterexample, steps: u64, requests: &SceneRequests) -> Counterexample {
     let shrunk = shrink(counterexample, &mut |progress| progress.steps < steps);
-    with_readable_data(&shrunk, requests)
+    with_readable_data(&without_pauses(&shrunk).unwrap_or(shrunk), requests)
+}
+
+/// Shortens the long pauses of a run, whose heartbeats make it too long to be reduced to moves. Returns `None` if the
+/// run then no longer fails.
+fn without_pauses(counterexample: &Counterexample) -> Option<Counterexample> {
+    let Counterexample {
+        recording,
+        violation,
+        at,
+        ..
+    } = counterexample;
+    if violation.property == Property::Progress {
+        return None;
+    }
+    let mut shorter = Recording::new(recording.config.clone(), recording.seed);
+    let mut old_time = Time::ZERO;
+    let mut new_time = Time::ZERO;
+    for (moment, input) in recording.inputs() {
+        new_time += moment.time.since(old_time).min(PAUSE_MAX);
+        old_time = moment.time;
+        shorter.record(new_time.into(), input.clone());
+    }
+    if new_time == old_time {
+        return None;
+    }
+    let mut check = RunCheck::for_property(violation.property, &recording.config);
+    replay_checked(&mut check, &shorter, *at).filter(|found| found.violation.is_same_failure(violation))
+}
+
+/// Whether `recording` is the author's run of `scene`, and cuts a link.
+fn is_scene_with_partition(recording: &Recording, scene: &Scene) -> bool {
+    let inputs = recording.inputs();
+    let mut pairs = inputs.iter().zip(scene.first_run().0.inputs());
+    pairs.all(|((_, own), (_, authors))| own == authors)
+        && inputs.iter().any(|(_, input)| matches!(input, Input::Cut(_)))
 }
 
 /// Rewrites a failing run of moves to use the keys and values of `requests`. Returns the run unchanged if it would then

@@ -24,7 +24,7 @@ use super::exercise::with_all_rules;
 use super::failure::{FailingRun, is_from_interpreter};
 use super::scene_run::{SceneRun, scene_requests};
 use super::tester::ServerPrograms;
-use super::walk::{random_walk, with_detour};
+use super::walk::{KEYS_MAX, random_walk, with_detour};
 use crate::scene::Scene;
 
 /// How many operations of the interpreter `find_difference` and `find_failure` may each use for variations. That
@@ -51,11 +51,26 @@ pub(super) struct Variations<'a> {
     scenes: &'a [Rc<Scene>],
     /// Additional cluster sizes to try.
     sizes: &'a [u32],
+    /// The most keys that a walk may use.
+    keys_max: usize,
 }
 
 impl<'a> Variations<'a> {
     pub(super) fn new(scenes: &'a [Rc<Scene>], sizes: &'a [u32]) -> Self {
-        Self { scenes, sizes }
+        Self {
+            scenes,
+            sizes,
+            keys_max: KEYS_MAX,
+        }
+    }
+
+    /// Returns a search whose walks keep to the cluster and the first key of the reader's scene.
+    pub(super) fn with_one_key(scenes: &'a [Rc<Scene>]) -> Self {
+        Self {
+            scenes,
+            sizes: &[],
+            keys_max: 1,
+        }
     }
 
     /// Looks for a step in which the reader's code differs from the book's answer. `strict` is a program that fails at
@@ -98,9 +113,9 @@ impl<'a> Variations<'a> {
         let plays = empty_runs.iter().cycle().take(WALKS_MAX).flat_map(|start| {
             let mut plays = Vec::new();
             for attack in attacks.by_ref().take(DETOURS_PER_WALK) {
-                plays.push(with_detour(&attack.play, &attack.requests, &mut random));
+                plays.push(with_detour(&attack.play, &attack.requests, self.keys_max, &mut random));
             }
-            plays.push(random_walk(&start.play, &start.requests, &mut random));
+            plays.push(random_walk(&start.play, &start.requests, self.keys_max, &mut random));
             plays
         });
         WorkBudget::new(program, WALK_WORK).limit(plays).find_map(check)

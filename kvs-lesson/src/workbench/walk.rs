@@ -18,23 +18,25 @@ use kvs_sim::{Fate, Input};
 const WALK_MOVES: u32 = 100;
 /// The most moves that a detour tries. After more, the rest of its attack would seldom work.
 const DETOUR_MOVES_MAX: u32 = 10;
-/// The keys that follow those of the scene. It takes three to catch code that only looks at the first and the last.
-const SPARE_KEYS: [&str; 3] = ["note", "list", "plan"];
+/// It takes three keys to catch code that only looks at the first and the last.
+pub(super) const KEYS_MAX: usize = 3;
+/// The keys that follow those of the scene.
+const SPARE_KEYS: [&str; KEYS_MAX] = ["note", "list", "plan"];
 
 /// The requests of a scene. Random moves prefer their keys, which the reader knows.
 type SceneRequests = [(NodeId, KVSOperation)];
 
 /// Continues `start` with random moves.
-pub(super) fn random_walk(start: &Play, requests: &SceneRequests, random: &mut Stream) -> Play {
-    Walk::new(start.clone(), last_id(start), requests, random).take(WALK_MOVES)
+pub(super) fn random_walk(start: &Play, requests: &SceneRequests, keys_max: usize, random: &mut Stream) -> Play {
+    Walk::new(start.clone(), last_id(start), requests, keys_max, random).take(WALK_MOVES)
 }
 
 /// Repeats `attack` with a few random moves inserted, so that it meets servers that have other data, too.
-pub(super) fn with_detour(attack: &Play, requests: &SceneRequests, random: &mut Stream) -> Play {
+pub(super) fn with_detour(attack: &Play, requests: &SceneRequests, keys_max: usize, random: &mut Stream) -> Play {
     let position = low_index_below(attack.moves().len(), random);
     let length = 1 + random.choose(DETOUR_MOVES_MAX);
     let start = attack.restarted().after(attack.moves().take(position));
-    let detour = Walk::new(start, last_id(attack), requests, random).take(length);
+    let detour = Walk::new(start, last_id(attack), requests, keys_max, random).take(length);
     detour.after(attack.moves().skip(position))
 }
 
@@ -51,7 +53,7 @@ struct Walk<'a> {
 }
 
 impl<'a> Walk<'a> {
-    fn new(play: Play, last_id: u32, requests: &SceneRequests, random: &'a mut Stream) -> Self {
+    fn new(play: Play, last_id: u32, requests: &SceneRequests, keys_max: usize, random: &'a mut Stream) -> Self {
         let scene_keys = requests.iter().filter_map(|(_, op)| op.key().cloned());
         let mut keys = Vec::new();
         for key in scene_keys.chain(SPARE_KEYS.map(Key::abridged)) {
@@ -60,7 +62,7 @@ impl<'a> Walk<'a> {
             }
         }
         // Some walks get fewer keys, so that their requests collide more often.
-        keys.truncate(1 + index_below(SPARE_KEYS.len(), random));
+        keys.truncate(1 + index_below(keys_max, random));
 
         Self {
             play,

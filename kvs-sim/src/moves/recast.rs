@@ -142,7 +142,7 @@ fn extend_to_visible_failure(attacks: &[Play], requests: &[SceneRequest]) -> Opt
         shortest.runner().now(),
         checks_invariants,
     )?;
-    needed_moves(&shortest, &counterexample.violation)
+    needed_moves(&shortest, 0, &counterexample.violation)
 }
 
 /// Plays random rounds, and returns the run as soon as it is no longer linearizable.

@@ -30,9 +30,12 @@ const PAIR_WINDOW: usize = 3;
 const CLIENTS_MIN: u32 = 5;
 
 /// Removes the moves that aren't needed to cause a violation like the given one, and returns the shorter run with its
-/// counterexample. Returns `None` if `play` has no such violation.
-pub fn needed_moves(play: &Play, violation: &Violation) -> Option<(Play, Counterexample)> {
-    let mut reducer = Reducer::new(violation);
+/// counterexample. Returns `None` if `play` has no such violation. The first `setup` moves always stay.
+pub fn needed_moves(play: &Play, setup: usize, violation: &Violation) -> Option<(Play, Counterexample)> {
+    let mut reducer = Reducer {
+        setup,
+        ..Reducer::new(violation)
+    };
     let failing = reducer.attempt(&play.restarted(), &play.cloned_moves())?;
     let minimal = reducer.minimize(failing);
     reducer.reproduce(minimal)
@@ -239,6 +242,8 @@ fn with_timers_first(moves: &[Move]) -> Vec<Move> {
 /// Replays lists of moves to see whether they still cause a target violation.
 pub(super) struct Reducer {
     target: Violation,
+    /// The number of moves at the start that are never removed.
+    setup: usize,
     /// The number of moves replayed so far, which counts against [`REPLAYED_MOVES_MAX`].
     replayed_moves: usize,
 }
@@ -248,6 +253,7 @@ impl Reducer {
     pub(super) fn new(target: &Violation) -> Self {
         Self {
             target: target.clone(),
+            setup: 0,
             replayed_moves: 0,
         }
     }
@@ -295,9 +301,9 @@ impl Reducer {
     /// Goes through a run once, and removes each chunk of this length that the failure doesn't need.
     fn remove_chunks(&mut self, mut best: Play, chunk_len: usize) -> Play {
         // The run up to the chunk. All candidates continue from it, so its moves are made only once.
-        let mut prefix = best.restarted();
+        let mut prefix = best.restarted().after(best.moves().take(self.setup));
         let mut moves = best.cloned_moves();
-        let mut offset = 0;
+        let mut offset = self.setup;
         while offset + chunk_len <= moves.len() && !self.is_exhausted() {
             if let Some(shorter) = self.attempt(&prefix, &moves[offset + chunk_len..]) {
                 best = shorter;
@@ -318,8 +324,8 @@ impl Reducer {
         let count = moves.len();
         let window = if count <= ALL_PAIRS_MAX { count } else { PAIR_WINDOW };
 
-        let mut before_first = best.restarted();
-        for first in 0..count {
+        let mut before_first = best.restarted().after(best.moves().take(self.setup));
+        for first in self.setup..count {
             let mut before_second = before_first.clone();
             for second in first + 1..count.min(first + window) {
                 // A move that is impossible without the first is skipped anyway, so removing it changes nothing.
