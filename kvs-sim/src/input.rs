@@ -137,7 +137,7 @@ pub enum Input {
 
 impl Input {
     /// Creates an [`Input::Call`]. If `to` is `None`, the client's router chooses the server.
-    pub(crate) fn call(client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Self {
+    pub fn call(client: NodeId, op: KVSOperation, to: Option<NodeId>) -> Self {
         let call = Arc::new(Call { op, to });
         Self::Call { client, call }
     }

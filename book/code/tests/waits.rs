@@ -38,7 +38,7 @@ fn waits_in(recording: Recording, server: NodeId) -> Vec<Wait> {
 fn is_confirmed(recording: Recording) -> bool {
     let runner = Runner::until(recording, SETTLED + Span::from_secs(1));
     let ended = runner.history().operations()[0].ended.as_ref();
-    ended.is_some_and(|ended| ended.outcome.response() == Some(&KVSResponse::PutOk))
+    ended.is_some_and(|ended| ended.outcome.is_success())
 }
 
 #[test]

@@ -227,7 +227,7 @@ fn the_cursor_is_on_the_vote_for_an_old_log_and_its_values_follow_an_edit() {
     let Difference { own, reference: book } = page.step().difference.clone().unwrap();
     assert!(own.starts_with("sends `Vote` to ") && book == "sends nothing", "{own}; {book}");
     assert!(page.replay().run.mistake < Some(page.replay().steps.len() - 1), "the harm comes later");
-    assert_eq!(page.values_at("if theirs.length").unwrap(), "1 < 1 is false");
+    assert_eq!(page.values_at("if theirs.length").unwrap(), "2 < 1 is false");
     assert_eq!(page.values_at("// No."), None);
 
     let vote = page.values_at("Message::Vote, cx").unwrap();
@@ -244,6 +244,7 @@ fn a_verdict_says_when_its_run_has_more_servers_than_the_scene() {
     page.write("if copies < 2 { return; }").test(300);
     let headline = &page.replay().headline;
     assert!(["With 4 servers: ", "With 5 servers: "].iter().any(|start| headline.starts_with(start)), "{headline}");
+    assert!(headline.contains("Alice") && headline.contains("seat=booked"), "{headline}");
     page.write("").test(0);
     assert_eq!(page.replay().servers, None);
 }
@@ -282,7 +283,53 @@ fn a_verdict_prints_no_nested_struct() {
     let mut page = Page::open("shards/twice");
     page.test(0);
     let Difference { own, reference: book } = page.step().difference.clone().unwrap();
-    assert_eq!([own, book], ["changes `shards[4].contents`", "leaves it unchanged"]);
+    assert_eq!([own, book], ["changes `shards[4].contents.data[cart]` from `eggs` to `milk`", "leaves it at `eggs`"]);
+}
+
+/// Asserts that the refutation of some code has all these words.
+fn assert_refuted_with(scene: &str, code: &str, expected: &[&str]) {
+    let mut page = Page::open(scene);
+
+    page.write(code).test(300);
+
+    let text = page.refutation();
+    assert!(expected.iter().all(|words| text.contains(words)), "{expected:?}:\n{text}");
+}
+
+#[test]
+fn the_change_that_does_the_harm_is_blamed_and_not_its_side_effect() {
+    assert_refuted_with("merge/tombstone_rule", "is_old", &["drops its tombstone for `photo`.**"]);
+    assert_refuted_with("load/slow_write", "waited + WORK > TIMEOUT", &["keeps Alice's `put price=20` in `queue`.**"]);
+}
+
+#[test]
+fn a_harmless_message_in_the_step_of_the_mistake_is_not_blamed() {
+    let code = "cx.send(self.next, Message::Receipt(0, 99));";
+    assert_refuted_with("shards/twice", code, &["from `eggs` to `milk`.**"]);
+}
+
+#[test]
+fn a_refutation_keeps_the_setup_of_its_scene() {
+    assert_refuted_with("transactions/which_commit", "false", &["`put pay=100`"]);
+    assert_refuted_with("load/slow_write", "false", &["`put price=35`"]);
+}
+
+#[test]
+#[ignore = "slow: the second tier runs it"]
+fn a_failure_of_a_random_run_gets_the_keys_and_values_of_the_scene() {
+    assert_refuted_with("shards/twice", "if epoch == shard.epoch { return; }", &["`put cart=milk`", "`shards[4]."]);
+}
+
+#[test]
+fn an_explanation_is_no_difference() {
+    let mut page = Page::open("load/slow_write");
+    let mut draft = page.bench.exercise().with_solution();
+    draft.after = draft.after.replace("cx.refuse(id);", "cx.explain(\"is too busy\"); cx.refuse(id);");
+    assert!(draft.text().contains("cx.explain"));
+
+    page.bench.edit(draft);
+
+    assert!(matches!(page.test(0), TestVerdict::MatchesReference(1..)));
 }
 
 #[test]
@@ -310,7 +357,7 @@ fn the_values_are_those_of_the_message_that_the_text_names() {
     let code = "match message.body {\nBody::Accepted => cx.durably().send(to, message),\n_ => cx.send(to, message),\n}";
     assert!(matches!(page.write(code).test(0), TestVerdict::Fails(_)));
     let Difference { own, .. } = page.step().difference.clone().unwrap();
-    let receiver = own.split(" to ").nth(1).unwrap().split(' ').next().unwrap();
+    let receiver = own.split(" to ").nth(1).unwrap().split([' ', ',']).next().unwrap();
     assert!(page.values_at("fn send(").unwrap().starts_with(&format!("to: {receiver}")), "{own}");
 }
 

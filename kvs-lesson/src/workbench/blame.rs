@@ -22,6 +22,8 @@ use super::failure::{FailingRun, is_from_interpreter};
 use super::steps::RecordedStep;
 use super::{Chapter, Rule, Tester};
 
+/// The most steps that are corrected one at a time, since each costs a replay.
+const SUSPECTS_MAX: usize = 8;
 /// If the store stops answering requests, at most this many wrong steps are examined to find the mistake that keeps
 /// repeating.
 const STALL_SAMPLE_MAX: usize = 40;
@@ -121,9 +123,31 @@ impl FailingRun {
         }
 
         let step = *remaining.first()?;
+        // Correcting the step that reveals the failure, such as a stale read, may merely delay it.
+        if steps[step].time() >= self.counterexample.at
+            && let Some(earlier) = self.find_earlier_cause(suspects, steps, compared)
+        {
+            return Some(earlier);
+        }
         let differing = steps[step].record.differing_aspects();
         let aspect = self.find_aspect(&differing, &|corrected| taking_over(step, corrected));
         Some(Mistake { step, aspect })
+    }
+
+    /// Finds the latest step before the time of the failure whose correction alone makes the run pass.
+    fn find_earlier_cause(&self, suspects: &[usize], steps: &[RecordedStep], compared: &Program) -> Option<Mistake> {
+        let earlier = suspects
+            .iter()
+            .filter(|&&step| steps[step].time() < self.counterexample.at);
+        for &step in earlier.rev().take(SUSPECTS_MAX) {
+            let record = &steps[step].record;
+            let correct = |aspects: &[Aspect]| compared.corrected(vec![(record.id, aspects.into())], &[]);
+            if !self.fails_with(&correct(&Aspect::ALL)?) {
+                let aspect = self.find_aspect(&record.differing_aspects(), &correct);
+                return Some(Mistake { step, aspect });
+            }
+        }
+        None
     }
 
     /// A stalled store usually repeats its mistake, so no single step is the cause. This corrects all steps at once.

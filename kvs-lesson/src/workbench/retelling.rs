@@ -23,16 +23,14 @@ const SPARE_PEOPLE: [&str; 5] = ["Bob", "Carol", "Dave", "Erin", "Frank"];
 type ClientCall = (NodeId, KVSOperation);
 
 impl FailingRun {
-    /// Brings the run as close to the story of `scene` as its failure allows.
+    /// Brings the run as close to the story of `scene` as its failure allows. A stall can't be replayed in this way.
     pub(super) fn retell(&mut self, scene: &Scene) {
         self.take_names(scene);
-        // A replay of a stall would add requests to it. It has got its keys and values while it was shrunk.
-        if self.is_stall() {
-            return;
-        }
         let story = story_calls(scene, self.config());
         self.take_keys(&story);
-        self.take_setup(scene);
+        if !self.has_only_other_keys(scene) {
+            self.take_setup(scene);
+        }
         self.take_roles(&story);
         self.take_values(&story);
         self.take_roles(&story);
@@ -53,7 +51,8 @@ impl FailingRun {
         calls_in(&self.counterexample.recording)
     }
 
-    fn take_names(&mut self, scene: &Scene) {
+    /// Names the nodes as the scene does, and gives further clients a name, too.
+    pub(super) fn take_names(&mut self, scene: &Scene) {
         let mut config = self.config().clone();
         // `give` refuses a node or a name that is taken, so the first offer wins.
         config.names = scene.config().names.clone();
@@ -78,8 +77,14 @@ impl FailingRun {
     fn take_keys(&mut self, story: &[ClientCall]) {
         let known = keys(story);
         for old in keys(&self.calls()).iter().filter(|key| !known.contains(key)) {
-            let used = keys(&self.calls());
-            for new in known.iter().filter(|key| !used.contains(key)) {
+            let calls = self.calls();
+            let used = keys(&calls);
+            let (taken, free): (Vec<_>, Vec<_>) = known.iter().partition(|key| used.contains(key));
+            for new in free.into_iter().chain(taken) {
+                // Another scene's words only make sense with their own key, so there must be enough to replace them.
+                if count_words(&calls, old) + count_words(&calls, new) > values_of(story, new).count() {
+                    continue;
+                }
                 let rename = |op: &mut KVSOperation| {
                     if let KVSOperation::Put(key, _) | KVSOperation::Get(key) | KVSOperation::Delete(key) = op
                         && key == old
@@ -147,21 +152,23 @@ impl FailingRun {
         for (writer, old) in self.calls().iter().filter(|(_, op)| !has(story, op)) {
             let KVSOperation::Put(key, value) = old else { continue };
             let mut choices = Vec::new();
-            for (_, op) in story {
+            for (author, op) in story {
                 match op {
                     // It would be confusing if Bob wrote `seat=Alice`.
                     KVSOperation::Put(known, name) if known == key && names.node(name.as_str()).is_some() => {
-                        choices.push(Value::abridged(names.name(*writer)));
+                        if name.as_str() == names.name(*author) {
+                            choices.push(Value::abridged(names.name(*writer)));
+                        }
                     }
                     KVSOperation::Put(known, value) if known == key => choices.push(value.clone()),
                     _ => {}
                 }
             }
             let calls = self.calls();
-            // A random walk writes values such as `v19`.
+            // Random runs write values such as `v19` and `w13`.
             if value
                 .as_str()
-                .strip_prefix('v')
+                .strip_prefix(['v', 'w'])
                 .is_some_and(|rest| rest.parse::<u32>().is_ok())
             {
                 choices.extend((1..=calls.len()).map(|number| Value::abridged(&number.to_string())));
@@ -262,7 +269,9 @@ fn story_calls(scene: &Scene, config: &ClusterConfig) -> Vec<ClientCall> {
     for (client, _) in &mut calls {
         client.0 = client.0 - scene.config().servers + config.servers;
     }
-    calls.extend(scene_requests(scene, config));
+    let mut buttons = scene_requests(scene, config);
+    buttons.retain(|call| !calls.contains(call));
+    calls.extend(buttons);
     calls
 }
 
@@ -280,6 +289,20 @@ fn has(calls: &[ClientCall], op: &KVSOperation) -> bool {
     calls.iter().any(|(_, known)| known == op)
 }
 
+fn values_of<'a>(calls: &'a [ClientCall], key: &'a Key) -> impl Iterator<Item = &'a Value> {
+    calls.iter().filter_map(move |(_, op)| match op {
+        KVSOperation::Put(written, value) if written == key => Some(value),
+        _ => None,
+    })
+}
+
+/// Counts the values of `key` that are words, unlike the numbered values of a random run.
+fn count_words(calls: &[ClientCall], key: &Key) -> usize {
+    values_of(calls, key)
+        .filter(|value| !value.as_str().ends_with(char::is_numeric))
+        .count()
+}
+
 /// Returns the distinct keys of some requests, in order.
 fn keys(calls: &[ClientCall]) -> Vec<Key> {
     let mut keys = Vec::new();
@@ -292,15 +315,15 @@ fn keys(calls: &[ClientCall]) -> Vec<Key> {
 }
 
 /// Rates a cast of clients. It counts the puts that come from their writer in `story`, then all requests that come
-/// from their sender there, and then those that come from any of its people.
+/// from their sender there, and then prefers the first clients.
 fn likeness(calls: &[ClientCall], cast: &dyn Fn(NodeId) -> NodeId, story: &[ClientCall]) -> [usize; 3] {
-    let mut counts = [0; 3];
+    let mut counts = [0, 0, usize::MAX];
     for (client, op) in calls {
         let client = cast(*client);
         let is_in_story = story.contains(&(client, op.clone()));
         counts[0] += usize::from(is_in_story && matches!(op, KVSOperation::Put(..)));
         counts[1] += usize::from(is_in_story);
-        counts[2] += usize::from(story.iter().any(|(known, _)| *known == client));
+        counts[2] -= client.index();
     }
     counts
 }

@@ -66,12 +66,16 @@ impl Tester {
         }
     }
 
-    fn minimize_in_story(&self, run: FailingRun, scene: &Scene) -> FailingRun {
+    fn minimize_in_story(&self, mut run: FailingRun, scene: &Scene) -> FailingRun {
         // Moves have no partitions, so they would lose the part that the author has given each server.
         if run.play.is_none() && is_scene_with_partition(&run.counterexample.recording, scene) {
             return run;
         }
-        let mut run = self.minimize(run);
+        if run.is_stall() {
+            run.take_names(scene);
+            return self.minimize(run);
+        }
+        run = self.minimize(run);
         run.retell(scene);
 
         // A key can't be renamed if it determines the servers, so look for another failure with the scene's key.

@@ -186,6 +186,8 @@ impl<'a> Renaming<'a> {
                 // Don't borrow another client's value if it is the name of a node: it would be confusing if Bob wrote
                 // `seat=Alice`.
                 others.push(value.clone());
+            } else if value.as_str() == names.name(*client) && names.name(writer) != names.standard(writer) {
+                others.push(Value::abridged(names.name(writer)));
             }
         }
 

@@ -111,7 +111,7 @@ impl RunCheck {
     }
 
     /// Creates the checks that detect a violation of `property`. They can't detect a lack of progress.
-    pub(crate) fn for_property(property: Property, config: &ClusterConfig) -> Self {
+    pub fn for_property(property: Property, config: &ClusterConfig) -> Self {
         match property {
             Property::Invariant(_) | Property::Progress => Self::for_invariants(config),
             Property::Claim(_) => Self::new(CheckTarget::Claims, config),

@@ -93,6 +93,15 @@ impl<'a> Differ<'a> {
         Some(difference)
     }
 
+    /// Whether the reader's code refuses a request that the reference doesn't.
+    pub(super) fn refuses_wrongly(&mut self) -> bool {
+        let Sides { own, reference } = self.effects;
+        let extra = own.unmatched_messages(reference, &mut self.printer.fuel);
+        extra
+            .iter()
+            .any(|sent| sent.kind == HostCall::SendReply && sent.content.name() == "Refused")
+    }
+
     fn is_similar(&mut self, one: SentMessage<'_>, other: SentMessage<'_>) -> bool {
         one.kind == other.kind
             && one.body().name() == other.body().name()
@@ -132,11 +141,11 @@ impl<'a> Differ<'a> {
             }
             HostCall::SendReply => {
                 let response: KVSResponse = sent.content.to_compiled(fuel).ok()?;
-                let object = match response.values() {
-                    Some([]) => format!("to {to} with {}", response.quoted()),
-                    _ => format!("{} to {to}", response.quoted()),
-                };
-                ("reply", "replies", object)
+                match response.values() {
+                    _ if response.refusal().is_some() => ("refuse", "refuses", format!("{to}'s request")),
+                    Some([]) => ("reply", "replies", format!("to {to} with {}", response.quoted())),
+                    _ => ("reply", "replies", format!("{} to {to}", response.quoted())),
+                }
             }
             _ => {
                 let message = InterpretedPayload::message(self.effects[side].code, sent.content.value, fuel).ok()?;

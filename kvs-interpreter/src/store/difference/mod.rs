@@ -63,7 +63,11 @@ pub(super) fn describe(
         printer,
     };
     let mut difference = aspects.iter().find_map(|&aspect| match aspect {
-        Aspect::Replies | Aspect::Messages => differ.diff_messages(aspect),
+        Aspect::Replies => differ.diff_messages(aspect),
+        // Gossip carries the state, so a tombstone is missing from it because the server has dropped it.
+        Aspect::Messages => differ.diff_tombstones(before).or_else(|| differ.diff_messages(aspect)),
+        // A server that refuses a request leaves many fields alone, and none of them is the reason.
+        Aspect::State if differ.refuses_wrongly() => differ.diff_messages(Aspect::Replies),
         Aspect::State => differ.diff_tombstones(before).or_else(|| differ.diff_state(before)),
         Aspect::Disk => differ.diff_saved().or_else(|| differ.diff_writes()),
         Aspect::Timers => differ.diff_timers(),

@@ -46,15 +46,23 @@ impl<'a> Differ<'a> {
         }
 
         // Code usually replaces an item of a collection as a whole, so its first field alone would be misleading.
-        let second = parts.get(1).filter(|part| part.is_in_collection());
-        Some(Difference::from_fn(&mut |side| match second {
-            None => self.change(first, side, side.name_or_pronoun(&first.name())),
-            Some(second) if side == CodeSide::Reference && self.keeps(first, side) && self.keeps(second, side) => {
-                "changes neither".into()
-            }
-            Some(second) => [first, second]
-                .map(|part| self.change(part, side, &part.name()))
-                .join(", and "),
+        if let Some(second) = parts.get(1)
+            && let Some((item, field)) = second.path.rsplit_once('.')
+            && item.ends_with(']')
+            && first.path.starts_with(item)
+            && self.keeps(first, CodeSide::Reference)
+            && self.keeps(second, CodeSide::Reference)
+        {
+            let one = self.change(first, CodeSide::Own, &first.name());
+            let other = self.change(second, CodeSide::Own, &format!("`{field}`"));
+            return Some(Difference {
+                own: format!("{one}, and {other}"),
+                reference: "changes neither".into(),
+            });
+        }
+        let name = first.name();
+        Some(Difference::from_fn(&mut |side| {
+            self.change(first, side, side.name_or_pronoun(&name))
         }))
     }
 
@@ -64,18 +72,17 @@ impl<'a> Differ<'a> {
 
     /// Says what one side does with a field that is called `name`.
     fn change(&mut self, part: &DifferingPart<'a>, side: CodeSide, name: &str) -> String {
-        let [old, new] = [part.before, part.values[side]].map(|value| {
-            let text = value
-                .own_variant()
-                .map(String::from)
-                .or_else(|| self.format_if_simple(value))?;
-            (!value.is_opaque()).then(|| with_backticks(value, text))
+        let differs_in_variant = part.values.own.name() != part.values.reference.name();
+        let [old, new] = [part.before, part.values[side]].map(|value| match value.own_variant() {
+            Some(variant) if differs_in_variant && variant == value.name() => Some(format!("`{variant}`")),
+            _ if value.is_opaque() => None,
+            _ => self.format_item(Collection::List, value),
         });
-        match (self.keeps(part, side), old, new) {
-            (true, _, Some(new)) => format!("leaves {name} at {new}"),
-            (true, _, None) => format!("leaves {name} unchanged"),
-            (false, Some(old), Some(new)) if old != new => format!("changes {name} from {old} to {new}"),
-            (false, None, Some(new)) => format!("sets {name} to {new}"),
+        match (old, new) {
+            (Some(old), Some(new)) if old == new => format!("leaves {name} at {new}"),
+            (Some(old), Some(new)) if side == CodeSide::Own => format!("changes {name} from {old} to {new}"),
+            (_, Some(new)) => format!("sets {name} to {new}"),
+            _ if self.keeps(part, side) => format!("leaves {name} unchanged"),
             _ if side == CodeSide::Own || self.keeps(part, CodeSide::Own) => format!("changes {name}"),
             _ => format!("gives {name} a different value"),
         }
@@ -83,7 +90,12 @@ impl<'a> Differ<'a> {
 
     /// If `part` is a collection, describes the items that only one side has after the step.
     fn diff_items(&mut self, part: &DifferingPart<'a>) -> Option<Difference> {
-        let (kind, before) = part.before.collection()?;
+        let (kind, _) = part.values.own.collection()?;
+        let before = part.before.items_or_self();
+        // A new list is quoted as a whole, because its order may matter.
+        if before.is_opaque() && kind == Collection::List {
+            return None;
+        }
         let after: Sides<Vec<_>> = part.values.map(|value| value.items_or_self().parts().collect());
         if after.own.len().max(after.reference.len()).max(before.len()) > ITEMS_MAX {
             return None;
@@ -128,8 +140,7 @@ impl<'a> Differ<'a> {
     /// Names the first item and counts the others, as in "Lima and 2 more". Returns `None` if there are none.
     fn format_items(&mut self, kind: Collection, items: &[View<'_>]) -> Option<String> {
         let (&first, rest) = items.split_first()?;
-        let first_text = self.format_request(first).or_else(|| self.format_item(kind, first));
-        Some(match first_text {
+        Some(match self.format_item(kind, first) {
             Some(text) if rest.is_empty() => text,
             Some(text) => format!("{text} and {} more", rest.len()),
             None if rest.is_empty() => "an entry".into(),
@@ -140,6 +151,10 @@ impl<'a> Differ<'a> {
     /// Formats an item of a collection, unless it is too complex for a sentence.
     fn format_item(&mut self, kind: Collection, item: View<'_>) -> Option<String> {
         // The items of both maps and sets are `(key, value)` pairs.
+        let entry = if kind == Collection::Map { item.part(1) } else { item };
+        if let Some(text) = self.format_request(entry).or_else(|| self.format_write(entry)) {
+            return Some(text);
+        }
         let head = if kind == Collection::List { item } else { item.part(0) };
         let text = self.format_if_simple(head)?;
         if kind != Collection::Map {
@@ -149,6 +164,13 @@ impl<'a> Differ<'a> {
             Some(value) => format!("`{text}: {value}`"),
             None => format!("an entry for {}", with_backticks(head, text)),
         })
+    }
+
+    /// If an entry holds a client's key and value, formats it as in "`x=1`".
+    fn format_write(&mut self, entry: View<'_>) -> Option<String> {
+        let [key, value] = ["Key", "Value"].map(|name| entry.parts().find(|part| part.library_struct() == name));
+        let [key, value] = [key?, value?].map(|part| self.printer.brief(part, WIDTH));
+        Some(format!("`{key}={value}`"))
     }
 
     /// If a log entry holds a client's request, formats it as in "Alice's `put x=1`".

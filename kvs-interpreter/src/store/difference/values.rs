@@ -32,7 +32,7 @@ impl DifferingPart<'_> {
         }
     }
 
-    pub(super) fn is_in_collection(&self) -> bool {
+    fn is_in_collection(&self) -> bool {
         self.path.contains('[')
     }
 }
@@ -54,7 +54,7 @@ impl<'a> Differ<'a> {
         }
         let Sides { own, reference } = part.values.map(|value| value.items_or_self());
         let differs_in_length = part.values.reference.collection().is_some() && own.len() != reference.len();
-        if own.name() != reference.name() || own.is_atom() || differs_in_length {
+        if own.name() != reference.name() || own.is_atom() || own.parts().any(View::is_operation) || differs_in_length {
             return vec![part];
         }
 
