@@ -76,7 +76,7 @@ fn with_keys_alone_a_rule_is_typed_refuted_and_stepped_through() {
         "[data-testid=verdict]",
         "Lima sends Vote to Berlin. With the book's rule, it sends nothing",
     );
-    page.editor_says(".hole .condition", "1 < 1 is false");
+    page.editor_says(".hole .condition", "2 < 1 is false");
     page.shows(".bench-picture circle.f-bad");
     assert_eq!(
         page.script("return document.querySelector('.workbench').offsetHeight <= 710"),

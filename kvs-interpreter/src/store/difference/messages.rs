@@ -24,7 +24,15 @@ impl<'a> Differ<'a> {
             own: own.unmatched_messages(reference, fuel),
             reference: reference.unmatched_messages(own, fuel),
         };
-        let chosen = unmatched.map(|all| all.iter().copied().find(|sent| Aspect::of(sent.kind) == Some(aspect)));
+        let chosen = unmatched.map(|all| {
+            let mut candidates = all.iter().copied().filter(|sent| Aspect::of(sent.kind) == Some(aspect));
+            // A leader that executes its log also repeats old replies, which their clients ignore.
+            if aspect == Aspect::Replies {
+                candidates.next_back()
+            } else {
+                candidates.next()
+            }
+        });
         let side = if chosen.own.is_some() {
             CodeSide::Own
         } else {

@@ -160,7 +160,7 @@ impl<'a> Differ<'a> {
         if kind != Collection::Map {
             return Some(with_backticks(head, text));
         }
-        Some(match self.format_if_simple(item.part(1)) {
+        Some(match self.format_if_simple(entry).filter(|text| !text.contains('{')) {
             Some(value) => format!("`{text}: {value}`"),
             None => format!("an entry for {}", with_backticks(head, text)),
         })
