@@ -2,6 +2,8 @@
 
 use std::ops::{Add, Mul, Neg, Sub};
 
+use kvs_process::data::sort_by;
+
 /// A length that is too small to divide by.
 pub(crate) const EPSILON: f64 = 1e-6;
 
@@ -333,7 +335,9 @@ pub(crate) fn centroid(points: &[Point]) -> Point {
 
 /// Returns the corners of the convex hull, clockwise, by Andrew's monotone chain.
 pub(crate) fn convex_hull(mut points: Vec<Point>) -> Vec<Point> {
-    points.sort_by(|one, other| one.x.total_cmp(&other.x).then(one.y.total_cmp(&other.y)));
+    sort_by(&mut points, |one, other| {
+        one.x.total_cmp(&other.x).then(one.y.total_cmp(&other.y))
+    });
     if points.len() < 3 {
         return points;
     }

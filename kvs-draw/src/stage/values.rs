@@ -3,6 +3,7 @@
 //! A server's circle has room for only one or two tokens, each a rounded label such as `x=1`. Values that don't fit are
 //! summarized, as in `3 more`. A server that is only a dot shows no text, and takes the color of its value instead.
 
+use kvs_process::data::sort_by_key;
 use kvs_process::model::Key;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::LogCommand;
@@ -130,7 +131,7 @@ fn fit_into_rows(mut entries: Vec<KeyTokens<'_>>, rows: usize, latest_key: Optio
     }
 
     // Move the most recently used key to the front, so that its values are the last to be left out.
-    entries.sort_by_key(|entry| Some(entry.key) != latest_key);
+    sort_by_key(&mut entries, |entry| Some(entry.key) != latest_key);
     let mut tokens: Vec<StageToken> = entries.into_iter().flat_map(|entry| entry.tokens).collect();
     tokens.truncate(rows - 1);
     let summary = if rows == 1 {

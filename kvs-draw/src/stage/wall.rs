@@ -178,7 +178,7 @@ fn connected_components(world: &World, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
             side.extend(unassigned.extract_if(.., |other| !are_cut(world, next, *other)));
             visited += 1;
         }
-        side.sort();
+        side.sort_unstable();
         sides.push(side);
     }
     sides

@@ -10,6 +10,7 @@ use core::iter;
 
 use kvs_check::linearizable::memo::fingerprint;
 use kvs_check::model::{Access, Id, Modification, Observed, StoreOp};
+use kvs_process::data::sort_by;
 use kvs_process::model::{
     BatchData, BatchOperation, BatchResult, Commands, KVSResponse, KVStoreError, Key, KeyEntry, OperationOf, Value,
     Version,
@@ -167,7 +168,7 @@ fn observed_values(values: &[Value]) -> Observed {
 
 fn list<'a>(keys: impl Iterator<Item = &'a Key>) -> StoreOp {
     let mut keys: Vec<Id> = keys.map(|key| id(key.as_str())).collect();
-    keys.sort_unstable();
+    sort_by(&mut keys, Ord::cmp);
     StoreOp::List(Some(Arc::from(keys)))
 }
 

@@ -8,7 +8,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use kvs_process::data::SortedSet;
+use kvs_process::data::{SortedSet, sort_by, sort_by_key};
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Probability, Stream, StreamPurpose};
@@ -134,7 +134,7 @@ impl ScenarioInputs {
         let mut inputs = self.fault_inputs(&config);
         inputs.extend(requests);
         // The sort is stable: at one instant, faults come before requests.
-        inputs.sort_by_key(|(at, _)| *at);
+        sort_by_key(&mut inputs, |(at, _)| *at);
 
         let mut recording = Recording::new(config, self.seed);
         for (time, input) in inputs {
@@ -150,7 +150,7 @@ impl ScenarioInputs {
             changes.push((period.from, FaultChange::Start(period.fault)));
             changes.push((period.until, FaultChange::End(period.fault)));
         }
-        changes.sort();
+        sort_by(&mut changes, Ord::cmp);
 
         let mut sites = SiteFaults::new(config, self.sites);
         let mut timed_inputs = Vec::new();
@@ -200,7 +200,7 @@ fn draw_requests(random: &mut Stream) -> Vec<PlannedRequest> {
             at += Span::from_us(gap_us.into());
         }
     }
-    requests.sort_by_key(|request| (request.at, request.client));
+    sort_by_key(&mut requests, |request| (request.at, request.client));
     requests
 }
 
@@ -251,7 +251,7 @@ fn draw_mixed_faults(cut_site: u32, sites: u32, random: &mut Stream) -> Vec<Faul
             periods.push(FaultPeriod { from, until, fault });
         }
     }
-    periods.sort_by_key(|period| (period.from, period.fault));
+    sort_by_key(&mut periods, |period| (period.from, period.fault));
     periods
 }
 

@@ -6,6 +6,7 @@
 
 use alloc::vec::Vec;
 
+use kvs_process::data::sort_by_key;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Fault, Guarantee};
@@ -235,7 +236,9 @@ fn with_direct_requests(moves: &[Move], config: &ClusterConfig, senders: Senders
 /// several servers per call, so a call can't be addressed to a single server.
 fn with_timers_first(moves: &[Move]) -> Vec<Move> {
     let mut sorted = moves.to_vec();
-    sorted.sort_by_key(|made| !matches!(made.action, MoveInput::Input(Input::Fire { .. })));
+    sort_by_key(&mut sorted, |made| {
+        !matches!(made.action, MoveInput::Input(Input::Fire { .. }))
+    });
     sorted
 }
 

@@ -8,6 +8,7 @@
 //! time*, which puzzles use, durations don't matter. The caller supplies a knot for each move, called a *column*, and
 //! the axis only scales them.
 
+use kvs_process::data::sort_by;
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 
@@ -65,7 +66,7 @@ impl Axis {
     pub(super) fn real_time(start: Stamp, mut stamps: Vec<Stamp>, extent: Extent) -> Self {
         stamps.retain(|stamp| *stamp > start);
         stamps.push(start);
-        stamps.sort();
+        sort_by(&mut stamps, Ord::cmp);
         stamps.dedup();
 
         let mut knots: Vec<Knot> = Vec::new();

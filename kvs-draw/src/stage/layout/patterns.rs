@@ -5,6 +5,7 @@
 
 use std::f64::consts::{FRAC_PI_2, PI, TAU};
 
+use kvs_process::data::sort_by_key;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Role};
 
@@ -183,7 +184,7 @@ fn split_into_tiers(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeI
         }
     }
     // A proxy that shares a row with the replicas goes first.
-    others.sort_by_key(|server| config.role(*server) != Role::Proxy);
+    sort_by_key(&mut others, |server| config.role(*server) != Role::Proxy);
 
     let mut tiers = vec![services, acceptors, proposers, others, shard_proxies];
     tiers.retain(|tier| !tier.is_empty());

@@ -10,6 +10,7 @@
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
+use kvs_process::data::sort_by_key;
 use kvs_process::options::{OptionSpec, OptionValue};
 use kvs_process::store::{ClusterConfig, CustomParts, Guarantee, Store};
 
@@ -120,7 +121,7 @@ impl Diagnosis {
                 proposals.push(correction(default));
             }
         }
-        proposals.sort_by_key(|proposal| !self.is_faulty(proposal.option));
+        sort_by_key(&mut proposals, |proposal| !self.is_faulty(proposal.option));
 
         if self.needs_stronger_store {
             for (option, _) in config.options().filter(|(option, _)| !is_count(option)) {

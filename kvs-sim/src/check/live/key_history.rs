@@ -16,6 +16,7 @@ use core::cmp::Reverse;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{Access, Modification, Observed, StoreModel, StoreOp};
 use kvs_check::{Budget, Verdict};
+use kvs_process::data::sort_by_key;
 use kvs_process::model::ClientId;
 
 /// The budget for each search for a linearization.
@@ -350,7 +351,7 @@ impl KeyHistory {
     /// Removes duplicates from `writes`, keeping one write per value. Prefers a write that has taken effect, and then
     /// the newest. Returns the positions in ascending order.
     fn without_duplicates(&self, mut writes: Vec<usize>, is_done: &[bool]) -> Vec<usize> {
-        writes.sort_by_key(|position| (!is_done[*position], Reverse(*position)));
+        sort_by_key(&mut writes, |position| (!is_done[*position], Reverse(*position)));
         let mut distinct: Vec<usize> = Vec::new();
         for position in writes {
             if distinct

@@ -6,6 +6,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use kvs_process::data::sort_by;
 use kvs_process::model::{Value, Versioned};
 use kvs_process::process::NodeId;
 use kvs_process::store::Guarantee;
@@ -139,7 +140,7 @@ impl Cursor<'_> {
             self.expect_sign("=")?;
             items.push((key, self.values()?));
         }
-        items.sort();
+        sort_by(&mut items, Ord::cmp);
         Ok(ExpectedOutcome::Items(items))
     }
 
@@ -188,7 +189,7 @@ impl Cursor<'_> {
             }
             values.push(self.value()?);
         }
-        values.sort();
+        sort_by(&mut values, Ord::cmp);
         Ok(values)
     }
 }

@@ -5,6 +5,7 @@
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_process::data::sort_by_key;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::store::{Catalog, ClusterConfig};
@@ -102,7 +103,7 @@ impl RequestCost {
             Some((title, Self::measure(kind, &start.recording.config, catalog)?))
         };
         let mut costs: Vec<_> = COMPARED.into_iter().filter_map(measure).collect();
-        costs.sort_by_key(|(_, cost)| cost.messages);
+        sort_by_key(&mut costs, |(_, cost)| cost.messages);
         costs
     }
 }

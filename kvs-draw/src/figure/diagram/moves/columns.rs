@@ -4,6 +4,7 @@
 //! positions are computed at a natural size first. The layout uses that size to divide up the figure, and
 //! [`MoveColumns::to_axis`] then scales the columns to the room that they were given.
 
+use kvs_process::data::sort_by;
 use kvs_process::time::Time;
 use kvs_sim::{Fate, Input};
 
@@ -130,7 +131,7 @@ fn column_stamps(run: RunView<'_>, contents: &MoveContents<'_>) -> Vec<Stamp> {
             stamps.push(ended);
         }
     }
-    stamps.sort();
+    sort_by(&mut stamps, Ord::cmp);
     stamps
 }
 

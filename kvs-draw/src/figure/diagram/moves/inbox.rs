@@ -6,6 +6,7 @@
 //!
 //! [`Controls`] lists what can be pressed, and this module extends [`Diagram`] with the methods that draw it.
 
+use kvs_process::data::sort_by_key;
 use kvs_process::process::NodeId;
 use kvs_sim::moves::MoveInput;
 
@@ -106,7 +107,9 @@ impl Controls {
             .rev()
             .filter(|(_, message)| message.name.to == node)
             .collect();
-        all.sort_by_key(|(_, message)| (!self.is_hinted(message), message.is_ignored, message.is_superseded));
+        sort_by_key(&mut all, |(_, message)| {
+            (!self.is_hinted(message), message.is_ignored, message.is_superseded)
+        });
 
         let mut messages = all
             .chunks(page_size)
@@ -114,7 +117,7 @@ impl Controls {
             .nth(self.pages_turned_at(node))
             .unwrap_or_default()
             .to_vec();
-        messages.sort_by_key(|(index, message)| (message.name.from, *index));
+        sort_by_key(&mut messages, |(index, message)| (message.name.from, *index));
         InboxPage {
             others: all.len() - messages.len(),
             messages,

@@ -15,6 +15,7 @@ mod layout;
 mod remarks;
 mod ruler;
 
+use kvs_process::data::sort_by_key;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
@@ -311,7 +312,7 @@ impl Diagram<'_> {
         self.quote_marks(canvas, contents);
 
         // Long labels go first, because they say the most and fit in the fewest spots.
-        arrows.sort_by_key(|arrow| arrow.label.len());
+        sort_by_key(&mut arrows, |arrow| arrow.label.len());
         for arrow in arrows.iter().rev() {
             self.label_move_arrow(canvas, arrow);
         }

@@ -6,6 +6,7 @@
 //!
 //! Throughout, `changes` are the recorded states in which a server's values or role changed. All lengths are in pixels.
 
+use kvs_process::data::sort_by_key;
 use kvs_process::message::Color;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::LossReason;
@@ -184,7 +185,9 @@ impl Diagram<'_> {
         }
 
         // Duplicates and losses go first, so that their labels get the best spots.
-        arrows.sort_by_key(|arrow| !arrow.flight.is_duplicate && arrow.flight.loss.is_none());
+        sort_by_key(&mut arrows, |arrow| {
+            !arrow.flight.is_duplicate && arrow.flight.loss.is_none()
+        });
         for arrow in &arrows {
             self.draw_arrow(canvas, arrow);
         }
