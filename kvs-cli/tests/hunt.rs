@@ -31,11 +31,16 @@ fn save(schedule: &str) -> tempfile::TempPath {
 /// Returns the requests that the comments tell of, such as `C1: get k1`.
 fn requests_in_story(printed: &str) -> Vec<String> {
     let mut requests = Vec::new();
-    for line in printed.lines() {
-        if let Some((before, rest)) = line.split_once(" sends `")
+    let story = printed
+        .split_whitespace()
+        .filter(|word| *word != "#")
+        .collect::<Vec<_>>()
+        .join(" ");
+    for sentence in story.split(". ") {
+        if let Some((client, rest)) = sentence.split_once(" sends `")
+            && client.starts_with('C')
             && let Some((op, _)) = rest.split_once("` to ")
         {
-            let client = before.rsplit(' ').next().unwrap();
             requests.push(format!("{client}: {op}"));
         }
     }
@@ -76,6 +81,38 @@ fn schedule_is_the_run_of_the_story() {
         ["abd", "ask-majority=off"],
     ] {
         assert_is_one_run(&stdout(&mut hunt(&arguments)));
+    }
+}
+
+#[test]
+fn timed_story_has_the_redirect_the_idle_step_and_their_true_times() {
+    let store = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stores/late_opening.rs");
+
+    let printed = stdout(&mut hunt(&[store, "--faults=none", "--seed=50"]));
+
+    for expected in [
+        "S2 redirects C2 to S1.",
+        "147 ms  S1 now has `written at: 147.42 ms`",
+        "S1 gets `Ask(#2)` from S2",
+    ] {
+        assert!(printed.contains(expected), "{expected} is missing in:\n{printed}");
+    }
+}
+
+#[test]
+fn run_uses_the_names_of_its_schedule_and_says_what_a_request_lacks() {
+    let schedule =
+        save("zoo paxos\nrun 3s\nisolate Acceptor2\ncrash Acceptor3\nAlice: put cart=milk\nrun 1s\nheal\nrun 1s");
+
+    let printed = stdout(Command::new(KVS).arg("run").arg(&schedule));
+
+    for expected in [
+        "A partition cuts off Acceptor2",
+        "Proposer1 needs 2 of 3 acceptors, but only 1 can answer. Acceptor2 is behind the wall. Acceptor3 is down.",
+        "The network heals",
+        "Alice gets `ok`.",
+    ] {
+        assert!(printed.contains(expected), "{expected} is missing in:\n{printed}");
     }
 }
 

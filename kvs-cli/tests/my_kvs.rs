@@ -40,7 +40,7 @@ fn a_users_store_is_listed_simulated_and_searched() {
     assert!(run("stores", 0).contains("\nrelay\n\n`kvs stores NAME`"));
     assert!(run("stores relay", 0).starts_with("relay\n\nGuarantees\n  linearizable\n"));
     let story = run("run relay replicas=2", 0);
-    assert!(story.contains("C2 reads 1") && !story.contains("anomaly"), "{story}");
+    assert!(story.contains("C2 reads `1`") && !story.contains("anomaly"), "{story}");
     assert!(run("survey relay", 0).contains("median latency"));
     let found = run("hunt relay", 1);
     assert!(found.contains("\nzoo relay") && found.contains("duplicate"), "{found}");

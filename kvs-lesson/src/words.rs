@@ -42,7 +42,7 @@ pub fn describe_outcome(operation: &Operation) -> String {
     }
 
     match response.values() {
-        Some([]) => "read nothing".into(),
+        Some([]) => "found no value".into(),
         Some(_) => format!("read “{response}”"),
         None => format!("got {response}"),
     }

@@ -30,7 +30,7 @@
 //! - [`edit`] modifies a run while keeping the meaning of its inputs.
 //! - [`shrink`] makes a failing run smaller, and [`moves`] reduces it to single deliveries and timeouts.
 //! - [`story`] describes a failing run in a few steps.
-//! - [`path`] follows one request through a store.
+//! - [`path`] follows one request through a store, and [`fault`] follows a crash, a partition or its healing.
 
 #![no_std]
 // `wasm-pack test` selects this crate, too, but its tests are native.
@@ -44,13 +44,16 @@ extern crate std;
 pub mod check;
 mod difference;
 pub mod edit;
+mod events;
 pub mod explore;
 pub mod export;
+pub mod fault;
 mod faults;
 mod history;
 mod input;
 mod manual;
 pub mod moves;
+mod narrator;
 pub mod path;
 mod recording;
 mod runner;
@@ -64,11 +67,12 @@ pub mod words;
 pub mod world;
 
 pub use difference::{Divergence, first_difference};
+pub use events::contents;
 pub use history::{History, HistoryEvent, Operation, OperationEnd, RecentHistory};
 pub use input::{CLOCK_SPEEDS, Fate, Input, Links, Pattern, Refusal, SLOWDOWN_MAX};
 pub use manual::{AutoDelivery, ManualNetwork};
+pub use narrator::describe;
 pub use recording::{Recording, Replay};
 pub use runner::Runner;
 pub use sim::Sim;
 pub use trace::{Trace, TraceEntry, TraceEvent, TraceHash};
-pub use words::{describe, describe_input};

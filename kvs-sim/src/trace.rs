@@ -89,7 +89,7 @@ pub enum TraceEvent {
     Crashed { node: NodeId },
     /// Writes of a node became durable.
     Synced { node: NodeId },
-    /// A node attached a note to its step, such as "ignored a stale vote".
+    /// A node attached a note to its step, such as "ignores a stale vote".
     Marked { node: NodeId, mark: Mark, subject: u64 },
     /// The user applied an input.
     Input(Input),

@@ -4,8 +4,10 @@ use kvs_core::crdt::conflicts::{
     EARLIER_TIMESTAMP, HIGHER_VERSION, KEEPS_BOTH, LATER_TIMESTAMP, LEAVES_SIBLING, SURVIVES_DELETE,
 };
 use kvs_core::server::STARTS_EMPTY;
-use kvs_core::stores::primary_backup::{BACKUP_SILENT, CHAIN_SERVER_SILENT, MEMBER_RESTARTED, PRIMARY_SILENT};
-use kvs_core::stores::versioned::VERSION_CONFLICT;
+use kvs_core::stores::primary_backup::{
+    BACKUP_SILENT, CHAIN_SERVER_SILENT, MEMBER_RESTARTED, PRIMARY_SILENT, SPARE_ADDED,
+};
+use kvs_core::stores::versioned::{NEW_GENERATION, VERSION_CONFLICT};
 use kvs_core::stores::{paxos, raft};
 use kvs_core::transactions::AWAITS_LOCK;
 use kvs_process::process::Mark;
@@ -30,6 +32,9 @@ fn is_marked(store: &str, statements: &str, wanted: Mark) -> bool {
 fn failure_is_noticed_only_if_it_happens() {
     for (store, fault, mark) in [
         ("raft", "cut S1 | S2 | S3", raft::NO_MAJORITY),
+        ("raft pre-vote=off", "cut S1 | S2 | S3", raft::NOT_ELECTED),
+        ("versioned", "crash S1\nrestart S1", NEW_GENERATION),
+        ("primary-backup", "crash S2", SPARE_ADDED),
         ("paxos", "crash L1", paxos::LEADER_SILENT),
         ("primary-backup", "crash S1", PRIMARY_SILENT),
         ("primary-backup", "crash S2", BACKUP_SILENT),

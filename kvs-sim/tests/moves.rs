@@ -77,7 +77,9 @@ fn check_captions(report: &Report) {
                     message: message @ Message::Peer(_),
                     ..
                 } if from != to => {
-                    let (arrival, _) = text.split_once(&format!(" from {}", names.name(*from))).expect(text);
+                    let sender = names.name(*from);
+                    let late = text.split_once(&format!(", which {sender} sent"));
+                    let (arrival, _) = late.or(text.split_once(&format!(" from {sender}"))).expect(text);
                     assert!(arrival.starts_with(&format!("{} gets ", names.name(*to))), "{text}");
                     assert!(arrival.contains(&message.to_string()), "{message}: {text}");
                 }
@@ -99,7 +101,17 @@ fn check_captions(report: &Report) {
             store.server_ids().filter(is_elected).count(),
             has_mark.into(),
         ];
-        let told = ["` to ", " reboots", "becomes leader", "Without the rule"].map(|words| text.matches(words).count());
+        let count = |words: &str| text.matches(words).count();
+        let told_calls = store
+            .client_ids()
+            .filter(|client| text.starts_with(&format!("{} sends `", names.name(*client))))
+            .count();
+        let told = [
+            told_calls,
+            count(" reboots"),
+            count("becomes the leader"),
+            count("Without the rule"),
+        ];
         assert_eq!(told, happened, "{text}");
     }
 }

@@ -198,7 +198,7 @@ fn the_stores_have_the_paths_of_their_papers() {
 #[test]
 fn a_server_waits_for_its_quorum() {
     for (store, expected) in [
-        ("primary-backup backups=2", vec![(3, 3)]),
+        ("primary-backup backups=2", vec![(2, 2)]),
         ("raft replicas=5", vec![(3, 5)]),
         ("linearizable", vec![(2, 3)]),
         ("abd", vec![(2, 3), (2, 3)]),

@@ -256,14 +256,16 @@ fn the_log_tells_texts_from_what_they_could_mean() {
     assert_eq!(outcome.failure, None);
     let names = Names::new(&schedule.config);
     let words = trace.entries().iter().filter_map(|entry| describe(entry, &names));
-    let reads: Vec<String> = words.filter(|words| words.contains(" reads ")).collect();
+    let reads: Vec<String> = words
+        .filter(|words| words.contains(" reads ") || words.contains(" finds "))
+        .collect();
     assert_eq!(
         reads,
         [
-            "C1 reads \"none\"",
-            "C1 reads none",
-            "C1 reads \"{a, b}\"",
-            "C1 reads {a, b}"
+            "C1 reads `\"none\"`",
+            "C1 finds no value",
+            "C1 reads `\"{a, b}\"`",
+            "C1 reads `{a, b}`"
         ]
     );
 }

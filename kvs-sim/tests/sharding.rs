@@ -224,7 +224,7 @@ fn moved_keys_match_the_captions_of_scenes() {
 fn misrouted_requests_are_forwarded_and_answered() {
     run("zoo sharded misrouted=forwarded
          C1: put x=1 -> S1 expect ok
-         expect mark \"forwards the request to the key's shard\" S1
+         expect mark \"sees that another shard owns the key\" S1
          expect S3 x = 1
          C2: get x -> S2 expect 1
          drop next Response S3->S1

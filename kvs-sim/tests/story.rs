@@ -58,7 +58,7 @@ fn replaced_leader_has_not_stepped_down_when_it_answers() {
     let text = include_str!("schedules/raft_stale_read.kvs");
     let (before, _) = text.split_once("C2: get x -> S1").expect("the read");
     let steps_down = |then: &str| {
-        let text = format!("{before}{then}\nexpect mark \"can't reach a majority\" S1");
+        let text = format!("{before}{then}\nexpect mark \"has not heard from a majority in time\" S1");
         play(&parse_schedule(&text).expect("a valid schedule"), &mut ())
             .failure
             .is_none()

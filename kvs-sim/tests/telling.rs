@@ -39,10 +39,10 @@ fn a_story_tells_elections_and_the_rule_that_is_missing() {
         .iter()
         .filter(|step| step.missed_rule_line.is_some())
         .collect();
-    let told = "without the rule `vote-once`, S3 ignored that it had voted";
+    let told = "Without the rule `vote-once`, S3 ignored that it had voted";
     assert!(matches!(with_rule[..], [step] if step.text.contains(told)), "{story}");
     let text = story.to_string();
-    assert_eq!(text.matches("becomes leader of term 1 after").count(), 2, "{story}");
+    assert_eq!(text.matches("becomes the leader in term 1").count(), 2, "{story}");
     assert!(text.contains("stores/raft/") && !text.contains("Heartbeat"), "{story}");
 }
 
@@ -50,7 +50,10 @@ fn a_story_tells_elections_and_the_rule_that_is_missing() {
 fn a_story_ends_with_the_step_that_breaks_an_invariant() {
     let story = Story::new(&counterexample(TWO_VOTES));
     assert!(
-        story.steps.last().is_some_and(|step| step.text.contains("S3 sends ")),
+        story
+            .steps
+            .last()
+            .is_some_and(|step| step.text.contains("sends `VoteReply: yes")),
         "{story}"
     );
 }
@@ -61,11 +64,10 @@ fn a_story_without_logs_tells_values_and_answers() {
         "zoo replicated\ncut R1 | R2 R3\nput x=1 -> R1 expect ok\nC2: get x -> R3\nrun 1s",
     ));
     let texts: Vec<&str> = story.steps.iter().map(|step| &*step.text).collect();
-    let write = "R1 is cut off. C1 sends `put x=1` to R1. R1 now has x = 1. R1 answers `put x=1`, and C1 gets ok.";
-    assert_eq!(
-        texts,
-        [write, "C2 sends `get x` to R3. R3 answers `get x`, and C2 gets none."]
-    );
+    let write = "A partition cuts off R1 from R2 and R3. C1 sends `put x=1` to R1. R1 now has `x = 1`, and replies \
+                 `ok` to C1. C1 gets `ok`.";
+    let read = "C2 sends `get x` to R3. R3 replies to C2 with no value. C2 finds no value.";
+    assert_eq!(texts, [write, read]);
 }
 
 #[test]
@@ -120,7 +122,7 @@ fn steps_end_where_a_replay_shows_them() {
         while runner.replay().progress() < step.progress {
             runner.step(&mut ());
         }
-        leaders += step.text.matches("becomes leader").count();
+        leaders += step.text.matches("becomes the leader").count();
         assert!(
             runner.replay().progress() == step.progress && runner.world().moment() <= step.at,
             "{story}"

@@ -326,7 +326,12 @@ fn hidden_write_needs_the_shard_of_its_dependency() {
                 run 2s
                 isolate A2";
 
-    assert_needs_sources(text, "show the write to `photo`", "A2 photo = none", "A2 photo = beach");
+    assert_needs_sources(
+        text,
+        "show everyone the write to `photo`",
+        "A2 photo = none",
+        "A2 photo = beach",
+    );
 }
 
 #[test]

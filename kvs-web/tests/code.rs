@@ -108,7 +108,7 @@ fn code_follows_a_merge_and_skips_the_gossip_after_it() {
     let ran = code::latest(&run).unwrap();
     assert!(read(ran.line).1.contains("store.merge("), "{:?}", read(ran.line));
     assert!(
-        ran.description.contains("receives") && ran.description.contains("milk") && !ran.is_upcoming,
+        ran.description.contains(" gets ") && ran.description.contains("milk") && !ran.is_upcoming,
         "{}",
         ran.description
     );

@@ -10,6 +10,7 @@ mod compare;
 mod damaged_input;
 #[path = "../../tests/support/effort.rs"]
 mod effort;
+mod faults;
 mod links;
 mod load;
 mod long_runs;

@@ -52,7 +52,7 @@ const ALICE_READS: usize = 1;
 const BOB_READS: usize = 3;
 
 /// Returns the stores with the names that the page has.
-fn library() -> &'static Library {
+pub(crate) fn library() -> &'static Library {
     static LIBRARY: LazyLock<Library> = LazyLock::new(|| crate::library().with_plain_names());
     &LIBRARY
 }
@@ -270,14 +270,14 @@ fn healing_merges_the_cart_as_its_values_say() {
     for (parts, merged) in [
         (
             &[][..],
-            "`cart` is eggs and milk. They keep concurrent writes as **siblings**.",
+            "`cart` is `eggs` and `milk`. They keep concurrent writes as **siblings**.",
         ),
-        (&["LastWriteWins"], "`cart` is eggs."),
-        (&["SetUnion<Value>"], "`set` is eggs and milk."),
-        (&["UpDownCounter"], "`counter` is 3."),
+        (&["LastWriteWins"], "`cart` is `eggs`."),
+        (&["SetUnion<Value>"], "`set` is `eggs` and `milk`."),
+        (&["UpDownCounter"], "`counter` is `3`."),
         (
             &["UpDownCounter", "Local", "Gossip", "5", "3 shards", "LastWriteWins"],
-            "`cart` is eggs.",
+            "`cart` is `eggs`.",
         ),
     ] {
         let mut page = Page::open("zoo");
@@ -497,7 +497,9 @@ fn next_and_back_go_one_hop_and_pause_at_its_end() {
 fn a_crash_on_the_way_changes_the_rest_of_the_path() {
     let mut page = Page::open("primary-backup");
     let before = page.0.player.followed().unwrap().path.clone();
-    page.apply(Command::Input(Input::Crash(before.steps[0].to)));
+    // The zoo would follow the crash from here on. Scenes and the Workshop stay with the request, as the player does.
+    let crash = Command::Input(Input::Crash(before.steps[0].to));
+    let _changes = page.0.player.apply(crash).unwrap();
     let after = page.0.player.followed().unwrap().path;
     assert!(after.steps[0].loss.is_some() && after.steps.iter().any(|step| step.has_timer));
     assert!(after.latency() > before.latency());
@@ -511,7 +513,7 @@ fn a_swap_says_what_has_come_out_differently() {
     let lost = "**Alice's confirmed milk lost to Bob's eggs.** With `Siblings`, it was kept.";
     assert_eq!(
         page.0.headline(),
-        format!("{lost} In a new cluster, a put still waits for 2 messages.")
+        format!("{lost} Without faults, a put still waits for 2 messages.")
     );
 
     let mut page = Page::open("zoo");
@@ -563,8 +565,8 @@ fn a_new_shard_takes_some_keys_and_later_ones_have_not_moved() {
         .membership_change(&[page.0.player.names().node("Oslo").unwrap()], true)
         .unwrap();
     page.act(join);
-    let told =
-        "The store now has 4 shards. That moves **2 of 5 keys**: `name` and `pin`. The others stay where they are.";
+    let told = "The store began with 3 shards, and now has 4. That moves **2 of 5 keys**: `name` and `pin`. \
+         The others stay put.";
     assert_eq!(page.0.headline(), told);
     let oslo = page.0.player.world().node(page.0.player.names().node("Oslo").unwrap());
     assert_eq!(oslo.as_server().unwrap().lines(), ["name = Ada", "pin = 1234"]);

@@ -21,8 +21,8 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{Names, Node};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{CheckedRun, RECOVERY_TIME, Violation, catching_up_time, count_distinct_states, have_caught_up};
+use kvs_sim::contents;
 use kvs_sim::explore::{CheckTarget, RunCheck};
-use kvs_sim::story::contents;
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Links, Recording, Runner};
 

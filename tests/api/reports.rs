@@ -43,14 +43,11 @@ fn data_keeps_its_words_and_a_panic_is_no_crash() {
     );
     let report = error.to_string();
     assert!(report.contains(r#"sends `"n0 \" n1 \\" on key n2` to S"#), "{report}");
-    assert!(
-        report.contains(" fails after ") && !report.contains("crashe"),
-        "{report}"
-    );
+    assert!(report.contains(" fails.") && !report.contains("crashe"), "{report}");
 }
 
 #[test]
-fn a_crash_says_which_write_it_has_undone() {
+fn only_a_crash_that_undoes_a_write_says_so() {
     let store = KVSServer::<KeyValue, _, _>::new(Local, Sticky)
         .journal()
         .option("sync-before-reply", "off");
@@ -63,11 +60,11 @@ fn a_crash_says_which_write_it_has_undone() {
     assert_eq!(cluster.client("Alice").get("n0"), Ok(None));
     let report = cluster.check(Guarantee::Linearizability).unwrap_err().to_string();
     assert!(
-        report.contains("C1 sends `put n0=n1` to S1") && report.matches("crashes").count() == 2,
+        report.contains("C1 sends `put n0=n1` to S1") && report.matches("reboots").count() == 2,
         "{report}"
     );
     assert_eq!(
-        report.matches("S1 crashes before its write from ").count(),
+        report.matches("S1 reboots before its last write is on disk").count(),
         1,
         "{report}"
     );
@@ -255,16 +252,16 @@ fn moves_that_repeat_are_counted() {
     let ticks = hunt(&Rounds::<false>::store(1)).check_invariants().unwrap_err();
     assert_tells(
         &ticks,
-        "1-9. S1 fires its Tick timer 9 times, and now has `round: 9`. 10. S1 fires its Tick timer, and",
+        "1-9. S1's `Tick` timer fires. S1 now has `round: 9`. This is the last of 9 such steps. 10. S1's `Tick`",
     );
     let heartbeats = hunt(&Rounds::<false>::store(2)).check_invariants().unwrap_err();
     assert_tells(
         &heartbeats,
-        "1-29. S1 gets `Pong` from S2 (9 times), and now has `round: 9`.",
+        "S1 gets `Pong(8)` from S2, and now has `round: 9`. This is the last of 9 such steps.",
     );
     assert_tells(
         &heartbeats,
-        "S2 gets `Ping` from S1 (10 times), and replies with `Pong(9)`. 30. S1 gets `Pong(9)`",
+        "S2 gets `Ping(9)` from S1, and sends `Pong(9)` to S1. 30. S1 gets `Pong(9)`",
     );
 }
 
@@ -280,10 +277,9 @@ fn events_that_repeat_in_real_time_are_counted() {
     }
     let error = cluster.run_for(Duration::from_secs(2)).unwrap_err();
     for words in [
-        "S1 crashes (4 times)",
-        "`get x` to S1 (3 times)",
-        "refuses `get x` (3 times)",
-        "= 9 (9 changes)",
+        "S1 reboots. This is the last of 4 such steps.",
+        "C1 is refused. This is the last of 3 such steps.",
+        "before it failed: round: 9",
     ] {
         assert_tells(&error, words);
     }

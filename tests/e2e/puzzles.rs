@@ -35,7 +35,7 @@ fn smoke_a_puzzle_is_won_with_the_keyboard_and_its_rule_repels_the_attack() {
         "[data-testid=board-status]",
         "move 2: Lima voted for a candidate whose log was behind.",
     );
-    page.says(".board-people", "read nothing");
+    page.says(".board-people", "found no value");
     let animation = "return getComputedStyle(document.querySelector('.f-fresh')).animationName";
     assert_eq!(page.script(animation), "none", "with reduced motion");
     press_by_keys(&page, "Rule 8");

@@ -56,7 +56,7 @@ test("listeners get the changes and the new trace entries", () => {
   run.input("put x=1 -> R1");
   assert.deepEqual([heard[0].recording, heard[0].now], [true, 0]);
   run.seek(1000);
-  assert.ok(heard.at(-1).happened.some(({ words }) => words.includes("Berlin receives")));
+  assert.ok(heard.at(-1).happened.some(({ words }) => words.includes("Berlin gets")));
   assert.equal(heard.flatMap(({ happened }) => happened).length, run.trace().length, "everything is told once");
   run.unsubscribe(number);
   run.stepBack();

@@ -22,7 +22,7 @@ const RUNS: [(&str, u64, u64); 14] = [
     (
         "replicated replicas=5 duplication=5% direct-mail=on",
         42,
-        0x7a5b_b984_3522_8806,
+        0x951e_7b4f_e1a3_207e,
     ),
     (
         "replicated values=lww cooling=coin contacts=blind",
@@ -32,17 +32,17 @@ const RUNS: [(&str, u64, u64); 14] = [
     (
         "sharded loss=5% misrouted=forwarded virtual-nodes=8",
         11,
-        0x3b6c_b911_dda2_10c3,
+        0xe242_75fd_3ff8_e2ab,
     ),
-    ("sharded-causal duplication=5%", 12, 0xe437_7569_b4bd_b95a),
-    ("sharded-replicated loss=5% duplication=5%", 13, 0xcfb6_2ae1_f7c1_124e),
-    ("primary-backup loss=5% duplication=5%", 14, 0x29e1_3017_ccae_e708),
+    ("sharded-causal duplication=5%", 12, 0xdc61_bafe_8586_82b6),
+    ("sharded-replicated loss=5% duplication=5%", 13, 0x8b96_c9f8_d1e1_489e),
+    ("primary-backup loss=5% duplication=5%", 14, 0xb424_e313_e3a3_d38d),
     ("abd loss=5% duplication=5%", 15, 0x8ba6_a2bc_6c61_30fa),
-    ("raft loss=5% duplication=5%", 17, 0x9ffc_94b1_823e_a6ae),
-    ("sharded-raft loss=5% duplication=5%", 18, 0x857b_f967_2e72_fb4d),
+    ("raft loss=5% duplication=5%", 17, 0xb2ea_7584_2ad3_4247),
+    ("sharded-raft loss=5% duplication=5%", 18, 0x8aac_9482_7d4b_ffe3),
     ("paxos loss=5% duplication=5%", 19, 0xa211_7564_53df_7444),
     ("rabia loss=5% duplication=5%", 20, 0x2dd5_2cf1_cfbd_6459),
-    ("versioned loss=5% duplication=5%", 21, 0xd84e_dd38_7953_b40b),
+    ("versioned loss=5% duplication=5%", 21, 0xcf2a_6001_f794_c3bb),
     ("transactions loss=5% duplication=5%", 22, 0x8000_04db_6583_4f8f),
 ];
 

@@ -204,7 +204,7 @@ impl TwoPhase {
             for server in servers {
                 let who = if server.me == COORDINATOR { "the coordinator" } else { "a participant" };
                 match server.saved.outcomes.get(id) {
-                    Some(Outcome::Abort) => return Err(format!("{who} aborted a committed transaction")),
+                    Some(Outcome::Abort) => return Err(format!("{who} has aborted, but another server has committed")),
                     None if server.me != COORDINATOR && !server.saved.prepared.contains_key(id) => {
                         return Err(format!("{who} has no record of a committed transaction"));
                     }

@@ -52,9 +52,8 @@ fn a_leader_has_all_committed_entries() {
 fn a_long_story_sums_up_its_elections_and_tells_its_last_vote_in_full() {
     let result = hunt(&v0_4::server()).replay(include_str!("stale_leader.run")).check(Guarantee::Linearizability);
     let report = result.unwrap_err().to_string();
-    let counts =
-        ["becomes leader", "after `Vote` from", "replies with `Vote`"].map(|words| report.matches(words).count());
-    assert_eq!(counts, [3, 1, 1], "{report}");
+    let counts = ["becomes the leader", "gets `Vote` from", "sends `Vote`"].map(|words| report.matches(words).count());
+    assert_eq!(counts, [3, 3, 1], "{report}");
     assert!(report.lines().count() <= 20, "{report}");
 }
 

@@ -259,7 +259,7 @@ fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
     let captions = failure.captions();
     assert!((8..=16).contains(&captions.len()), "{captions:#?}");
     assert!(captions.iter().all(|caption| !caption.contains("x=")), "it is in the chapter's words: {captions:#?}");
-    assert!(captions[captions.len() - 1].contains("`get seat` finds nothing"), "it ends with the harm: {captions:#?}");
+    assert!(captions[captions.len() - 1].contains("finds no value"), "it ends with the harm: {captions:#?}");
     assert!(failure.status().contains("voted for a candidate whose log was behind"), "{}", failure.status());
     assert!(failure.missing_rule().is_some_and(|line| line.contains("raft.rs:")));
 

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use kvs_lesson::author::is_rust_file;
 use kvs_lesson::library::Library;
 use kvs_process::data::quotes::in_quotes;
-use kvs_process::store::Store;
+use kvs_process::store::{ClusterConfig, Names, Store};
 use kvs_sim::schedule::{ParseError, Schedule};
 
 use super::input;
@@ -30,11 +30,31 @@ pub(super) fn load(name: &str, options: &[String], library: &Library) -> Result<
         // The captions of a built-in schedule say "Berlin" instead of `S1`, so the printed events must do the same.
         config.store = config.store.map(|store| store.with_plain_names());
         config.name_by_site();
+    } else if uses_plain_names(&text, &config) {
+        config.store = config.store.map(|store| store.with_plain_names());
     }
     if !options.is_empty() {
         config = set_options(config, options)?;
     }
     Schedule::parse_for(&text, &config).map_err(invalid)
+}
+
+/// Whether a schedule calls some node by a name such as Alice or Berlin, in place of `C1` or `S1`.
+fn uses_plain_names(text: &str, config: &ClusterConfig) -> bool {
+    let names = Names::new(config);
+    let statements = text.lines().filter_map(|line| line.split(['#', '"']).next());
+    // In `seat=Alice` and `expect Alice`, the name may be a value.
+    let subjects = statements.filter_map(|statement| statement.split("expect").next());
+    subjects
+        .flat_map(|part| part.split([' ', ':', '|', '-', '>']))
+        .any(|word| {
+            let is_other_name = |node| {
+                ![names.name(node), names.standard(node)]
+                    .iter()
+                    .any(|name| name.eq_ignore_ascii_case(word))
+            };
+            word.starts_with(char::is_uppercase) && names.node(word).is_some_and(is_other_name)
+        })
 }
 
 /// Parses a schedule as the playground does, with names such as Alice and Berlin in place of `C1` and `S1`.

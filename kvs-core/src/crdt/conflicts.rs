@@ -10,9 +10,9 @@ use kvs_process::process::Mark;
 use super::{Causal, LastWriteWins, Siblings};
 
 /// A value was concurrent with a delete.
-pub const SURVIVES_DELETE: Mark = Mark("keeps a value, because the delete had not seen it");
+pub const SURVIVES_DELETE: Mark = Mark("keeps a value, because a delete only removes what its client has seen");
 /// A client's put has not replaced all values of its key.
-pub const LEAVES_SIBLING: Mark = Mark("keeps another value as well, because the put had not seen it");
+pub const LEAVES_SIBLING: Mark = Mark("keeps another value, because a put only replaces what its client has seen");
 /// A merge has combined concurrent values from two replicas.
 pub const KEEPS_BOTH: Mark = Mark("keeps both writes, because neither had seen the other");
 /// A write has replaced one that another replica had accepted.
@@ -20,7 +20,7 @@ pub const LATER_TIMESTAMP: Mark = Mark("lets the incoming write win, because it 
 /// A write has lost against the stored one.
 pub const EARLIER_TIMESTAMP: Mark = Mark("discards the write, because the stored one wins by timestamp");
 /// Two writes were concurrent, and only the one with the higher version remains.
-pub const HIGHER_VERSION: Mark = Mark("settles a conflict by keeping the write with the higher version");
+pub const HIGHER_VERSION: Mark = Mark("picks one of two concurrent writes, by a rule that all replicas share");
 
 /// Returns why a client's write has not simply replaced the key's value. `stored` is the state after the write.
 pub(crate) fn write_conflict(op: &KVSOperation, stored: &StoredCrdt, has_changed: bool) -> Option<Mark> {

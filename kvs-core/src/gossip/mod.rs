@@ -223,8 +223,7 @@ impl EpidemicGossip {
                 return false;
             }
         }
-        let has_changed = merge_item(item, store, cx);
-        let is_new = cx.changed(has_changed);
+        let is_new = merge_item(item, store, cx);
         if is_new {
             self.start_rumor(&item.id);
         }
@@ -269,15 +268,11 @@ impl EpidemicGossip {
 /// Merges an item into the store, and leaves a mark if that settles a conflict. Returns whether the store changed.
 fn merge_item<R: Protocol>(item: &Item, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> bool {
     let key = &item.id.key;
-    let mine = match store.get(key) {
-        None => return store.merge(key, &item.value),
-        Some(mine) if mine.is_same(&item.value) => return false,
-        Some(mine) => mine.clone(),
-    };
+    let mine = store.get(key).filter(|mine| !mine.is_same(&item.value)).cloned();
+    let has_changed = cx.changed(store.merge(key, &item.value));
 
-    let has_changed = store.merge(key, &item.value);
     let merged = if has_changed { store.get(key) } else { None };
-    if let Some(mark) = merge_conflict(key, &mine, &item.value, merged) {
+    if let Some(mark) = mine.and_then(|mine| merge_conflict(key, &mine, &item.value, merged)) {
         cx.mark(mark, 0);
     }
     has_changed

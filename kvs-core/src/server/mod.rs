@@ -29,7 +29,7 @@ pub const STARTS_EMPTY: Mark = Mark("starts with no data, because it kept its da
 
 /// The trade-off of a server that has the only copy of its keys.
 pub(crate) const ONE_COPY: &str = "Only one server has this key, so it has no other server to wait for. The price is \
-                                   that the key can't be read or written while that server is down.";
+                                   that the key can't be read or written while that server is out of reach.";
 /// The trade-off of a replica that confirms a write before the others have it.
 pub(crate) const ANSWERS_ALONE: &str = "A replica confirms a write before the others have it, so the reply is fast. \
                                         The price is that the others have old data until the write reaches them.";

@@ -57,7 +57,7 @@ use crate::storage::Entries;
 /// A request for another shard's key was refused.
 pub const WRONG_SHARD: Mark = Mark("refuses the request, because its shard can't serve it");
 /// A request was forwarded to the shard that owns its key.
-pub const FORWARDED: Mark = Mark("forwards the request to the key's shard");
+pub const FORWARDED: Mark = Mark("sees that another shard owns the key");
 /// A request waits for a key that has not been handed over yet.
 pub const AWAITS_HANDOFF: Mark = Mark("holds the request, because the data has not been handed over yet");
 /// A server has entered a new view.

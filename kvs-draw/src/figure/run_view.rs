@@ -196,7 +196,7 @@ impl OutcomeLabel {
             None => label(Tone::Muted, "waits…"),
             Some(outcome) if outcome.is_refused() => label(Tone::Muted, "refused"),
             Some(Outcome::Ok(response)) if response.is_confirmation() => label(Tone::Good, "ok ✓"),
-            Some(Outcome::Ok(response)) if matches!(response.values(), Some([])) => label(Tone::Normal, "nothing"),
+            Some(Outcome::Ok(response)) if matches!(response.values(), Some([])) => label(Tone::Normal, "no value"),
             Some(Outcome::Ok(response)) => Self {
                 tone: Tone::Normal,
                 text: response.to_string(),

@@ -7,6 +7,7 @@
 
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
+use kvs_sim::fault::FaultStory;
 use kvs_sim::path::{PathEnd, PathStep, RequestPath};
 
 use super::timeline::SeekTarget;
@@ -152,6 +153,25 @@ impl Player {
             self.follow(last_call?);
         }
         self.following.as_ref().map(|following| &following.path)
+    }
+
+    /// Finds out what follows the fault that is the input with this index. Returns `None` if that input is no fault.
+    pub fn fault_story(&self, input: usize) -> Option<FaultStory> {
+        let replay = self.timeline.replay_before_input(input)?;
+        let (earlier, later) = self.recording().inputs().split_at(input);
+
+        let mut crashed = Vec::new();
+        for (_, input) in later.iter().take_while(|(at, _)| at.time == later[0].0.time) {
+            if let Input::Restart(server) = *input
+                && let Some(crash) = earlier
+                    .iter()
+                    .rposition(|(_, input)| matches!(*input, Input::Crash(node) | Input::Wipe(node) if node == server))
+                && !replay.sim().world().is_up(server)
+            {
+                crashed.push((server, self.timeline.replay_before_input(crash)?));
+            }
+        }
+        FaultStory::find(replay, &crashed, self.recording())
     }
 
     /// Stops following the current request.

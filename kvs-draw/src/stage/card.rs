@@ -6,7 +6,7 @@
 
 use kvs_process::process::NodeId;
 use kvs_process::status::{Field, FieldValue};
-use kvs_sim::story::field_words;
+use kvs_sim::words::field_words;
 use kvs_sim::world::World;
 
 use super::node::NodeDrawing;

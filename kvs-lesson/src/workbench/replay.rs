@@ -11,10 +11,11 @@ use std::ops::RangeInclusive;
 
 use kvs_draw::figure::{CursorStop, format_duration};
 use kvs_interpreter::{Aspect, Difference, Error, LineValues, PANIC};
+use kvs_process::data::sort_by_key;
 use kvs_process::store::{EncodedConfig, Names};
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::Counterexample;
-use kvs_sim::story::Story;
+use kvs_sim::story::{Story, StoryStep};
 use serde::{Deserialize, Serialize};
 
 use super::failure::FailingRun;
@@ -23,7 +24,7 @@ use super::{DebuggedRun, TestVerdict, Tester};
 
 /// If the story of a run has more steps than this, the debugger skips ahead to shortly before the reader's mistake.
 /// This doesn't apply to a run of puzzle moves.
-const SHORT_STORY_MAX: usize = 20;
+const SHORT_STORY_MAX: usize = 60;
 /// How many steps of the reader's code the debugger shows before and after the faulty step, unless `FULL_RUN_STEPS_MAX`
 /// applies.
 const NEIGHBORS_MAX: usize = 12;
@@ -108,7 +109,8 @@ struct RunTracer<'a> {
     mistake: Option<usize>,
     /// The aspect of that step that causes the failure, if it is known.
     cause: Option<Aspect>,
-    story: Story,
+    /// The steps of the run's story, each at one instant.
+    story: Vec<StoryStep>,
     /// The time of each step of the story, up to the violation.
     story_times: Vec<Time>,
 }
@@ -122,8 +124,8 @@ impl<'a> RunTracer<'a> {
             Some(play) => Story::from_moves(play, 0),
             None => Story::new(counterexample),
         };
+        let story = story.instants();
         let story_times = story
-            .steps
             .iter()
             .map(|step| step.at.time)
             .take_while(|time| *time <= counterexample.at)
@@ -147,9 +149,9 @@ impl<'a> RunTracer<'a> {
 
         let window = self.window();
         let mut steps = self.code_steps(&window);
-        let covered: Vec<Time> = steps.iter().map(|placed| placed.position.stop.at).collect();
+        let covered: Vec<StepPosition> = steps.iter().map(|placed| placed.position).collect();
         steps.extend(self.story_steps(&window, &covered));
-        steps.sort_by_key(|placed| placed.position.progress);
+        sort_by_key(&mut steps, |placed| placed.position.progress);
         let (positions, steps): (Vec<_>, Vec<_>) =
             steps.into_iter().map(|placed| (placed.position, placed.step)).unzip();
 
@@ -196,7 +198,7 @@ impl<'a> RunTracer<'a> {
         let Some(mistake) = self.mistake.map(|index| self.recorded[index].time()) else {
             return Time::ZERO..=end;
         };
-        let is_long = self.failure.play.is_none() && self.story.steps.len() > SHORT_STORY_MAX;
+        let is_long = self.failure.play.is_none() && self.story.len() > SHORT_STORY_MAX;
         match stall_start {
             Some(start) => shortly_before(start.min(mistake))..=start.max(mistake) + CONTEXT,
             None if is_long => shortly_before(mistake)..=end,
@@ -241,8 +243,11 @@ impl<'a> RunTracer<'a> {
 
     fn code_step(&self, step: &RecordedStep, aspects: &[Aspect]) -> TracedStep {
         let caption = match self.move_at(step.time()) {
-            Some(index) => self.story.steps[index].text.clone(),
-            None => step.describe(&self.names),
+            Some(index) => self.story[index].text.clone(),
+            None => match self.story.iter().find(|told| told.progress == step.position.progress) {
+                Some(told) => told.text.clone(),
+                None => step.describe(&self.names),
+            },
         };
         TracedStep {
             when: self.describe_time(step.time()),
@@ -254,15 +259,21 @@ impl<'a> RunTracer<'a> {
     }
 
     /// Returns debugger steps that only have a caption: one for the start of the run, and one for each step of its
-    /// story. Skips the times in `covered`, which already have a step.
-    fn story_steps(&self, window: &RangeInclusive<Time>, covered: &[Time]) -> Vec<PlacedStep> {
+    /// story. Skips the positions in `covered`, which already have a step.
+    fn story_steps(&self, window: &RangeInclusive<Time>, covered: &[StepPosition]) -> Vec<PlacedStep> {
         let mut steps = Vec::new();
-        let is_missing = |time: Time| window.contains(&time) && !covered.contains(&time);
-        if is_missing(Time::ZERO) {
+        let is_missing = |time: Time, progress: u64| {
+            // A move may run the code several times, all at its own instant.
+            let covers = |position: &StepPosition| {
+                position.stop.at == time && (self.failure.play.is_some() || position.progress == progress)
+            };
+            window.contains(&time) && !covered.iter().any(covers)
+        };
+        if is_missing(Time::ZERO, 0) {
             steps.push(self.caption_step(0, Time::ZERO, "The servers start."));
         }
-        for step in &self.story.steps {
-            if is_missing(step.at.time) {
+        for step in &self.story {
+            if is_missing(step.at.time, step.progress) {
                 steps.push(self.caption_step(step.progress, step.at.time, &step.text));
             }
         }

@@ -8,7 +8,7 @@ use kvs_interpreter::{Program, StepId, StepRecord, last_step};
 use kvs_process::process::NodeId;
 use kvs_process::store::Names;
 use kvs_process::time::Time;
-use kvs_sim::{Recording, Runner, Trace, TraceEvent};
+use kvs_sim::{Recording, Runner, Trace, TraceEntry, TraceEvent, describe};
 use serde::{Deserialize, Serialize};
 
 use super::Tester;
@@ -28,7 +28,7 @@ pub(super) struct RecordedStep {
     pub(super) record: StepRecord,
     pub(super) position: StepPosition,
     /// The message or the timer that has caused the step. `None` when the server starts.
-    trigger: Option<TraceEvent>,
+    trigger: Option<TraceEntry>,
 }
 
 impl RecordedStep {
@@ -38,19 +38,9 @@ impl RecordedStep {
 
     /// Describes the cause of the step in a sentence.
     pub(super) fn describe(&self, names: &Names) -> String {
-        let server = names.name(self.server);
-        match &self.trigger {
-            Some(TraceEvent::Delivered { from, message, .. }) => {
-                let what = match message.as_request() {
-                    Some(request) => format!("the request `{}`", request.op),
-                    // If the message type is not an enum, there is no variant to name, so show the whole message.
-                    None if message.kind() == "Message" => format!("`{message}`"),
-                    None => format!("`{}`", message.kind()),
-                };
-                format!("{server} gets {what} from {}.", names.name(*from))
-            }
-            Some(TraceEvent::Fired { timer, .. }) => format!("{server}'s timer `{}` fires.", timer.name()),
-            _ => format!("{server} starts."),
+        match self.trigger.as_ref().and_then(|trigger| describe(trigger, names)) {
+            Some(sentence) => sentence + ".",
+            None => format!("{} starts.", names.name(self.server)),
         }
     }
 }
@@ -108,12 +98,11 @@ pub(super) fn record_steps(recording: &Recording, until: Time, tester: &Tester) 
     }
 }
 
-fn find_trigger(trace: &Trace) -> Option<TraceEvent> {
+fn find_trigger(trace: &Trace) -> Option<TraceEntry> {
     trace
         .entries()
         .iter()
-        .map(|entry| &entry.event)
-        .find(|event| matches!(event, TraceEvent::Delivered { .. } | TraceEvent::Fired { .. }))
+        .find(|entry| matches!(entry.event, TraceEvent::Delivered { .. } | TraceEvent::Fired { .. }))
         .cloned()
 }
 

@@ -349,7 +349,7 @@ fn a_report_tells_a_snapshot_from_a_loss() {
         .unwrap_err()
         .to_string();
     assert!(
-        report.contains("S1 compacts its log") && !report.contains("drops"),
+        report.contains("snapshot up to entry 2") && !report.contains("drops"),
         "{report}"
     );
     assert!(

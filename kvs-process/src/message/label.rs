@@ -164,7 +164,15 @@ impl<'a> Label<'a> {
     /// Returns the message in backticks, as every sentence quotes it. A long message is reduced to its kind, unless it
     /// is a client's request.
     pub fn quoted(&self) -> String {
-        let text = self.brief();
+        self.quote(&self.text())
+    }
+
+    /// Like [`quoted`](Self::quoted), for a caption of the stage, whose arrows show the [brief](Self::brief) contents.
+    pub fn quoted_briefly(&self) -> String {
+        self.quote(&self.brief())
+    }
+
+    fn quote(&self, text: &str) -> String {
         if text.chars().count() <= QUOTED_LENGTH_MAX || self.request().is_some() {
             format!("`{text}`")
         } else {

@@ -20,7 +20,7 @@ use alloc::vec::Vec;
 use core::fmt::Debug;
 
 pub use context::{Context, DAMAGED, DetachedNode, StoreContext, SyncContext};
-pub use debug_fields::fields;
+pub use debug_fields::{fields, part_not_in};
 pub use erased_serde::Serialize as Inspect;
 pub use host::{ClockReadings, Effect, Event, Host, SendWhen, SourceLine};
 pub(crate) use hosted::Capabilities;

@@ -16,7 +16,7 @@ use crate::node_id::NodeId;
 /// # use kvs_process::process::NodeId;
 /// # use kvs_process::status::Wait;
 /// # let acceptors = [NodeId(0), NodeId(1), NodeId(2)];
-/// // The reader is told: "To commit slot 3, S1 needs 2 of 3 acceptors, and has 1."
+/// // The reader is told: "To commit slot 3, S1 needs 2 of 3 acceptors, and so far has only 1."
 /// let wait = Wait::quorum("commit slot 3", 2, &acceptors)
 ///     .called("acceptor")
 ///     .answered_by([NodeId(0)])

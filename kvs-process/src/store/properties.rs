@@ -134,6 +134,9 @@ pub struct Vocabulary {
     pub damage_marks: &'static [Mark],
     /// The marks that figures omit, because the messages already show the same information.
     pub redundant_marks: &'static [Mark],
+    /// A sentence about who replaces a failed server, if that is up to someone whom no server waits for. It is shown
+    /// when a fault leaves a client without replies.
+    pub failover: &'static str,
     /// The figure that best illustrates the protocol.
     pub figure: Figure,
 }

@@ -146,6 +146,8 @@ impl Counterexample {
         let mut text = match self.violation.property {
             // The description of a stall already names the request that is stuck.
             Property::Progress => return self.summary(),
+            // The description of a user's invariant already has its name.
+            Property::Invariant(name) if self.summary().contains(&format!("invariant \"{name}\"")) => self.summary(),
             Property::Invariant(name) => format!("invariant \"{name}\" is violated: {}", self.summary()),
             Property::Claim(guarantee) | Property::Goal(guarantee) => {
                 format!("not {}: {}", guarantee.title().to_lowercase(), self.summary())

@@ -18,6 +18,7 @@ mod vary;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use kvs_check::{Budget, Verdict};
 use kvs_process::client::ClientNode;
@@ -97,6 +98,8 @@ enum Fit {
 struct TimedMove {
     made: Move,
     at: Time,
+    /// The [position](crate::Replay::progress) of the run before and after the move.
+    progress: Range<u64>,
 }
 
 /// A run that is made of moves. Cloning is cheap.
@@ -157,6 +160,11 @@ impl Play {
     /// Returns the moves that were made.
     pub fn moves(&self) -> impl DoubleEndedIterator<Item = &Move> + ExactSizeIterator {
         self.moves.iter().map(|timed| &timed.made)
+    }
+
+    /// Returns the time of each move, and the [position](crate::Replay::progress) of the run before and after it.
+    pub(crate) fn move_positions(&self) -> impl Iterator<Item = (Time, Range<u64>)> {
+        self.moves.iter().map(|timed| (timed.at, timed.progress.clone()))
     }
 
     fn cloned_moves(&self) -> Vec<Move> {
@@ -230,6 +238,7 @@ impl Play {
             return false;
         };
         let at = self.runner.now();
+        let start = self.runner.replay().progress();
         let acted = self
             .network
             .act(&mut self.runner, &inputs, &mut (observer, &mut self.observed));
@@ -241,6 +250,7 @@ impl Play {
         self.moves.push(TimedMove {
             made: Move { id: wanted.id, action },
             at,
+            progress: start..self.runner.replay().progress(),
         });
         true
     }

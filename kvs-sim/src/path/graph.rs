@@ -1,190 +1,156 @@
-//! The causal graph of a run: the steps that nodes take after a client's call, and the messages between them.
+//! The events that follow a client's call, with the part that each step plays for that request.
 //!
-//! Every step and every message points back to the step that caused it. Following these pointers back from the reply
-//! yields the path of the request. Steps and messages refer to each other by their indices in the [`CausalGraph`].
+//! Following the causes back from the reply yields the path of the request.
 
 use alloc::vec::Vec;
 
-use kvs_process::data::SortedSet;
-use kvs_process::message::{Message, Timer};
 use kvs_process::model::{KVSOperation, Outcome};
-use kvs_process::process::{Mark, NodeId};
+use kvs_process::process::NodeId;
+use kvs_process::status::{Blocked, Need, Wait};
 use kvs_process::store::ClusterConfig;
-use kvs_process::store::invariant::{LossReason, Sequence};
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Time;
 
 use super::progress::{ProgressTracker, StepProgress};
+use crate::events::{EventLog, Obstacle, Transmission};
+use crate::world::World;
 
 /// Everything that happens in a run after a client calls an operation, whether or not that call has caused it.
-pub(super) struct CausalGraph<'a> {
+pub(crate) struct CausalGraph<'a> {
     pub(super) config: &'a ClusterConfig,
     pub(super) client: NodeId,
     pub(super) op: KVSOperation,
     pub(super) called: Time,
-    /// The steps of all nodes, in the order in which they happen.
-    pub(super) steps: Vec<NodeStep>,
-    pub(super) messages: Vec<Transmission>,
+    pub(super) log: EventLog,
+    /// What each step of the log does for the request.
+    pub(super) progress: Vec<StepProgress>,
     /// The step in which the client begins the operation. This is step 0, unless the client was busy with another call.
     pub(super) root: Option<usize>,
     /// How the call ends, or `None` if the client is still waiting.
-    pub(super) end: Option<CallEnd>,
+    pub(crate) end: Option<CallEnd>,
+    /// Why the client's last attempts have failed, if any have.
+    pub(crate) obstacle: Option<Obstacle>,
     pub(super) tracker: ProgressTracker,
     /// The time up to which the run was simulated.
     pub(super) until: Time,
+    /// The world at that time.
+    pub(crate) world: World,
 }
 
-pub(super) struct CallEnd {
+pub(crate) struct CallEnd {
     /// The step in which the client reports the outcome.
     pub(super) step: usize,
-    pub(super) outcome: Outcome,
-}
-
-/// A step in which a node handles one event.
-pub(super) struct NodeStep {
-    pub(super) time: Time,
-    pub(super) node: NodeId,
-    pub(super) trigger: Trigger,
-    /// The index of the step that sent this step's message or set its timer. `None` if that happened before the call
-    /// that is being traced.
-    pub(super) cause: Option<usize>,
-    /// The step that determines when this step happens. See [`Transmission::timed_by`].
-    pub(super) timed_by: Option<usize>,
-    /// Whether the request that is being traced has caused this step, directly or through other steps.
-    pub(super) is_caused_by_request: bool,
-    /// The remarks that the node leaves in this step, such as why it ignores a message.
-    pub(super) marks: Vec<Mark>,
-    pub(super) progress: StepProgress,
-}
-
-/// The event that a node handles in a step.
-pub(super) enum Trigger {
-    /// The message with this index arrives.
-    Message(usize),
-    Timer(Timer),
-    /// The node's writes have become durable, and it had asked to be notified.
-    Sync,
-    Boot,
-    /// A message from outside the cluster, such as the user's call to a client.
-    Input,
-}
-
-/// A message between two nodes.
-pub(super) struct Transmission {
-    pub(super) id: Sequence,
-    pub(super) from: NodeId,
-    pub(super) to: NodeId,
-    pub(super) message: Message,
-    /// The index of the step that created the message. `None` if that happened before the call that is being traced.
-    pub(super) cause: Option<usize>,
-    /// The step that determines when the message leaves. This is usually its cause. But if the message has to wait for
-    /// a disk that was already syncing, it is the step that made the disk busy.
-    pub(super) timed_by: Option<usize>,
-    pub(super) sent: Time,
-    pub(super) outcome: MessageOutcome,
-}
-
-/// What has become of a message by the end of the simulation.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum MessageOutcome {
-    /// The receiver has handled the message in the step with this index.
-    Handled(usize),
-    Lost(Time, LossReason),
-    /// The message is still in flight, is held, or is queued at its receiver.
-    Outstanding,
-}
-
-impl NodeStep {
-    /// Returns the index of the message that the node handles, if the trigger is a message.
-    pub(super) fn message(&self) -> Option<usize> {
-        match self.trigger {
-            Trigger::Message(index) => Some(index),
-            Trigger::Timer(_) | Trigger::Sync | Trigger::Boot | Trigger::Input => None,
-        }
-    }
+    pub(super) at: Time,
+    pub(crate) outcome: Outcome,
 }
 
 impl CausalGraph<'_> {
     /// Returns the messages that can't be delayed without delaying the outcome of the call.
     pub(super) fn critical_messages(&self) -> Vec<usize> {
         let last = self.end.as_ref().map(|end| end.step);
-        let chain = core::iter::successors(last, |step| self.steps[*step].timed_by);
-        chain.filter_map(|step| self.steps[step].message()).collect()
+        let chain = core::iter::successors(last, |step| self.log.steps[*step].ancestry.timed_by);
+        chain.filter_map(|step| self.log.steps[step].message()).collect()
     }
 
     /// Iterates over the IDs of all messages that the request has caused, directly or indirectly.
     pub(super) fn caused_messages(&self) -> impl Iterator<Item = Sequence> {
-        self.messages
-            .iter()
-            .filter(|message| self.is_caused_by_request(message))
-            .map(|message| message.id)
+        let is_caused = |sent: &&Transmission| {
+            sent.ancestry
+                .cause
+                .is_some_and(|step| self.progress[step].is_caused_by_request)
+        };
+        self.log.messages.iter().filter(is_caused).map(|sent| sent.id)
     }
 
-    fn is_caused_by_request(&self, message: &Transmission) -> bool {
-        message.cause.is_some_and(|step| self.steps[step].is_caused_by_request)
+    /// Returns the wait that says the most about the reply, with its server. Of the waits that have held up the client
+    /// and have ended on the way to the reply, that is the one for the most answers, and then the latest.
+    pub(crate) fn main_wait(&self) -> Option<(NodeId, &Wait)> {
+        let is_ours = |wait: &&Wait| match &wait.blocked {
+            Blocked::Requests(requests) => requests.iter().any(|request| request.client.node == self.client),
+            Blocked::All => false,
+        };
+        let answers = |wait: &Wait| match wait.need {
+            Need::Answers(count) => count,
+            Need::Other(_) => 0,
+        };
+
+        let mut waits = Vec::new();
+        for index in self.log.chain_to(self.end.as_ref()?.step) {
+            let step = &self.log.steps[index];
+            // A wait for answers also ends if the store changes its members, and then the reply has not needed them.
+            let is_met = |wait: &&Wait| answers(wait) == 0 || step.completed_wait.is_some();
+            waits.extend(
+                step.ended_waits
+                    .iter()
+                    .filter(is_ours)
+                    .filter(is_met)
+                    .map(|wait| (step.node, wait)),
+            );
+        }
+        waits
+            .into_iter()
+            .min_by_key(|(_, wait)| core::cmp::Reverse(answers(wait)))
     }
 
-    /// Iterates over the messages that a step has created, with their indices.
-    fn messages_of(&self, step: usize) -> impl Iterator<Item = (usize, &Transmission)> {
-        self.messages
-            .iter()
-            .enumerate()
-            .filter(move |(_, message)| message.cause == Some(step))
+    /// If the request is a read whose server hides a newer value, returns that server, and what it is waiting for.
+    pub(super) fn hidden_write(&self) -> Option<(NodeId, &Wait)> {
+        let mut chain = self.log.chain_to(self.end.as_ref()?.step);
+        chain.find_map(|step| Some((self.log.steps[step].node, self.progress[step].hidden_write.as_ref()?)))
     }
 
-    /// If the message at `index` is part of a broadcast, returns the indices of the other copies: messages of the same
-    /// kind that the same step sent to other nodes.
-    pub(super) fn other_copies(&self, index: usize) -> Vec<usize> {
-        let own = &self.messages[index];
-        let Some(step) = own.cause else { return Vec::new() };
-        self.messages_of(step)
-            .filter(|(_, other)| other.to != own.to && other.message.kind() == own.message.kind())
-            .map(|(index, _)| index)
-            .collect()
+    /// Returns the first server that has stored the write.
+    pub(crate) fn first_to_store(&self) -> Option<NodeId> {
+        let index = self.progress.iter().position(|progress| progress.stored.is_some())?;
+        Some(self.log.steps[index].node)
     }
 
-    /// Returns the receivers of a message's [other copies](Self::other_copies), sorted and without duplicates.
-    pub(super) fn other_receivers(&self, index: usize) -> Vec<NodeId> {
-        let receivers: SortedSet<NodeId> = self
-            .other_copies(index)
-            .iter()
-            .map(|copy| self.messages[*copy].to)
-            .collect();
-        receivers.into_iter().collect()
+    /// Returns why the server that has replied confirms writes alone, if it does.
+    pub(crate) fn trade_off(&self) -> Option<&'static str> {
+        self.log
+            .chain_to(self.end.as_ref()?.step)
+            .find_map(|step| self.progress[step].trade_off)
     }
 
     /// Finds a message that replicates the write and is sent in the same step as `reply`. Returns `None` if there is no
     /// such message, or if `reply` is not a response to a request.
     pub(super) fn write_sent_with(&self, reply: usize) -> Option<usize> {
-        let reply = &self.messages[reply];
+        let reply = &self.log.messages[reply];
         reply.message.as_response()?;
-        let brings_write = |sent: &Transmission| match sent.outcome {
-            MessageOutcome::Handled(step) => sent.to != reply.to && self.steps[step].progress.stored.is_some(),
-            MessageOutcome::Lost(..) | MessageOutcome::Outstanding => false,
+
+        let brings_write = |index: &usize| {
+            let sent = &self.log.messages[*index];
+            sent.to != reply.to
+                && sent
+                    .handled_in()
+                    .is_some_and(|step| self.progress[step].stored.is_some())
         };
-        self.messages_of(reply.cause?)
-            .find(|(_, sent)| brings_write(sent))
-            .map(|(index, _)| index)
+        self.log.steps[reply.ancestry.cause?]
+            .sent
+            .iter()
+            .copied()
+            .find(brings_write)
     }
 
-    /// Whether a message overtakes an earlier message of the same kind that the request has caused on the same link.
-    pub(super) fn overtakes(&self, index: usize) -> bool {
-        let own = &self.messages[index];
-        let MessageOutcome::Handled(step) = own.outcome else {
-            return false;
-        };
-        self.messages[..index].iter().any(|earlier| {
-            earlier.from == own.from
-                && earlier.to == own.to
-                && earlier.message.kind() == own.message.kind()
-                && self.is_caused_by_request(earlier)
-                && matches!(earlier.outcome, MessageOutcome::Handled(later) if later > step)
+    /// Whether the request has caused an earlier message of the same kind on the same link, which isn't lost.
+    pub(super) fn repeats(&self, index: usize) -> bool {
+        let own = &self.log.messages[index];
+        self.log.messages[..index].iter().any(|earlier| {
+            let is_alike = (earlier.from, earlier.to, earlier.message.kind()) == (own.from, own.to, own.message.kind());
+            is_alike
+                && earlier
+                    .handled_in()
+                    .is_some_and(|step| self.progress[step].is_caused_by_request)
         })
     }
 
     /// Returns the last step that the request has caused at `node`, considering only the steps before index `before`.
     pub(super) fn last_caused_step(&self, node: NodeId, before: usize) -> Option<usize> {
-        self.steps[..before]
-            .iter()
-            .rposition(|step| step.node == node && step.is_caused_by_request)
+        (0..before).rfind(|step| self.log.steps[*step].node == node && self.progress[*step].is_caused_by_request)
+    }
+
+    /// Iterates over the messages that bring the write to a server, with the steps in which they arrive.
+    pub(super) fn copies(&self) -> impl Iterator<Item = (usize, usize)> {
+        let storing = (0..self.progress.len()).filter(|step| self.progress[*step].stored.is_some());
+        storing.filter_map(|step| Some((self.log.steps[step].message()?, step)))
     }
 }

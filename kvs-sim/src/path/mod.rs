@@ -4,20 +4,19 @@
 //! Whatever a node does has exactly one trigger, so the path can be found by walking back from the reply. This takes no
 //! knowledge of the protocol, and works for a user's own store, too.
 //!
-//! 1. `recorder` simulates the run from the call on, and builds a `graph` of which step has caused which. `progress`
-//!    notes how far the request has come at each server.
+//! 1. `recorder` simulates the run from the call on, and keeps its events in a `graph`. `progress` notes how far the
+//!    request has come at each server.
 //! 2. `walk` finds the path in that graph. Where the request had to wait for a timer, it adds the failed attempt before
 //!    the wait. If the store replies before all replicas have a write, it adds the messages that replicate the write.
-//! 3. `answers` counts the answers that a server has waited for. `narrator` describes each step of the path, and
-//!    `conclusion` sums up the whole path.
+//! 3. `captions` describes each step of the path, and `conclusion` sums up the whole path. What a server needs, and
+//!    why, comes from the [waits](kvs_process::status::Wait) that the store states.
 //!
-//! The graph consists of `NodeStep`s, in each of which a node handles one event. The path that the reader sees consists
-//! of [`PathStep`]s, with one message each. A `Leg` is a path step before it has been described.
+//! In each step of the graph, a node handles one event. The path that the reader sees consists of [`PathStep`]s, with
+//! one message each. A `Leg` is a path step before it has been described.
 
-mod answers;
+mod captions;
 mod conclusion;
 mod graph;
-mod narrator;
 mod progress;
 mod recorder;
 mod walk;
@@ -29,14 +28,17 @@ use kvs_process::data::SortedSet;
 use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
-use kvs_process::store::Names;
+use kvs_process::status::Wait;
 use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::time::{Span, Time};
 
-pub use self::answers::AnswerCount;
-use self::graph::{CallEnd, CausalGraph, MessageOutcome, NodeStep, Trigger};
-use self::narrator::Narrator;
+use self::captions::Caption;
+use self::graph::CallEnd;
+pub(crate) use self::graph::CausalGraph;
+pub(crate) use self::recorder::record;
 use self::walk::{Leg, LegPurpose};
+use crate::events::{MessageOutcome, Trigger};
+use crate::narrator::{Narrator, Quoting};
 use crate::{Recording, Replay};
 
 /// The path of one request through a store, assuming that the run gets no inputs other than the recorded ones.
@@ -106,13 +108,21 @@ pub struct PathStep {
     pub end: Time,
     /// Whether the reply waits for this step.
     pub urgency: Urgency,
-    /// If the receiver has asked several servers, the number of answers that it has once this message arrives.
+    /// If this message is the last answer that the receiver needs from several servers, the number that it then has.
     pub answers: Option<AnswerCount>,
     /// The caption of the step, in a few short sentences. Requests and values are in backticks.
     pub sentence: String,
     /// Background for the caption: what the message is for, and what its receiver makes of it. It may be empty.
     pub detail: String,
-    purpose: LegPurpose,
+}
+
+/// How many answers a server has when its wait is complete, as in "2 of 3". Its own vote may be one of them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct AnswerCount {
+    /// The number of servers that have answered.
+    pub received: usize,
+    /// The number of servers that could answer.
+    pub total: usize,
 }
 
 /// Says whether the reply waits for a step.
@@ -132,12 +142,8 @@ impl RequestPath {
     ///
     /// Returns `None` if the next step of the replay is not a call.
     pub fn find(replay: Replay, recording: &Recording) -> Option<Self> {
-        let graph = recorder::record(replay, recording)?;
-        let names = Names::new(&recording.config);
-        let narrator = Narrator {
-            graph: &graph,
-            names: &names,
-        };
+        let graph = record(replay, recording, recorder::SPREAD_WAIT_MAX)?;
+        let narrator = Narrator::new(&graph.log, recording, Quoting::Brief);
         let critical = graph.critical_messages();
 
         let mut steps: Vec<PathStep> = Vec::new();
@@ -150,11 +156,19 @@ impl RequestPath {
             } else {
                 Urgency::Slack
             };
-            let mut step = PathStep::new(&graph, leg, start, urgency);
-            step.sentence = narrator.sentence(leg, &step);
-            step.detail = narrator.detail(leg, &step);
-            step.side_messages = side_messages(&graph, leg, &step);
-            steps.push(step);
+            let step = PathStep::new(&graph, leg, start, urgency);
+            let caption = Caption {
+                graph: &graph,
+                narrator: &narrator,
+                leg,
+                step: &step,
+            };
+            steps.push(PathStep {
+                sentence: caption.sentence(),
+                detail: caption.detail(),
+                side_messages: side_messages(&graph, leg, &step),
+                ..step
+            });
         }
 
         let mut path = Self {
@@ -167,8 +181,7 @@ impl RequestPath {
             reason: String::new(),
             caused: graph.caused_messages().collect(),
         };
-        path.conclusion = narrator.conclusion(&path);
-        path.reason = narrator.reason(&path).unwrap_or_default();
+        conclusion::conclude(&mut path, &graph, &narrator);
         Some(path)
     }
 
@@ -197,39 +210,45 @@ fn side_messages(graph: &CausalGraph<'_>, leg: &Leg, step: &PathStep) -> Vec<(No
     if leg.purpose == LegPurpose::Replication {
         return Vec::new();
     }
-    let mut indices = graph.other_copies(leg.message);
-    if step.answers.is_some() {
-        indices.extend(answers::earlier_answers(graph, leg));
+    let log = &graph.log;
+    let mut indices = log.broadcast_of(leg.message);
+    for (message, arrival) in graph.copies() {
+        let time = log.steps[arrival].at.time;
+        if step.start < time && time < step.end {
+            indices.push(message);
+        }
     }
-    let meanwhile = graph
-        .steps
-        .iter()
-        .filter(|other| step.start < other.time && other.time < step.end);
-    indices.extend(
-        meanwhile
-            .filter(|other| other.progress.stored.is_some())
-            .filter_map(NodeStep::message),
-    );
 
-    let messages = indices.into_iter().map(|index| &graph.messages[index]);
-    let arrived = messages.filter(|message| matches!(message.outcome, MessageOutcome::Handled(_)));
-    let ends: SortedSet<(NodeId, NodeId)> = arrived.map(|message| (message.from, message.to)).collect();
+    let arrived = indices
+        .into_iter()
+        .map(|index| &log.messages[index])
+        .filter(|sent| sent.handled_in().is_some());
+    let mut ends: SortedSet<(NodeId, NodeId)> = arrived.map(|sent| (sent.from, sent.to)).collect();
+    if let Some(wait) = completed_wait(graph, leg) {
+        ends.extend(wait.answered.iter().map(|server| (*server, step.to)));
+    }
     ends.into_iter()
         .filter(|(from, to)| from != to && (*from, *to) != (step.from, step.to))
         .collect()
 }
 
+/// Returns the wait for several servers that the message of `leg` completes.
+fn completed_wait<'a>(graph: &'a CausalGraph<'_>, leg: &Leg) -> Option<&'a Wait> {
+    let handling = &graph.log.steps[graph.log.messages[leg.message].handled_in()?];
+    handling.completed_wait.as_ref().filter(|wait| wait.among.len() > 1)
+}
+
 impl PathEnd {
     fn from_graph(graph: &CausalGraph<'_>) -> Self {
-        let Some(CallEnd { step, outcome }) = &graph.end else {
+        let Some(CallEnd { step, outcome, .. }) = &graph.end else {
             return Self::Pending;
         };
-        let last = &graph.steps[*step];
+        let last = &graph.log.steps[*step];
         // An outcome other than `Ok` isn't always a timeout: a reply, too, can leave the client unsure what happened.
         if last.message().is_some() || matches!(outcome, Outcome::Ok(_)) {
-            Self::Reply(last.time)
+            Self::Reply(last.at.time)
         } else {
-            Self::Timeout(last.time)
+            Self::Timeout(last.at.time)
         }
     }
 }
@@ -237,14 +256,15 @@ impl PathEnd {
 impl PathStep {
     /// Creates a step whose `sentence`, `detail` and `side_messages` are empty. The caller fills them in.
     fn new(graph: &CausalGraph<'_>, leg: &Leg, start: Time, urgency: Urgency) -> Self {
-        let transmission = &graph.messages[leg.message];
+        let transmission = &graph.log.messages[leg.message];
+        let copies = graph.log.broadcast_of(leg.message);
         // Steps must not overlap, but a message that the request hasn't caused may have left before the previous step
         // ended. So clamp its times.
         let ready = leg.ready.max(start);
         let sent = transmission.sent.max(ready);
-        let wait_trigger = leg.wait.map(|wait| &graph.steps[wait.ended_by].trigger);
+        let wait_trigger = leg.delay.map(|delay| &graph.log.steps[delay.ended_by].trigger);
         let (end, loss) = match transmission.outcome {
-            MessageOutcome::Handled(step) => (graph.steps[step].time, None),
+            MessageOutcome::Handled(step) => (graph.log.steps[step].at.time, None),
             MessageOutcome::Lost(at, why) => (at, Some(why)),
             MessageOutcome::Outstanding => (sent, None),
         };
@@ -253,7 +273,7 @@ impl PathStep {
             from: transmission.from,
             to: transmission.to,
             message: transmission.message.clone(),
-            other_receivers: graph.other_receivers(leg.message),
+            other_receivers: copies[1..].iter().map(|copy| graph.log.messages[*copy].to).collect(),
             side_messages: Vec::new(),
             loss,
             start,
@@ -262,10 +282,12 @@ impl PathStep {
             sent,
             end: end.max(sent),
             urgency,
-            answers: answers::count(graph, leg),
+            answers: completed_wait(graph, leg).map(|wait| AnswerCount {
+                received: wait.answered.len() + 1,
+                total: wait.among.len(),
+            }),
             sentence: String::new(),
             detail: String::new(),
-            purpose: leg.purpose,
         }
     }
 

@@ -12,9 +12,10 @@ use alloc::vec::Vec;
 
 use kvs_process::model::{KVSOperation, Key, Merge, ObjectType, RequestId, StoredCrdt, Write};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::status::{EntryState, ServerRole, ServerStatus, StatusSnapshot, StorageRef};
+use kvs_process::status::{Blocked, EntryState, ServerRole, ServerStatus, StatusSnapshot, StorageRef, Wait};
 use kvs_process::store::ClusterConfig;
 
+use crate::events::{Change, HELD_BACK, Item, LogChange, LogVerb};
 use crate::world::World;
 
 /// The progress that the traced request makes in one step of a node, such as entering the node's log or storage.
@@ -22,27 +23,36 @@ use crate::world::World;
 pub(super) struct StepProgress {
     /// The node's role, if it leads other servers.
     pub(super) leading_role: Option<ServerRole>,
-    /// Whether the node has become the leader in this step.
-    pub(super) is_elected: bool,
+    /// Whether the request has caused this step, directly or through other steps.
+    pub(super) is_caused_by_request: bool,
+    /// The node's [reason](ServerStatus::trade_off) for confirming writes alone.
+    pub(super) trade_off: Option<&'static str>,
     /// Whether the key of the request belongs to the node's shard.
     pub(super) owns_key: bool,
     /// The request's log entry, if this step has added, moved, committed or executed it.
-    pub(super) entry: Option<RequestEntry>,
+    pub(super) entry: Option<LogChange>,
     /// The node's value of the key, such as `cart = milk`, if the node has received the write in this step.
-    pub(super) stored: Option<String>,
-    /// Whether the node still hides the stored value from reads.
-    pub(super) is_held_back: bool,
-    /// Whether the node keeps concurrent values next to the written value.
-    pub(super) has_siblings: bool,
+    pub(super) stored: Option<Item>,
+    /// For a read: a wait of the node that is about the key, and that doesn't hold up the read.
+    pub(super) hidden_write: Option<Wait>,
     /// The number of replicas that have the write after this step.
     pub(super) copies: usize,
 }
 
+impl StepProgress {
+    /// Returns the changes of the node that concern the request.
+    pub(super) fn changes(&self) -> Vec<Change> {
+        let mut changes = Vec::from_iter(self.entry.clone().map(Change::Log));
+        changes.extend(self.stored.clone().map(Change::Value));
+        changes
+    }
+}
+
 /// The position and the state of the request in a server's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct RequestEntry {
-    pub(super) slot: u64,
-    pub(super) state: EntryState,
+struct RequestEntry {
+    slot: u64,
+    state: EntryState,
 }
 
 /// Remembers the state of each server, to find out what a step has changed.
@@ -73,13 +83,14 @@ struct TrackedServer {
     /// a shard, or stores CRDTs. Otherwise, the store might divide its keys among servers in a way that we can't see.
     expects_writes: bool,
     has_peers: bool,
-    leads: bool,
     entry: Option<RequestEntry>,
     /// The server's CRDT for the key when we last looked, if it had one.
     crdt: Option<StoredCrdt>,
     /// Whether the server already had the value that the request writes before the request was made. If so, finding
     /// that value there doesn't prove that the write has arrived.
     had_value: bool,
+    /// The server's value of the key at the time of the call, such as `cart = milk`.
+    first_line: Option<String>,
     has_write: bool,
 }
 
@@ -120,10 +131,14 @@ impl ProgressTracker {
             is_replica: server.is_some() && !keeps_no_copy,
             expects_writes: status.role.is_some() || status.shards.is_some() || has_crdts,
             has_peers: config.group_size() > 1,
-            leads: status.leads,
             entry: None,
             crdt: server.and_then(|server| self.stored_crdt(server)),
             had_value: server.is_some_and(|server| self.shows_value(server)),
+            first_line: self
+                .key
+                .as_ref()
+                .zip(server)
+                .and_then(|(key, server)| stored_line(key, server)),
             has_write: false,
         }
     }
@@ -137,25 +152,29 @@ impl ProgressTracker {
         self.key.as_ref()
     }
 
-    pub(super) fn has_role(&self, node: NodeId, role: ServerRole) -> bool {
-        self.servers
-            .get(node.index())
-            .is_some_and(|state| state.role == Some(role))
+    /// Returns the word for a server that stores the write.
+    pub(super) fn replica_noun(&self, node: NodeId) -> &'static str {
+        match self.servers[node.index()].role {
+            Some(ServerRole::Participant) => "participant",
+            _ => "replica",
+        }
     }
 
     /// Inspects a node that has just taken a step, and returns the progress that the traced request has made in that
     /// step.
     pub(super) fn after_step(&mut self, node: NodeId, is_caused_by_request: bool, world: &World) -> StepProgress {
-        let Some(state) = self.servers.get_mut(node.index()) else {
-            return StepProgress::default();
+        let mut progress = StepProgress {
+            is_caused_by_request,
+            ..StepProgress::default()
+        };
+        let Some(state) = self.servers.get_mut(node.index()).filter(|_| world.is_up(node)) else {
+            return progress;
         };
         let status = world.node(node).status();
-        let mut progress = StepProgress::default();
+        progress.trade_off = status.trade_off;
         if state.has_peers && status.leads {
             progress.leading_role = status.role;
-            progress.is_elected = !state.leads;
         }
-        state.leads = status.leads;
         if let Some(shards) = &status.shards
             && let Some(key) = &self.key
         {
@@ -176,10 +195,20 @@ impl ProgressTracker {
             };
             self.servers[node.index()].has_write = has_write;
             if has_write && let Some(key) = &self.key {
-                progress.stored = Some(describe_value(key, server));
-                progress.is_held_back = server.held_back(key).is_some();
-                progress.has_siblings = self.has_siblings(server);
+                progress.stored = Some(Item {
+                    old: self.servers[node.index()].first_line.clone(),
+                    new: stored_line(key, server),
+                });
             }
+        }
+        if !self.is_write
+            && is_caused_by_request
+            && let Some(key) = &self.key
+            && let Some(server) = world.node(node).as_server()
+        {
+            let is_about_key =
+                |wait: &Wait| wait.goal.contains(&format!("`{key}`")) && wait.blocked == Blocked::Requests(Vec::new());
+            progress.hidden_write = server.waits(node).into_iter().find(is_about_key);
         }
         progress.copies = self.servers.iter().filter(|state| state.has_write).count();
         progress
@@ -202,9 +231,14 @@ impl ProgressTracker {
         let before = state.crdt.replace(crdt.clone());
         match &self.written_crdt {
             Some(written) => {
-                // The server's value already includes the write if merging the write into it changes nothing.
+                // Merging the write into a value changes nothing if the value includes it, but also if a concurrent
+                // write has won. So the value must be new, and must show what was put.
+                let is_shown = self
+                    .write
+                    .as_ref()
+                    .is_none_or(|write| write.value.is_none() || write.is_reflected_in(&crdt.values()));
                 let has_changed = crdt.merge(written);
-                !has_changed
+                !has_changed && is_shown && before != state.crdt
             }
             // The first change that the request causes at any replica is the write itself.
             None if is_caused_by_request && before != state.crdt => {
@@ -230,11 +264,6 @@ impl ProgressTracker {
             .read(&write.key)
             .values()
             .is_some_and(|values| write.is_reflected_in(values))
-    }
-
-    fn has_siblings(&self, server: &Server) -> bool {
-        let Some(write) = &self.write else { return false };
-        server.read(&write.key).values().is_some_and(|values| values.len() > 1)
     }
 
     /// Iterates over the servers that keep a copy of the key. Yields nothing until some server has the write, because
@@ -299,7 +328,7 @@ impl ProgressTracker {
 impl TrackedServer {
     /// Looks for the request near the end of the server's log, and remembers its entry. Returns the entry if it is new,
     /// has moved to another slot, or has just been committed or executed.
-    fn update_entry(&mut self, request: RequestId, status: ServerStatus<'_>) -> Option<RequestEntry> {
+    fn update_entry(&mut self, request: RequestId, status: ServerStatus<'_>) -> Option<LogChange> {
         let found = status
             .log?
             .rev()
@@ -316,19 +345,30 @@ impl TrackedServer {
             return None;
         }
 
-        let is_decided = entry.state >= EntryState::Chosen;
         let is_new_slot = previous.is_none_or(|previous| previous.slot != entry.slot);
-        (is_decided || is_new_slot).then_some(entry)
+        let verb = match entry.state {
+            EntryState::Applied => LogVerb::Execute,
+            EntryState::Chosen => LogVerb::Commit,
+            _ if is_new_slot => LogVerb::Store,
+            _ => return None,
+        };
+        Some(LogChange {
+            verb,
+            entries: vec![found],
+            term: status.term,
+            has_slots: true,
+        })
     }
 }
 
-/// Returns a server's value of a key as text, such as `cart = milk`.
-fn describe_value(key: &Key, server: &Server) -> String {
-    let value = server.held_back(key).unwrap_or_else(|| server.read(key));
+/// Returns a server's value of a key, such as `cart = milk`, if it has one.
+fn stored_line(key: &Key, server: &Server) -> Option<String> {
+    let hidden = server.held_back(key);
+    let note = if hidden.is_some() { HELD_BACK } else { "" };
+    let value = hidden.unwrap_or_else(|| server.read(key));
     // A state machine without keys uses the empty key.
     if key.as_str().is_empty() {
-        format!("{value}")
-    } else {
-        format!("{key} = {value}")
+        return Some(format!("{value}"));
     }
+    (value.values() != Some(&[])).then(|| format!("{key} = {value}{note}"))
 }

@@ -2,9 +2,9 @@
 //!
 //! In the simplest case, the path is the chain of causes from the call to the reply. But a request can stall until
 //! something else happens, such as a retry timer firing. The path then shows how far the failed *attempt* got, followed
-//! by a [`Wait`]. After the reply come the messages that bring the write to the remaining replicas.
+//! by a [`Delay`]. After the reply come the messages that bring the write to the remaining replicas.
 //!
-//! Throughout this file, a *step* is a [`NodeStep`]. Steps and messages are indices into the [`CausalGraph`].
+//! Throughout this file, steps and messages are indices into the log of the [`CausalGraph`].
 
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
@@ -12,7 +12,8 @@ use alloc::vec::Vec;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 
-use super::graph::{CausalGraph, MessageOutcome, NodeStep, Trigger};
+use super::graph::CausalGraph;
+use crate::events::{MessageOutcome, Trigger};
 
 /// The maximum number of failed attempts that the path shows. Further attempts are only counted.
 const ATTEMPTS_MAX: usize = 2;
@@ -26,8 +27,8 @@ pub(super) struct Leg {
     /// When the message could have left if its sender hadn't had to wait for the disk.
     pub(super) ready: Time,
     pub(super) purpose: LegPurpose,
-    /// The wait that precedes the message, if any.
-    pub(super) wait: Option<Wait>,
+    /// The delay that precedes the message, if any.
+    pub(super) delay: Option<Delay>,
 }
 
 /// Why a message is on the path.
@@ -43,10 +44,10 @@ pub(super) enum LegPurpose {
 
 /// A period in which the request makes no progress.
 #[derive(Clone, Copy)]
-pub(super) struct Wait {
-    /// The index of the step that ends the wait.
+pub(super) struct Delay {
+    /// The index of the step that ends the delay.
     pub(super) ended_by: usize,
-    /// The number of failed attempts during the wait that the path doesn't show.
+    /// The number of failed attempts during the delay that the path doesn't show.
     pub(super) hidden_attempts: usize,
 }
 
@@ -57,28 +58,28 @@ pub(super) fn legs(graph: &CausalGraph<'_>) -> Vec<Leg> {
     let mut walk = Walk {
         graph,
         legs: Vec::new(),
-        wait: None,
+        delay: None,
         attempts: Vec::new(),
     };
     if root > 0 {
         // The client was busy with an earlier call.
-        walk.wait = Some(Wait {
+        walk.delay = Some(Delay {
             ended_by: root,
             hidden_attempts: 0,
         });
     }
 
     let Some(end) = &graph.end else {
-        walk.add_attempt(root, graph.steps.len());
+        walk.add_attempt(root, graph.log.steps.len());
         return walk.legs;
     };
     for pair in steps_to(end.step, root, graph).windows(2) {
         walk.connect(pair[0], pair[1]);
     }
 
-    // Only show replication after the reply if there was a reply. A path that ends in a wait means that the call was
+    // Only show replication after the reply if there was a reply. A path that ends in a delay means that the call was
     // ended by a timeout or a similar event.
-    if walk.wait.is_none() {
+    if walk.delay.is_none() {
         walk.add_background(end.step);
     }
     walk.legs
@@ -86,7 +87,12 @@ pub(super) fn legs(graph: &CausalGraph<'_>) -> Vec<Leg> {
 
 /// Returns a chain of steps from `root` to `last`. Each step has either caused the next step or had to wait for it.
 fn steps_to(last: usize, root: usize, graph: &CausalGraph<'_>) -> Vec<usize> {
-    let causes = |step: &usize| graph.steps[*step].cause.filter(|cause| *step != root && *cause >= root);
+    let causes = |step: &usize| {
+        graph.log.steps[*step]
+            .ancestry
+            .cause
+            .filter(|cause| *step != root && *cause >= root)
+    };
     let mut chain: Vec<usize> = core::iter::successors(Some(last), causes).collect();
     chain.reverse();
     if chain[0] == root {
@@ -97,7 +103,7 @@ fn steps_to(last: usize, root: usize, graph: &CausalGraph<'_>) -> Vec<usize> {
     // Find the first node on the chain where the request was already waiting (possibly its own client), and join the
     // request's steps to the chain there.
     for (position, step) in chain.iter().enumerate() {
-        if let Some(waiting) = graph.last_caused_step(graph.steps[*step].node, *step) {
+        if let Some(waiting) = graph.last_caused_step(graph.log.steps[*step].node, *step) {
             let mut steps = steps_to(waiting, root, graph);
             steps.extend(&chain[position..]);
             return steps;
@@ -119,18 +125,18 @@ struct MessageOutline {
 struct Walk<'a> {
     graph: &'a CausalGraph<'a>,
     legs: Vec<Leg>,
-    /// The wait before the next message.
-    wait: Option<Wait>,
+    /// The delay before the next message.
+    delay: Option<Delay>,
     /// The messages of each failed attempt that has been added to the path, kept to avoid showing the same attempt
     /// twice.
     attempts: Vec<Vec<MessageOutline>>,
 }
 
 impl Walk<'_> {
-    /// Extends the path from step `previous` to step `next`, by adding the messages and any wait between them.
+    /// Extends the path from step `previous` to step `next`, by adding the messages and any delay between them.
     fn connect(&mut self, previous: usize, next: usize) {
-        let step = &self.graph.steps[next];
-        let is_cause = step.cause == Some(previous);
+        let step = &self.graph.log.steps[next];
+        let is_cause = step.ancestry.cause == Some(previous);
         if !is_cause {
             // The messages on the path so far didn't cause `next`, so relabel them as an attempt that has stalled.
             for leg in &mut self.legs {
@@ -145,8 +151,8 @@ impl Walk<'_> {
             _ => {
                 // The request has stalled at `previous`. Show how far its messages got, and then wait for `next`.
                 self.add_attempt(previous, next);
-                let hidden_attempts = self.wait.map_or(0, |wait| wait.hidden_attempts);
-                self.wait = Some(Wait {
+                let hidden_attempts = self.delay.map_or(0, |delay| delay.hidden_attempts);
+                self.delay = Some(Delay {
                     ended_by: next,
                     hidden_attempts,
                 });
@@ -157,13 +163,13 @@ impl Walk<'_> {
         }
     }
 
-    /// Appends `message` to the path. If a wait is pending in `self.wait`, it is attached to this message.
+    /// Appends `message` to the path. If a delay is pending in `self.delay`, it is attached to this message.
     fn add_leg(&mut self, message: usize, purpose: LegPurpose) {
         self.legs.push(Leg {
             message,
             ready: ready_time(self.graph, message),
             purpose,
-            wait: self.wait.take(),
+            delay: self.delay.take(),
         });
     }
 
@@ -171,7 +177,7 @@ impl Walk<'_> {
     /// similar attempt, or too many, only counts it.
     fn add_attempt(&mut self, first: usize, before: usize) {
         let attempt = self.longest_chain(first, before);
-        let messages = attempt.iter().map(|index| &self.graph.messages[*index]);
+        let messages = attempt.iter().map(|index| &self.graph.log.messages[*index]);
         let outlines: Vec<_> = messages
             .map(|sent| MessageOutline {
                 from: sent.from,
@@ -187,8 +193,8 @@ impl Walk<'_> {
             for message in attempt {
                 self.add_leg(message, LegPurpose::Attempt);
             }
-        } else if let Some(wait) = &mut self.wait {
-            wait.hidden_attempts += 1;
+        } else if let Some(delay) = &mut self.delay {
+            delay.hidden_attempts += 1;
         }
     }
 
@@ -206,10 +212,10 @@ impl Walk<'_> {
         };
 
         let mut best = Vec::new();
-        for step in &graph.steps[first + 1..before] {
-            let mut chain = chain_to(&chains, step.cause);
+        for step in &graph.log.steps[first + 1..before] {
+            let mut chain = chain_to(&chains, step.ancestry.cause);
             match (&step.trigger, &mut chain) {
-                (Trigger::Message(index), Some(chain)) if !graph.messages[*index].message.is_periodic() => {
+                (Trigger::Message(index), Some(chain)) if !graph.log.messages[*index].message.is_periodic() => {
                     chain.push(*index);
                     if chain.len() >= best.len() {
                         best.clone_from(chain);
@@ -222,8 +228,8 @@ impl Walk<'_> {
         }
 
         // A message that never arrives triggers no step, so the loop above hasn't seen it.
-        let deadline = graph.steps.get(before).map_or(graph.until, |step| step.time);
-        for (index, transmission) in graph.messages.iter().enumerate() {
+        let deadline = graph.log.steps.get(before).map_or(graph.until, |step| step.at.time);
+        for (index, transmission) in graph.log.messages.iter().enumerate() {
             let fails = match transmission.outcome {
                 MessageOutcome::Lost(at, _) => at <= deadline,
                 MessageOutcome::Outstanding => transmission.sent <= deadline,
@@ -231,7 +237,7 @@ impl Walk<'_> {
             };
             if fails
                 && !transmission.message.is_periodic()
-                && let Some(mut chain) = chain_to(&chains, transmission.cause)
+                && let Some(mut chain) = chain_to(&chains, transmission.ancestry.cause)
                 && chain.len() + 1 >= best.len()
             {
                 chain.push(index);
@@ -243,14 +249,10 @@ impl Walk<'_> {
 
     /// Adds the message that brings the write to each replica after the reply.
     fn add_background(&mut self, reply: usize) {
-        let later = &self.graph.steps[reply + 1..];
-        let arrivals = later
-            .iter()
-            .filter(|step| step.progress.stored.is_some())
-            .filter_map(NodeStep::message);
-        for message in arrivals.take(BACKGROUND_MAX) {
-            let cause = self.graph.messages[message].cause;
-            self.wait = cause.map(|ended_by| Wait {
+        let later = self.graph.copies().filter(|(_, step)| *step > reply);
+        for (message, _) in later.take(BACKGROUND_MAX) {
+            let cause = self.graph.log.messages[message].ancestry.cause;
+            self.delay = cause.map(|ended_by| Delay {
                 ended_by,
                 hidden_attempts: 0,
             });
@@ -261,15 +263,15 @@ impl Walk<'_> {
 
 /// Returns when a message could have left if its sender hadn't had to wait for the disk.
 fn ready_time(graph: &CausalGraph<'_>, message: usize) -> Time {
-    let transmission = &graph.messages[message];
-    let Some(cause) = transmission.cause else {
+    let transmission = &graph.log.messages[message];
+    let Some(cause) = transmission.ancestry.cause else {
         return transmission.sent;
     };
-    let mut step = &graph.steps[cause];
+    let mut step = &graph.log.steps[cause];
     while matches!(step.trigger, Trigger::Sync)
-        && let Some(cause) = step.cause
+        && let Some(cause) = step.ancestry.cause
     {
-        step = &graph.steps[cause];
+        step = &graph.log.steps[cause];
     }
-    step.time
+    step.at.time
 }

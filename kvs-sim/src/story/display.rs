@@ -6,8 +6,7 @@ use core::fmt;
 
 use kvs_process::process::SourceLine;
 
-use super::Story;
-use super::lines::{StoryLine, merge_moves};
+use super::{Story, StoryStep};
 use crate::words::time;
 
 /// The column at which text is wrapped.
@@ -23,15 +22,12 @@ const TAIL_LINES: usize = 8;
 
 impl fmt::Display for Story {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let lines = match &self.short_forms {
-            Some(short_forms) => merge_moves(&self.steps, short_forms),
-            None => (0..self.steps.len()).map(StoryLine::single).collect(),
-        };
+        let lines = &self.lines;
         let number_width = lines
             .iter()
             .map(|line| line.numbers().len())
             .fold(NUMBER_WIDTH_MIN, usize::max);
-        let mut output = self.format_lines(&lines, number_width);
+        let mut output = self.format_lines(number_width);
 
         if lines.len() > LINES_MAX {
             let middle = HEAD_LINES..lines.len() - TAIL_LINES;
@@ -54,32 +50,35 @@ impl fmt::Display for Story {
 
 impl Story {
     /// Returns the numbered and wrapped text of each line.
-    fn format_lines(&self, lines: &[StoryLine], number_width: usize) -> Vec<String> {
-        // Only a story about a run of moves has `short_forms`. Time stands still in such a run, so its times aren't
-        // printed.
-        let is_timed = self.short_forms.is_none();
+    fn format_lines(&self, number_width: usize) -> Vec<String> {
         let mut cited_rules = Vec::new();
         let mut output = Vec::new();
-        for line in lines {
+        for line in &self.lines {
             let step = &self.steps[line.steps.start];
-            let mut text = match &line.text {
-                Some(text) => self.with_names(text),
-                None => step.text.clone(),
-            };
-
+            let mut rule = String::from(&step.text[step.event_length..]);
             // Cite the source location of a rule only the first time that the rule comes up.
             if let Some((file, line_number)) = step.missed_rule_line.and_then(SourceLine::location)
                 && !cited_rules.contains(&(file, line_number))
             {
-                text += &format!(" ({file}:{line_number})");
+                rule += &format!(" ({file}:{line_number})");
                 cited_rules.push((file, line_number));
             }
 
-            let mut margin = format!("{:>number_width$}.", line.numbers());
-            if is_timed {
-                margin += &format!(" {:>8} ", time(step.started_at));
+            let mut number = format!("{:>number_width$}.", line.numbers());
+            if !self.is_timed {
+                output.push(wrap(&number, &(line.text() + &rule)));
+                continue;
             }
-            output.push(wrap(&margin, &text));
+            let mut rows = Vec::new();
+            for (index, StoryStep { at, text, .. }) in line.rows.iter().enumerate() {
+                let ending = if index + 1 == line.rows.len() { &rule } else { "" };
+                rows.push(wrap(
+                    &format!("{number} {:>8} ", time(at.time)),
+                    &format!("{text}{ending}"),
+                ));
+                number = " ".repeat(number.len());
+            }
+            output.push(rows.join("\n"));
         }
         output
     }

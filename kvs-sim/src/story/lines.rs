@@ -1,37 +1,199 @@
-//! Merges several moves of a story into one printed line, so that a report fits on a screen.
+//! Words the steps of a story, and merges some of them, so that a report fits on a screen.
 //!
-//! There are two ways to merge. Moves that repeat are always *counted*: `S1 times out 3 times`. If the story is still
-//! long after that, ordinary moves are *summarized* by their effects, without their messages: `S2 and S3 enter term 2`.
-//! Each move comes with [`ShortForms`], which say how it may be merged.
+//! There are two ways to merge. Steps that repeat are *counted*. If a story of moves is still long after that, ordinary
+//! moves are *summarized* by their effects, without their messages.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 
-use super::StoryStep;
-use super::change::{ServerChange, Verb};
-use super::repeats::{Repeatable, Repetition, find_repetitions, without_digits};
-use super::words::join_clauses;
-use crate::words::list;
+use kvs_process::status::ServerRole;
 
-/// Consecutive moves are only merged into summaries if the story would otherwise have more lines than this.
+use super::StoryStep;
+use super::repeats::{Repeatable, find_repetitions, without_digits};
+use super::select::RecordedRun;
+use crate::events::{Change, Excerpt, LogVerb, Trigger};
+use crate::narrator::Narrator;
+use crate::world::Moment;
+
+/// Moves are only summarized if the story would otherwise have more lines than this.
 const SHORT_STORY_LINES: usize = 8;
-/// The maximum number of characters in a summary, chosen so that it fits on one line after the step numbers.
+/// The most characters in a summary, chosen so that it fits on one line after the step numbers.
 const SUMMARY_LENGTH_MAX: usize = 112;
 
-/// A numbered line of a printed story, which covers one or more consecutive steps.
+/// A step of a story before it is worded.
+#[derive(Clone)]
+pub(super) struct Draft {
+    pub(super) excerpts: Vec<Excerpt>,
+    /// Whether the step may be important for the failure, so that it must not be merged with others.
+    pub(super) is_key: bool,
+    pub(super) is_move: bool,
+}
+
+/// A numbered item of a printed story, which covers one or more consecutive steps.
+#[derive(Clone, Debug)]
 pub(super) struct StoryLine {
     pub(super) steps: Range<usize>,
-    /// The merged text, or `None` for a single step that keeps its own text.
-    pub(super) text: Option<String>,
+    /// What each node does at each instant.
+    pub(super) rows: Vec<StoryStep>,
+}
+
+impl Draft {
+    pub(super) fn rows(&self, narrator: &Narrator<'_>) -> Vec<StoryStep> {
+        let mut rows = Vec::new();
+        let is_one_row = |one: &Excerpt, next: &Excerpt| {
+            one.step.at.time == next.step.at.time && (self.is_move || one.step.node == next.step.node)
+        };
+        for excerpts in self.excerpts.chunk_by(is_one_row) {
+            let text = narrator.tell(excerpts);
+            if let Some(last) = excerpts.last().filter(|_| !text.is_empty()) {
+                rows.push(StoryStep::new(text, last.step.at, last.step.progress));
+            }
+        }
+        rows
+    }
+
+    /// Returns `None` if the step changes a log, a leader or a value, which is too important to be only counted.
+    fn to_repeatable(&self, narrator: &Narrator<'_>) -> Option<Repeatable> {
+        let mut is_idle = true;
+        for Excerpt { step, .. } in &self.excerpts {
+            let is_timer = matches!(step.trigger, Trigger::Timer(_));
+            let is_minor = |change: &Change| match change {
+                Change::LaterTerm(_) | Change::Role(..) | Change::Field(_) => true,
+                Change::Value(_) => is_timer,
+                _ => false,
+            };
+            if self.is_key || step.has_panicked || step.has_success() || !step.changes.iter().all(is_minor) {
+                return None;
+            }
+            is_idle &= is_timer && step.changes.is_empty() && step.sent.is_empty();
+        }
+
+        // The digits in a name such as `S1` do matter.
+        let nodes: Vec<u32> = self.excerpts.iter().map(|excerpt| excerpt.step.node.0).collect();
+        let key = format!("{nodes:?} {}", without_digits(&narrator.tell(&self.excerpts)));
+        Some(Repeatable { key, is_idle })
+    }
+
+    /// Returns the effects of a move, without its messages. Returns `None` if the move needs its full caption.
+    fn summary(&self, run: RecordedRun<'_>) -> Option<Vec<Excerpt>> {
+        let mut excerpts = self.excerpts.clone();
+        for Excerpt {
+            step, shows_trigger, ..
+        } in &mut excerpts
+        {
+            let Some(server) = run.servers.get(step.node.index()) else {
+                if step.is_intervention() {
+                    return None;
+                }
+                continue;
+            };
+            let is_late = step
+                .message()
+                .is_some_and(|message| run.log.messages[message].lateness.is_some());
+            let loses_state = step.changes.iter().any(|change| match change {
+                Change::Log(change) => change.verb == LogVerb::Drop,
+                _ => matches!(change, Change::EarlierTerm(_)),
+            });
+            // In a store without a log, only the messages show how the protocol works.
+            if self.is_key || !server.has_log || step.is_intervention() || is_late || loses_state {
+                return None;
+            }
+            *shows_trigger &= step.changes.iter().any(Change::is_election);
+            step.changes
+                .retain(|change| !matches!(change, Change::Role(ServerRole::PreCandidate, _)));
+            step.completed_wait = None;
+            step.marks.clear();
+            step.sent.clear();
+        }
+        Some(excerpts)
+    }
+}
+
+/// Returns one line for each stretch of steps that repeat, and one for every other step.
+pub(super) fn count_repeats(drafts: &[Draft], narrator: &Narrator<'_>) -> Vec<StoryLine> {
+    let repeatables: Vec<_> = drafts.iter().map(|draft| draft.to_repeatable(narrator)).collect();
+    let repetitions = find_repetitions(&repeatables);
+
+    let mut lines = Vec::new();
+    let mut start = 0;
+    while let Some(draft) = drafts.get(start) {
+        let line = match repetitions.iter().find(|repetition| repetition.events.start == start) {
+            Some(repetition) => StoryLine {
+                steps: repetition.events.clone(),
+                rows: repetition
+                    .groups
+                    .iter()
+                    .flat_map(|group| last_of(group, drafts, narrator))
+                    .collect(),
+            },
+            None => StoryLine {
+                steps: start..start + 1,
+                rows: draft.rows(narrator),
+            },
+        };
+        start = line.steps.end;
+        lines.push(line);
+    }
+    lines
+}
+
+/// Tells the last of some similar steps, and says how many there are.
+fn last_of(similar: &[usize], drafts: &[Draft], narrator: &Narrator<'_>) -> Vec<StoryStep> {
+    let mut rows = similar
+        .last()
+        .map(|last| drafts[*last].rows(narrator))
+        .unwrap_or_default();
+    if similar.len() > 1
+        && let Some(row) = rows.last_mut()
+    {
+        row.text += &format!(" This is the last of {} such steps.", similar.len());
+    }
+    rows
+}
+
+/// In a long story of moves, merges as many ordinary moves as fit on one line.
+pub(super) fn summarize(
+    lines: Vec<StoryLine>,
+    drafts: &[Draft],
+    run: RecordedRun<'_>,
+    narrator: &Narrator<'_>,
+) -> Vec<StoryLine> {
+    if lines.len() <= SHORT_STORY_LINES {
+        return lines;
+    }
+    let summary_of = |steps: Range<usize>| {
+        let summaries: Option<Vec<_>> = drafts[steps].iter().map(|draft| draft.summary(run)).collect();
+        Some(narrator.tell(&summaries?.concat())).filter(|text| text.chars().count() <= SUMMARY_LENGTH_MAX)
+    };
+
+    let mut merged: Vec<StoryLine> = Vec::new();
+    let mut remaining = &lines[..];
+    while let Some(first) = remaining.first() {
+        let mut line = first.clone();
+        let mut count = 1;
+        for (offset, last) in remaining.iter().take_while(|line| line.steps.len() == 1).enumerate() {
+            let steps = first.steps.start..last.steps.end;
+            let Some(text) = summary_of(steps.clone()) else { break };
+            let saves_a_line = offset > 0 || first.text().len() > SUMMARY_LENGTH_MAX;
+            if saves_a_line && !text.is_empty() {
+                line = StoryLine {
+                    steps,
+                    rows: vec![StoryStep::new(text, Moment::default(), 0)],
+                };
+                count = offset + 1;
+            }
+        }
+        merged.push(line);
+        remaining = &remaining[count..];
+    }
+    merged
 }
 
 impl StoryLine {
-    pub(super) fn single(step: usize) -> Self {
-        Self {
-            steps: step..step + 1,
-            text: None,
-        }
+    pub(super) fn text(&self) -> String {
+        let texts: Vec<&str> = self.rows.iter().map(|row| row.text.as_str()).collect();
+        texts.join(" ")
     }
 
     /// Returns the one-based step numbers, such as `4` or `4-6`.
@@ -44,230 +206,4 @@ impl StoryLine {
             format!("{first}-{last}")
         }
     }
-}
-
-/// Shorter versions of a move's caption, which let a printed story merge several moves into one line. The default has
-/// none, so the move is printed in full.
-#[derive(Clone, Debug, Default)]
-pub(super) struct ShortForms {
-    /// The caption, split so that a count such as "3 times" can be inserted. `None` if repetitions of the move must not
-    /// be merged.
-    pub(super) countable: Option<Countable>,
-    /// The effects of the move, such as "S2 enters term 2", for a summary of several moves. `None` if the move must not
-    /// be summarized.
-    pub(super) effects: Option<Vec<MoveEffect>>,
-}
-
-/// The caption of a move, split at the place where a count such as "3 times" goes if the move repeats.
-#[derive(Clone, Debug)]
-pub(super) struct Countable {
-    /// The part before the count, such as "S2 gets `ping 7` from S1".
-    pub(super) cause: String,
-    /// The cause without the content of its message, such as "S2 gets `Ping` from S1".
-    pub(super) generic_cause: String,
-    /// The part after the count, such as ", and replies with `pong 7`."
-    pub(super) rest: String,
-    /// Whether the cause is a server's timer.
-    pub(super) is_timer: bool,
-}
-
-impl Countable {
-    fn to_repeatable(&self) -> Repeatable {
-        let key = [
-            &*self.generic_cause,
-            &without_digits(&self.cause),
-            &without_digits(&self.rest),
-        ]
-        .concat();
-        let has_no_effect = self.rest == ".";
-        Repeatable {
-            key,
-            is_idle: self.is_timer && has_no_effect,
-        }
-    }
-}
-
-/// An effect of a move that a summary mentions.
-#[derive(Clone, Debug)]
-pub(super) enum MoveEffect {
-    /// The sentence in which a client sends a request.
-    Call(String),
-    /// The servers with these names change in the same way.
-    Change { servers: Vec<String>, change: ServerChange },
-    /// The sentence in which a client gets its reply.
-    Return(String),
-}
-
-impl MoveEffect {
-    /// Whether a summary line should end after this effect, which is the case for a reply to a client and for a change
-    /// of leadership.
-    fn ends_line(&self) -> bool {
-        match self {
-            Self::Call(_) => false,
-            Self::Change { change, .. } => change.verb == Verb::Become,
-            Self::Return(_) => true,
-        }
-    }
-
-    fn has_same_subject(&self, other: &Self) -> bool {
-        match (self, other) {
-            (Self::Change { servers, .. }, Self::Change { servers: others, .. }) => servers == others,
-            _ => false,
-        }
-    }
-}
-
-/// Groups the steps of a story into printed lines, merging moves that repeat or are unremarkable. `steps` and `forms`
-/// both have one element per move.
-pub(super) fn merge_moves(steps: &[StoryStep], forms: &[ShortForms]) -> Vec<StoryLine> {
-    let events: Vec<_> = forms
-        .iter()
-        .map(|form| form.countable.as_ref().map(Countable::to_repeatable))
-        .collect();
-    let repetitions = find_repetitions(&events);
-    let saved_lines: usize = repetitions.iter().map(|repetition| repetition.events.len() - 1).sum();
-    let is_long = forms.len() - saved_lines > SHORT_STORY_LINES;
-
-    let mut lines = Vec::new();
-    let mut start = 0;
-    while start < forms.len() {
-        let next_repetition = repetitions
-            .iter()
-            .filter(|repetition| repetition.events.start >= start)
-            .min_by_key(|repetition| repetition.events.start);
-        let line = if let Some(repetition) = next_repetition
-            && repetition.events.start == start
-        {
-            describe_repetition(forms, repetition)
-        } else if is_long {
-            let end = next_repetition.map_or(forms.len(), |repetition| repetition.events.start);
-            summarize(steps, forms, start..end)
-        } else {
-            StoryLine::single(start)
-        };
-        start = line.steps.end;
-        lines.push(line);
-    }
-    lines
-}
-
-/// Returns one line for a stretch of repeating moves. Each kind of move is described once, with the caption of its last
-/// occurrence and a count.
-fn describe_repetition(forms: &[ShortForms], repetition: &Repetition) -> StoryLine {
-    let mut sentences = Vec::new();
-    for group in &repetition.groups {
-        let captions: Vec<&Countable> = group
-            .iter()
-            .filter_map(|index| forms[*index].countable.as_ref())
-            .collect();
-        let Some(Countable {
-            cause,
-            generic_cause,
-            rest,
-            is_timer,
-        }) = captions.last()
-        else {
-            continue;
-        };
-        let cause = if captions.iter().all(|other| other.cause == *cause) {
-            cause
-        } else {
-            generic_cause
-        };
-        sentences.push(match captions.len() {
-            1 => format!("{cause}{rest}"),
-            count if *is_timer => format!("{cause} {count} times{rest}"),
-            count => format!("{cause} ({count} times){rest}"),
-        });
-    }
-    StoryLine {
-        steps: repetition.events.clone(),
-        text: Some(sentences.join(" ")),
-    }
-}
-
-/// Summarizes as many moves from the start of `range` as fit on one line.
-///
-/// The summary grows one move at a time, and `line` is the longest version so far that fits. If a summary would save no
-/// space, the result is just the first move with its own caption.
-fn summarize(steps: &[StoryStep], forms: &[ShortForms], range: Range<usize>) -> StoryLine {
-    let mut line = StoryLine::single(range.start);
-    let mut merged = Vec::new();
-    let mut is_complete = false;
-    for index in range.clone() {
-        let Some(effects) = &forms[index].effects else { break };
-        // A reply or a change of leadership completes the line. After that, only moves without any effects may join it.
-        if is_complete && !effects.is_empty() {
-            break;
-        }
-        for effect in effects {
-            is_complete |= effect.ends_line();
-            push_or_merge(&mut merged, effect);
-        }
-
-        let text = describe_effects(&merged);
-        if text.chars().count() > SUMMARY_LENGTH_MAX {
-            break;
-        }
-        let saves_a_line = index > range.start || steps[index].text.chars().count() > SUMMARY_LENGTH_MAX;
-        if saves_a_line && !merged.is_empty() {
-            line = StoryLine {
-                steps: range.start..index + 1,
-                text: Some(text),
-            };
-        }
-    }
-    line
-}
-
-/// Appends an effect, or merges it into the last effect if that is the same change at other servers.
-fn push_or_merge(effects: &mut Vec<MoveEffect>, effect: &MoveEffect) {
-    if let MoveEffect::Change { servers, change } = effect
-        && let Some(MoveEffect::Change {
-            servers: last_servers,
-            change: last_change,
-        }) = effects.last_mut()
-        && last_change == change
-        && !servers.iter().any(|server| last_servers.contains(server))
-    {
-        last_servers.extend_from_slice(servers);
-    } else {
-        effects.push(effect.clone());
-    }
-}
-
-/// Puts effects into words. Consecutive changes of the same servers share a sentence.
-fn describe_effects(effects: &[MoveEffect]) -> String {
-    let mut sentences = Vec::new();
-    let mut previous_object = None;
-    for sentence in effects.chunk_by(MoveEffect::has_same_subject) {
-        let mut clauses = Vec::new();
-        for effect in sentence {
-            match effect {
-                MoveEffect::Call(text) | MoveEffect::Return(text) => {
-                    clauses.push(text.clone());
-                    previous_object = None;
-                }
-                MoveEffect::Change { servers, change } => {
-                    // Avoid naming an entry twice in a row: "S2 stores `x=1`. S1 commits it."
-                    let was_just_named = previous_object == Some(&change.object);
-                    let commits_one_entry = change.verb == Verb::Commit && !change.object.contains(" and ");
-                    let object = if was_just_named && commits_one_entry {
-                        "it"
-                    } else {
-                        &change.object
-                    };
-                    let subject = if clauses.is_empty() {
-                        list(servers.clone()) + " "
-                    } else {
-                        String::new()
-                    };
-                    clauses.push(format!("{subject}{} {object}", change.verb.conjugate(servers.len())));
-                    previous_object = Some(&change.object);
-                }
-            }
-        }
-        sentences.push(join_clauses(&clauses));
-    }
-    sentences.join(". ") + "."
 }

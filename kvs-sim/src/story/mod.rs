@@ -5,32 +5,16 @@
 //! and the data of servers. **Each sentence says what happens, and none says why the run fails.** A [`Report`] adds
 //! what is wrong and what prevents it. Shrink a run first, or its story will be long.
 //!
-//! There are two kinds of stories:
-//!
-//! - For an ordinary timed run, `collector` replays the run and gathers `facts`, and `steps` joins these into steps.
-//!   Heartbeats, acknowledgments and elections without a winner are left out.
-//! - For a run of [moves](crate::moves), `moves` makes one step per move, with a text from `caption`. When the story is
-//!   printed, `lines` merges the steps that are repetitive or unremarkable.
+//! A story is about an ordinary timed run, or about a run of [moves](crate::moves), with one step per move. For both,
+//! `builder` records the run's events, `select` and `suspects` choose among them, and `lines` has them worded.
 
-mod caption;
-mod change;
-mod collector;
-mod data;
+mod builder;
 mod display;
-mod facts;
-mod fields;
 mod lines;
-mod logs;
-mod messages;
-mod moves;
-mod naming;
 mod repeats;
 mod report;
-mod rules;
-mod servers;
-mod snapshot;
-mod steps;
-mod words;
+mod select;
+mod suspects;
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -40,19 +24,16 @@ use kvs_process::store::Names;
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
-use self::collector::CollectedFacts;
-pub use self::data::contents;
-use self::facts::{FactKind, StoryFact};
-use self::lines::ShortForms;
-use self::moves::MoveNarration;
-use self::naming::Naming;
+use self::builder::{StoryBuilder, record};
+use self::lines::StoryLine;
 pub use self::report::Report;
-use self::servers::ServerTracker;
-pub use self::words::{entry_label, field_words};
 use crate::check::explain::is_small;
 use crate::explore::{Counterexample, first_violation};
 use crate::moves::{Play, ReportedRun};
+use crate::narrator::Naming;
+use crate::words::capitalize;
 use crate::world::Moment;
+use crate::{Input, Recording, Runner, Trace, describe};
 
 /// The maximum number of steps that [`Story::if_short`] accepts.
 const STEPS_MAX: usize = 100;
@@ -68,9 +49,10 @@ pub struct Story {
     pub servers: Vec<String>,
     /// The step in which the run goes wrong, if that is known.
     pub culprit: Option<Culprit>,
-    /// Shorter versions of each step's text, which let `Display` merge several steps into one line. `None` if the story
-    /// describes a timed run rather than a list of moves.
-    short_forms: Option<Vec<ShortForms>>,
+    /// The steps as they are printed, where several may share a line.
+    lines: Vec<StoryLine>,
+    /// Whether to print times. In a run of moves, time stands still.
+    is_timed: bool,
     naming: Naming,
 }
 
@@ -97,8 +79,8 @@ impl Culprit {
 pub struct StoryStep {
     /// A few short sentences. Requests and the names of rules are in backticks.
     pub text: String,
-    /// The time of the step's first event.
-    pub started_at: Time,
+    /// The length of `text` without the sentence about a disabled rule, in bytes.
+    event_length: usize,
     /// The moment at which the step ends. Inputs of the next step can have the same moment, so use `progress` to replay
     /// exactly up to here.
     pub at: Moment,
@@ -108,29 +90,62 @@ pub struct StoryStep {
     pub missed_rule_line: Option<SourceLine>,
 }
 
+impl StoryStep {
+    fn new(text: String, at: Moment, progress: u64) -> Self {
+        Self {
+            event_length: text.len(),
+            text,
+            at,
+            progress,
+            missed_rule_line: None,
+        }
+    }
+
+    /// Returns the text without any mention of disabled rules, whose names would give a puzzle away.
+    pub fn text_without_rules(&self) -> &str {
+        &self.text[..self.event_length]
+    }
+}
+
+/// Tells a run up to `until`, with the time of each event. Routine messages and timers are left out, unless
+/// `is_complete`.
+pub fn timeline(recording: &Recording, until: Time, is_complete: bool) -> Vec<(Time, String)> {
+    // Under load, nodes have thousands of timers and open requests, so finding the cause of each step takes too long.
+    if recording
+        .inputs()
+        .iter()
+        .any(|(_, input)| matches!(input, Input::OpenTraffic(_)))
+    {
+        return timeline_without_causes(recording, until, is_complete);
+    }
+    StoryBuilder::new(&record(recording, until), recording).timeline(is_complete)
+}
+
+fn timeline_without_causes(recording: &Recording, until: Time, is_complete: bool) -> Vec<(Time, String)> {
+    let mut trace = Trace::default();
+    let mut runner = Runner::new(recording.clone(), &mut trace);
+    while runner.has_step_by(until) {
+        if let Some((at, input)) = runner.next_input() {
+            trace.record_input(at.time, input);
+        }
+        runner.step(&mut trace);
+    }
+
+    let names = Names::new(&recording.config);
+    let entries = trace
+        .entries()
+        .iter()
+        .filter(|entry| is_complete || entry.is_key_event());
+    entries
+        .filter_map(|entry| Some((entry.time, capitalize(describe(entry, &names)?) + ".")))
+        .collect()
+}
+
 impl Story {
     /// Describes the timed run of a counterexample, up to its violation.
     pub fn new(counterexample: &Counterexample) -> Self {
-        let naming = Naming::new(&counterexample.recording);
-        let names = Names::new(&counterexample.recording.config);
-        let CollectedFacts {
-            facts,
-            messages,
-            servers,
-        } = collector::collect(counterexample, &names);
-        let steps = steps::from_facts(&facts, &names);
-        let culprit = find_culprit(&facts, &steps, counterexample);
-
-        let mut story = Self {
-            steps,
-            messages,
-            servers,
-            culprit,
-            short_forms: None,
-            naming,
-        };
-        story.replace_node_ids();
-        story
+        let recorder = record(&counterexample.recording, counterexample.at);
+        StoryBuilder::new(&recorder, &counterexample.recording).timed(counterexample)
     }
 
     /// Like [`Self::new`], but returns `None` unless the run [is small](is_small) and its story has few steps. Use this
@@ -164,66 +179,22 @@ impl Story {
     /// Like `from_moves`, but doesn't check the run. The caller passes the time of the failure as `fails_at`, or `None`
     /// if the run doesn't fail.
     pub fn from_checked_moves(play: &Play, setup_len: usize, fails_at: Option<Time>) -> Self {
-        let config = play.runner().config();
-        let naming = Naming::new(play.runner().recording());
-        let names = Names::new(config);
-        let MoveNarration {
-            steps,
-            short_forms,
-            culprit,
-            messages,
-        } = moves::narrate(play, setup_len, fails_at, &names);
+        let recording = play.runner().recording();
+        let recorder = record(recording, play.runner().now());
+        StoryBuilder::new(&recorder, recording).of_moves(play, setup_len, fails_at)
+    }
 
-        let world = play.runner().world();
-        let tracker = ServerTracker::new(world, config, &names);
-        let running = config.server_ids().filter(|server| world.is_up(*server));
-        let servers = running
-            .map(|server| format!("{}: {}", names.name(server), tracker.summary(server)))
-            .collect();
-
-        let mut story = Self {
-            steps,
-            messages,
-            servers,
-            culprit,
-            short_forms: Some(short_forms),
-            naming,
-        };
-        story.replace_node_ids();
-        story
+    /// Returns finer steps, each of which happens at one instant: the single events of a timed run, or else the moves.
+    pub fn instants(&self) -> Vec<StoryStep> {
+        if self.is_timed {
+            self.lines.iter().flat_map(|line| line.rows.clone()).collect()
+        } else {
+            self.steps.clone()
+        }
     }
 
     /// Replaces node IDs such as `NodeId(0)` in `text` with the names that the story uses for those nodes.
     pub fn with_names(&self, text: &str) -> String {
         self.naming.apply(text)
     }
-
-    fn replace_node_ids(&mut self) {
-        let step_texts = self.steps.iter_mut().map(|step| &mut step.text);
-        for text in step_texts.chain(&mut self.messages).chain(&mut self.servers) {
-            *text = self.naming.apply(text);
-        }
-    }
-}
-
-/// Blames the last step of a timed run in which a disabled rule would have acted. Without such a step, blames the final
-/// step, provided that the violation names a node.
-fn find_culprit(facts: &[StoryFact], steps: &[StoryStep], counterexample: &Counterexample) -> Option<Culprit> {
-    for fact in facts.iter().rev() {
-        if let FactKind::Unguarded { server, mark, .. } = fact.kind
-            && let Some(step) = steps.iter().position(|step| step.progress >= fact.event_number)
-        {
-            return Some(Culprit {
-                step,
-                node: server,
-                action: Some(mark.0.into()),
-            });
-        }
-    }
-    let last_step = steps.len().checked_sub(1)?;
-    Some(Culprit {
-        step: last_step,
-        node: counterexample.violation.node?,
-        action: None,
-    })
 }

@@ -16,6 +16,7 @@ use kvs_process::time::Time;
 use kvs_sim::{Replay, Trace, TraceEntry, TraceEvent, describe};
 
 use super::guide::GuidedPlayer;
+use super::transcript::without_markup;
 
 /// How many of the latest trace entries are searched for a source line that is worth showing.
 const LOOKBACK_ENTRIES: usize = 6_000;
@@ -40,7 +41,7 @@ impl ExecutedLine {
         if !entry.line.is_known() {
             return None;
         }
-        let description = describe(entry, player.names())?;
+        let description = without_markup(&describe(entry, player.names())?);
         Some(Self {
             line: entry.line,
             time: entry.time,

@@ -5,7 +5,7 @@
 
 use kvs_draw::player::Player;
 use kvs_lesson::words::sentence;
-use kvs_process::store::ClusterConfig;
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::Time;
 use kvs_sim::{TraceEntry, TraceEvent, describe};
 
@@ -87,13 +87,22 @@ pub fn newest_first(player: &Player, filter: Filter) -> impl Iterator<Item = Log
         .rev()
         .filter(move |entry| filter.admits(entry))
         .filter_map(|entry| {
-            let words = sentence(&describe(entry, names)?);
+            let words = plain_sentence(entry, names)?;
             Some(LogLine {
                 time: entry.time,
                 text: words,
                 kind: kind(entry),
             })
         })
+}
+
+fn plain_sentence(entry: &TraceEntry, names: &Names) -> Option<String> {
+    Some(sentence(&without_markup(&describe(entry, names)?)))
+}
+
+/// Turns the narrator's Markdown into plain text.
+pub fn without_markup(text: &str) -> String {
+    text.replace("**", "").replace('`', "")
 }
 
 fn kind(entry: &TraceEntry) -> LineKind {
@@ -161,8 +170,7 @@ impl Announcer {
             .entries_from(self.entries_seen)
             .iter()
             .filter(|entry| entry.is_key_event())
-            .filter_map(|entry| describe(entry, player.names()))
-            .map(|words| sentence(&words))
+            .filter_map(|entry| plain_sentence(entry, player.names()))
             .collect();
         self.entries_seen = entry_count;
         if sentences.is_empty() {
@@ -211,18 +219,18 @@ mod tests {
         seek_ms(&mut player, 2_000);
         let story = text(&player, Filter::KeyEvents);
         for words in [
-            "The links between {R1} and {R2, R3} are cut.",
+            "A partition cuts off R1 from R2 and R3.",
             "C1 calls put x=1.",
             "R2 crashes.",
-            "C2 reads",
+            "C2 finds no value",
         ] {
             assert!(story.contains(words), "{words} is missing in:\n{story}");
         }
-        assert!(!story.contains("receives"), "{story}");
-        assert!(text(&player, Filter::All).contains("receives"));
+        assert!(!story.contains("R1 gets"), "{story}");
+        assert!(text(&player, Filter::All).contains("R1 gets"));
         assert!(!text(&player, Filter::Clients).contains("crashes"));
         assert!(!text(&player, Filter::Faults).contains("calls"));
-        assert!(story.starts_with("0s  The link"), "{story}");
+        assert!(story.starts_with("0s  A partition"), "{story}");
     }
 
     #[test]
@@ -242,7 +250,7 @@ mod tests {
         let _changes = player.apply(Command::Play).expect("it plays");
         assert_eq!(announcer.say(&player, 200.0), second, "too soon");
         let later = announcer.say(&player, 200.0 + PAUSE_MIN_MS).to_owned();
-        assert!(later.contains("C2 reads"), "{later}");
+        assert!(later.contains("C2 finds no value"), "{later}");
         seek_ms(&mut player, 300);
         assert_eq!(
             announcer.say(&player, 99_999.0),

@@ -15,7 +15,7 @@ use kvs_process::time::Time;
 use kvs_sim::check::play;
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::{Narration, Schedule, ScheduleOutcome};
-use kvs_sim::{Trace, describe, export};
+use kvs_sim::{export, story};
 use serde::Serialize;
 use serde_json::json;
 
@@ -152,19 +152,13 @@ impl Arguments {
     /// Runs a schedule. Returns its outcome and the steps to print, of which there are none with `--quiet`.
     fn simulate(&self, schedule: &Schedule) -> (ScheduleOutcome, Vec<PrintedStep>) {
         let _spinner = progress(0, "{spinner} simulating, {elapsed}");
-        if self.quiet {
-            return (verify(schedule, &mut ()), Vec::new());
-        }
-
-        let mut trace = Trace::default();
-        let outcome = verify(schedule, &mut trace);
-        let steps = self.steps(schedule, &trace, &outcome);
+        let outcome = verify(schedule, &mut ());
+        let steps = if self.quiet { Vec::new() } else { self.steps(&outcome) };
         (outcome, steps)
     }
 
     /// Returns the events and captions of a run, in order.
-    fn steps(&self, schedule: &Schedule, trace: &Trace, outcome: &ScheduleOutcome) -> Vec<PrintedStep> {
-        let names = schedule.names();
+    fn steps(&self, outcome: &ScheduleOutcome) -> Vec<PrintedStep> {
         let mut steps = Vec::new();
         for (at, narration) in &outcome.narration {
             steps.push(PrintedStep {
@@ -173,14 +167,12 @@ impl Arguments {
                 text: caption(narration),
             });
         }
-        for entry in trace.entries().iter().filter(|entry| self.all || entry.is_key_event()) {
-            if let Some(description) = describe(entry, &names) {
-                steps.push(PrintedStep {
-                    at_us: entry.time.as_us(),
-                    is_caption: false,
-                    text: description.to_string(),
-                });
-            }
+        for (at, text) in story::timeline(&outcome.recording, outcome.end, self.all) {
+            steps.push(PrintedStep {
+                at_us: at.as_us(),
+                is_caption: false,
+                text,
+            });
         }
 
         // The sort is stable, so a caption stays ahead of the events that happen at the same time.

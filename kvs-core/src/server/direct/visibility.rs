@@ -34,7 +34,7 @@ use crate::crdt::Causal;
 use crate::storage::{Entries, LatticeKVSCore};
 
 /// Logged when a replica has stored a write, but hides it from readers until its dependencies have arrived.
-pub const HELD_BACK: Mark = Mark("hides the write until its site has all that the writer had seen");
+pub const HELD_BACK: Mark = Mark("hides the write for now, because its site may lack an earlier write");
 
 type Cx<'a> = Context<'a, DirectServer>;
 
@@ -127,14 +127,15 @@ impl Visibility {
     }
 
     /// Returns a key that a held version depends on, and whose needed version is not known to be visible at this site.
-    pub(super) fn missing_dependency<'a>(&self, held: &'a StoredCrdt) -> Option<&'a Key> {
+    pub(super) fn missing_dependency<'a>(&self, own_key: &Key, held: &'a StoredCrdt) -> Option<&'a Key> {
         for (key, version) in &held.dependencies()?.0 {
             let is_here = self.visible.get(key).and_then(StoredCrdt::version) >= Some(*version);
             let is_reported = self
                 .inventories
                 .values()
                 .any(|other| other.visible.0.get(key) >= Some(version));
-            if !is_here && !is_reported {
+            // The held version stands in for the earlier versions of its own key.
+            if key != own_key && !is_here && !is_reported {
                 return Some(key);
             }
         }

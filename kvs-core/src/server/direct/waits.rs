@@ -14,7 +14,7 @@ const WHY_CAUSES: &str = "Otherwise, a reader could see an effect before its cau
 const WHY_SESSION: &str = "A client must not go back to a state that is older than what it has already seen.";
 
 const SHOWS_LATER: &str = "A replica confirms a write before the others have it, so the reply is fast. The price is \
-                           that other clients see it only once their site has everything that it depends on.";
+                           that each site hides the write until its dependencies have arrived.";
 
 impl DirectServer {
     /// Returns what the store gains and loses because this server confirms writes by itself.
@@ -52,13 +52,17 @@ impl DirectServer {
             && let Some(sharding) = &self.sharding
         {
             for (key, held) in visibility.held() {
-                let Some(cause) = visibility.missing_dependency(held) else {
+                let Some(cause) = visibility.missing_dependency(key, held) else {
                     continue;
                 };
                 let mut owners = sharding.map().shard_of(cause).nodes.to_vec();
                 owners.retain(|owner| *owner != me);
-                let what = format!("to know that its site can show the earlier write to `{cause}`");
-                add(Wait::needing(format!("show the write to `{key}`"), what, &owners));
+                let what = format!("proof that its site has the earlier write to `{cause}`");
+                add(Wait::needing(
+                    format!("show everyone the write to `{key}`"),
+                    what,
+                    &owners,
+                ));
             }
         }
         waits

@@ -127,7 +127,7 @@ impl LocalInvariants {
             return violated(
                 "reference map",
                 format!(
-                    "{} was answered {}, but the reference map says {expected}",
+                    "{} was answered {}, but the right reply is {expected}",
                     response.id, response.result
                 ),
             );
@@ -154,7 +154,7 @@ impl LocalInvariants {
             return violated(
                 "reference map",
                 format!(
-                    "the server stores {}, but the reference map has {}",
+                    "it stores {}, but should store {}",
                     format_entries(&stored),
                     format_entries(&self.map)
                 ),

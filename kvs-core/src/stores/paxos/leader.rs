@@ -25,7 +25,7 @@ use super::waits::{WHY_LEASE, WHY_READ, WHY_VOTES, acceptors_wait};
 use super::{Ballot, Message, P2a, PaxosConfig, PaxosNodes, Proposer, Rule, Timer, TruncatesAt};
 
 /// A new leader fills a gap: a slot for which no acceptor has reported a command.
-pub const FILLED_GAP: Mark = Mark("proposes a no-op for a slot that holds no request");
+pub const FILLED_GAP: Mark = Mark("proposes the earlier slots again, and fills any gaps with no-ops");
 /// A vote for another ballot, or for a slot that is not in the leader's log, was ignored.
 pub const STALE_VOTE: Mark = Mark("ignores the answer, because it is outdated");
 /// A request waits, because the leader already has the maximum number of slots that are proposed but not yet chosen.

@@ -310,7 +310,6 @@ impl fmt::Display for Message {
             Self::Propose { request } | Self::NeedsSlot { request } => write!(f, "{}", request.op),
             Self::NotLeader { ballot, .. } if *ballot == Ballot::default() => f.write_str("no leader"),
             Self::NotLeader { ballot, .. } => write!(f, "the highest ballot is {ballot}"),
-            Self::P1a { ballot, .. } => write!(f, "ballot {ballot}"),
             Self::P1b { promised, ballot, .. } if promised > ballot => write!(f, "no, promised {promised}"),
             Self::P1b { ballot, accepted, .. } => match accepted.len() {
                 0 => write!(f, "promised {ballot}, accepted nothing yet"),
@@ -342,7 +341,9 @@ impl fmt::Display for Message {
                 write!(f, "promised {promised}; nothing from slot {next} on")
             }
             Self::ReadAt { slot, request } => write!(f, "{} at slot {slot}", request.op),
-            Self::Lease { ballot, .. } | Self::LeaseGrant { ballot, .. } => write!(f, "ballot {ballot}"),
+            Self::P1a { ballot, .. } | Self::Lease { ballot, .. } | Self::LeaseGrant { ballot, .. } => {
+                write!(f, "ballot {ballot}")
+            }
         }
     }
 }

@@ -35,7 +35,7 @@ pub const CHECKPOINT: Mark = Mark("writes a snapshot to disk");
 /// A replica's disk is damaged.
 pub const LOST_SNAPSHOT: Mark = Mark("starts without its snapshot, because its disk is damaged");
 /// A client contacted the replica directly; it forwards the request to the proxy.
-pub const FORWARDED_TO_PROXY: Mark = Mark("forwards the request to a proxy");
+pub const FORWARDED_TO_PROXY: Mark = Mark("leaves the request to a proxy");
 
 /// The prefix of the names of checkpoint files.
 const FILE_PREFIX: &str = "journal-snapshot-";

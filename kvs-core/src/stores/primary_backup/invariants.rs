@@ -265,7 +265,7 @@ impl PrimaryBackupInvariants {
             .entry((view, opn))
             .or_insert_with(|| (node, Arc::new(machine.clone())));
         check(**known == machine, "equal backups", || {
-            format!("operation {view}.{opn} has led to a different state than at {other}")
+            format!("its data after entry {opn} of view {view} differs from that of {other}")
         })
     }
 

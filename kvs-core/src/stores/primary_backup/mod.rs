@@ -63,7 +63,7 @@ pub use options::{AnsweredBy, Form, Options, Reads, Resends, Rule, Views};
 use serde::Serialize;
 pub use view::{Member, PrimaryView};
 pub use view_service::{
-    BACKUP_SILENT, CHAIN_SERVER_SILENT, MEMBER_RESTARTED, PRIMARY_SILENT, STUCK, VIEW_CHANGED, ViewService,
+    BACKUP_SILENT, CHAIN_SERVER_SILENT, MEMBER_RESTARTED, PRIMARY_SILENT, SPARE_ADDED, STUCK, VIEW_CHANGED, ViewService,
 };
 
 use self::acks::Acks;
@@ -75,7 +75,7 @@ use crate::server::STARTS_EMPTY;
 /// The server enters a new view.
 pub const ENTERED: Mark = Mark("learns of a new view");
 /// All backups have the primary's state, so the primary starts to reply.
-pub const IN_PLACE: Mark = Mark("starts to serve requests, because the new view is ready");
+pub const IN_PLACE: Mark = Mark("sees that the new view is ready");
 /// The view names this server as primary, but it lacks the state and does not lead.
 pub const WITHOUT_STATE: Mark = Mark("can't serve requests, because it lacks the latest data");
 /// A backup has installed the primary's state.

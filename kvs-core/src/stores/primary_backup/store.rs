@@ -142,6 +142,7 @@ impl StoreProtocol for Options {
 
     fn vocabulary(&self) -> Vocabulary {
         Vocabulary {
+            failover: super::waits::failover(self.views),
             messages: super::message::KINDS,
             timers: Timer::VARIANTS,
             damage_marks: &[super::LOST_STATE],

@@ -17,17 +17,19 @@ use kvs_process::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::options::{DEAD_AFTER_CHECKS, PING_CHECK_INTERVAL, Rule};
-use super::waits::{WHY_LATEST_DATA, WHY_LEASE};
+use super::waits::{WHY_CONFIRMED, WHY_LATEST_DATA, WHY_LEASE};
 use super::{Form, Member, Message, Options, PrimaryView, Reads, Timer};
 
 /// The view service has announced a new view.
 pub const VIEW_CHANGED: Mark = Mark("announces a new view");
+/// The next view has a server that the current one lacks.
+pub const SPARE_ADDED: Mark = Mark("fills a free place with an idle server");
 /// The primary has just missed too many checks.
-pub const PRIMARY_SILENT: Mark = Mark("considers the primary dead, because its pings have stopped");
+pub const PRIMARY_SILENT: Mark = Mark("gets no more pings from the primary, and considers it dead");
 /// A backup has just missed too many checks.
-pub const BACKUP_SILENT: Mark = Mark("considers a backup dead, because its pings have stopped");
+pub const BACKUP_SILENT: Mark = Mark("gets no more pings from a backup, and considers it dead");
 /// A server of the chain has just missed too many checks.
-pub const CHAIN_SERVER_SILENT: Mark = Mark("considers a server of the chain dead, because its pings have stopped");
+pub const CHAIN_SERVER_SILENT: Mark = Mark("gets no more pings from a server of the chain, and considers it dead");
 /// A ping comes from a newer incarnation of a member.
 pub const MEMBER_RESTARTED: Mark = Mark("learns that a server of the current view has restarted");
 /// The primary is dead, and no other server is known to have the latest state.
@@ -141,7 +143,7 @@ impl Process for ViewService {
             ViewDecision::Stuck => {
                 let candidates: Vec<NodeId> = self.members_with_state().map(|member| member.node).collect();
                 Wait::needing(goal, "a server that is known to have the latest data", &candidates)
-                    .because(WHY_LATEST_DATA)
+                    .because(if self.acked { WHY_LATEST_DATA } else { WHY_CONFIRMED })
             }
             ViewDecision::Change(_) if self.options.rules.is_on(Rule::LeasesBind) && self.waits_for_lease(now) => {
                 Wait::needing(goal, "the silent server's lease to end", &[]).because(WHY_LEASE)
@@ -295,6 +297,10 @@ impl ViewService {
 
         match self.next_view() {
             ViewDecision::Change(view) => {
+                let is_new = |member: Member| self.view.members().all(|old| old.node != member.node);
+                if view.members().any(is_new) {
+                    cx.mark(SPARE_ADDED, u64::from(view.number));
+                }
                 cx.mark(VIEW_CHANGED, u64::from(view.number));
                 self.view = Arc::new(view);
                 self.acked = false;

@@ -12,12 +12,23 @@ const WHY_BACKUPS: &str = "The primary replies only when every backup has the en
 const WHY_CHAIN: &str = "An entry must pass through every server of the chain.";
 const WHY_TRANSFER: &str = "All servers of a view must start with the same data, so that any of them can take over.";
 pub(super) const WHY_LATEST_DATA: &str = "A server with older data would lose confirmed writes.";
+pub(super) const WHY_CONFIRMED: &str =
+    "The view service hasn't heard that the backups of this view have the data, so it can't promote one.";
 pub(super) const WHY_LEASE: &str = "Until then, that server may still answer reads from its own memory.";
 
 const NO_BACKUP: &str = "This view has only one server, so there is no backup to wait for. The price is that no other \
                          server can take over if it fails.";
 const HEAD_REPLIES: &str = "The head replies before the other servers have the write, so the reply is fast. The price \
                             is that a crash of the head can lose a confirmed write.";
+
+/// Says what it takes to go on without a server that is out of reach.
+pub(super) fn failover(views: Views) -> &'static str {
+    if views == Views::Service {
+        "Only the view service can replace a server, which it does when that server's pings stop."
+    } else {
+        "Only a new view can replace a server, and this store has no view service that would announce one."
+    }
+}
 
 impl PrimaryBackup {
     /// Returns the wait for the view to start or, once it has, a wait for each pending operation.

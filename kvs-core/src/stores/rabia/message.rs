@@ -150,8 +150,8 @@ impl Payload for Message {
 
     fn brief(&self) -> Option<String> {
         Some(match self {
-            Self::State { value, .. } => yes_or_no(*value).into(),
-            Self::Vote { vote, .. } => vote.map_or("unsure", yes_or_no).into(),
+            Self::State { value, .. } => fill_or_skip(*value).into(),
+            Self::Vote { vote, .. } => vote.map_or("unsure", fill_or_skip).into(),
             Self::Decision {
                 command: LogCommand::Noop,
                 ..
@@ -178,8 +178,8 @@ impl Payload for Message {
     }
 }
 
-fn yes_or_no(value: bool) -> &'static str {
-    if value { "yes" } else { "no" }
+fn fill_or_skip(value: bool) -> &'static str {
+    if value { "fill slot" } else { "skip slot" }
 }
 
 fn bit(value: bool) -> char {

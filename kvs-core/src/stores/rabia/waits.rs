@@ -9,8 +9,8 @@ use super::agreement::AgreementStage;
 use super::{Rabia, Rule};
 
 const WHY_PROPOSALS: &str = "There is no leader, so a slot is filled only if a majority proposes the same request.";
-const WHY_STATES: &str = "Any two majorities share a replica, so there can't be a majority for both yes and no.";
-const WHY_VOTES: &str = "If another replica has decided, every majority includes a vote for that decision.";
+const WHY_STATES: &str = "Any two majorities share a replica, so they can't disagree on whether to fill the slot.";
+const WHY_VOTES: &str = "Any two majorities share a replica, so no two replicas can decide a slot differently.";
 const WHY_SLOT_ORDER: &str = "All replicas execute the slots in the same order, so none may skip a slot.";
 
 impl Rabia {

@@ -13,8 +13,8 @@ use kvs_process::time::{Instant, Span};
 use super::leadership::Leadership;
 use super::log::Position;
 use super::{
-    Cx, DEPOSED, ELECTED, LEADER_HEARD, LEADER_SILENT, LOST_ENTRIES, Message, NO_MAJORITY, OLD_TERM, OUTDATED_LOG,
-    REFUSED_VOTE, Raft, RaftRole, Rule, Timer,
+    Cx, DEPOSED, ELECTED, LEADER_HEARD, LEADER_SILENT, LOST_ENTRIES, Message, NO_MAJORITY, NOT_ELECTED, OLD_TERM,
+    OUTDATED_LOG, REFUSED_VOTE, Raft, RaftRole, Rule, Timer,
 };
 
 impl Raft {
@@ -132,6 +132,8 @@ impl Raft {
 
         if matches!(self.role, RaftRole::Follower) {
             cx.mark(LEADER_SILENT, self.term);
+        } else if matches!(self.role, RaftRole::Candidate(_)) {
+            cx.mark(NOT_ELECTED, self.term);
         }
         if self.options.pre_vote {
             self.ask_for_pre_votes(cx);

@@ -94,15 +94,15 @@ choices! {
 /// The client has dropped its own request.
 pub const REQUEST_DROPPED: Mark = Mark("drops the request before sending it");
 /// A put got a version conflict. It was sent only once, so it certainly didn't happen.
-pub const CONFLICT_ON_ONLY_ATTEMPT: Mark = Mark("knows that the put failed, because the only copy met a conflict");
+pub const CONFLICT_ON_ONLY_ATTEMPT: Mark = Mark("knows that the put failed, because it was sent only once");
 /// A retried put got a version conflict, possibly because an earlier attempt succeeded.
-pub const MAY_HAVE_ARRIVED: Mark = Mark("reports ErrMaybe, because an earlier attempt may have succeeded");
+pub const MAY_HAVE_ARRIVED: Mark = Mark("can't be sure, because an earlier attempt may have succeeded");
 /// A put was refused, but the server has restarted and may have executed a copy of the put before that.
-pub const BEFORE_RESTART: Mark = Mark("reports ErrMaybe, because a copy may have succeeded before a restart");
+pub const BEFORE_RESTART: Mark = Mark("can't be sure, because a copy may have succeeded before a restart");
 /// A put got a version conflict, possibly because the network duplicated it and the duplicate succeeded.
-pub const COPIES_POSSIBLE: Mark = Mark("reports ErrMaybe, because the network may have duplicated the put");
+pub const COPIES_POSSIBLE: Mark = Mark("can't be sure, because the network may have duplicated the put");
 /// A put was refused because its key doesn't exist. It was sent only once, so it certainly didn't happen.
-pub const NO_KEY_ON_ONLY_ATTEMPT: Mark = Mark("knows that the put failed, because the only copy found no such key");
+pub const NO_KEY_ON_ONLY_ATTEMPT: Mark = Mark("knows that the put failed, because its only attempt found no key");
 /// A put was refused because the key hasn't reached the expected version yet. A delayed copy of the put may still
 /// succeed.
 pub const MAY_STILL_ARRIVE: Mark = Mark("can't tell the outcome, because another copy may still succeed");

@@ -34,7 +34,7 @@ use self::invariants::VersionedInvariants;
 pub use self::message::ClerkMessage;
 pub use self::options::{Insert, Rule, VersionedOptions};
 pub use self::packet_loss::PacketLossWrapper;
-pub use self::server::{CHECKED, COPY_DROPPED, REPLY_DROPPED, VERSION_CONFLICT, VersionedServer};
+pub use self::server::{CHECKED, COPY_DROPPED, NEW_GENERATION, REPLY_DROPPED, VERSION_CONFLICT, VersionedServer};
 pub use self::storage::KeyValueServer;
 use crate::storage::engine::CustomEngine;
 

@@ -23,6 +23,8 @@ use crate::stores::versioned::{ClerkMessage, Insert, PacketLossWrapper, Rule, Ve
 pub const REPLY_DROPPED: Mark = Mark("handles the request, but drops its reply");
 /// The server has ignored a request that is a duplicate or is outdated.
 pub const COPY_DROPPED: Mark = Mark("ignores the request, because it is a duplicate or outdated");
+/// A server that has lost its data numbers versions from 1 again, but in a new generation.
+pub const NEW_GENERATION: Mark = Mark("adds a new suffix to its versions, so that no old version matches");
 /// A put names a version other than the key's current one.
 pub const VERSION_CONFLICT: Mark = Mark("refuses the put, because the key doesn't have the expected version");
 /// The server has checked a put's version, but stores its value in a later step. This is the deliberate mistake
@@ -71,6 +73,9 @@ impl Process for VersionedServer {
             cx.mark(RECOVERED, store.values().len() as u64);
         } else if incarnation > 0 && custom.is_none() && options.engine == EngineOptions::Memory {
             cx.mark(STARTS_EMPTY, 0);
+            if options.counts_generations {
+                cx.mark(NEW_GENERATION, 0);
+            }
         }
         Self {
             options: *options,

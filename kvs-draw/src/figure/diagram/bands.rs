@@ -7,7 +7,7 @@
 
 use kvs_process::process::NodeId;
 use kvs_process::status::FieldValue;
-use kvs_sim::story::field_words;
+use kvs_sim::words::field_words;
 
 use super::{Diagram, LABEL_OFFSET};
 use crate::colors::hue_of_term;

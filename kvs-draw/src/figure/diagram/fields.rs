@@ -7,7 +7,7 @@
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, Field, FieldValue, LogEntry, StatusSnapshot, Term};
 use kvs_process::store::Node;
-use kvs_sim::story::field_words;
+use kvs_sim::words::field_words;
 
 use super::words::{entry_words, value_words};
 use crate::colors::hue_of_term;

@@ -6,7 +6,7 @@ use kvs_process::message::Message;
 use kvs_process::model::KVSOperation;
 use kvs_process::replication::LogCommand;
 use kvs_process::status::LogEntry;
-use kvs_sim::story::entry_label;
+use kvs_sim::words::entry_label;
 
 use crate::figure::RunView;
 use crate::figure::canvas::text_width;

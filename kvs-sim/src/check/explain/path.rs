@@ -9,6 +9,7 @@ use kvs_process::data::SortedSet;
 use kvs_process::message::{Message, Payload};
 use kvs_process::model::{Key, RequestId, Write};
 use kvs_process::process::NodeId;
+use kvs_process::store::Node;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
@@ -18,7 +19,7 @@ use super::contradiction::values_at;
 use super::operations::write_of;
 use super::original::{OriginalRun, Transit};
 use crate::check::{Anomaly, AnomalyKind};
-use crate::world::Observer;
+use crate::world::{Observer, World};
 use crate::{Operation, Runner};
 
 /// A message, sent or missing, on the way from the client that wrote to the client that got the wrong answer.
@@ -118,10 +119,12 @@ struct WriteSpread {
     write: Write,
     /// The first server that had the write in its log or its values.
     origin: Option<NodeId>,
-    /// The nodes that have received the write, or have had it in their logs or values.
+    /// The nodes that have received the write, have had it in their logs or values, or would ignore it.
     reached: SortedSet<NodeId>,
     /// The messages between servers that carried the write and were lost.
     lost: Vec<Hop>,
+    /// The first message between servers that carried the write, with its sender.
+    carrier: Option<(NodeId, Message)>,
 }
 
 impl WriteSpread {
@@ -136,6 +139,7 @@ impl WriteSpread {
             origin: None,
             reached: SortedSet::new(),
             lost: Vec::new(),
+            carrier: None,
         };
 
         // Skip ahead to the call of the write.
@@ -155,7 +159,26 @@ impl WriteSpread {
                 }
             }
         }
+        for server in original.config().server_ids() {
+            if spread.would_ignore(server, runner.world()) {
+                spread.reached.insert(server);
+            }
+        }
         spread.origin.is_some().then_some(spread)
+    }
+
+    /// Whether a server would keep its own value if the write arrived now. Then a missing message is not the cause.
+    fn would_ignore(&self, server: NodeId, world: &World) -> bool {
+        let Some((from, message)) = &self.carrier else {
+            return false;
+        };
+        let has_value = values_at(world, server, &self.write.key).is_some_and(|values| !values.is_empty());
+        // A log takes more than one message to change a value.
+        if !has_value || self.reached.contains(&server) || world.node(server).status().log.is_some() {
+            return false;
+        }
+        let state = |node: &Node| Some((node.as_server()?.lines(), node.status().waiting));
+        state(&world.after_receiving(*from, server, message)) == state(world.node(server))
     }
 
     /// Returns the message that should have brought the write to `server`, or `None` if the write did get there. This
@@ -177,6 +200,13 @@ impl WriteSpread {
 impl Observer for WriteSpread {
     fn on_event(&mut self, _: Time, event: WorldEvent<'_>) {
         match event {
+            WorldEvent::Sent {
+                from,
+                message: message @ Message::Peer(_),
+                ..
+            } if message.carries(&self.write) => {
+                self.carrier.get_or_insert((from, message.clone()));
+            }
             WorldEvent::Delivered { to, message, .. } => {
                 let is_the_request = message.as_request().is_some_and(|request| request.id == self.request);
                 if message.carries(&self.write) || is_the_request {

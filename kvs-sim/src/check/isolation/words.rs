@@ -43,7 +43,7 @@ impl DependencyCycle<'_> {
 
         let key = self.key(first)?;
         let name = self.name(first.from);
-        let read = value_or_nothing(key, self.missed_write(first)?.read.value);
+        let read = read_result(key, self.missed_write(first)?.read.value);
         let wrote = match self.transaction(first.from).last_write(key)?.value {
             Some(value) => format!("wrote {key}={value}"),
             None => format!("deleted {key}"),
@@ -183,7 +183,7 @@ impl DependencyCycle<'_> {
         };
 
         if let Some(conflict) = self.missed_write(step) {
-            let found = value_or_nothing(key, conflict.read.value);
+            let found = read_result(key, conflict.read.value);
             format!("the first read {found} and missed the second's {}", change(step.to))
         } else if let DependencyKind::Read(_) = step.why {
             format!("the second saw the first's {}", change(step.from))
@@ -262,13 +262,6 @@ impl DependencyCycle<'_> {
 }
 
 fn read_result(key: &Key, value: Option<&Value>) -> String {
-    match value {
-        Some(value) => format!("{key}={value}"),
-        None => format!("that {key} has no value"),
-    }
-}
-
-fn value_or_nothing(key: &Key, value: Option<&Value>) -> String {
     match value {
         Some(value) => format!("{key}={value}"),
         None => format!("no value for {key}"),

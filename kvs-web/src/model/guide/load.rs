@@ -37,6 +37,7 @@ impl GuidedPlayer {
             None
         };
         self.is_zoo = false;
+        self.fault = None;
         // The setting that shows each request message by message is ignored in a scene, because there the author
         // decides what the reader looks at.
         self.player

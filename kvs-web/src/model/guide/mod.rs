@@ -3,13 +3,14 @@
 //! A [`GuidedPlayer`] works in one of two modes. In a scene, it passes commands and frames on to the [`Playthrough`],
 //! which follows the author's script. In *free play*, it adds conveniences to the plain [`Player`]: it starts the clock
 //! after each action, stops to explain anomalies, and *follows* requests. Following a request means showing its *path*,
-//! the messages that it causes, one step at a time.
+//! the messages that it causes, one step at a time. A [`FollowedFault`] does the same for a crash or a partition.
 //!
 //! This file executes commands and advances the clock. The submodules add more methods: `load` opens a run, `anomalies`
 //! keeps the explanation current, `view` derives captions, stage options and links, and `zoo` switches stores and plays
 //! their examples.
 
 mod anomalies;
+mod fault;
 mod load;
 mod view;
 mod zoo;
@@ -21,12 +22,17 @@ use kvs_draw::player::{Changes, CommandError, Player};
 use kvs_lesson::playthrough::{PassageState, Playthrough, SceneAction};
 use kvs_lesson::work::{FoundRun, JobReport};
 use kvs_process::store::{Catalog, Figure};
+use kvs_process::time::Time;
 
+pub use self::fault::FollowedFault;
 use super::anomaly::AnomalyExplanation;
 use super::work::WorkerReport;
 use super::zoo::guarantees::Example;
 use super::zoo::opening::{ExperimentButton, Opening, preset_start};
 use super::zoo::swap::PreviousStore;
+
+/// The hint that is shown while a link is cut.
+pub const HOW_TO_HEAL: &str = "Click a cut link, or the ✕ on a wall, to heal it.";
 
 /// A user's action or a worker's report that the [`GuidedPlayer`] handles itself, unlike a [`Command`] for the player.
 pub enum GuideEvent {
@@ -72,6 +78,8 @@ pub struct GuidedPlayer {
     pub reduces_motion: bool,
     /// Whether the user wants to see each request message by message. Scenes ignore this setting.
     wants_to_follow_requests: bool,
+    /// The latest fault of the run, unless a request has followed it. Only the zoo follows faults.
+    pub fault: Option<FollowedFault>,
     /// Whether the user wants runs to stop when a guarantee breaks.
     pub stops_at_anomalies: bool,
     /// The explanation of the anomaly at which the run has stopped.
@@ -101,6 +109,7 @@ impl GuidedPlayer {
             previous_store: None,
             reduces_motion: false,
             wants_to_follow_requests: true,
+            fault: None,
             stops_at_anomalies: false,
             explanation: None,
             opened_at_anomaly: false,
@@ -117,6 +126,9 @@ impl GuidedPlayer {
         if let Some(playthrough) = &self.playthrough
             && !matches!(playthrough.state(), PassageState::ReadersTurn | PassageState::End)
         {
+            return None;
+        }
+        if self.fault_caption().is_some() {
             return None;
         }
         self.player.idle_ms()
@@ -142,6 +154,9 @@ impl GuidedPlayer {
     }
 
     fn apply_in_free_play(&mut self, command: Command) -> Result<Changes, CommandError> {
+        if let Some(time) = self.along_fault(&command) {
+            return self.apply_all([Command::Pause, Command::Seek(time)]);
+        }
         let command = self.along_path(command);
         let is_action = command.is_action();
         let shows_path_step = matches!(command, Command::ShowPathStep(_));
@@ -167,12 +182,43 @@ impl GuidedPlayer {
         if shows_path_step && self.reduces_motion && self.player.is_playing() {
             changes = changes.and(self.player.apply(Command::Skip)?);
         }
+        self.update_fault();
+
         // Resume the run after every action of the reader, unless that action has just broken a guarantee.
         if is_action && !changes.violation {
             changes = changes.and(self.player.apply(self.resume_command())?);
         }
         self.update_explanation();
         Ok(changes)
+    }
+
+    fn update_fault(&mut self) {
+        let previous = self.fault.take();
+        if !self.is_zoo || self.is_opening() || self.example().is_some() || self.player.is_seeking() {
+            return;
+        }
+        self.fault = FollowedFault::current(&self.player, previous);
+
+        // The story of the fault also tells what becomes of an open request.
+        if self.fault.is_some() && self.player.followed().is_some() {
+            self.player.stop_following();
+        }
+    }
+
+    /// Returns the caption of the fault's current step, or `None` after the last one.
+    pub fn fault_caption(&self) -> Option<&str> {
+        self.fault.as_ref()?.caption(self.player.now())
+    }
+
+    /// While the story of a fault is shown, returns the time of the step to which `StepForward` or `StepBack` leads.
+    fn along_fault(&self, command: &Command) -> Option<Time> {
+        let fault = self.fault.as_ref().filter(|_| self.wants_to_follow_requests)?;
+        let position = fault.position(self.player.now());
+        match command {
+            Command::StepForward if self.fault_caption().is_some() => Some(fault.time_of(position + 1)),
+            Command::StepBack => Some(fault.time_of(position.checked_sub(1)?)),
+            _ => None,
+        }
     }
 
     /// Returns the command that lets the run go on. With reduced motion, it skips ahead instead of animating.
@@ -227,8 +273,13 @@ impl GuidedPlayer {
             return playthrough.advance(elapsed_ms, self.reduces_motion, &mut self.player, &mut has_time);
         }
 
+        let mut span = self.player.simulated_time(elapsed_ms);
+        let shows_fault = self.wants_to_follow_requests && self.fault_caption().is_some();
+        if shows_fault && let Some(fault) = &mut self.fault {
+            span = fault.pace(span, elapsed_ms, &self.player);
+        }
+
         // If an example of a violation is playing, pause at the instant at which the guarantee breaks.
-        let span = self.player.simulated_time(elapsed_ms);
         let now = self.player.now();
         let end = self.example().map(|example| example.end).filter(|end| now < *end);
         let span = end.map_or(span, |end| span.min(end.since(now)));
@@ -240,6 +291,9 @@ impl GuidedPlayer {
         if changes.any() && !self.player.is_playing() && !self.player.is_seeking() {
             // The player has just stopped, either because a guarantee broke or because a seek has finished.
             self.update_explanation();
+        }
+        if changes.any() {
+            self.update_fault();
         }
         Ok(changes)
     }

@@ -1,13 +1,16 @@
 //! The accessors of [`GuidedPlayer`] that the panels use: captions, stage options, and the run in shareable forms.
 
+use kvs_draw::player::Player;
 use kvs_draw::stage::StageOptions;
 use kvs_lesson::share::{self, Presentation};
+use kvs_process::model::Outcome;
 use kvs_process::store::Figure;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::world::Moment;
 
-use super::GuidedPlayer;
+use super::{GuidedPlayer, HOW_TO_HEAL};
+use crate::model::transcript::without_markup;
 use crate::model::zoo::guarantees::Example;
 use crate::model::zoo::opening::ExperimentButton;
 use crate::model::zoo::{agreement, moved_keys};
@@ -37,22 +40,34 @@ impl GuidedPlayer {
             .previous_store
             .as_mut()
             .and_then(|previous| previous.lost_write(&self.player));
-        let state = lost_write
-            .or_else(|| moved_keys(&self.player))
-            .or_else(|| agreement(&self.player));
+        if let Some(lost_write) = lost_write {
+            return lost_write;
+        }
+        let state = moved_keys(&self.player).or_else(|| agreement(&self.player));
+        if let Some(fault) = self.fault.as_ref().filter(|fault| !fault.story.conclusion.is_empty()) {
+            let conclusion = &fault.story.conclusion;
+            // A reader who is halfway through the opening's task still needs its instruction, which begins in bold.
+            let instruction = self
+                .caption()
+                .and_then(|caption| Some(caption[caption.find("**")?..].to_owned()));
+            return instruction
+                .or(state)
+                .map_or_else(|| conclusion.clone(), |more| format!("{conclusion} {more}"));
+        }
+        let state = abandoned_request(&self.player).or(state);
         if self.player.world().cuts().next().is_some() {
-            return state.unwrap_or_default() + " Click a cut link, or the ✕ on a wall, to heal it.";
+            return state.unwrap_or_default() + " " + HOW_TO_HEAL;
         }
         state.unwrap_or_else(|| "Draw a partition. Click a server to crash it, or a message to hold it.".into())
     }
 
-    /// Describes what the reader last asked to see: a followed request, a prepared run, or a switch of stores.
+    /// Describes what the reader last asked to see: a followed request or fault, a prepared run, or a switch of stores.
     fn describe_last_action(&mut self) -> Option<String> {
         let followed = self.player.followed();
         if let Some(followed) = followed.filter(|followed| followed.step().is_some()) {
             return Some(followed.caption());
         }
-        if let Some(caption) = self.caption() {
+        if let Some(caption) = self.caption().filter(|_| self.fault.is_none()) {
             return Some(caption);
         }
         if let Some(previous) = &mut self.previous_store
@@ -61,7 +76,23 @@ impl GuidedPlayer {
         {
             return Some(summary);
         }
+        if let Some(caption) = self.fault_caption() {
+            return Some(caption.into());
+        }
         Some(followed?.caption())
+    }
+
+    /// Returns what a screen reader says in place of the event log while a fault is followed, or a request is stuck.
+    pub fn spoken_caption(&self) -> Option<String> {
+        let caption = match (self.fault_caption(), self.player.followed()) {
+            (Some(caption), _) => caption,
+            (None, Some(followed)) if followed.step().is_none() && followed.path.latency().is_none() => {
+                &followed.path.conclusion
+            }
+            (None, Some(_)) => return None,
+            (None, None) => &self.fault.as_ref()?.story.conclusion,
+        };
+        Some(without_markup(caption))
     }
 
     /// Returns the buttons for the experiments that the store's opening suggests.
@@ -167,4 +198,18 @@ impl GuidedPlayer {
         recording.swap_tail(self.player.inputs_done(), Vec::new());
         recording
     }
+}
+
+/// Says that the latest request has timed out, if it has.
+fn abandoned_request(player: &Player) -> Option<String> {
+    let latest = player.history().latest(player.now()).next()?;
+    let ended = latest.ended.as_ref().filter(|ended| ended.at <= player.now())?;
+    let has_given_up = matches!(ended.outcome, Outcome::Maybe | Outcome::Unavailable);
+    has_given_up.then(|| {
+        format!(
+            "{} has given up on `{}`.",
+            player.names().name(latest.client()),
+            latest.op()
+        )
+    })
 }

@@ -43,15 +43,29 @@ pub fn agreement(player: &Player) -> Option<String> {
     let reads: Vec<_> = servers_of_key(player, &key)
         .into_iter()
         .filter(|server| world.is_up(*server))
-        .filter_map(|server| Some(world.node(server).as_server()?.read(&key)))
+        .filter_map(|server| world.node(server).as_server())
+        .map(|server| (server.read(&key), server.held_back(&key)))
         .collect();
     let [first, _, ..] = &reads[..] else { return None };
     if reads.iter().any(|read| read != first) {
         return Some(format!("The replicas differ on `{key}`."));
     }
 
-    let held: Vec<&str> = first.values()?.iter().map(Value::as_str).collect();
-    let agreed = format!("The replicas agree that `{key}` is {}.", held.join(" and "));
+    let held: Vec<&str> = first.0.values()?.iter().map(Value::as_str).collect();
+    let running = if reads.len() < servers_of_key(player, &key).len() {
+        "running "
+    } else {
+        ""
+    };
+    let opening = if world.cuts().next().is_some() {
+        "For now, the"
+    } else {
+        "The"
+    };
+    let agreed = format!(
+        "{opening} {running}replicas agree that `{key}` is `{}`.",
+        held.join("` and `")
+    );
     match held.len() {
         0 => None,
         // Several values under one key are siblings, unless they are the contents of an object such as a set.
@@ -83,8 +97,9 @@ pub fn moved_keys(player: &Player) -> Option<String> {
     } else {
         String::new()
     };
-    let shards = counted(keyspace.shards.len(), "shard");
+    let at_first = counted(player.config().sharding.as_ref()?.shards as usize, "shard");
+    let shards = keyspace.shards.len();
     Some(format!(
-        "The store now has {shards}. That moves {share}{names}. The others stay where they are."
+        "The store began with {at_first}, and now has {shards}. That moves {share}{names}. The others stay put."
     ))
 }

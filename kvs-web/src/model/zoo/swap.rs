@@ -4,6 +4,7 @@
 //! Comparing the two runs reveals writes that are now lost, replies that have changed, and the new cost of a put.
 
 use kvs_draw::player::Player;
+use kvs_process::data::sort_by;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::store::{Catalog, ClusterConfig};
 use kvs_process::time::Time;
@@ -82,7 +83,8 @@ impl PreviousStore {
         if !self.catch_up(player) {
             return self.cost.clone();
         }
-        let Some(difference) = self.lost_write(player).or_else(|| self.changed_reply(player)) else {
+        let difference = self.lost_write(player).or_else(|| self.changed_reply(player));
+        let Some(difference) = difference.or_else(|| self.same_replies(player)) else {
             return self.cost.clone();
         };
         Some(match &self.cost {
@@ -148,6 +150,22 @@ impl PreviousStore {
         ))
     }
 
+    /// Says that the swap has made no difference to the clients, if both stores got the same requests and gave the same
+    /// replies.
+    fn same_replies(&self, player: &Player) -> Option<String> {
+        let now = player.now();
+        let current = requests(player).filter(|requests| (1..REQUESTS_MAX).contains(&requests.len()))?;
+        let previous = self.runner.history().operations().get(..current.len())?;
+        let is_same = |(new, old): (&Operation, &Operation)| {
+            new.op() == old.op() && describe_reply(outcome_by(new, now)) == describe_reply(outcome_by(old, now))
+        };
+        current
+            .iter()
+            .zip(previous)
+            .all(is_same)
+            .then(|| format!("So far, clients get the same replies as with {}.", self.name))
+    }
+
     /// Describes the latest request that both stores got in the same form, but answered differently.
     fn changed_reply(&self, player: &Player) -> Option<String> {
         let now = player.now();
@@ -202,9 +220,9 @@ impl PreviousStore {
 fn describe_cost(before: usize, now: usize, name: &str) -> String {
     let messages = counted(now, "message");
     if before == now {
-        format!("In a new cluster, a put still waits for {messages}.")
+        format!("Without faults, a put still waits for {messages}.")
     } else {
-        format!("In a new cluster, a put now waits for **{messages}**. With {name}, it waited for {before}.")
+        format!("Without faults, a put now waits for **{messages}**. With {name}, it waited for {before}.")
     }
 }
 
@@ -225,7 +243,7 @@ fn outcome_by(operation: &Operation, now: Time) -> Option<&Outcome> {
 
 fn describe_reply(outcome: Option<&Outcome>) -> String {
     match outcome {
-        Some(Outcome::Ok(response)) => format!("the reply `{response}`"),
+        Some(Outcome::Ok(response)) => response.quoted(),
         _ => "no reply".into(),
     }
 }
@@ -236,7 +254,7 @@ fn stored_values(world: &World, key: &Key) -> Vec<Value> {
     for server in world.node_ids().filter_map(|node| world.node(node).as_server()) {
         values.extend_from_slice(server.read(key).values().unwrap_or_default());
     }
-    values.sort();
+    sort_by(&mut values, Ord::cmp);
     values.dedup();
     values
 }

@@ -141,9 +141,11 @@ impl App {
             return tab;
         }
 
-        // The reader hasn't chosen a tab. Default to the request tab while a request is being shown message by message.
-        let follows_request = self.player.read(|player| player.followed().is_some());
-        if follows_request {
+        // The reader hasn't chosen a tab. Default to the request tab while a request or a fault is being followed.
+        let is_following = self
+            .player
+            .guided(|run| run.player.followed().is_some() || run.fault.is_some());
+        if is_following {
             SideTab::Request
         } else {
             SideTab::Guarantees
@@ -174,7 +176,7 @@ impl App {
 
         html! { <>
             <div class="tabs">
-                { button(SideTab::Request, "show-request", "This request") }
+                { button(SideTab::Request, "show-request", "Step by step") }
                 { button(SideTab::Guarantees, "show-overview", "Guarantees") }
                 { button(SideTab::Figures, "show-figure", "Figures") }
             </div>

@@ -14,6 +14,7 @@ use serde::Serialize;
 
 use super::convert::to_ms;
 use crate::model::inspect::{self, Tree};
+use crate::model::transcript::without_markup;
 use crate::ui::library;
 
 #[derive(Serialize)]
@@ -165,7 +166,7 @@ pub(super) fn entries(player: &Player, from: usize) -> Vec<JsEntry> {
         .entries_from(from)
         .iter()
         .filter_map(|entry| {
-            let words = describe(entry, player.names())?;
+            let words = without_markup(&describe(entry, player.names())?);
             Some(JsEntry {
                 time: to_ms(entry.time),
                 words,

@@ -198,7 +198,13 @@ fn timer_buttons(player: &Player, node: NodeId, send: &Callback<Command>) -> Vec
                 timer: name.as_ref().into(),
             };
             let onclick = send.reform(move |_: MouseEvent| Command::Input(fire.clone()));
-            buttons.push(html! { <button data-timer={name.to_string()} {onclick}>{ format!("Fire {name}") }</button> });
+            let label = timer.label();
+            let text = if label.is_action {
+                format!("{} {label} now", player.names().name(node))
+            } else {
+                format!("Fire the {name} timer")
+            };
+            buttons.push(html! { <button data-timer={name.to_string()} {onclick}>{ text }</button> });
             names.push(name);
         }
     }

@@ -1,4 +1,4 @@
-//! The tab that follows one request through the store, message by message.
+//! The tab that follows a request or a fault through the store, step by step.
 //!
 //! It lists the steps of the request's path, and explains the current step. Below that, it compares the number of
 //! message hops with what the same kind of request needs in well-known stores.
@@ -6,15 +6,16 @@
 use std::cell::OnceCell;
 
 use kvs_draw::command::Command;
-use kvs_draw::player::FollowedRequest;
+use kvs_draw::player::{FollowedRequest, Player};
 use kvs_draw::stage::Stage;
 use kvs_process::store::Names;
+use kvs_sim::fault::FaultStory;
 use kvs_sim::path::{PathStep, RequestPath, Urgency};
 use kvs_sim::words::counted;
 use yew::prelude::*;
 
 use super::emphasis::rich_text;
-use crate::model::guide::{GuideEvent, GuidedPlayer};
+use crate::model::guide::{FollowedFault, GuideEvent, GuidedPlayer, HOW_TO_HEAL};
 use crate::model::zoo::cost::{RequestCost, RequestKind};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
@@ -49,20 +50,52 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
         let followed = run.player.followed();
         html! {
             <div class="overview request-panel" data-testid="request">
-                if let Some(followed) = followed {
+                if let Some(fault) = &run.fault {
+                    { fault_story(fault, &run.player, &props.send) }
+                } else if let Some(followed) = followed {
                     { steps(run, followed, &props.send) }
                     { explanation(followed, &headline) }
                 } else if follows {
                     <p>{ "Press a button below Alice or Bob, and follow that request through the store." }</p>
                 }
-                { comparison(followed.map(|followed| followed.path)) }
+                if run.fault.is_none() {
+                    { comparison(followed.map(|followed| followed.path)) }
+                }
                 <button class="switch" role="switch" aria-checked={follows.to_string()} data-testid="follow"
                     onclick={props.on_event.reform(move |_: MouseEvent| GuideEvent::FollowRequests(!follows))}>
-                    <i aria-hidden="true"></i>{ "Follow each request step by step" }
+                    <i aria-hidden="true"></i>{ "Follow requests and faults step by step" }
                 </button>
             </div>
         }
     })
+}
+
+/// Lists what has happened since a fault. Later steps aren't shown, so that a lecturer can ask for them.
+fn fault_story(fault: &FollowedFault, player: &Player, send: &Callback<Command>) -> Html {
+    let FaultStory { steps, reason, .. } = &fault.story;
+    let position = fault.position(player.now());
+
+    let mut rows = Vec::new();
+    for (index, step) in steps.iter().enumerate().take(position + 1) {
+        let at = step.at;
+        let onclick = send.reform(move |_: MouseEvent| Command::Seek(at));
+        rows.push(html! {
+            <li>
+                <button aria-current={(index == position).then_some("step")} {onclick}>
+                    <i>{ index + 1 }</i><span>{ rich_text(&step.sentence) }</span>
+                </button>
+            </li>
+        });
+    }
+    html! { <>
+        <ol class="hops sentences" data-testid="fault-steps">{ for rows }</ol>
+        if position == steps.len() {
+            <p class="explanation" data-testid="fault-reason">
+                if !reason.is_empty() { <b>{ "Why? " }</b>{ rich_text(reason) } }
+                if player.world().cuts().next().is_some() { { " " }{ HOW_TO_HEAL } }
+            </p>
+        }
+    </> }
 }
 
 fn steps(run: &GuidedPlayer, followed: FollowedRequest<'_>, send: &Callback<Command>) -> Html {

@@ -29,13 +29,15 @@ pub fn RunControls(props: &RunControlsProps) -> Html {
         TimeAction::SetSpeed(speed) => Command::SetSpeed(speed),
     });
 
-    props.player.read(|player| {
+    props.player.guided(|run| {
+        let player = &run.player;
         let next_seed = player.recording().seed.wrapping_add(1);
-        let announcement = announcer.borrow_mut().say(player, frame::elapsed_ms()).to_owned();
+        let events = announcer.borrow_mut().say(player, frame::elapsed_ms()).to_owned();
+        let announcement = run.spoken_caption().unwrap_or(events);
         html! {
             <TimeControls now={player.now()} end={player.horizon()} is_playing={player.is_playing()}
                 can_step_back={player.can_step_back()} speed={player.speed()} {on_action}
-                follows_request={player.followed().is_some()}>
+                follows_request={player.followed().is_some() || run.fault_caption().is_some()}>
                 <p class="sr-only" aria-live="polite" data-testid="said">{ announcement }</p>
                 <span class="grow"></span>
                 <IconButton testid="undo" icon="↶" label="Undo" title="Undo your last action (u)"

@@ -40,7 +40,7 @@ impl VersionChecks {
                 .entry((key.clone(), version.clone()))
                 .or_insert_with(|| value.clone());
             check(known == value, "unique versions", || {
-                format!("{key}: version {version} means both {known} and {value}")
+                format!("{key} = {known} and {key} = {value} have the same version ({version})")
             })?;
         }
 

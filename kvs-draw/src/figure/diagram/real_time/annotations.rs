@@ -98,8 +98,8 @@ impl Diagram<'_> {
             }
 
             // Long marks have the form `cause: consequence`. If the whole text is too wide, show only the consequence.
-            let text = match mark.0.split_once(": ") {
-                Some((_, consequence)) if text_width("", mark.0) > canvas.width - 2.0 * MARGIN => consequence,
+            let text = match mark.0.split_once(", because ") {
+                Some((decision, _)) if text_width("", mark.0) > canvas.width - 2.0 * MARGIN => decision,
                 _ => mark.0,
             };
             if !canvas.has_text(text)

@@ -35,7 +35,7 @@ impl Explanation {
             _ => String::from("This"),
         };
         format!(
-            "{what} breaks {}. The rule: {} {}",
+            "{what} breaks {}. That guarantee says, “{}” {}",
             guarantee_term(guarantee),
             guarantee.meaning(),
             self.describe_claim()

@@ -92,14 +92,14 @@ impl Explanation {
                 "This store deletes only values that the client has read or written."
             }
             (ConflictResolution::Timestamp, ..) => {
-                let rule = "Given two values, a server keeps the one with the later timestamp.";
+                let rule = "Given two writes, a server keeps the one with the later timestamp.";
                 return Some(
                     self.describe_clock(write)
                         .map_or_else(|| rule.into(), |clock| format!("{clock} {rule}")),
                 );
             }
             (ConflictResolution::LogicalOrder, ..) if self.config().causality_tracking().is_some() => {
-                "Given two values, a server keeps the one with the higher version."
+                "Given two writes, a server keeps the one with the higher version."
             }
             _ => return None,
         };

@@ -1,9 +1,9 @@
 //! Replaces the node IDs in a report with the nodes' names, without touching user data that looks like an ID.
 
-use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use kvs_process::data::SortedSet;
 use kvs_process::data::quotes::outside_of_quotes;
 use kvs_process::store::Names;
 
@@ -11,11 +11,11 @@ use crate::{Input, Recording};
 
 /// Rewrites both forms of a node ID: `NodeId(0)`, and the `n0` inside the IDs of replicas and requests.
 #[derive(Clone, Debug)]
-pub(super) struct Naming {
+pub(crate) struct Naming {
     names: Names,
     /// The words in the run's keys and values, which must not be replaced. They are printed without quotes, so a key
     /// `n0` would otherwise be mistaken for a node ID.
-    user_words: BTreeSet<String>,
+    user_words: SortedSet<String>,
 }
 
 impl Naming {
@@ -42,8 +42,12 @@ impl Naming {
         }
     }
 
+    pub(super) fn names(&self) -> &Names {
+        &self.names
+    }
+
     /// Replaces the IDs in a text, except between quotes.
-    pub(super) fn apply(&self, text: &str) -> String {
+    pub(crate) fn apply(&self, text: &str) -> String {
         outside_of_quotes(text, |part| self.apply_to_unquoted(part))
     }
 

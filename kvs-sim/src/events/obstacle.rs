@@ -1,0 +1,225 @@
+//! Finds out why a request has no reply.
+//!
+//! The servers state what they [wait](Wait) for. The simulator adds what they can't know: why an answer is missing.
+
+use alloc::vec::Vec;
+
+use kvs_process::process::NodeId;
+use kvs_process::status::{Blocked, Need, ServerRole, Wait};
+
+use super::{EventLog, MessageOutcome, ServerState, Transmission};
+use crate::world::{MessageStatus, World};
+
+/// What keeps a request from getting its reply.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum Obstacle {
+    Wait(Shortfall),
+    /// The request or its reply can't get from one node to the next.
+    Unreachable {
+        from: NodeId,
+        to: NodeId,
+        why: Absence,
+        /// Whether `from` is a client that keeps trying this server, although the store has several replicas.
+        is_sticky: bool,
+    },
+}
+
+/// A server's wait, with the servers that can't help to end it.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct Shortfall {
+    pub server: NodeId,
+    pub wait: Wait,
+    pub absent: Vec<(NodeId, Absence)>,
+}
+
+/// Why one node can't get an answer from another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Absence {
+    Down,
+    /// No chain of links leads there, not even through other servers.
+    BehindWall,
+    /// The direct link is cut, in at least one direction.
+    LinkCut,
+    Paused,
+    /// The user holds a message between the two.
+    Held,
+}
+
+/// How well an obstacle explains that a request is stuck. Later variants are better.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Weight {
+    /// The wait may end by itself.
+    OpenWait,
+    Unreachable,
+    HopelessWait,
+    /// A quorum is out of reach, so another choice of server wouldn't help.
+    NoQuorum,
+    NoQuorumForRequest,
+}
+
+impl Obstacle {
+    /// Finds the obstacle of `attempt`, a request that a client has sent.
+    pub(super) fn find(attempt: &Transmission, log: &EventLog, servers: &[ServerState], world: &World) -> Option<Self> {
+        let request = attempt.message.as_request()?.id;
+        let mut obstacles = Vec::new();
+
+        // No request ever reaches a view service. But while no server leads, every request depends on it.
+        let has_leader = servers.iter().any(|server| server.leads() && world.is_up(server.id));
+        if !has_leader
+            && let Some(service) = servers
+                .iter()
+                .find(|server| server.role() == Some(ServerRole::ViewService))
+            && let Some(wait) = service.waits.first()
+        {
+            return Some(Self::Wait(Shortfall::new(service.id, wait, world)));
+        }
+
+        // A server that waits for an election only holds up the request if the request depends on that server.
+        let mut involved = Vec::new();
+        for sent in messages_since(attempt, log) {
+            if sent.handled_in().is_some() {
+                involved.push(sent.to);
+            } else if (sent.carries_request() || sent.message.replied_to().is_some())
+                && let Some(why) = Absence::of(sent.to, sent.from, world)
+                && (why != Absence::Held || sent.outcome == MessageOutcome::Outstanding)
+            {
+                obstacles.push(Self::Unreachable {
+                    from: sent.from,
+                    to: sent.to,
+                    why,
+                    is_sticky: false,
+                });
+            }
+        }
+        for server in servers {
+            for wait in server.waits.iter().filter(|wait| wait.is_for(request)) {
+                let shortfall = Shortfall::new(server.id, wait, world);
+                involved.extend(shortfall.in_reach());
+                obstacles.push(Self::Wait(shortfall));
+            }
+        }
+        for server in servers.iter().filter(|server| involved.contains(&server.id)) {
+            for wait in server.waits.iter().filter(|wait| wait.blocked == Blocked::All) {
+                obstacles.push(Self::Wait(Shortfall::new(server.id, wait, world)));
+            }
+        }
+        Self::weightiest(&obstacles)
+    }
+
+    /// Returns the obstacle that explains the most. In a tie, returns the first.
+    pub(crate) fn weightiest<'a>(obstacles: impl IntoIterator<Item = &'a Self>) -> Option<Self> {
+        let best = obstacles
+            .into_iter()
+            .min_by_key(|obstacle| core::cmp::Reverse(obstacle.weight()));
+        best.cloned()
+    }
+
+    fn weight(&self) -> Weight {
+        let Self::Wait(shortfall) = self else {
+            return Weight::Unreachable;
+        };
+        match (&shortfall.wait.need, &shortfall.wait.blocked) {
+            _ if !shortfall.is_hopeless() => Weight::OpenWait,
+            (Need::Answers(2..), Blocked::Requests(_)) => Weight::NoQuorumForRequest,
+            (Need::Answers(2..), Blocked::All) => Weight::NoQuorum,
+            _ => Weight::HopelessWait,
+        }
+    }
+
+    /// Returns the store's reason for the wait, or the empty string.
+    pub(crate) fn reason(&self) -> &'static str {
+        match self {
+            Self::Wait(shortfall) => shortfall.wait.reason,
+            Self::Unreachable { .. } => "",
+        }
+    }
+}
+
+/// Returns `first`, and the messages that are direct or indirect reactions to it.
+fn messages_since<'a>(first: &'a Transmission, log: &'a EventLog) -> Vec<&'a Transmission> {
+    let mut messages = vec![first];
+    let mut next = 0;
+    while let Some(sent) = messages.get(next) {
+        if let Some(step) = sent.handled_in() {
+            messages.extend(log.steps[step].sent.iter().map(|index| &log.messages[*index]));
+        }
+        next += 1;
+    }
+    messages
+}
+
+impl Shortfall {
+    pub(crate) fn new(server: NodeId, wait: &Wait, world: &World) -> Self {
+        Self {
+            server,
+            wait: wait.clone(),
+            absent: Absence::among(&wait.missing(), server, world),
+        }
+    }
+
+    /// Returns the servers that have answered, or still can.
+    pub(crate) fn in_reach(&self) -> Vec<NodeId> {
+        let mut servers = self.wait.among.clone();
+        servers.retain(|server| self.absent.iter().all(|(absent, _)| absent != server));
+        servers
+    }
+
+    /// Whether the wait can't be completed as long as the faults last.
+    pub(crate) fn is_hopeless(&self) -> bool {
+        match self.wait.need {
+            Need::Answers(needed) => self.in_reach().len() < needed,
+            Need::Other(_) => self.in_reach().is_empty() && !self.absent.is_empty(),
+        }
+    }
+}
+
+impl Absence {
+    /// Returns those of the `nodes` from which `asker` can't get an answer.
+    pub(crate) fn among(nodes: &[NodeId], asker: NodeId, world: &World) -> Vec<(NodeId, Self)> {
+        nodes
+            .iter()
+            .filter_map(|node| Some((*node, Self::of(*node, asker, world)?)))
+            .collect()
+    }
+
+    fn of(node: NodeId, asker: NodeId, world: &World) -> Option<Self> {
+        // A user's store may name any ID in a wait.
+        if node.index() >= world.node_ids().len() {
+            return None;
+        }
+        if !world.is_up(node) {
+            return Some(Self::Down);
+        }
+        if world.is_cut(asker, node) || world.is_cut(node, asker) {
+            return Some(if is_connected(asker, node, world) {
+                Self::LinkCut
+            } else {
+                Self::BehindWall
+            });
+        }
+        if world.is_paused(node) {
+            return Some(Self::Paused);
+        }
+        let is_held = world.in_flight().iter().any(|(_, status, envelope)| {
+            *status == MessageStatus::Held && [(asker, node), (node, asker)].contains(&(envelope.from, envelope.to))
+        });
+        is_held.then_some(Self::Held)
+    }
+}
+
+/// Whether a chain of servers connects two nodes, over links that work in at least one direction.
+fn is_connected(from: NodeId, to: NodeId, world: &World) -> bool {
+    let mut reached = vec![from];
+    let mut next = 0;
+    while let Some(&node) = reached.get(next) {
+        for other in world.node_ids() {
+            let is_on_the_way = other == to || world.node(other).as_client().is_none();
+            let is_linked = !world.is_cut(node, other) || !world.is_cut(other, node);
+            if is_on_the_way && is_linked && !reached.contains(&other) {
+                reached.push(other);
+            }
+        }
+        next += 1;
+    }
+    reached.contains(&to)
+}
