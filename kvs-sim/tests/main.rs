@@ -20,6 +20,7 @@ mod effort;
 mod explain;
 mod explore;
 mod exports;
+mod fault;
 mod file_stores;
 mod flipped_bits;
 mod gossip;
