@@ -232,10 +232,7 @@ fn a_message_in_flight_can_be_held_and_dropped() {
     page.click("[data-testid=drop]");
     page.until("it is gone", "return document.querySelector('[data-message]') === null");
     let log = page.text("[data-testid=log]");
-    assert!(
-        log.contains("Request from Alice to Berlin is lost: it was dropped"),
-        "{log}"
-    );
+    assert!(log.contains("Alice's Request to Berlin is lost on the way"), "{log}");
     // The client retries automatically.
     seek(&page, 900_000);
     assert_eq!(answer(&page), "ok");
