@@ -154,18 +154,18 @@ fn key_events_are_announced_and_the_whole_log_is_printed() {
     page.click("[data-testid=put]");
     let said = "return document.querySelector('[data-testid=said]').innerText";
     page.until("it is said aloud", &format!("{said}.includes('Alice calls put x=1.')"));
-    page.until("the answer, too", &format!("{said}.includes('Alice returns')"));
+    page.until("the answer, too", &format!("{said}.includes('Alice gets ok')"));
     pause(&page);
 
     let log = page.text("[data-testid=log]");
     assert!(
-        log.contains("Alice calls put x=1.") && !log.contains("receives"),
+        log.contains("Alice calls put x=1.") && !log.contains("gets put x=1 from"),
         "{log}"
     );
     page.choose("[data-testid=log-filter]", "Every message");
     page.until(
         "every message",
-        "return document.querySelector('[data-testid=log]').innerText.includes('receives')",
+        "return document.querySelector('[data-testid=log]').innerText.includes('gets put x=1 from')",
     );
 
     page.on_paper(true);
