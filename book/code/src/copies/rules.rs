@@ -11,7 +11,7 @@ rules! {
         LeaderReads = ("leader-reads", "Reads at the leader", "answered a read from its own copy"),
         /// On: a server ignores leaders of earlier terms. Off: a late message from one can erase confirmed writes.
         LaterTermWins = ("later-term-wins", "The later term wins", "followed the leader of an earlier term")
-            .saying("ignores the message, because it is from an earlier term"),
+            .saying("ignores the message, which has an old term"),
         /// On: the leader replies when a follower has its log. Off: it doesn't wait, and a failover can lose the write.
         WaitForOne = ("wait-for-one", "Wait for one follower", "replied before any follower had its log"),
         /// On: the leader replies when all followers have its log. Off: the next leader may lack a confirmed write.

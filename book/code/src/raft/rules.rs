@@ -18,10 +18,10 @@ rules! {
         MajorityCommits = ("majority-commits", "A majority commits", "committed an entry with too few copies"),
         /// On: a server ignores leaders and candidates of earlier terms. Off: a replaced leader can overwrite logs.
         IgnoreOldTerms = ("ignore-old-terms", "Ignore old leaders", "obeyed a message of an earlier term")
-            .saying("ignores the message, because it is from an earlier term"),
+            .saying("ignores the message, which has an old term"),
         /// On: a server ignores replies of earlier terms. Off: it counts votes and copies that may be gone.
         IgnoreOldReplies = ("ignore-old-replies", "Ignore old replies", "counted a reply of an earlier term")
-            .saying("ignores the reply, because it is from an earlier term"),
+            .saying("ignores the reply, which has an old term"),
         /// On: a message leaves when its sender's state is on disk. Off: a crash can undo a vote or a copy.
         SyncFirst = ("sync-first", "Sync before sending", "sent a message without waiting for its disk"),
         /// On: a server votes for no candidate whose log is behind its own. Off: a leader can lack committed entries.

@@ -20,7 +20,7 @@ rules! {
             .saying("holds the read back, because the key is locked"),
         /// On: a prepared participant waits for the decision. Off: it aborts after a timeout, and can be wrong.
         NeverGuess = ("never-guess", "Wait for the decision", "guessed the decision")
-            .saying("repeats its vote, because it must not guess the decision"),
+            .saying("repeats its vote instead of guessing"),
         /// On: a participant is still prepared after a crash. Off: it can lose its part of a committed transaction.
         KeepPrepared = ("keep-prepared", "Promises survive crashes", "forgot what it had promised"),
         /// On: the coordinator remembers its decisions after a crash. Off: it can abort what it has committed.

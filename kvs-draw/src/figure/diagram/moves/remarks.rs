@@ -4,7 +4,7 @@
 //! to explain a step. Remarks are left out if they don't fit, so the newest are placed first.
 
 use super::MoveContents;
-use crate::figure::canvas::Canvas;
+use crate::figure::canvas::{Canvas, text_width};
 use crate::figure::diagram::Diagram;
 use crate::figure::diagram::events::{Events, MarkEvent};
 use crate::figure::diagram::states::state_at;
@@ -67,7 +67,13 @@ impl Diagram<'_> {
             } else {
                 String::new()
             };
-            let text = format!("{speaker}“{}”", mark.0);
+            let mut text = format!("{speaker}“{}”", mark.0);
+            // The caption has the reason, too, so it can go if there is no room for it.
+            if text_width("aside", &text) > canvas.width
+                && let Some((decision, _)) = mark.0.split_once(", because ")
+            {
+                text = format!("{speaker}“{decision}”");
+            }
             if !canvas.has_text(&text)
                 && let Some(on_line) = self.point_on_line(node, at)
             {

@@ -97,7 +97,7 @@ impl Diagram<'_> {
                 continue;
             }
 
-            // Long marks have the form `cause: consequence`. If the whole text is too wide, show only the consequence.
+            // If the whole text is too wide, leave out the reason.
             let text = match mark.0.split_once(", because ") {
                 Some((decision, _)) if text_width("", mark.0) > canvas.width - 2.0 * MARGIN => decision,
                 _ => mark.0,
