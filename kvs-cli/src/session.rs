@@ -183,7 +183,7 @@ impl ClientSession {
         let sim = Sim::new(&self.config, any_seed, &mut ());
         let input = input(client);
         sim.check(&input).map_err(|refusal| {
-            let store = self.config.info().common_name();
+            let store = self.config.name();
             let why = explain_refusal(&refusal, &input);
             error(format!("{request}: the cluster runs {store}, and {why}"))
         })
@@ -263,7 +263,7 @@ fn explain_refusal(refusal: &Refusal, input: &Input) -> String {
 
     match refusal {
         Refusal::NoKeys => "it keeps a counter or a set: use add and read".into(),
-        Refusal::NeedsKeyless => "that needs the store gossip with values=counter or values=set".into(),
+        Refusal::NeedsKeyless => "that needs the store replicated with values=counter or values=set".into(),
         Refusal::NoTransactions => "that needs the store transactions".into(),
         Refusal::UnsupportedOperation | Refusal::NoCas | Refusal::NoNotifications => {
             "it doesn't support that; see kvs --help".into()

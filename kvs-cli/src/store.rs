@@ -10,7 +10,7 @@ use crate::{Result, error};
 pub(crate) fn find_store(name: &str, catalog: &Catalog) -> Result<Store> {
     catalog.find(name).ok_or_else(|| {
         let hint = suggestion(name, store_names(catalog));
-        let names: Vec<_> = catalog.stores().iter().map(|store| store.common_name()).collect();
+        let names: Vec<_> = catalog.stores().iter().map(|store| store.name).collect();
         let hint = hint.unwrap_or_else(|| format!("choose one of {}", names.join(", ")));
         error(format!("there is no store `{name}`; {hint}"))
     })

@@ -150,7 +150,7 @@ fn errors_name_the_option_and_the_rule() -> Result<()> {
             "serve raft replicas=2 --id S1 --peers S1=127.0.0.1:1,S2=127.0.0.1:1",
             "and no others",
         ),
-        ("serve zab", "choose one of local, gossip"),
+        ("serve zab", "choose one of local, replicated"),
     ] {
         let output = run(words)?;
         let message = String::from_utf8(output.stderr)?;

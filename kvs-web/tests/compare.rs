@@ -342,15 +342,7 @@ fn lanes_are_named_by_their_differences() {
     // own options.
     assert_eq!(
         called("compare?store=replicated&replicas=5&store=replicated&replicas=5&loss=10%25&store=local&retries=9"),
-        [
-            "Gossip replication · loss=0%",
-            "Gossip replication · loss=10%",
-            "Single server · retries=9"
-        ]
-        .map(both)
+        ["Replicated · loss=0%", "Replicated · loss=10%", "Local · retries=9"].map(both)
     );
-    assert_eq!(
-        called("compare?store=local&store=raft"),
-        ["Single server", "Raft"].map(both)
-    );
+    assert_eq!(called("compare?store=local&store=raft"), ["Local", "Raft"].map(both));
 }

@@ -550,9 +550,9 @@ fn the_price_of_coordination_is_that_of_the_textbooks() {
     };
     assert_eq!(of("Local"), Some((2, false)));
     assert_eq!(of("Replicated"), Some((2, true)));
-    assert_eq!(of("Sharded, proxy"), Some((4, false)));
+    assert_eq!(of("Sharded"), Some((4, false)));
     assert_eq!(of("Primary-backup"), Some((4, false)));
-    assert_eq!(of("Paxos, 4 layers"), Some((7, false)));
+    assert_eq!(of("Linearizable"), Some((7, false)));
 }
 
 #[test]

@@ -21,8 +21,8 @@ fn stores_are_compared_under_the_same_faults_and_charts_seek() {
     page.click("[data-testid=all-play]");
     let figure = |lane: &str, name: &str| page.text(&format!("[data-lane='{lane}'] [data-figure={name}] dd"));
     assert_eq!(figure("Raft", "linearizable"), "✓ yes");
-    assert_eq!(figure("Gossip replication", "linearizable"), "✕ no (not guaranteed)");
-    assert!(figure("Gossip replication", "stale").contains(" old"));
+    assert_eq!(figure("Replicated", "linearizable"), "✕ no (not guaranteed)");
+    assert!(figure("Replicated", "stale").contains(" old"));
     assert!(figure("Raft", "answered").contains(" of "));
 
     // The click is in the middle, at ten seconds: on the border between two intervals of half a second.
@@ -54,7 +54,7 @@ fn stores_are_compared_under_the_same_faults_and_charts_seek() {
         "return document.querySelectorAll('[data-lane]').length === 3",
     );
     page.until("the new run is computed, too", READY);
-    page.click("[data-lane='Gossip replication'] [data-testid=remove-lane]");
+    page.click("[data-lane='Replicated'] [data-testid=remove-lane]");
     page.until(
         "there are two",
         "return document.querySelectorAll('[data-lane]').length === 2",
@@ -65,8 +65,8 @@ fn stores_are_compared_under_the_same_faults_and_charts_seek() {
         "return /scenario=calm&seed=1(&at=[^&]+)?&store=raft&store=local/.test(location.hash)",
     );
     page.until("all runs are computed", READY);
-    assert!(figure("Single server", "answered").starts_with(char::is_numeric));
-    assert!(!figure("Single server", "answered").contains("unknown"));
+    assert!(figure("Local", "answered").starts_with(char::is_numeric));
+    assert!(!figure("Local", "answered").contains("unknown"));
 
     page.click("[data-lane=Raft] [data-testid=open-lane]");
     page.until(

@@ -20,7 +20,7 @@ Reads the histories of Jepsen, Maelstrom and Porcupine, and those of `kvs load` 
 Examples:
   kvs check history.edn
   kvs check --level snapshot-isolation history.edn
-  kvs run gossip --export jepsen | kvs check -
+  kvs run replicated --export jepsen | kvs check -
 
 Exits with 1 if a history breaks the guarantee, and with 2 if one is invalid or undecided.";
 

@@ -39,12 +39,12 @@ const CLOSED_PIPE: u8 = 141;
 
 const AFTER_HELP: &str = "\
 Examples:
-  kvs run raft                                 watch a simulated Raft at work
-  kvs draw story.kvs >story.svg                draw a schedule
-  kvs hunt gossip --guarantee linearizable     find a stale read, and learn its cause
-  kvs hunt mine.rs                             search a store of your own, without a compiler
-  kvs serve raft                               start three real processes
-  kvs put x 1 && kvs get x                     use them, in another terminal
+  kvs run raft                                  watch a simulated Raft at work
+  kvs draw story.kvs >story.svg                 draw a schedule
+  kvs hunt replicated --guarantee linearizable  find a stale read, and learn its cause
+  kvs hunt mine.rs                              search a store of your own, without a compiler
+  kvs serve raft                                start three real processes
+  kvs put x 1 && kvs get x                      use them, in another terminal
 
 Exit codes:
   0  success

@@ -99,9 +99,9 @@ pub(super) enum RequestCommand {
     Clear(ConnectionOptions),
     /// Print changes to keys, until Ctrl-C (store: rabia)
     Subscribe(RequestArgs<Prefix>),
-    /// Add to the counter or the set (store: gossip values=counter, or values=set)
+    /// Add to the counter or the set (store: replicated values=counter, or values=set)
     Add(RequestArgs<Addend>),
-    /// Print the counter or the set (store: gossip values=counter, or values=set)
+    /// Print the counter or the set (store: replicated values=counter, or values=set)
     Read(ConnectionOptions),
 }
 

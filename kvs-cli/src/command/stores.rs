@@ -41,7 +41,7 @@ impl Arguments {
 }
 
 fn names(store: &Store) -> Vec<&'static str> {
-    store.other_names.iter().copied().chain([store.name]).collect()
+    [&[store.name], store.other_names].concat()
 }
 
 fn print_list(library: &Library) -> Result<()> {

@@ -23,7 +23,7 @@ messages: per operation, including heartbeats; messages and latency come from th
 
 /// Compare stores under the same faults: consistency, availability and cost
 #[derive(clap::Args)]
-#[command(after_help = "Example:\n  kvs survey gossip raft")]
+#[command(after_help = "Example:\n  kvs survey replicated raft")]
 pub(super) struct Arguments {
     /// The stores to compare [default: all]
     #[arg(value_name = "STORE")]
@@ -90,7 +90,7 @@ fn print_table(store: &Store, rows: &[SurveyRow]) -> Result<()> {
     ]);
     say!(
         "{}\n{}",
-        paint(BOLD, format_args!("{} ({})", store.title, store.common_name())),
+        paint(BOLD, format_args!("{} ({})", store.title, store.name)),
         paint(DIM, heading)
     )?;
     for row in rows {

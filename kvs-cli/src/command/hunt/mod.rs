@@ -32,7 +32,7 @@ Explains the smallest failing run that it finds, and prints it as a schedule, wh
 
 Examples:
   kvs hunt raft replicas=5                            does Raft keep its guarantees?
-  kvs hunt gossip --guarantee linearizable            why isn't gossip linearizable?
+  kvs hunt replicated --guarantee linearizable        why isn't gossip linearizable?
   kvs hunt mine.rs                                    is my own store or lattice correct?
   kvs hunt local dedupe=off > found.kvs               what breaks without this rule?
   kvs hunt found.kvs --exhaustive --duplicates 1      try every order of the messages

@@ -26,14 +26,14 @@ use crate::{Result, error, print};
 const AFTER_HELP: &str = "\
 A schedule is a text file that says what clients do, what fails, and what to expect:
 
-  zoo gossip replicas=3
+  zoo replicated replicas=3
   cut R1 | R2 R3
   C1: put k=x -> R1
   C2: get k -> R3 expect none
 
 Examples:
   kvs run raft                           run the built-in schedule of a store
-  kvs run gossip values=lww              the same with another option
+  kvs run replicated values=lww          the same with another option
   kvs run raft --source > mine.kvs       copy it, to change its steps
   kvs run mine.kvs --export jepsen | kvs check -
 
@@ -204,9 +204,7 @@ fn describe_store(config: &ClusterConfig, library: &Library) -> String {
     let options = config
         .changes()
         .map(|(option, value)| format!(" {}={value}", option.name));
-    let name = library
-        .file(config.name())
-        .map_or(config.info().common_name(), |file| &file.path);
+    let name = library.file(config.name()).map_or(config.name(), |file| &file.path);
     quoted(name).into_owned() + &options.collect::<String>()
 }
 

@@ -19,7 +19,7 @@ use super::shared_invariants::{ClientTableInvariants, ShardingInvariants};
 use crate::server::{DirectServer, direct_servers};
 
 const INFO: StoreInfo = StoreInfo {
-    title: "Single server",
+    title: "Local",
     summary: "One server stores every value. Clients reach it over a network that can lose, delay and duplicate \
         messages.",
     promise: "Linearizable: the store behaves like a single copy. A crash loses everything unless the journal is on.",

@@ -26,8 +26,8 @@ const NODES_PER_ROLE_MAX: u32 = 9;
 
 const INFO: StoreInfo = StoreInfo {
     other_names: &["paxos", "multi-paxos"],
-    title: "Multi-Paxos",
-    summary: "A leader puts requests in order, acceptors vote on the order, and replicas execute what was chosen.",
+    title: "Linearizable",
+    summary: "In Multi-Paxos, a leader orders requests, acceptors vote, and replicas execute what was chosen.",
     promise: "Linearizable and durable, even if servers crash or the network fails, as long as no disk is lost. A \
               minority that is cut off doesn't reply.",
     try_this: "Put a value, then crash the leader and put another value. A second proposer takes over, and no \

@@ -29,7 +29,7 @@ use crate::server::{checks_dependencies, direct_servers};
 
 const INFO: StoreInfo = StoreInfo {
     other_names: &["gossip"],
-    title: "Gossip replication",
+    title: "Replicated",
     summary: "Every replica stores a copy and replies immediately. Replicas send each other their changes by gossip.",
     promise: "Eventually consistent: every replica replies, even when it is cut off, and connected replicas end up \
               with the same data. Until then, reads can be stale, and a crash can lose a write.",

@@ -17,14 +17,14 @@ use super::opening::Opening;
 use super::translate::translate_request;
 use crate::model::start::DEFAULT_SEED;
 
-/// The name and title of each store whose cost is shown for comparison.
-const COMPARED: [(&str, &str); 6] = [
-    ("local", "Local"),
-    ("replicated", "Replicated"),
-    ("sharded", "Sharded, proxy"),
-    ("primary-backup", "Primary-backup"),
-    ("smr", "Rabia"),
-    ("linearizable", "Paxos, 4 layers"),
+/// The stores whose cost is shown for comparison.
+const COMPARED: [&str; 6] = [
+    "local",
+    "replicated",
+    "sharded",
+    "primary-backup",
+    "smr",
+    "linearizable",
 ];
 
 /// The idle time before each request: long enough for an election, and for gossip.
@@ -98,9 +98,10 @@ impl RequestCost {
 
     /// Measures a request in several well-known stores. Returns their titles and costs, the cheapest first.
     pub fn measure_well_known(kind: RequestKind, catalog: &Catalog) -> Vec<(&'static str, Self)> {
-        let measure = |(name, title): (&str, &'static str)| {
-            let start = Opening::new(&catalog.find(name)?, catalog)?.into_start();
-            Some((title, Self::measure(kind, &start.recording.config, catalog)?))
+        let measure = |name| {
+            let store = catalog.find(name)?;
+            let start = Opening::new(&store, catalog)?.into_start();
+            Some((store.title, Self::measure(kind, &start.recording.config, catalog)?))
         };
         let mut costs: Vec<_> = COMPARED.into_iter().filter_map(measure).collect();
         sort_by_key(&mut costs, |(_, cost)| cost.messages);
