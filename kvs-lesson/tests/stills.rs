@@ -25,7 +25,7 @@ const STILLS: [(&str, &str); 14] = [
     ),
     (
         "sharded_replicated",
-        "zoo sharded-replicated\nput x=1 expect ok\nC2: put y=2 expect ok\nrun 600ms",
+        "zoo sharded-replicated values=mv-register\nput x=1 expect ok\nC2: put y=2 expect ok\nrun 600ms",
     ),
     (
         "sharded_paxos",

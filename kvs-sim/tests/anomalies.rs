@@ -75,7 +75,10 @@ fn refused_put_replaces_nothing() {
 fn anomaly_names_the_guarantee_that_the_store_claims() {
     // The client doesn't see its own write: read-your-writes is the weakest guarantee that forbids this.
     let reads = "C1: put x=1 expect ok\nC1: get x expect none";
-    let replicas = first(&format!("zoo sharded-replicated routing=round-robin\n{reads}")).expect("an anomaly");
+    let replicas = first(&format!(
+        "zoo sharded-replicated values=mv-register routing=round-robin\n{reads}"
+    ))
+    .expect("an anomaly");
     assert_eq!(replicas.guarantee, Guarantee::ReadYourWrites);
     // This store guarantees linearizability, which implies read-your-writes.
     let single = first(&format!(

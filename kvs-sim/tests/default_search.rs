@@ -16,7 +16,7 @@ const VARIANTS: [&str; 22] = [
     "replicated values=counter",
     "replicated values=set",
     "sharded misrouted=forwarded journal=on",
-    "sharded-replicated routing=proxy",
+    "sharded-replicated values=mv-register routing=proxy",
     "sharded-causal routing=proxy",
     "primary-backup form=chain backups=2",
     "primary-backup primary-reads=lease journal=on",

@@ -18,13 +18,14 @@ fn run(text: &str) -> ScheduleOutcome {
 }
 
 /// The gossip stores, with every kind of value that has a correct merge.
-const STORES: [&str; 8] = [
+const STORES: [&str; 9] = [
     "replicated",
     "replicated delivery=causal",
     "replicated values=lww",
     "replicated values=lww timestamps=wall-clock",
     "replicated values=causal",
     "sharded-replicated",
+    "sharded-replicated values=mv-register",
     "sharded-replicated values=lww",
     "sharded-causal",
 ];
@@ -167,7 +168,7 @@ fn retry_after_a_crash_is_no_second_write() {
 #[test]
 fn new_owner_of_a_key_knows_earlier_writes() {
     for store in [
-        "sharded-replicated spares=1 shards=1",
+        "sharded-replicated spares=1 shards=1 values=mv-register",
         "sharded-replicated spares=1 shards=1 values=lww",
         "sharded-causal shards=1",
     ] {

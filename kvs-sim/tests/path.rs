@@ -13,12 +13,13 @@ use kvs_sim::{Fate, Input, Recording, Replay, Runner};
 const DELAY: Span = Span::from_us(2);
 const SEEDS: u64 = 20;
 
-const STORES: [&str; 15] = [
+const STORES: [&str; 16] = [
     "local",
     "replicated",
     "sharded",
     "sharded routing=proxy",
     "sharded-replicated",
+    "sharded-replicated values=mv-register",
     "sharded-causal",
     "primary-backup backups=2",
     "primary-backup form=chain",

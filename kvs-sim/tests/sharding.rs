@@ -237,7 +237,7 @@ fn misrouted_requests_are_forwarded_and_answered() {
 fn data_survives_the_loss_of_two_of_three_replicas() {
     for (one, other, left) in [("B1", "B2", "B3"), ("B1", "B3", "B2"), ("B2", "B3", "B1")] {
         run(&format!(
-            "zoo sharded-replicated shards=2
+            "zoo sharded-replicated values=mv-register shards=2
              put x=1 expect ok
              put acl=2 expect ok
              settle
@@ -327,7 +327,7 @@ fn invalid_schedules_get_clear_errors() {
             "line 1, column 1: this needs 108 servers",
         ),
         (
-            "zoo sharded-replicated read-context=nearest",
+            "zoo sharded-replicated values=mv-register read-context=nearest",
             "line 1, column 1: `read-context` has no effect without `values=causal`",
         ),
         (
@@ -381,7 +381,7 @@ fn invalid_schedules_get_clear_errors() {
             "line 2: a shard map needs at least one shard",
         ),
         (
-            "zoo sharded-replicated delivery=causal\nleave A1",
+            "zoo sharded-replicated values=mv-register delivery=causal\nleave A1",
             "line 2: shards can't change with causal delivery: set delivery=eventual",
         ),
     ];

@@ -344,13 +344,14 @@ fn moving_key_needs_its_old_and_its_new_owner() {
     }
 }
 
-const STORES: [&str; 23] = [
+const STORES: [&str; 24] = [
     "local",
     "versioned",
     "replicated",
     "replicated delivery=causal",
     "sharded",
     "sharded-replicated",
+    "sharded-replicated values=mv-register",
     "sharded-causal",
     "primary-backup",
     "primary-backup backups=0",

@@ -12,7 +12,7 @@ const STORES: [(&str, &str, &str); 10] = [
     ("local", "Berlin", "Alice"),
     ("replicated", "Tokyo", "Berlin Alice"),
     ("sharded", "Lima", "Tokyo"),
-    ("sharded-replicated", "TokyoB", "BerlinA BerlinB Alice"),
+    ("sharded-replicated", "TokyoC", "BerlinA BerlinB BerlinC Alice"),
     ("linearizable", "LEADER", "LEADER"),
     ("smr", "Tokyo", "Berlin Alice"),
     ("versioned", "Berlin", "Alice"),

@@ -243,7 +243,7 @@ fn the_presets_have_the_types_of_the_original_zoo() {
         "KeyValue, no shards, Local, Sticky, 1",
         "Siblings, no shards, Gossip, Sticky, 3",
         "KeyValue, 3 shards, Local, Proxy, 1",
-        "Siblings, 2 shards, Gossip, Sticky, 3",
+        "Causal, 3 shards, Gossip, Sticky, 3",
         "KeyValue, no shards, MultiPaxos, Sticky, 3",
     ];
     assert_eq!(types, expected);

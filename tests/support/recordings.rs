@@ -35,7 +35,11 @@ const RUNS: [(&str, u64, u64); 14] = [
         0xe242_75fd_3ff8_e2ab,
     ),
     ("sharded-causal duplication=5%", 12, 0xdc61_bafe_8586_82b6),
-    ("sharded-replicated loss=5% duplication=5%", 13, 0x8b96_c9f8_d1e1_489e),
+    (
+        "sharded-replicated values=mv-register loss=5% duplication=5%",
+        13,
+        0x8b96_c9f8_d1e1_489e,
+    ),
     ("primary-backup loss=5% duplication=5%", 14, 0xb424_e313_e3a3_d38d),
     ("abd loss=5% duplication=5%", 15, 0x8ba6_a2bc_6c61_30fa),
     ("raft loss=5% duplication=5%", 17, 0xb2ea_7584_2ad3_4247),

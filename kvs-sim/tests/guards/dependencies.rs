@@ -55,7 +55,7 @@ fn client_carries_its_latest_timestamp_from_replica_to_replica() {
 #[test]
 fn causal_delivery_does_not_wait_for_updates_of_another_shard() {
     Run::play(
-        "zoo sharded-replicated shards=2 spares=0 delivery=causal
+        "zoo sharded-replicated values=mv-register shards=2 spares=0 delivery=causal
          put a=1 expect ok
          put b=1 expect ok",
     );

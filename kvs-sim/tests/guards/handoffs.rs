@@ -7,7 +7,8 @@ use super::run::Run;
 /// S1 has all keys. If S2 joins, it gets `b`, but not `a`.
 const SERVERS: &str = "zoo sharded shards=1 spares=2 retry-after=60s";
 /// A1 and A2 have all keys, and don't gossip by themselves. If shard B joins, it gets `x`, but not `a`.
-const REPLICAS: &str = "zoo sharded-replicated shards=1 spares=2 replicas=2 rumors=off anti-entropy-interval=60s";
+const REPLICAS: &str =
+    "zoo sharded-replicated values=mv-register shards=1 spares=2 replicas=2 rumors=off anti-entropy-interval=60s";
 
 #[test]
 fn joining_shard_costs_one_handoff_from_each_old_owner() {
@@ -274,7 +275,7 @@ fn late_keys_for_another_shard_are_on_disk_before_they_are_acknowledged() {
 fn late_gossip_is_forwarded_to_the_new_owner() {
     for gossip in ["Mail", "Rumor"] {
         Run::play(&format!(
-            "zoo sharded-replicated shards=1 spares=1 replicas=2 direct-mail=on anti-entropy=off
+            "zoo sharded-replicated values=mv-register shards=1 spares=1 replicas=2 direct-mail=on anti-entropy=off
              hold from A2
              put x=1 -> A2
              run 600ms
@@ -306,7 +307,7 @@ fn late_mail_is_forwarded_even_while_a_view_is_pending() {
 #[test]
 fn rumor_from_a_former_replica_is_merged_but_not_answered() {
     let run = Run::play(
-        "zoo sharded-replicated shards=1 spares=1 replicas=2 anti-entropy=off
+        "zoo sharded-replicated values=mv-register shards=1 spares=1 replicas=2 anti-entropy=off
          put x=1 -> A2 expect ok
          view A = A1 -> A1
          run 1s
@@ -319,7 +320,7 @@ fn rumor_from_a_former_replica_is_merged_but_not_answered() {
 #[test]
 fn rumor_with_a_departed_key_is_still_answered() {
     let run = Run::play(
-        "zoo sharded-replicated shards=1 spares=1 replicas=2 anti-entropy=off
+        "zoo sharded-replicated values=mv-register shards=1 spares=1 replicas=2 anti-entropy=off
          hold Rumor
          put x=1 -> A2
          run 600ms

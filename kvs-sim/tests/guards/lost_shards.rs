@@ -78,7 +78,7 @@ fn lost_shard_serves_no_read_of_all_keys() {
 #[test]
 fn lost_shard_takes_no_write_that_could_be_merged() {
     Run::play(
-        "zoo sharded-replicated shards=1 spares=1
+        "zoo sharded-replicated values=mv-register shards=1 spares=1
          lost A
          put x=1 expect unknown",
     );
@@ -122,7 +122,7 @@ fn shard_that_returns_in_a_later_view_is_waited_for() {
 #[test]
 fn merged_values_for_a_lost_shard_go_to_their_next_owner() {
     Run::play(
-        "zoo sharded-replicated shards=1 spares=2 replicas=2
+        "zoo sharded-replicated values=mv-register shards=1 spares=2 replicas=2
          put x=1 expect ok
          crash B1
          view B = B1

@@ -1,13 +1,15 @@
 //! A sharded store in which each shard is a [replicated store](super::replicated). Replicas gossip only with the other
-//! replicas of their shard.
+//! replicas of their shard, so each value carries its dependencies to keep the store causal across shards.
 
 use kvs_process::store::{Shards, Store, StoreInfo};
+
+use crate::crdt::CrdtType;
 
 const INFO: StoreInfo = StoreInfo {
     title: "Sharded + replicated",
     summary: "Each key belongs to one shard, and each shard has several replicas that exchange updates by gossip.",
-    promise: "Eventually consistent within each shard: every replica replies, even when it is cut off, and the \
-              replicas converge later. There is no guarantee across shards.",
+    promise: "Causally consistent across all shards, as long as no server crashes. Both sides of a partition accept \
+              writes, and the replicas converge later.",
     try_this: "Put a value, wait two seconds, crash two of the three replicas of its shard, and read it from the \
                third. Then try it without waiting.",
     opening: include_str!("opening.kvs"),
@@ -21,5 +23,6 @@ pub fn store() -> Store {
         spares: 0,
         ..Shards::default()
     };
-    Store::new(INFO, super::replicated::store().config().sharded(shards))
+    let gossip = super::replicated::store().config();
+    Store::new(INFO, gossip.with_values(CrdtType::named("causal")).sharded(shards))
 }
