@@ -300,7 +300,7 @@ mod tests {
             ("abd", &["R1"], All),
             ("gossip", &["R1"], All),
             ("primary-backup journal=on", &[], All),
-            ("sharded journal=on", &["S2"], Partial),
+            ("sharded routing=sticky journal=on", &["S2"], Partial),
             ("transactions", &["T1"], Stopped),
         ] {
             let config = parse(store)?;
@@ -349,7 +349,7 @@ mod tests {
             ("raft", 2, 1, "S1,S3 dies, the store stops"),
             ("raft replicas=2", 3, 2, "the store stops"),
             ("transactions replicas=3 shards=2", 3, 1, "T1 dies, the store stops"),
-            ("sharded", 3, 3, "some keys are unavailable"),
+            ("sharded routing=sticky", 3, 3, "some keys are unavailable"),
         ] {
             let found = warnings_for(store, processes)?;
             assert_eq!(found.len(), count, "{store}: {found:?}");

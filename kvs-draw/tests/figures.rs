@@ -304,7 +304,7 @@ fn a_confirmation_names_the_backup_that_has_the_write() {
 
 #[test]
 fn the_ring_counts_the_keys_that_servers_have_handed_over() {
-    let start = "zoo sharded virtual-nodes=4\nfill 60\nsettle\n";
+    let start = "zoo sharded routing=sticky virtual-nodes=4\nfill 60\nsettle\n";
     let held = |player: &Player| {
         player
             .world()

@@ -372,7 +372,7 @@ fn keys(player: &Player) -> [Vec<String>; 4] {
 #[test]
 fn the_ring_counts_the_keys_that_stay_and_move_and_those_that_would_with_the_other_placement() {
     let grown = |router: &str| {
-        let start = format!("zoo sharded router={router}\nfill 60\nsettle\n");
+        let start = format!("zoo sharded routing=sticky router={router}\nfill 60\nsettle\n");
         let (before, after) = (keys(&run(&start)), run(&format!("{start}join S4\nsettle")));
         let split = |(old, new): (&Vec<String>, Vec<String>)| {
             let stay = new.iter().filter(|key| old.contains(key)).count();
@@ -404,7 +404,10 @@ fn the_ring_counts_the_keys_that_stay_and_move_and_those_that_would_with_the_oth
 
 #[test]
 fn the_ring_gives_no_count_for_a_server_that_is_down() {
-    let drawing = roomy(Figure::Ring, &run("zoo sharded journal=on\nfill 60\nsettle\ncrash S2"));
+    let drawing = roomy(
+        Figure::Ring,
+        &run("zoo sharded routing=sticky journal=on\nfill 60\nsettle\ncrash S2"),
+    );
     assert_eq!(
         texts(&drawing, "")
             .iter()

@@ -21,7 +21,7 @@ const STILLS: [(&str, &str); 14] = [
     ),
     (
         "sharded_handing_over",
-        "zoo sharded\nfill 12\nrun 1s\nhold Handoff\njoin S4\nrun 30ms",
+        "zoo sharded routing=sticky\nfill 12\nrun 1s\nhold Handoff\njoin S4\nrun 30ms",
     ),
     (
         "sharded_replicated",

@@ -15,7 +15,7 @@ const VARIANTS: [&str; 22] = [
     "replicated values=lww",
     "replicated values=counter",
     "replicated values=set",
-    "sharded misrouted=forwarded journal=on",
+    "sharded routing=sticky misrouted=forwarded journal=on",
     "sharded-replicated values=mv-register routing=proxy",
     "sharded-causal routing=proxy",
     "primary-backup form=chain backups=2",

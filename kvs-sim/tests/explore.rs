@@ -60,7 +60,7 @@ const SEEN_BY_CLIENTS: &[Mutant] = &[
     ),
     ("replicated", &[("anti-entropy", "off"), ("counter-limit", "1")], 200),
     ("replicated", &[("replicated-into", "second-store")], 200),
-    ("sharded", &[("handoff", "a-few-tries")], 2_000),
+    ("sharded", &[("routing", "sticky"), ("handoff", "a-few-tries")], 2_000),
 ];
 
 #[test]

@@ -107,6 +107,7 @@ fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
         let mut config = catalog().find(name).expect("a store").config();
         config.set("request-time", "5ms").expect("an option");
         if shards > 1 {
+            config.set("routing", "sticky").expect("an option");
             config.set("shards", &shards.to_string()).expect("an option");
         }
         let Capacity {
@@ -129,7 +130,7 @@ fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
 fn popular_key_keeps_its_shard_busy_and_no_other() {
     let options = "request-time=5ms retries=0 retry-after=60s";
     let history = run(&format!(
-        "zoo sharded {options}\nopen-traffic 500/s keys 100 popular 50%\nrun 20s"
+        "zoo sharded routing=sticky {options}\nopen-traffic 500/s keys 100 popular 50%\nrun 20s"
     ));
     let map = catalog().find("sharded").expect("a store").config().initial_shard_map();
     let popular = map.shard_of(&Key::new("k1").expect("a key"));

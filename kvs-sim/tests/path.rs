@@ -16,7 +16,7 @@ const SEEDS: u64 = 20;
 const STORES: [&str; 16] = [
     "local",
     "replicated",
-    "sharded",
+    "sharded routing=sticky",
     "sharded routing=proxy",
     "sharded-replicated",
     "sharded-replicated values=mv-register",

@@ -209,7 +209,7 @@ fn moved_keys_match_the_captions_of_scenes() {
         "about three quarters: {moved:?}"
     );
     let (keys, moved) = moves(&run(
-        "zoo sharded router=ring virtual-nodes=3 clients=8\nfill 240\nsettle\njoin S4\nsettle\nrun 3s",
+        "zoo sharded routing=sticky router=ring virtual-nodes=3 clients=8\nfill 240\nsettle\njoin S4\nsettle\nrun 3s",
     ));
     assert!(keys == 240 && moved.len() == 1, "{keys} {moved:?}");
     assert!((40..=80).contains(&moved["S4"]), "about a quarter: {moved:?}");
@@ -222,7 +222,7 @@ fn moved_keys_match_the_captions_of_scenes() {
 
 #[test]
 fn misrouted_requests_are_forwarded_and_answered() {
-    run("zoo sharded misrouted=forwarded
+    run("zoo sharded routing=sticky misrouted=forwarded
          C1: put x=1 -> S1 expect ok
          expect mark \"sees that another shard owns the key\" S1
          expect S3 x = 1
@@ -267,7 +267,7 @@ fn server_outside_the_view_refuses_requests() {
 
 #[test]
 fn reads_of_lost_keys_wait_until_the_loss_is_declared() {
-    run("zoo sharded retries=20
+    run("zoo sharded routing=sticky retries=20
          put k2=gone expect ok
          cut S2 | S4
          join S4
@@ -284,7 +284,7 @@ fn reads_of_lost_keys_wait_until_the_loss_is_declared() {
 
 #[test]
 fn paused_server_catches_up_after_two_view_changes() {
-    run("zoo sharded
+    run("zoo sharded routing=sticky
          fill 30
          settle
          pause S1
@@ -396,8 +396,10 @@ fn invalid_schedules_get_clear_errors() {
 #[test]
 fn reused_judge_ignores_an_undone_view() {
     let puts: String = (1..=9).map(|key| format!("C1: put k{key}=1 expect ok\n")).collect();
-    let leaves = run("zoo sharded\nleave S1\nsettle");
-    let joins = run(&format!("zoo sharded\njoin S4\nsettle\n{puts}C1: getall -> S2\nsettle"));
+    let leaves = run("zoo sharded routing=sticky\nleave S1\nsettle");
+    let joins = run(&format!(
+        "zoo sharded routing=sticky\njoin S4\nsettle\n{puts}C1: getall -> S2\nsettle"
+    ));
     let judgments = |judge: &mut Judge, outcome: &ScheduleOutcome| {
         let recording = &outcome.recording;
         let mut replay = Replay::new(recording, &mut ());

@@ -336,7 +336,7 @@ fn hidden_write_needs_the_shard_of_its_dependency() {
 
 #[test]
 fn moving_key_needs_its_old_and_its_new_owner() {
-    for store in ["sharded", "sharded-raft replicas=1"] {
+    for store in ["sharded routing=sticky", "sharded-raft replicas=1"] {
         let text = format!("zoo {store} retries=100\nput k2=1 expect ok\ncut S2 | S4\njoin S4\nrun 2s\nget k2");
 
         assert_needs_sources(&text, "take over keys", "C1 pending", "C1 1");
@@ -349,7 +349,7 @@ const STORES: [&str; 24] = [
     "versioned",
     "replicated",
     "replicated delivery=causal",
-    "sharded",
+    "sharded routing=sticky",
     "sharded-replicated",
     "sharded-replicated values=mv-register",
     "sharded-causal",

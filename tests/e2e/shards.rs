@@ -9,7 +9,7 @@ fn moves(page: &Page) -> String {
 
 #[test]
 fn a_joining_server_takes_over_about_a_quarter_of_the_keys() {
-    let page = read_empty(WIDE, "sharded?seed=1");
+    let page = read_empty(WIDE, "sharded?seed=1&routing=sticky");
     page.click("[data-testid=fill]");
     seek(&page, 12_000_000);
     assert_eq!(moves(&page), "120 keys, each with one owner.");

@@ -92,7 +92,7 @@ fn the_hand_of_a_clock_can_be_turned_and_clicked() {
 #[test]
 fn a_spare_server_is_dragged_onto_the_ring() {
     let page = browse(WIDE);
-    let scene = "zoo sharded router=ring\nfigure ring\nfill 20\nsettle\n\
+    let scene = "zoo sharded routing=sticky router=ring\nfigure ring\nfill 20\nsettle\n\
                  task \"Add it.\"\ngoal Berlin down\ncrash Berlin";
     open_scene(&page, scene);
     let [x, y] = page.middle("[data-spare]");

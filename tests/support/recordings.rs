@@ -30,7 +30,7 @@ const RUNS: [(&str, u64, u64); 14] = [
         0xfa81_82bf_f4cc_4fcf,
     ),
     (
-        "sharded loss=5% misrouted=forwarded virtual-nodes=8",
+        "sharded routing=sticky loss=5% misrouted=forwarded virtual-nodes=8",
         11,
         0xe242_75fd_3ff8_e2ab,
     ),

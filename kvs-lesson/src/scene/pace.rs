@@ -212,9 +212,12 @@ mod tests {
 
     #[test]
     fn a_long_passage_is_played_faster() {
-        let outcome = Schedule::parse("zoo sharded\nfill 100\nsettle", &kvs_core::catalog::built_in())
-            .expect("it is valid")
-            .run(&mut ());
+        let outcome = Schedule::parse(
+            "zoo sharded routing=sticky\nfill 100\nsettle",
+            &kvs_core::catalog::built_in(),
+        )
+        .expect("it is valid")
+        .run(&mut ());
         let all_ms = watched_ms(&Pace::new(&outcome), Time::ZERO, outcome.end);
         assert!(all_ms <= 9_500, "{all_ms}");
     }

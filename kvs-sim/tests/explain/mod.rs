@@ -333,7 +333,7 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
         "abd write-asks-first=off",
         "local journal=on sync-before-reply=off",
         "local pipeline=split",
-        "sharded fencing=off",
+        "sharded routing=sticky fencing=off",
         "transactions keep-timestamps=off",
         "raft keep-vote=off",
         "raft heed-leader=off reads=lease pre-vote=off election-timeout=100ms",

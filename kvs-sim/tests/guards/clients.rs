@@ -7,7 +7,7 @@ use super::run::Run;
 /// S1 is the primary. C1 begins at S1, and C2 at S2.
 const PRIMARY: &str = "zoo primary-backup views=external";
 /// S1 owns `a`, `d` and `x`, and S2 owns `b`. If S3 joins, it gets `b` and `x`.
-const SHARDS: &str = "zoo sharded shards=2";
+const SHARDS: &str = "zoo sharded routing=sticky shards=2";
 
 #[test]
 fn client_chases_a_moving_key_ten_times_in_one_attempt() {

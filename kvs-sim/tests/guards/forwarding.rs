@@ -6,7 +6,7 @@ use kvs_core::sharding::INSTALLED;
 use super::run::Run;
 
 /// S1 owns `a` and `x`, and S2 owns `b` and `c`. If S3 joins, it gets `b` and `x`.
-const SHARDS: &str = "zoo sharded shards=2 retry-after=60s";
+const SHARDS: &str = "zoo sharded routing=sticky shards=2 retry-after=60s";
 
 #[test]
 fn old_shard_map_is_good_enough_for_a_key_that_has_not_moved_since() {

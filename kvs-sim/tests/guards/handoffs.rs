@@ -5,7 +5,7 @@ use kvs_core::sharding::{HANDED_OVER, INSTALLED};
 use super::run::Run;
 
 /// S1 has all keys. If S2 joins, it gets `b`, but not `a`.
-const SERVERS: &str = "zoo sharded shards=1 spares=2 retry-after=60s";
+const SERVERS: &str = "zoo sharded routing=sticky shards=1 spares=2 retry-after=60s";
 /// A1 and A2 have all keys, and don't gossip by themselves. If shard B joins, it gets `x`, but not `a`.
 const REPLICAS: &str =
     "zoo sharded-replicated values=mv-register shards=1 spares=2 replicas=2 rumors=off anti-entropy-interval=60s";
@@ -13,7 +13,7 @@ const REPLICAS: &str =
 #[test]
 fn joining_shard_costs_one_handoff_from_each_old_owner() {
     let run = Run::play(
-        "zoo sharded shards=2
+        "zoo sharded routing=sticky shards=2
          join S3
          run 1s",
     );
@@ -27,7 +27,7 @@ fn joining_shard_costs_one_handoff_from_each_old_owner() {
 #[test]
 fn server_asks_only_for_the_handoffs_that_it_lacks() {
     let run = Run::play(
-        "zoo sharded shards=2
+        "zoo sharded routing=sticky shards=2
          hold Handoff S1->S3
          join S3
          run 400ms",
@@ -183,7 +183,7 @@ fn read_of_all_keys_waits_for_the_handoff() {
 #[test]
 fn key_that_stays_is_served_during_a_handoff() {
     Run::play(
-        "zoo sharded shards=2
+        "zoo sharded routing=sticky shards=2
          hold Handoff
          leave S2
          put a=1 expect ok",

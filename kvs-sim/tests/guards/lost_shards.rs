@@ -2,7 +2,7 @@
 
 use super::run::Run;
 
-const SERVERS: &str = "zoo sharded shards=1 spares=2 journal=on";
+const SERVERS: &str = "zoo sharded routing=sticky shards=1 spares=2 journal=on";
 
 #[test]
 fn lost_shard_gets_no_handoff_even_if_it_asks() {

@@ -887,7 +887,7 @@ fn past_failures_stay_fixed() {
             116_032,
             without_crashes,
             "sharded shards=2 spares=0 misrouted=forwarded retries=4 latency-min=0s latency-max=5ms loss=5% \
-             duplication=5%",
+             routing=sticky duplication=5%",
         ),
         // A read of all keys did not return the versions of the deletes that it had seen.
         (

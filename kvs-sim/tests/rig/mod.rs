@@ -172,6 +172,8 @@ fn config<'a>(
         set("router", luck.pick(&["ring", "ring", "modulo"]));
     }
     match kind {
+        // The proxy has runs of its own, because it hides the clients' stale shard maps.
+        "sharded" => set("routing", "sticky"),
         "sharded-replicated" => {
             set("values", luck.pick(&["mv-register", "mv-register", "lww"]));
         }

@@ -1,7 +1,8 @@
-//! The sharded store: each key lives on exactly one of several servers.
+//! The sharded store: each key lives on exactly one of several servers, and a proxy forwards requests to it.
 //!
 //! Each shard is a [single server](super::local). [`sharding`](crate::sharding) moves keys when servers join or leave.
 
+use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Shards, Store, StoreInfo};
 
 const INFO: StoreInfo = StoreInfo {
@@ -18,5 +19,6 @@ const INFO: StoreInfo = StoreInfo {
 
 /// Returns the store with its default options.
 pub fn store() -> Store {
-    Store::new(INFO, super::local::store().config().sharded(Shards::default()))
+    let shards = super::local::store().config().sharded(Shards::default());
+    Store::new(INFO, shards.routed(RoutingOptions::Proxy))
 }

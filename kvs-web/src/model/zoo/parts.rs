@@ -273,10 +273,13 @@ impl<'a> StoreType<'a> {
         if self.replicas() > 1 {
             wanted.push(("replicas", self.name(TypeSlot::Replicas)));
         }
-        // Keep the router if the reader has changed it from the default, and if it matters in the new store: either it
-        // is the proxy, or there are replicas to route among.
-        let router_matters = other.option("replicas").is_some() || self.config.routing == RoutingOptions::Proxy;
-        if router_matters && self.config.routing != self.config.store_defaults().routing {
+        // Keep the reader's choice of router if there are replicas to route among. A proxy is a server in the picture,
+        // so it shouldn't come or go with another part.
+        let is_chosen = self.config.routing != self.config.store_defaults().routing;
+        let has_proxy = self.config.routing == RoutingOptions::Proxy;
+        if other.routing == RoutingOptions::Proxy && !has_proxy {
+            wanted.push(("routing", "sticky".into()));
+        } else if has_proxy || (is_chosen && other.option("replicas").is_some()) {
             wanted.push(("routing", self.config.routing.to_value().to_string()));
         }
 
