@@ -394,6 +394,7 @@ mod tests {
     use kvs_process::model::{KVSOperation, Key, Value};
     use kvs_process::process::NodeId;
     use kvs_process::store::invariant::Sequence;
+    use kvs_process::store::{Store, StoreInfo};
     use kvs_sim::{Fate, Links, Pattern};
     use proptest::prelude::*;
 
@@ -539,9 +540,15 @@ mod tests {
 
     #[test]
     fn only_a_bare_name_adds_the_options_of_the_page() {
-        let servers = |link: &str| decode(link, &catalog::built_in()).map(|(recording, _)| recording.config.servers);
-        assert_eq!(servers("paxos"), Ok(3));
-        let store = catalog::built_in().get("paxos");
+        let info = StoreInfo {
+            page_options: &[("roles", "together")],
+            ..StoreInfo::named("compact")
+        };
+        let store = Store::new(info, catalog::built_in().get("paxos").config());
+        let catalog = Catalog::new([store.clone()]).expect("one name");
+        let servers = |link: &str| decode(link, &catalog).map(|(recording, _)| recording.config.servers);
+
+        assert_eq!(servers("compact"), Ok(3));
         for config in [store.config(), store.page_config()] {
             assert_eq!(
                 servers(&encode(&Recording::new(config.clone(), 1), Time::ZERO)),

@@ -33,7 +33,6 @@ const INFO: StoreInfo = StoreInfo {
     try_this: "Put a value, then crash the leader and put another value. A second proposer takes over, and no \
                request is lost or executed twice.",
     letter: 'R',
-    page_options: &[("roles", "together")],
     opening: include_str!("opening.kvs"),
     ..StoreInfo::named("linearizable")
 };

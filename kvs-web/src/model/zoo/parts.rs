@@ -266,8 +266,9 @@ impl<'a> StoreType<'a> {
         // Leave out the spare servers that wait to become a new shard, so that the picture shows exactly as many shards
         // as the menu says.
         let mut wanted = vec![("spares", "0".into())];
-        if other.sharding.is_some() {
-            // A separate server for each Paxos role in each shard would crowd the picture.
+        // The run's faults would miss new servers for the roles of Paxos. In each shard, they would crowd the picture.
+        let has_separate_roles = self.config.option("roles") == Some(OptionValue::Choice("separate"));
+        if other.sharding.is_some() || !has_separate_roles {
             wanted.push(("roles", "together".into()));
         }
         if self.replicas() > 1 {
