@@ -3,8 +3,12 @@
 use kvs_zoo::backend::MultiPaxos;
 use kvs_zoo::prelude::*;
 
+pub(crate) fn store() -> KVSServer<KeyValue, MultiPaxos, Sticky> {
+    KVSServer::new(MultiPaxos, Sticky).replicas(3)
+}
+
 fn main() -> Result<(), Error> {
-    let store = KVSServer::<KeyValue, _, _>::new(MultiPaxos, Sticky).replicas(3);
+    let store = store();
     let mut cluster = Cluster::new(&store, Seed(1))?;
     let names: Vec<&str> = cluster
         .servers()

@@ -3,10 +3,12 @@
 use kvs_zoo::backend::Local;
 use kvs_zoo::prelude::*;
 
-fn main() -> Result<(), Error> {
-    let store = KVSServer::<KeyValue, _, _>::new(Local, Sticky);
+pub(crate) fn store() -> KVSServer<KeyValue, Local, Sticky> {
+    KVSServer::new(Local, Sticky)
+}
 
-    for (title, store) in [("In memory", store.clone()), ("With a journal", store.journal())] {
+fn main() -> Result<(), Error> {
+    for (title, store) in [("In memory", store()), ("With a journal", store().journal())] {
         println!("{title}:");
         let mut cluster = Cluster::new(&store, Seed(1))?;
 

@@ -1,11 +1,16 @@
-//! Three replicas that gossip, with causal consistency. Concurrent writes are both kept.
+//! Three replicas that gossip, with eventual consistency. Vector clocks order the writes of each key, and concurrent
+//! writes are both kept.
 
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::Siblings;
 
+pub(crate) fn store() -> KVSServer<Siblings, Gossip, Sticky> {
+    KVSServer::new(Gossip::default(), Sticky).replicas(3)
+}
+
 fn main() -> Result<(), Error> {
-    let store = KVSServer::<Siblings, _, _>::new(Gossip::causal(), RoundRobin).replicas(3);
+    let store = store();
     let mut cluster = Cluster::new(&store, Seed(1))?;
 
     cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)])?;
@@ -29,11 +34,16 @@ fn main() -> Result<(), Error> {
         &cluster,
     )?;
 
-    let summary = hunt(&store)
+    let summary = hunt(&store).runs(50).check(Guarantee::Convergence)?;
+    println!("Eventual consistency: {summary}");
+
+    // Each key has its own vector clock, so a write can overtake an earlier write to another key.
+    let causal = store.option("delivery", "causal");
+    let summary = hunt(&causal)
         .runs(50)
         .without(Fault::Crash)
         .check(Guarantee::CausalConsistency)?;
-    println!("Causal consistency: {summary}");
+    println!("Causal consistency also needs the option delivery=causal: {summary}");
     Ok(())
 }
 

@@ -1,11 +1,15 @@
-//! Three independent servers that each store a part of the keys, by consistent hashing. A fourth one joins.
+//! A proxy spreads the keys over three independent servers, by consistent hashing. A fourth one joins.
 
 use kvs_zoo::backend::{Local, Sharded};
 use kvs_zoo::prelude::*;
+use kvs_zoo::routing::Proxy;
+
+pub(crate) fn store() -> KVSServer<KeyValue, Sharded<Local>, Proxy> {
+    KVSServer::new(Sharded::new(3, Local), Proxy)
+}
 
 fn main() -> Result<(), Error> {
-    let store = KVSServer::<KeyValue, _, _>::new(Sharded::new(3, Local), Sticky);
-    let mut cluster = Cluster::new(&store, Seed(1))?;
+    let mut cluster = Cluster::new(&store(), Seed(1))?;
 
     let animals = [
         "ant", "bear", "cat", "dog", "elk", "fox", "gnu", "hen", "ibis", "jay", "kiwi", "lynx",
@@ -30,7 +34,7 @@ fn main() -> Result<(), Error> {
 
 fn show(title: &str, cluster: &Cluster<KeyValue>) -> Result<(), Error> {
     println!("{title}");
-    for server in cluster.servers() {
+    for server in (0..4).map(NodeId) {
         println!("  {}: [{}]", cluster.name(server), cluster.contents(server)?.join(", "));
     }
     Ok(())

@@ -5,10 +5,15 @@ use kvs_zoo::backend::{Gossip, Sharded};
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::Causal;
 
-fn main() -> Result<(), Error> {
+pub(crate) fn store() -> KVSServer<Causal, Sharded<Gossip>, Sticky> {
     // ANCHOR: compose
-    let store = KVSServer::<Causal, _, _>::new(Sharded::new(3, Gossip::default()), RoundRobin).replicas(3);
+    let store = KVSServer::<Causal, _, _>::new(Sharded::new(3, Gossip::default()), Sticky).replicas(3);
     // ANCHOR_END: compose
+    store.option("spares", 0)
+}
+
+fn main() -> Result<(), Error> {
+    let store = store();
     let mut cluster = Cluster::new(&store, Seed(1))?;
 
     cluster.client("Alice").put("picture", "zebra.jpg")?;
@@ -20,7 +25,7 @@ fn main() -> Result<(), Error> {
     println!("As soon as Bob sees the album, he also sees the picture: {picture:?}.");
 
     cluster.settle()?;
-    println!("Gossip stays within each shard. D is a spare one, which has not joined:");
+    println!("Gossip stays within each shard:");
     for server in cluster.servers() {
         println!("  {}: [{}]", cluster.name(server), cluster.contents(server)?.join(", "));
     }

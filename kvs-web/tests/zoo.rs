@@ -229,8 +229,9 @@ fn each_type_keeps_its_own_guarantees_in_a_short_search() {
 
 #[test]
 fn the_presets_have_the_types_of_the_original_zoo() {
-    let types = PRESETS.map(|(name, _)| {
+    let types = PRESETS.map(|(name, title)| {
         let page = Page::open(name);
+        assert_eq!(page.0.player.config().info().title, title);
         SLOTS
             .map(|slot| {
                 StoreType::from_config(page.0.player.config(), library().catalog())

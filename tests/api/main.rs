@@ -17,6 +17,7 @@ mod liveness;
 mod machines;
 mod modules;
 mod nothing_tested;
+mod original_zoo;
 mod paxos;
 mod protocols;
 mod replay;

@@ -1,0 +1,97 @@
+//! The five stores of the original KVS Zoo have the names, sizes and guarantees that its README lists.
+#![allow(dead_code, reason = "the examples' `main` functions aren't called here")]
+
+#[path = "../../examples/linearizable.rs"]
+mod linearizable;
+#[path = "../../examples/local.rs"]
+mod local;
+#[path = "../../examples/replicated.rs"]
+mod replicated;
+#[path = "../../examples/sharded.rs"]
+mod sharded;
+#[path = "../../examples/sharded_replicated.rs"]
+mod sharded_replicated;
+
+use kvs_core::catalog;
+use kvs_process::store::{ClusterConfig, Guarantee};
+use kvs_sim::schedule::Schedule;
+
+#[test]
+fn each_store_has_the_original_size() {
+    for (name, option, expected) in [
+        ("replicated", "replicas", "3"),
+        ("sharded", "shards", "3"),
+        ("sharded", "routing", "proxy"),
+        ("sharded-replicated", "shards", "3"),
+        ("sharded-replicated", "replicas", "3"),
+        ("linearizable", "proxies", "1"),
+        ("linearizable", "proposers", "3"),
+        ("linearizable", "replicas", "3"),
+    ] {
+        let value = catalog::built_in().get(name).config().option(option).unwrap();
+        assert_eq!(value.to_string(), expected, "{name}: {option}");
+    }
+
+    for (name, servers) in [("local", 1), ("sharded-replicated", 9), ("linearizable", 10)] {
+        assert_eq!(catalog::built_in().get(name).config().servers, servers, "{name}");
+    }
+}
+
+#[test]
+fn each_store_has_its_place_in_the_original_consistency_spectrum() {
+    let strongest_first = [
+        Guarantee::Linearizability,
+        Guarantee::CausalConvergence,
+        Guarantee::CausalConsistency,
+        Guarantee::Convergence,
+    ];
+    for (name, title, expected) in [
+        ("local", "Local", Guarantee::Linearizability),
+        ("replicated", "Replicated", Guarantee::Convergence),
+        ("sharded", "Sharded", Guarantee::Linearizability),
+        (
+            "sharded-replicated",
+            "Sharded + replicated",
+            Guarantee::CausalConvergence,
+        ),
+        ("linearizable", "Linearizable", Guarantee::Linearizability),
+    ] {
+        let store = catalog::built_in().get(name);
+        let claims = store.config().claims();
+        let strongest = strongest_first
+            .into_iter()
+            .find(|level| claims.iter().any(|claim| claim.guarantee == *level));
+
+        assert_eq!(store.title, title);
+        assert_eq!(strongest, Some(expected), "{name}");
+    }
+}
+
+#[test]
+fn the_example_the_preset_and_the_page_run_the_store_of_the_command() {
+    let catalog = catalog::built_in().with_plain_names();
+    for (name, example) in [
+        ("local", ClusterConfig::try_from(local::store())),
+        ("replicated", ClusterConfig::try_from(replicated::store())),
+        ("sharded", ClusterConfig::try_from(sharded::store())),
+        (
+            "sharded-replicated",
+            ClusterConfig::try_from(sharded_replicated::store()),
+        ),
+        ("linearizable", ClusterConfig::try_from(linearizable::store())),
+    ] {
+        let store = catalog.get(name);
+        let preset = Schedule::parse(store.opening, &catalog).unwrap().config;
+        // An example's store is unnamed, and its cluster chooses the number of clients.
+        let example = ClusterConfig {
+            store: Some(store.clone()),
+            clients: preset.clients,
+            custom: preset.custom.clone(),
+            ..example.unwrap()
+        };
+
+        assert_eq!(example, store.config(), "the example {name}");
+        assert_eq!(preset, store.config(), "the preset {name}");
+        assert_eq!(store.page_config(), store.config(), "{name} in a comparison");
+    }
+}
