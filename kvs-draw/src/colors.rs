@@ -2,38 +2,87 @@
 //!
 //! A color ("hue") is only a name here, such as `hue0`. The style sheets define it, as the CSS class `f-hue0`.
 
+use std::fmt;
+
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
 use kvs_process::store::ClusterConfig;
+use strum::VariantNames;
+
+/// A color. It is displayed as its name in the style sheets.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, VariantNames)]
+#[strum(serialize_all = "lowercase")]
+#[expect(missing_docs, reason = "the style sheets define the colors")]
+pub enum Hue {
+    /// The color is inherited. Its name is empty.
+    #[default]
+    #[strum(serialize = "")]
+    None,
+    Hue0,
+    Hue1,
+    Hue2,
+    Hue3,
+    Hue4,
+    Term0,
+    Term1,
+    Term2,
+    Term3,
+    Term4,
+    Term5,
+    Term6,
+    Good,
+    Bad,
+    Muted,
+    Rule,
+}
+
+impl fmt::Display for Hue {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // A derived implementation would add a second table of the names to the download.
+        formatter.write_str(Self::VARIANTS[*self as usize])
+    }
+}
 
 /// The color of requests that wait at a server.
-pub(crate) const QUEUE_HUE: &str = "hue2";
+pub(crate) const QUEUE_HUE: Hue = Hue::Hue2;
 /// The color of messages that belong to an election.
-pub(crate) const ELECTION_HUE: &str = "hue2";
+pub(crate) const ELECTION_HUE: Hue = Hue::Hue2;
 /// The color of confirmations.
-pub(crate) const GOOD_HUE: &str = "good";
+pub(crate) const GOOD_HUE: Hue = Hue::Good;
+/// The color of faults and wrong answers.
+pub(crate) const BAD_HUE: Hue = Hue::Bad;
 /// The gray of anything that has no color of its own.
-pub(crate) const MUTED_HUE: &str = "muted";
+pub(crate) const MUTED_HUE: Hue = Hue::Muted;
 
-const HUES: &[&str] = &["hue0", "hue1", "hue2", "hue3", "hue4"];
-const TERM_HUES: &[&str] = &["term0", "term1", "term2", "term3", "term4", "term5", "term6"];
+const HUES: &[Hue] = &[Hue::Hue0, Hue::Hue1, Hue::Hue2, Hue::Hue3, Hue::Hue4];
+const TERM_HUES: &[Hue] = &[
+    Hue::Term0,
+    Hue::Term1,
+    Hue::Term2,
+    Hue::Term3,
+    Hue::Term4,
+    Hue::Term5,
+    Hue::Term6,
+];
 /// How many positions in [`TERM_HUES`] a proposer's color advances with each new ballot number (round). With a stride
 /// of 5, up to five proposers have different colors within a round, and each proposer changes color from one round to
 /// the next.
 const ROUND_STRIDE: u64 = 5;
 
 /// Returns the color of the client or shard with this index. The colors repeat after five.
-pub fn hue(number: u64) -> &'static str {
+pub fn hue(number: u64) -> Hue {
     pick(HUES, number)
 }
 
-/// Returns the color of a client, or an empty string if `node` is a server.
-pub fn hue_of_client(config: &ClusterConfig, node: NodeId) -> &'static str {
-    node.0.checked_sub(config.servers).map_or("", |index| hue(index.into()))
+/// Returns the color of a client, or [`Hue::None`] if `node` is a server.
+pub fn hue_of_client(config: &ClusterConfig, node: NodeId) -> Hue {
+    node.0
+        .checked_sub(config.servers)
+        .map_or(Hue::None, |index| hue(index.into()))
 }
 
 /// Returns the color of a term, a view or a ballot. Terms have their own palette, so they aren't mistaken for people.
-pub(crate) fn hue_of_term(term: Term) -> &'static str {
+pub(crate) fn hue_of_term(term: Term) -> Hue {
     let number = match term {
         Term::Election(term) => term,
         Term::Ranked(term, leader) => ROUND_STRIDE * (term % TERM_HUES.len() as u64) + u64::from(leader.0),
@@ -43,7 +92,7 @@ pub(crate) fn hue_of_term(term: Term) -> &'static str {
     pick(TERM_HUES, number)
 }
 
-fn pick(palette: &[&'static str], number: u64) -> &'static str {
+fn pick(palette: &[Hue], number: u64) -> Hue {
     let index = number % palette.len() as u64;
     #[expect(
         clippy::cast_possible_truncation,

@@ -4,13 +4,15 @@
 //! element. A *text* goes where the caller says, as long as it stays inside the figure. A *label* takes the best of
 //! several spots, and is left out if none of them is free.
 //!
-//! A *look* styles a shape or a text. It lists CSS classes from `styles/figures.css` without their prefix `f-`, as in
-//! `"stroke thick bad"`. A *hue* is the color class of a client, term or shard. A *tone* is any color class: either a
-//! hue, or a verdict such as `good` or `bad`.
+//! A [`Look`] styles a shape or a text. A *hue* is the color of a client, term or shard. A *tone* is any color: either
+//! a hue, or a verdict such as good or bad.
 
 use super::Figure;
 use super::labels::{Clearance, Placer, Spot, TEXT_HEIGHT};
 pub(super) use super::labels::{END, MIDDLE, START};
+use super::look::{
+    ARRIVING, ARROW, BAD, BOLD, HINTED, INVERSE, LARGE, Look, MUTED, SMALL, STROKE, STRONG, TARGET, THICK,
+};
 use crate::geometry::{Area, Point, Segment, point};
 use crate::markup::{Element, element, number};
 use crate::text::{ems, shortened};
@@ -48,7 +50,7 @@ const HINT_OUTSET: f64 = 2.0;
 
 /// The size of one em in pixels, for each CSS class that changes the font. The sizes of bold fonts are overstated to
 /// allow for their wider letters.
-const EM_BY_CLASS: [(&str, f64); 4] = [("large", 21.0), ("strong", 14.5), ("bold", 12.5), ("small", 11.0)];
+const EM_BY_CLASS: [(Look, f64); 4] = [(LARGE, 21.0), (STRONG, 14.5), (BOLD, 12.5), (SMALL, 11.0)];
 const DEFAULT_EM: f64 = 12.0;
 
 /// A figure that is being drawn. Texts lie above all shapes.
@@ -58,7 +60,7 @@ pub(super) struct Canvas {
     /// Whether all paths with the same CSS classes are merged into one element, below the other shapes. A browser
     /// updates a few large shapes much faster than many small ones, but merged paths can't be clicked individually.
     pub(super) joins_paths: bool,
-    /// The merged paths: one for each look (list of CSS classes) that was used while `joins_paths` was set.
+    /// The merged paths: one for each look that was used while `joins_paths` was set.
     joined: Vec<JoinedPath>,
     shapes: Vec<Element>,
     /// The shapes that lie above all others.
@@ -71,7 +73,7 @@ pub(super) struct Canvas {
 }
 
 struct JoinedPath {
-    look: String,
+    look: Look,
     /// The SVG path data of all paths with this look.
     data: String,
 }
@@ -90,7 +92,7 @@ impl Canvas {
     }
 
     /// Draws a rectangle whose corners are rounded in proportion to its height.
-    pub(super) fn rect(&mut self, look: &str, top_left: Point, size: Point) {
+    pub(super) fn rect(&mut self, look: Look, top_left: Point, size: Point) {
         let rect = styled("rect", look)
             .at("x", top_left.x)
             .at("y", top_left.y)
@@ -101,19 +103,19 @@ impl Canvas {
     }
 
     /// Draws a rectangle whose corners have this radius.
-    pub(super) fn rounded(&mut self, look: &str, area: Area, radius: f64) {
+    pub(super) fn rounded(&mut self, look: Look, area: Area, radius: f64) {
         self.shapes.push(rect_element(look, area).at("rx", radius));
     }
 
     /// Draws a frame around the button that a hint points at. `radius` is the radius of the button's corners.
     pub(super) fn hint_at(&mut self, button: Area, radius: f64) {
-        self.rounded("hinted", button.shrunk(-HINT_OUTSET), radius + HINT_OUTSET / 2.0);
+        self.rounded(HINTED, button.shrunk(-HINT_OUTSET), radius + HINT_OUTSET / 2.0);
     }
 
     /// Turns an area into a button, with a `name` for screen readers. The button gets the data attribute `attribute`
     /// with this `value`, so that a click handler can identify it.
     pub(super) fn button(&mut self, area: Area, name: String, (attribute, value): (&'static str, usize)) {
-        let button = rect_element("target", area)
+        let button = rect_element(TARGET, area)
             .key(&*name)
             .at("rx", CONTROL_CORNER_RADIUS)
             .with("role", "button")
@@ -125,7 +127,7 @@ impl Canvas {
 
     /// Turns an area into the handle of a slider that moves through the run. It comes first in the tab order.
     pub(super) fn slider(&mut self, area: Area, steps_done: usize, step_count: usize) {
-        let slider = rect_element("target", area)
+        let slider = rect_element(TARGET, area)
             .key("control")
             .at("rx", CONTROL_CORNER_RADIUS)
             .with("tabindex", "0")
@@ -139,7 +141,7 @@ impl Canvas {
         self.controls.insert(0, slider);
     }
 
-    pub(super) fn dot(&mut self, look: &str, middle: Point, radius: f64) {
+    pub(super) fn dot(&mut self, look: Look, middle: Point, radius: f64) {
         self.shapes.push(
             styled("circle", look)
                 .at("cx", middle.x)
@@ -148,18 +150,15 @@ impl Canvas {
         );
     }
 
-    pub(super) fn path(&mut self, look: &str, path: String) {
+    pub(super) fn path(&mut self, look: Look, path: String) {
         match self.joined.iter_mut().find(|joined| joined.look == look) {
             Some(joined) => joined.data.push_str(&path),
-            None if self.joins_paths => self.joined.push(JoinedPath {
-                look: look.into(),
-                data: path,
-            }),
+            None if self.joins_paths => self.joined.push(JoinedPath { look, data: path }),
             None => self.shapes.push(styled("path", look).with("d", path)),
         }
     }
 
-    pub(super) fn line(&mut self, look: &str, points: &[Point]) {
+    pub(super) fn line(&mut self, look: Look, points: &[Point]) {
         let mut path = String::new();
         for point in points {
             let command = if path.is_empty() { 'M' } else { 'L' };
@@ -169,19 +168,19 @@ impl Canvas {
     }
 
     /// Draws an arrow that ends `gap` pixels before `to`.
-    pub(super) fn arrow(&mut self, look: &str, from: Point, to: Point, gap: f64) {
+    pub(super) fn arrow(&mut self, look: Look, from: Point, to: Point, gap: f64) {
         let ahead = from.direction_to(to);
         let tip = to - ahead * gap;
         let base = tip - ahead * ARROWHEAD_LENGTH;
         let aside = ahead.perpendicular() * ARROWHEAD_HALF_WIDTH;
-        self.line(&format!("arrow {look}"), &[from, tip, base + aside, base - aside, tip]);
+        self.line(ARROW + look, &[from, tip, base + aside, base - aside, tip]);
     }
 
     /// Draws a red cross, 8 pixels wide, that marks something as lost or wrong.
     pub(super) fn cross(&mut self, middle: Point) {
         let corner = middle - point(4.0, 4.0);
         self.path(
-            "stroke thick bad",
+            STROKE + THICK + BAD,
             format!("M{} {}l8 8m0-8l-8 8", number(corner.x), number(corner.y)),
         );
     }
@@ -237,7 +236,7 @@ impl Canvas {
         // is translated by `offset` and an inner group by `-offset`. The CSS animation starts the inner translation at
         // zero, so the content slides until the two cancel out.
         let translate = |by: Point| format!("translate({} {})", number(by.x), number(by.y));
-        let inner = styled("g", "arriving")
+        let inner = styled("g", ARRIVING)
             .with("transform", translate(-offset))
             .children(self.shapes.drain(first_shape..))
             .children(self.texts.drain(first_text..));
@@ -267,7 +266,7 @@ impl Canvas {
     }
 
     /// Writes a text that is vertically centered on `at`. `anchor` is [`START`], [`MIDDLE`] or [`END`].
-    pub(super) fn text(&mut self, look: &str, at: Point, anchor: f64, text: &str) {
+    pub(super) fn text(&mut self, look: Look, at: Point, anchor: f64, text: &str) {
         if text.is_empty() {
             return;
         }
@@ -289,23 +288,23 @@ impl Canvas {
         self.texts.push(element);
     }
 
-    /// Centers a text in a box of this width. If the text is too wide, the class `strong` is removed from `look`. If it
+    /// Centers a text in a box of this width. If the text is too wide, [`STRONG`] is removed from `look`. If it
     /// still doesn't fit, it is shortened.
-    pub(super) fn text_in(&mut self, look: &str, middle: Point, width: f64, text: &str) {
+    pub(super) fn text_in(&mut self, look: Look, middle: Point, width: f64, text: &str) {
         let is_tight = text_width(look, text) > width - 2.0 * BOX_PADDING;
-        let look = if is_tight { &look.replace("strong", "") } else { look };
+        let look = if is_tight { look.without(STRONG) } else { look };
         self.text(look, middle, MIDDLE, &fitted(look, text, width - BOX_PADDING));
     }
 
     /// Writes a label at whichever of `spots` is crossed by the fewest lines, or the first such spot in a tie. Returns
     /// false, and writes nothing, if the label would touch another text at every spot.
-    pub(super) fn label(&mut self, look: &str, text: &str, spots: &[Spot]) -> bool {
+    pub(super) fn label(&mut self, look: Look, text: &str, spots: &[Spot]) -> bool {
         self.place(look, text, spots, Clearance::FewestCrossings).is_some()
     }
 
     /// Like [`label`](Self::label), but adds a background that hides the lines under the text. `plate` lists the
     /// background's CSS classes.
-    pub(super) fn label_on(&mut self, plate: &str, look: &str, text: &str, spots: &[Spot]) -> bool {
+    pub(super) fn label_on(&mut self, plate: Look, look: Look, text: &str, spots: &[Spot]) -> bool {
         // The text's width is only an estimate. Centering the text on its background spreads the error over both sides.
         let width = text_width(look, text);
         let centered = |spot: &Spot| Spot {
@@ -319,7 +318,7 @@ impl Canvas {
 
         // Text in inverse colors is unreadable if it sticks out of its background, so enlarge the background by a
         // margin.
-        let area = if look.contains("inverse") {
+        let area = if look.contains(INVERSE) {
             area.shrunk(-MARGIN)
         } else {
             area
@@ -331,7 +330,7 @@ impl Canvas {
     }
 
     /// Like [`label`](Self::label), but only at a spot that no line crosses.
-    pub(super) fn clear_label(&mut self, look: &str, text: &str, spots: &[Spot]) -> bool {
+    pub(super) fn clear_label(&mut self, look: Look, text: &str, spots: &[Spot]) -> bool {
         self.place(
             look,
             text,
@@ -345,7 +344,7 @@ impl Canvas {
     }
 
     /// Writes a label at the best spot, if there is one, and returns its area.
-    fn place(&mut self, look: &str, text: &str, spots: &[Spot], clearance: Clearance) -> Option<Area> {
+    fn place(&mut self, look: Look, text: &str, spots: &[Spot], clearance: Clearance) -> Option<Area> {
         let width = text_width(look, text).min(self.width - 2.0 * MARGIN);
         let mut candidates = spots.iter().map(|&spot| (spot, self.area_at(spot, width)));
         let best = self.placer.choose(&mut candidates, clearance)?;
@@ -359,7 +358,7 @@ impl Canvas {
 
     /// Writes a centered, wrapped sentence below `top`, and adds it to the description for screen readers. Returns the
     /// y coordinate of the note's bottom edge.
-    pub(super) fn note(&mut self, look: &str, top: f64, sentence: &str) -> f64 {
+    pub(super) fn note(&mut self, look: Look, top: f64, sentence: &str) -> f64 {
         self.describe(sentence);
 
         let room = self.width - 4.0 * MARGIN;
@@ -388,7 +387,7 @@ impl Canvas {
 
     /// Writes a sentence that explains why the figure is empty. Returns the height of the figure.
     pub(super) fn placeholder(&mut self, sentence: &str) -> f64 {
-        self.note("muted", PLACEHOLDER_PADDING, sentence) + PLACEHOLDER_PADDING
+        self.note(MUTED, PLACEHOLDER_PADDING, sentence) + PLACEHOLDER_PADDING
     }
 
     /// Adds a sentence to the description for screen readers.
@@ -409,7 +408,7 @@ impl Canvas {
         let joined = self
             .joined
             .into_iter()
-            .map(|joined| styled("path", &joined.look).with("d", joined.data));
+            .map(|joined| styled("path", joined.look).with("d", joined.data));
         let mut root = element("svg")
             .with("class", "figure")
             .with("data-figure", name)
@@ -434,19 +433,19 @@ impl Canvas {
 }
 
 /// Estimates the width of a text in pixels.
-pub(super) fn text_width(look: &str, text: &str) -> f64 {
+pub(super) fn text_width(look: Look, text: &str) -> f64 {
     ems(text) * em(look)
 }
 
 /// Shortens a text that is wider than `room`.
-pub(super) fn fitted(look: &str, text: &str, room: f64) -> String {
+pub(super) fn fitted(look: Look, text: &str, room: f64) -> String {
     shortened(text, room / em(look))
 }
 
-fn em(look: &str) -> f64 {
+fn em(look: Look) -> f64 {
     EM_BY_CLASS
         .iter()
-        .find(|(class, _)| look.contains(class))
+        .find(|(class, _)| look.contains(*class))
         .map_or(DEFAULT_EM, |(_, em)| *em)
 }
 
@@ -455,16 +454,11 @@ pub(super) fn extend_path(path: &mut String, command: char, to: Point) {
     path.push_str(&format!("{command}{} {}", number(to.x), number(to.y)));
 }
 
-fn styled(tag: &'static str, look: &str) -> Element {
-    let mut classes = String::new();
-    for class in look.split_whitespace() {
-        classes.push_str(" f-");
-        classes.push_str(class);
-    }
-    element(tag).with("class", classes.trim_start())
+fn styled(tag: &'static str, look: Look) -> Element {
+    element(tag).with("class", look.class_attribute())
 }
 
-fn rect_element(look: &str, area: Area) -> Element {
+fn rect_element(look: Look, area: Area) -> Element {
     styled("rect", look)
         .at("x", area.left)
         .at("y", area.top)

@@ -7,6 +7,7 @@ use kvs_process::model::VectorClock;
 use kvs_process::process::NodeId;
 
 use super::canvas::{Canvas, MARGIN, START};
+use super::look::{MUTED, OUTLINE, STRONG};
 use super::versions::{latest_key, writes_at};
 use super::{RunView, floor_to_usize};
 use crate::geometry::point;
@@ -52,7 +53,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     };
 
     let title = format!("The versions of “{key}”, and what they descend from");
-    canvas.text("muted", point(MARGIN, TITLE_Y), START, &title);
+    canvas.text(MUTED, point(MARGIN, TITLE_Y), START, &title);
     for (index, version) in figure.versions.iter().enumerate() {
         if let Some(card) = figure.place_card(index) {
             figure.draw_arrows(canvas, version, card);
@@ -165,7 +166,7 @@ impl LineageFigure<'_> {
             let shift = (card.center_x - parent.center_x).clamp(-shift_max, shift_max);
             let from = point(parent.center_x + shift, parent.top + CARD_HEIGHT);
             let to = point(card.center_x - shift, card.top);
-            canvas.arrow("muted", from, to, ARROW_GAP);
+            canvas.arrow(MUTED, from, to, ARROW_GAP);
         }
     }
 
@@ -189,17 +190,12 @@ impl LineageFigure<'_> {
         let CardPosition { center_x, top, width } = card;
         let hue = self.run.hue_of(*client);
         canvas.rect(
-            &format!("outline {hue}"),
+            OUTLINE + hue,
             point(center_x - width / 2.0, top),
             point(width, CARD_HEIGHT),
         );
-        canvas.text_in(
-            &format!("strong {hue}"),
-            point(center_x, top + VALUE_OFFSET),
-            width,
-            &title,
-        );
-        canvas.text_in("muted", point(center_x, top + ORIGIN_OFFSET), width, &origin);
+        canvas.text_in(STRONG + hue, point(center_x, top + VALUE_OFFSET), width, &title);
+        canvas.text_in(MUTED, point(center_x, top + ORIGIN_OFFSET), width, &origin);
 
         let parent_values: Vec<&str> = parents
             .iter()

@@ -19,6 +19,7 @@ pub mod lattice;
 mod lineage;
 mod load;
 mod logs;
+mod look;
 mod offer;
 pub mod order;
 mod ring;
@@ -35,6 +36,7 @@ pub use self::diagram::{
     Axis, Circle, CircleTone, Controls, CursorStop, MoveOptions, StepCursor, TurnedPages, draw_margins,
     is_redundant_mark,
 };
+use self::look::{BAD, STRONG};
 pub use self::offer::{Offer, WaitingMessage};
 use self::run_view::{OutcomeLabel, RunView, SEARCH_LIMIT, Tone, restarted};
 use crate::markup::Element;
@@ -168,7 +170,7 @@ pub fn draw(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Dra
 
     if let Some(anomaly) = anomaly {
         if has_note {
-            height = canvas.note("bad strong", height, &anomaly);
+            height = canvas.note(BAD + STRONG, height, &anomaly);
         } else {
             canvas.describe(&anomaly);
         }
@@ -206,7 +208,7 @@ fn draw_contents(figure: Figure, run: RunView<'_>, canvas: &mut Canvas) -> Figur
 /// Draws a centered text, wrapped to `width` pixels.
 pub fn draw_caption(text: &str, width: f64) -> Drawing {
     let mut canvas = Canvas::new(width);
-    let height = canvas.note("strong", MARGIN, text);
+    let height = canvas.note(STRONG, MARGIN, text);
     let (mut root, _) = canvas.finish(Figure::Time, height);
     // A caption is plain text, so remove the attributes that would mark it as a figure.
     root.attributes

@@ -4,7 +4,11 @@
 //! says it takes effect. Below the lanes, a row for each key shows the values that the key would then hold over time.
 
 use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
+use super::look::{
+    AHEAD, BAD, DASHED, FAINT, GOOD, Look, MUTED, OUTLINE, PLAIN, RULE, SOLID, STROKE, STRONG, THICK, TINT,
+};
 use super::{Drawing, Figure, WIDTH_MIN};
+use crate::colors::{Hue, MUTED_HUE};
 use crate::geometry::{Extent, Point, point};
 use crate::markup::{Element, element};
 use crate::order::{OrderBar, OrderGame, OrderPuzzle};
@@ -86,9 +90,9 @@ impl<'a> OrderFigure<'a> {
     fn draw(&self, canvas: &mut Canvas) {
         for (index, lane) in self.puzzle.lanes.iter().enumerate() {
             let y = lane_y(index);
-            canvas.text(&format!("strong {}", lane.hue), point(0.0, y), START, &lane.name);
+            canvas.text(STRONG + lane.hue, point(0.0, y), START, &lane.name);
             canvas.line(
-                "stroke rule",
+                STROKE + RULE,
                 &[point(NAMES_WIDTH, y), point(self.x_of(self.puzzle.width), y)],
             );
         }
@@ -110,7 +114,7 @@ impl<'a> OrderFigure<'a> {
     fn draw_key_row(&self, canvas: &mut Canvas, key: usize) {
         let top = self.key_row_top(key);
         canvas.text(
-            "strong",
+            STRONG,
             point(0.0, top + VALUE_HEIGHT / 2.0),
             START,
             &self.puzzle.keys[key],
@@ -138,7 +142,7 @@ impl<'a> OrderFigure<'a> {
                 end,
             },
             top,
-            "muted",
+            MUTED_HUE,
             "nothing",
         );
     }
@@ -147,22 +151,22 @@ impl<'a> OrderFigure<'a> {
         let bar = &self.puzzle.bars[index];
         let is_in_proof = self.game.is_over() && self.puzzle.proof.contains(&index);
         let tone = if is_in_proof {
-            "bad thick"
+            BAD + THICK
         } else {
-            self.puzzle.lanes[bar.lane].hue
+            self.puzzle.lanes[bar.lane].hue.look()
         };
         // Fade the bar if the guarantee ignores real time. The operation may then take effect outside of its bar, so
         // the bar matters less.
         let fill = if self.puzzle.is_in_real_time() || is_in_proof {
-            "tint"
+            TINT
         } else {
-            "tint ahead"
+            TINT + AHEAD
         };
-        let edge = if bar.is_answered { "" } else { "dashed" };
+        let edge = if bar.is_answered { PLAIN } else { DASHED };
 
         let top_left = point(self.x_of(bar.from), lane_y(bar.lane) - BAR_HEIGHT / 2.0);
         let size = point(self.x_of(bar.to) - top_left.x, BAR_HEIGHT);
-        canvas.rect(&format!("{fill} {tone} {edge}"), top_left, size);
+        canvas.rect(fill + tone + edge, top_left, size);
     }
 
     /// Draws the point at which an operation takes effect, with a line down to the value that the operation writes or
@@ -174,28 +178,25 @@ impl<'a> OrderFigure<'a> {
         let is_checked = arrangement.must_explain(bar);
         let is_wrong = arrangement.is_wrong_read(arrangement.position(index), self.puzzle);
         let tone = if bar.is_write {
-            self.puzzle.lanes[bar.lane].hue
+            self.puzzle.lanes[bar.lane].hue.look()
         } else if is_wrong {
-            "bad"
+            BAD
         } else if is_checked {
-            "good"
+            GOOD
         } else {
-            "muted"
+            MUTED
         };
 
         if bar.is_write || is_checked {
-            let stroke = if bar.is_write { "stroke faint" } else { "stroke dashed" };
-            canvas.line(
-                &format!("{stroke} {tone}"),
-                &[center, point(center.x, self.key_row_top(bar.key))],
-            );
+            let stroke = if bar.is_write { STROKE + FAINT } else { STROKE + DASHED };
+            canvas.line(stroke + tone, &[center, point(center.x, self.key_row_top(bar.key))]);
         }
         if self.puzzle.is_causal() && !bar.is_write {
             self.draw_dependencies(canvas, bar, center);
         }
 
-        let fill = if bar.is_write { "solid" } else { "outline thick" };
-        canvas.dot(&format!("{fill} {tone}"), center, POINT_RADIUS);
+        let fill = if bar.is_write { SOLID } else { OUTLINE + THICK };
+        canvas.dot(fill + tone, center, POINT_RADIUS);
         if is_wrong {
             canvas.cross(center);
         }
@@ -207,12 +208,12 @@ impl<'a> OrderFigure<'a> {
         for (index, other) in self.puzzle.bars.iter().enumerate() {
             let is_source = other.is_write && other.key == read.key && other.value() == read.value();
             if is_source && other.lane != read.lane {
-                canvas.arrow("muted", self.point_of(index), center, ARROW_GAP);
+                canvas.arrow(MUTED, self.point_of(index), center, ARROW_GAP);
             }
         }
     }
 
-    fn label_point(&self, canvas: &mut Canvas, bar: &OrderBar, center: Point, tone: &str) {
+    fn label_point(&self, canvas: &mut Canvas, bar: &OrderBar, center: Point, tone: Look) {
         // Center the labels on the bar if the operation's point must stay within it. Otherwise, they follow the point.
         let x = if self.puzzle.is_in_real_time() {
             self.x_of(bar.middle())
@@ -227,13 +228,8 @@ impl<'a> OrderFigure<'a> {
         if !bar.is_answered {
             words.push("(no reply)");
         }
-        canvas.text("muted", point(x, center.y - LABEL_OFFSET), MIDDLE, &words.join(" "));
-        canvas.text(
-            &format!("strong {tone}"),
-            point(x, center.y + LABEL_OFFSET),
-            MIDDLE,
-            bar.value(),
-        );
+        canvas.text(MUTED, point(x, center.y - LABEL_OFFSET), MIDDLE, &words.join(" "));
+        canvas.text(STRONG + tone, point(x, center.y + LABEL_OFFSET), MIDDLE, bar.value());
     }
 
     fn slider(&self, index: usize) -> Element {
@@ -290,15 +286,15 @@ impl<'a> OrderFigure<'a> {
     }
 }
 
-fn draw_value(canvas: &mut Canvas, extent: Extent, top: f64, hue: &str, value: &str) {
+fn draw_value(canvas: &mut Canvas, extent: Extent, top: f64, hue: Hue, value: &str) {
     canvas.rect(
-        &format!("tint {hue}"),
+        TINT + hue,
         point(extent.start, top),
         point(extent.length(), VALUE_HEIGHT),
     );
-    if text_width("", value) < extent.length() {
+    if text_width(PLAIN, value) < extent.length() {
         canvas.text(
-            hue,
+            hue.look(),
             point(extent.start.midpoint(extent.end), top + VALUE_HEIGHT / 2.0),
             MIDDLE,
             value,

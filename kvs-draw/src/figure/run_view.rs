@@ -9,7 +9,8 @@ use kvs_sim::schedule::SceneHeader;
 use kvs_sim::world::World;
 
 use super::FigureOptions;
-use crate::colors::{MUTED_HUE, hue_of_client};
+use super::look::{BAD, GOOD, Look, MUTED, PLAIN};
+use crate::colors::{Hue, MUTED_HUE, hue_of_client};
 use crate::player::{Player, Stamp};
 
 /// The most operations or inputs that a figure looks through in one search, so that long runs don't slow it down.
@@ -76,22 +77,22 @@ impl<'a> RunView<'a> {
         self.options.hidden.iter().any(|name| name == SceneHeader::NO_OP)
     }
 
-    /// Returns the color of a client, or an empty string for a server.
-    pub(super) fn hue_of(self, node: NodeId) -> &'static str {
+    /// Returns the color of a client, or [`Hue::None`] for a server.
+    pub(super) fn hue_of(self, node: NodeId) -> Hue {
         hue_of_client(self.config, node)
     }
 
     /// Returns the color of the client whose request is in a log entry, or gray if there is no such client.
-    pub(super) fn hue_of_entry(self, entry: &LogEntry) -> &'static str {
+    pub(super) fn hue_of_entry(self, entry: &LogEntry) -> Hue {
         let hue = entry
             .requests()
             .next()
-            .map_or("", |request| self.hue_of(request.client.node));
-        if hue.is_empty() { MUTED_HUE } else { hue }
+            .map_or(Hue::None, |request| self.hue_of(request.client.node));
+        if hue == Hue::None { MUTED_HUE } else { hue }
     }
 
     /// Returns the color of the client that last wrote this value. A write that was refused doesn't count.
-    pub(super) fn hue_of_value(self, key: &str, value: &str) -> &'static str {
+    pub(super) fn hue_of_value(self, key: &str, value: &str) -> Hue {
         let value = without_version(value);
         self.player
             .history()
@@ -167,13 +168,12 @@ pub(super) enum Tone {
 }
 
 impl Tone {
-    /// Returns the CSS class, without its prefix. Normal text needs none.
-    pub(super) fn class(self) -> &'static str {
+    pub(super) fn look(self) -> Look {
         match self {
-            Self::Normal => "",
-            Self::Muted => "muted",
-            Self::Good => "good",
-            Self::Bad => "bad",
+            Self::Normal => PLAIN,
+            Self::Muted => MUTED,
+            Self::Good => GOOD,
+            Self::Bad => BAD,
         }
     }
 }

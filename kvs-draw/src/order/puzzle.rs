@@ -13,7 +13,7 @@ use kvs_sim::schedule::OrderTask;
 use kvs_sim::{HistoryEvent, Operation};
 
 use super::{OrderGame, OrderMove};
-use crate::colors::hue_of_client;
+use crate::colors::{Hue, hue_of_client};
 use crate::player::Player;
 
 /// The maximum number of operations. More wouldn't fit on a phone, or into [`OrderBar::predecessors`].
@@ -39,7 +39,7 @@ pub struct OrderPuzzle {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ClientLane {
     pub(crate) name: String,
-    pub(crate) hue: &'static str,
+    pub(crate) hue: Hue,
 }
 
 /// A read or a write.

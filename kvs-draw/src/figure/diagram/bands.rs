@@ -10,10 +10,11 @@ use kvs_process::status::FieldValue;
 use kvs_sim::words::field_words;
 
 use super::{Diagram, LABEL_OFFSET};
-use crate::colors::hue_of_term;
+use crate::colors::{Hue, MUTED_HUE, hue_of_term};
 use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
 use crate::figure::labels::{Spot, spot};
+use crate::figure::look::{BAND, BOLD, INVERSE, Look, PAPER, SOLID};
 use crate::geometry::Extent;
 use crate::player::RecordedState;
 
@@ -24,7 +25,7 @@ const LABEL_SPOTS: u32 = 23;
 /// The widest label that fits into a vertical band, in pixels.
 const VERTICAL_LABEL_WIDTH_MAX: f64 = 20.0;
 /// The color of a band that shows something other than a term or a ballot.
-const NEUTRAL_HUE: &str = "muted";
+const NEUTRAL_HUE: Hue = MUTED_HUE;
 
 /// Whether `node` gets status bands on its line. It does if any of its recorded states has a term or a status field.
 pub(super) fn has_status_bands(states: &[RecordedState], node: NodeId) -> bool {
@@ -44,7 +45,7 @@ pub(super) struct StatusBand {
     long_label: String,
     /// A label such as `2`, for when there is less room.
     short_label: String,
-    pub(super) hue: &'static str,
+    pub(super) hue: Hue,
     pub(super) is_leader: bool,
 }
 
@@ -112,7 +113,7 @@ struct BandChange {
 
 /// One way to label a band.
 struct LabelChoice<'a> {
-    look: &'a str,
+    look: Look,
     text: &'a str,
     spots: Vec<Spot>,
 }
@@ -127,11 +128,11 @@ impl Diagram<'_> {
     ) -> Vec<PlacedBand> {
         let bands = self.place_bands(node, states);
         for PlacedBand { band, along, across } in &bands {
-            canvas.rounded("paper", self.strip(*across, along.start, along.end), 0.0);
+            canvas.rounded(PAPER, self.strip(*across, along.start, along.end), 0.0);
 
-            let fill = if band.is_leader { "solid" } else { "band" };
+            let fill = if band.is_leader { SOLID } else { BAND };
             let area = self.strip(*across, along.start, along.end - BAND_GAP);
-            canvas.rounded(&format!("{fill} {}", band.hue), area, 0.0);
+            canvas.rounded(fill + band.hue, area, 0.0);
         }
         bands
     }
@@ -179,11 +180,11 @@ impl Diagram<'_> {
 
     fn label_band(&self, canvas: &mut Canvas, placed: &PlacedBand) {
         let PlacedBand { band, along, across } = placed;
-        let outside_look = format!("bold {}", band.hue);
+        let outside_look = BOLD + band.hue;
         let inside_look = if band.is_leader {
-            format!("{outside_look} inverse")
+            outside_look + INVERSE
         } else {
-            outside_look.clone()
+            outside_look
         };
         let shows_term = band.hue != NEUTRAL_HUE;
 
@@ -192,15 +193,15 @@ impl Diagram<'_> {
         if self.axis.runs_down && self.run.options.mode.is_file() && shows_term && !band.is_leader {
             let spots = self.spots_beside_band(*across, along.start + LINE / 2.0);
             choices.push(LabelChoice {
-                look: &outside_look,
+                look: outside_look,
                 text: &band.long_label,
                 spots,
             });
         }
         for text in [&band.long_label, &band.short_label] {
-            let spots = self.spots_in_band(placed, text_width(&inside_look, text));
+            let spots = self.spots_in_band(placed, text_width(inside_look, text));
             choices.push(LabelChoice {
-                look: &inside_look,
+                look: inside_look,
                 text,
                 spots,
             });
@@ -210,7 +211,7 @@ impl Diagram<'_> {
         if self.axis.runs_down || !shows_term {
             let spots = self.spots_beside_band(*across, along.start);
             choices.push(LabelChoice {
-                look: &outside_look,
+                look: outside_look,
                 text: &band.short_label,
                 spots,
             });
@@ -220,13 +221,13 @@ impl Diagram<'_> {
         // counts as crossing every spot inside the band.
         if !self.axis.runs_down {
             for LabelChoice { look, text, spots } in &choices {
-                if canvas.clear_label(look, text, spots) {
+                if canvas.clear_label(*look, text, spots) {
                     return;
                 }
             }
         }
         for LabelChoice { look, text, spots } in &choices {
-            if canvas.label(look, text, spots) {
+            if canvas.label(*look, text, spots) {
                 return;
             }
         }

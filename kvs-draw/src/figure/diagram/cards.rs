@@ -9,9 +9,10 @@ use kvs_process::status::ServerRole;
 
 use super::CircleTone;
 use super::fields::{CELL_GAP, CardCell, CardField, FieldContent, card_fields};
-use crate::colors::hue_of_term;
+use crate::colors::{Hue, hue_of_term};
 use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, fitted, text_width};
+use crate::figure::look::{BAD, BOLD, DASHED, INVERSE, Look, MUTED, OUTLINE, PLAIN, SMALL, SOLID, STRONG, THICK};
 use crate::geometry::{Area, Point, point};
 
 /// The width of a card at the end of a horizontal line.
@@ -74,7 +75,7 @@ pub(super) fn draw_row(run: RunView<'_>, canvas: &mut Canvas, servers: &[NodeId]
     // Only the debugger needs this legend. Puzzles come with their own.
     if run.options.mode.is_debugger() && servers.iter().any(|server| has_uncommitted_cell(run, *server)) {
         let center = point(canvas.width / 2.0, top + height + (LEGEND_HEIGHT + MARGIN) / 2.0);
-        canvas.text("small muted", center, MIDDLE, LEGEND);
+        canvas.text(SMALL + MUTED, center, MIDDLE, LEGEND);
         return height + MARGIN + LEGEND_HEIGHT;
     }
     height + MARGIN
@@ -109,9 +110,9 @@ pub(super) fn draw_frame(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, ar
         .circle
         .is_some_and(|circle| circle.node == node && circle.tone == CircleTone::Bad && circle.at <= run.world.now());
     let look = if is_culprit {
-        "outline thick bad"
+        OUTLINE + THICK + BAD
     } else {
-        "outline muted"
+        OUTLINE + MUTED
     };
     canvas.rounded(look, area, CORNER_RADIUS);
 }
@@ -121,15 +122,15 @@ pub(super) fn draw_contents(run: RunView<'_>, canvas: &mut Canvas, node: NodeId,
     let name = run.name(node);
     let title_y = area.top + TITLE_HEIGHT / 2.0 + 1.0;
     canvas.text(
-        "strong",
+        STRONG,
         point(area.left + PADDING, title_y),
         START,
-        &fitted("strong", name, area.width() - PADDING),
+        &fitted(STRONG, name, area.width() - PADDING),
     );
 
     let (role, look) = role_and_look(run, node);
-    if text_width("strong", name) + text_width(&look, role) < area.width() - PADDING - MARGIN {
-        canvas.text(&look, point(area.right - MARGIN - 1.0, title_y), END, role);
+    if text_width(STRONG, name) + text_width(look, role) < area.width() - PADDING - MARGIN {
+        canvas.text(look, point(area.right - MARGIN - 1.0, title_y), END, role);
     }
     if !run.world.is_up(node) {
         canvas.describe(&format!("{name} is down"));
@@ -148,15 +149,15 @@ pub(super) fn draw_contents(run: RunView<'_>, canvas: &mut Canvas, node: NodeId,
 }
 
 /// Returns the role to show beside a server's name, and its style. A fault such as `crashed` replaces the role.
-fn role_and_look(run: RunView<'_>, node: NodeId) -> (&'static str, String) {
+fn role_and_look(run: RunView<'_>, node: NodeId) -> (&'static str, Look) {
     if let Some(fault) = run.current_fault(node, &[]) {
-        return (fault, "bold bad".into());
+        return (fault, BOLD + BAD);
     }
     let status = run.world.node(node).status();
     match status.role {
-        Some(role) if status.leads => (role.name(), format!("bold {}", status.term.map_or("", hue_of_term))),
-        Some(ServerRole::Replica) | None => ("", String::new()),
-        Some(role) => (role.name(), "small muted".into()),
+        Some(role) if status.leads => (role.name(), BOLD + status.term.map_or(Hue::None, hue_of_term)),
+        Some(ServerRole::Replica) | None => ("", PLAIN),
+        Some(role) => (role.name(), SMALL + MUTED),
     }
 }
 
@@ -180,7 +181,7 @@ impl CardLayout {
             if has_cells && !run.options.mode.is_debugger() {
                 width_needed = width_needed.min(TWO_CELLS_WIDTH);
             }
-            width_needed = width_needed.max(text_width("small", field.name));
+            width_needed = width_needed.max(text_width(SMALL, field.name));
             if offset.x > PADDING && offset.x + width_needed > right {
                 offset = point(PADDING, bottom);
             }
@@ -188,7 +189,7 @@ impl CardLayout {
             let room = right - offset.x;
             field.content.shrink_to(room);
             let heading = field.heading(room);
-            let field_right = offset.x + field.content.width().max(text_width("small", &heading));
+            let field_right = offset.x + field.content.width().max(text_width(SMALL, &heading));
             fields.push(PlacedField { field, heading, offset });
 
             let content_height = if has_cells { CELL_HEIGHT } else { TEXT_HEIGHT };
@@ -213,7 +214,7 @@ impl PlacedField {
     fn draw(&self, canvas: &mut Canvas, card: Area) {
         let Point { x, y } = point(card.left, card.top) + self.offset;
         canvas.text(
-            "small muted",
+            SMALL + MUTED,
             point(x, y + HEADING_HEIGHT / 2.0 - 1.0),
             START,
             &self.heading,
@@ -224,12 +225,12 @@ impl PlacedField {
         match &self.field.content {
             FieldContent::Text { text, look } => {
                 canvas.text(
-                    look,
+                    *look,
                     point(x, top + TEXT_HEIGHT / 2.0 + 1.0),
                     START,
-                    &fitted(look, text, room),
+                    &fitted(*look, text, room),
                 );
-                if text_width(look, text) > room {
+                if text_width(*look, text) > room {
                     canvas.tooltip(text.clone());
                 }
             }
@@ -262,17 +263,17 @@ impl PlacedField {
 
 fn draw_cell(canvas: &mut Canvas, cell: &CardCell, area: Area) {
     let hue = cell.hue;
-    let fill = if cell.is_committed { "solid" } else { "outline dashed" };
-    canvas.rounded(&format!("{fill} {hue}"), area, CELL_CORNER_RADIUS);
+    let fill = if cell.is_committed { SOLID } else { OUTLINE + DASHED };
+    canvas.rounded(fill + hue, area, CELL_CORNER_RADIUS);
 
     let Point { x, y } = area.middle();
-    let ink = if cell.is_committed { "inverse" } else { "" };
+    let ink = if cell.is_committed { INVERSE } else { PLAIN };
     let offset = if cell.term.is_empty() { 0.0 } else { CELL_LINE_OFFSET };
     canvas.text(
-        &format!("bold {hue} {ink}"),
+        BOLD + hue + ink,
         point(x, y - offset),
         MIDDLE,
-        &fitted("bold", &cell.text, area.width()),
+        &fitted(BOLD, &cell.text, area.width()),
     );
-    canvas.text(&format!("small {hue} {ink}"), point(x, y + offset), MIDDLE, &cell.term);
+    canvas.text(SMALL + hue + ink, point(x, y + offset), MIDDLE, &cell.term);
 }

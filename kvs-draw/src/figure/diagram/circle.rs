@@ -12,6 +12,7 @@ use super::Diagram;
 use super::events::MarkEvent;
 use super::nearby::NearbyLabel;
 use crate::figure::canvas::{Canvas, MARGIN, text_width};
+use crate::figure::look::{BAD, BOLD, DASHED, GOOD, INVERSE, Look, NOW, SOLID, STROKE, STRONG, THICK};
 use crate::geometry::{Area, Point, point};
 use crate::player::Stamp;
 
@@ -58,11 +59,11 @@ pub enum CircleTone {
 }
 
 impl CircleTone {
-    fn look(self) -> &'static str {
+    fn look(self) -> Look {
         match self {
-            Self::Bad => "stroke thick bad",
-            Self::Good => "stroke thick good",
-            Self::Neutral => "stroke thick now",
+            Self::Bad => STROKE + THICK + BAD,
+            Self::Good => STROKE + THICK + GOOD,
+            Self::Neutral => STROKE + THICK + NOW,
         }
     }
 }
@@ -87,7 +88,7 @@ impl Diagram<'_> {
         canvas.in_foreground(|canvas| {
             if other_suspects.len() < Culprit::SUSPECTS_MAX {
                 for &suspect in &other_suspects {
-                    canvas.dot("stroke dashed bad", suspect, CIRCLE_RADIUS);
+                    canvas.dot(STROKE + DASHED + BAD, suspect, CIRCLE_RADIUS);
                 }
             }
             canvas.dot(circle.tone.look(), center, CIRCLE_RADIUS);
@@ -136,14 +137,14 @@ impl Diagram<'_> {
             return;
         }
         let look = if canvas.is_narrow() {
-            "bold inverse"
+            BOLD + INVERSE
         } else {
-            "strong inverse"
+            STRONG + INVERSE
         };
         let label = NearbyLabel {
             text,
             look,
-            background: "solid bad",
+            background: SOLID + BAD,
             width: text_width(look, text) + MARGIN,
             target: center,
             gap: CIRCLE_RADIUS + MARGIN,

@@ -13,6 +13,7 @@ use super::circle::CIRCLE_RADIUS;
 use super::signs::SIGN_RADIUS;
 use super::{Axis, Diagram, HEADER_HEIGHT, cards, servers_among};
 use crate::figure::canvas::{Canvas, MARGIN, MIDDLE};
+use crate::figure::look::{MARKED, STROKE, STRONG, VEIL};
 use crate::figure::{Drawing, FigureOptions, RunView, WIDTH_MIN};
 use crate::geometry::{Area, point};
 use crate::player::{Player, Stamp};
@@ -82,7 +83,7 @@ fn draw_names(run: RunView<'_>, nodes: &[NodeId], width: f64) -> Drawing {
     let pitch = width / nodes.len() as f64;
     for (index, &node) in nodes.iter().enumerate() {
         let at = point((index as f64 + 0.5) * pitch, HEADER_HEIGHT / 2.0);
-        canvas.text(&format!("strong {}", run.hue_of(node)), at, MIDDLE, run.name(node));
+        canvas.text(STRONG + run.hue_of(node), at, MIDDLE, run.name(node));
     }
 
     let (root, description) = canvas.finish_as("names", "The names of the lines", HEADER_HEIGHT);
@@ -112,17 +113,14 @@ impl Diagram<'_> {
     /// that show where the cursor can stop.
     pub(super) fn draw_cursor(&self, canvas: &mut Canvas, cursor: &StepCursor<'_>, far_edge: f64) {
         let along = self.axis.position(cursor.selected.stamp());
-        canvas.line(
-            "stroke",
-            &[self.point_at(along, MARGIN), self.point_at(along, far_edge)],
-        );
+        canvas.line(STROKE, &[self.point_at(along, MARGIN), self.point_at(along, far_edge)]);
 
         canvas.in_foreground(|canvas| {
             let fade_start = along + CIRCLE_RADIUS;
             if fade_start < self.now_along {
                 let top_left = self.point_at(fade_start, 0.0);
                 let bottom_right = self.point_at(self.now_along + MARGIN, far_edge);
-                canvas.rounded("veil", Area::between(top_left, bottom_right), 0.0);
+                canvas.rounded(VEIL, Area::between(top_left, bottom_right), 0.0);
             }
             for stop in cursor.stops {
                 self.mark_stop(canvas, stop);
@@ -146,7 +144,7 @@ impl Diagram<'_> {
         center.y = center.y.max(HEADER_HEIGHT + SQUARE_SIZE / 2.0);
 
         let square = Area::around(center, SQUARE_SIZE, SQUARE_SIZE);
-        canvas.rounded("marked", square, SQUARE_CORNER_RADIUS);
+        canvas.rounded(MARKED, square, SQUARE_CORNER_RADIUS);
         canvas.reserve_area(square);
     }
 }

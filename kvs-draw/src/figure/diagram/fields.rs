@@ -10,9 +10,10 @@ use kvs_process::store::Node;
 use kvs_sim::words::field_words;
 
 use super::words::{entry_words, value_words};
-use crate::colors::hue_of_term;
+use crate::colors::{Hue, hue_of_term};
 use crate::figure::RunView;
 use crate::figure::canvas::text_width;
+use crate::figure::look::{BAD, BOLD, LARGE, Look, MUTED, SMALL, STRONG};
 use crate::player::StoredValue;
 
 /// The distance between neighboring cells, in pixels.
@@ -121,7 +122,7 @@ impl CardField {
         let content = if disk.last_write() > disk.durable() {
             FieldContent::Text {
                 text: "behind".into(),
-                look: "bold bad".into(),
+                look: BOLD + BAD,
             }
         } else {
             FieldContent::muted("synced")
@@ -136,7 +137,7 @@ impl CardField {
             Some(FieldValue::Entry(entry)) => FieldContent::cells(vec![CardCell::from_entry(run, entry)], 0),
             Some(value) => FieldContent::Text {
                 text: field_words(value, run.player.names()),
-                look: "strong".into(),
+                look: STRONG,
             },
         };
         Self {
@@ -157,7 +158,7 @@ impl CardField {
         };
         let counts = format!("last {} of {}", cells.len(), cells.len() + omitted);
         let with_name = format!("{}: {counts}", self.name);
-        if text_width("small", &with_name) <= width {
+        if text_width(SMALL, &with_name) <= width {
             with_name
         } else {
             counts
@@ -168,7 +169,7 @@ impl CardField {
 pub(super) enum FieldContent {
     Text {
         text: String,
-        look: String,
+        look: Look,
     },
     Cells {
         cells: Vec<CardCell>,
@@ -181,14 +182,14 @@ impl FieldContent {
     fn muted(text: &str) -> Self {
         Self::Text {
             text: text.into(),
-            look: "muted".into(),
+            look: MUTED,
         }
     }
 
     fn term(term: Term) -> Self {
         Self::Text {
             text: term.number(),
-            look: format!("large {}", hue_of_term(term)),
+            look: LARGE + hue_of_term(term),
         }
     }
 
@@ -202,7 +203,7 @@ impl FieldContent {
 
     pub(super) fn width(&self) -> f64 {
         match self {
-            Self::Text { text, look } => text_width(look, text),
+            Self::Text { text, look } => text_width(*look, text),
             Self::Cells { cells, .. } => cells.iter().map(|cell| cell.width() + CELL_GAP).sum::<f64>() - CELL_GAP,
         }
     }
@@ -224,7 +225,7 @@ pub(super) struct CardCell {
     pub(super) text: String,
     /// The entry's term, which is shown as a second line. Empty if there is none.
     pub(super) term: String,
-    pub(super) hue: &'static str,
+    pub(super) hue: Hue,
     /// Whether the server knows that the entry is committed. Always true for a value.
     pub(super) is_committed: bool,
 }
@@ -249,8 +250,8 @@ impl CardCell {
     }
 
     pub(super) fn width(&self) -> f64 {
-        let content_width = text_width("bold", &self.text) + CELL_TEXT_PADDING;
-        let term_width = text_width("small", &self.term) + CELL_TERM_PADDING;
+        let content_width = text_width(BOLD, &self.text) + CELL_TEXT_PADDING;
+        let term_width = text_width(SMALL, &self.term) + CELL_TERM_PADDING;
         content_width.max(term_width)
     }
 

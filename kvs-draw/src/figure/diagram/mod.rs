@@ -38,6 +38,8 @@ pub use self::moves::{Controls, MoveOptions, TurnedPages};
 use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
 use super::faults::FaultSpan;
 use super::{FigureGeometry, RunView};
+use crate::colors::Hue;
+use crate::figure::look::{RULE, STROKE, STRONG};
 use crate::geometry::{Area, Extent, Point, point};
 use crate::player::Stamp;
 
@@ -118,11 +120,11 @@ impl Diagram<'_> {
     }
 
     /// Returns the color of the client that sends or receives a message, or None for a message between servers.
-    fn hue_of_client(&self, flight: &TracedFlight<'_>) -> Option<&'static str> {
+    fn hue_of_client(&self, flight: &TracedFlight<'_>) -> Option<Hue> {
         [flight.from, flight.to]
             .into_iter()
             .map(|node| self.run.hue_of(node))
-            .find(|hue| !hue.is_empty())
+            .find(|hue| *hue != Hue::None)
     }
 
     /// Draws each node's line and name.
@@ -130,14 +132,14 @@ impl Diagram<'_> {
         for &node in &self.nodes {
             let across = self.across(node).unwrap_or_default();
             let line = [self.point_at(extent.start, across), self.point_at(extent.end, across)];
-            canvas.line("stroke rule", &line);
+            canvas.line(STROKE + RULE, &line);
 
-            let look = format!("strong {}", self.run.hue_of(node));
+            let look = STRONG + self.run.hue_of(node);
             if self.axis.runs_down {
-                canvas.text(&look, point(across, (LINE + MARGIN) / 2.0), MIDDLE, self.run.name(node));
+                canvas.text(look, point(across, (LINE + MARGIN) / 2.0), MIDDLE, self.run.name(node));
                 canvas.avoid(&line);
             } else {
-                canvas.text(&look, point(MARGIN, across), START, self.run.name(node));
+                canvas.text(look, point(MARGIN, across), START, self.run.name(node));
             }
         }
     }
@@ -155,7 +157,7 @@ impl Diagram<'_> {
 fn names_width(run: RunView<'_>, nodes: &[NodeId]) -> f64 {
     let widest = nodes
         .iter()
-        .map(|node| text_width("strong", run.name(*node)))
+        .map(|node| text_width(STRONG, run.name(*node)))
         .fold(NAME_WIDTH_MIN, f64::max);
     widest + 3.0 * MARGIN
 }

@@ -7,6 +7,7 @@
 use super::{Diagram, HALF_STRIP};
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
 use crate::figure::labels::{Spot, spot};
+use crate::figure::look::{Look, PLATE};
 use crate::geometry::Point;
 
 /// How many spots the canvas may choose from at a time. With more, a label strays farther to avoid a line.
@@ -21,9 +22,9 @@ const FARTHEST: f64 = 2.5;
 pub(super) struct NearbyLabel<'a> {
     pub(super) text: &'a str,
     /// The CSS classes of the text.
-    pub(super) look: &'a str,
+    pub(super) look: Look,
     /// The CSS classes of the background.
-    pub(super) background: &'a str,
+    pub(super) background: Look,
     pub(super) width: f64,
     /// The point that the label describes.
     pub(super) target: Point,
@@ -35,11 +36,11 @@ pub(super) struct NearbyLabel<'a> {
 
 impl Diagram<'_> {
     /// Writes a remark near a point on a node's line, if there is room.
-    pub(super) fn draw_remark(&self, canvas: &mut Canvas, look: &str, text: &str, at: Point) {
+    pub(super) fn draw_remark(&self, canvas: &mut Canvas, look: Look, text: &str, at: Point) {
         let label = NearbyLabel {
             text,
             look,
-            background: "plate",
+            background: PLATE,
             width: text_width(look, text),
             target: at,
             gap: HALF_STRIP + MARGIN,

@@ -8,6 +8,7 @@ use super::events::OperationBar;
 use super::{CircleTone, Diagram, HALF_STRIP, LABEL_OFFSET};
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
 use crate::figure::labels::spot;
+use crate::figure::look::{AHEAD, BAD, BOLD, DASHED, Look, MUTED, PAPER, REQUEST, STROKE, STRONG, THICK, TINT};
 use crate::figure::{OutcomeLabel, Tone, culprit};
 use crate::geometry::{Area, Point, point};
 
@@ -102,19 +103,19 @@ impl Diagram<'_> {
 
         let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
         let fill = if tone == Tone::Normal {
-            self.run.hue_of(bar.operation.client())
+            self.run.hue_of(bar.operation.client()).look()
         } else {
-            tone.class()
+            tone.look()
         };
         let look = if is_future {
-            "muted ahead".into()
+            MUTED + AHEAD
         } else if tone == Tone::Bad || culprit::is_evidence(self.run, bar.number) {
-            format!("{fill} thick")
+            fill + THICK
         } else {
-            fill.into()
+            fill
         };
-        canvas.rounded("paper", area, CORNER_RADIUS);
-        canvas.rounded(&format!("request tint {look}"), area, CORNER_RADIUS);
+        canvas.rounded(PAPER, area, CORNER_RADIUS);
+        canvas.rounded(REQUEST + TINT + look, area, CORNER_RADIUS);
         // A click on the bar jumps to this time.
         canvas.set_attribute("data-go", bar.ended.unwrap_or(bar.called).time.as_us());
         canvas.set_attribute("data-operation", bar.number as u64);
@@ -143,32 +144,32 @@ impl Diagram<'_> {
         };
 
         let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
-        canvas.label(
-            &format!("bold {}", tone.class()),
-            &outcome,
-            &spots_around(area.bottom, LINE / 2.0),
-        );
+        canvas.label(BOLD + tone.look(), &outcome, &spots_around(area.bottom, LINE / 2.0));
         let hue = self.run.hue_of(bar.operation.client());
-        canvas.label(hue, &bar.operation.op().brief(), &spots_around(area.top, -LINE / 2.0));
+        canvas.label(
+            hue.look(),
+            &bar.operation.op().brief(),
+            &spots_around(area.top, -LINE / 2.0),
+        );
     }
 
     /// Writes the request and its outcome in the first arrangement that has room. [`Canvas::label`] writes nothing if
     /// the label would touch another text.
     fn label_horizontal_bar(&self, canvas: &mut Canvas, bar: &OperationBar<'_>, area: Area) {
         let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
-        let tone = tone.class();
+        let tone = tone.look();
         let request = bar.operation.op().to_string();
         let both = format!("{request} → {outcome}");
-        let strong = format!("strong {tone}");
+        let strong = STRONG + tone;
 
         let Point { x, y } = area.middle();
         let offset = self.outward(y) * LABEL_OFFSET;
         let inside = spot(x, y, MIDDLE);
         let outside = spot(x, y + offset, MIDDLE);
-        let fits = |look: &str, text: &str| text_width(look, text) < area.width() - LABEL_PADDING;
+        let fits = |look: Look, text: &str| text_width(look, text) < area.width() - LABEL_PADDING;
 
         // Ideally, the request and its outcome both go inside the bar.
-        for look in [&strong, tone] {
+        for look in [strong, tone] {
             if !fits(look, &both) {
                 continue;
             }
@@ -192,7 +193,7 @@ impl Diagram<'_> {
         if !is_request_placed {
             return;
         }
-        let look = if fits(&strong, &outcome) { &strong } else { tone };
+        let look = if fits(strong, &outcome) { strong } else { tone };
         let is_outcome_placed = canvas.label(look, &outcome, &[inside]);
         if !is_outcome_placed {
             let ends = [
@@ -215,7 +216,7 @@ impl Diagram<'_> {
         // Look for a spot in this order: on the side of the bar that faces away from the servers, to the left of the
         // bar, and on the side that faces the servers.
         let mut spots = vec![outward_by(LABEL_OFFSET), outward_by(LABEL_OFFSET + LINE)];
-        let left = area.left - 4.0 * LABEL_GAP - text_width("strong", &verdict);
+        let left = area.left - 4.0 * LABEL_GAP - text_width(STRONG, &verdict);
         let before_bar = Area {
             left,
             right: area.left,
@@ -229,7 +230,7 @@ impl Diagram<'_> {
             spots.push(spot(area.left - 2.0 * LABEL_GAP, y, END));
         }
         spots.extend([outward_by(-LABEL_OFFSET), outward_by(-LABEL_OFFSET - LINE)]);
-        canvas.label("bad strong", &verdict, &spots);
+        canvas.label(BAD + STRONG, &verdict, &spots);
 
         self.link_to_contradicted(canvas, subject, bars);
     }
@@ -247,7 +248,7 @@ impl Diagram<'_> {
             } else {
                 [point(other.right, other.top), point(read.left, read.bottom)]
             };
-            canvas.line("stroke dashed bad", &line);
+            canvas.line(STROKE + DASHED + BAD, &line);
             canvas.avoid(&line);
         }
     }

@@ -15,8 +15,10 @@ use super::Diagram;
 use super::bands::StatusBand;
 use super::circle::CIRCLE_RADIUS;
 use super::words::{TOKEN_TEXT_WIDTH_MAX, entry_operations, entry_words, value_words};
+use crate::colors::Hue;
 use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, MARGIN, MIDDLE, fitted, text_width};
+use crate::figure::look::{BAD, BOLD, GOLD, GOOD, INVERSE, Look, OUTLINE, RIMMED, SOLID, STROKE};
 use crate::geometry::{Area, Point, point};
 use crate::markup::number;
 use crate::player::{RecordedState, Stamp};
@@ -60,7 +62,7 @@ pub(super) enum SignKind {
     /// The server stores a log entry or a value.
     Stored(TokenLabel),
     /// The server becomes the leader. `hue` is the color of its term.
-    Elected { hue: &'static str },
+    Elected { hue: Hue },
     /// A request arrives from a client that has no line in the diagram.
     Request(TokenLabel),
     /// A timer other than a heartbeat fires.
@@ -84,14 +86,14 @@ impl SignKind {
 }
 
 fn token_width(text: &str) -> f64 {
-    (text_width("bold", text) + TOKEN_PADDING).clamp(2.0 * SIGN_RADIUS, TOKEN_TEXT_WIDTH_MAX + TOKEN_PADDING)
+    (text_width(BOLD, text) + TOKEN_PADDING).clamp(2.0 * SIGN_RADIUS, TOKEN_TEXT_WIDTH_MAX + TOKEN_PADDING)
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct TokenLabel {
     pub(super) text: String,
     /// The color of the client that made the request.
-    pub(super) hue: &'static str,
+    pub(super) hue: Hue,
 }
 
 impl TokenLabel {
@@ -237,9 +239,9 @@ impl Diagram<'_> {
                 canvas.in_foreground(|canvas| draw_sign(canvas, kind, area));
             }
             match kind {
-                SignKind::Dropped(text) => remarks.push(("bold bad", format!("drops {text}"), on_line)),
-                SignKind::Fault(text) => remarks.push(("bold bad", text.clone(), on_line)),
-                SignKind::Timeout if !has_room => remarks.push(("bold", "times out".into(), on_line)),
+                SignKind::Dropped(text) => remarks.push((BOLD + BAD, format!("drops {text}"), on_line)),
+                SignKind::Fault(text) => remarks.push((BOLD + BAD, text.clone(), on_line)),
+                SignKind::Timeout if !has_room => remarks.push((BOLD, "times out".into(), on_line)),
                 _ => {}
             }
         }
@@ -256,38 +258,32 @@ impl Diagram<'_> {
 fn draw_sign(canvas: &mut Canvas, kind: &SignKind, area: Area) {
     let center = area.middle();
     match kind {
-        SignKind::Committed(text) => draw_token(canvas, area, "outline good", "bold good", text),
+        SignKind::Committed(text) => draw_token(canvas, area, OUTLINE + GOOD, BOLD + GOOD, text),
         SignKind::Stored(TokenLabel { text, hue }) => {
-            draw_token(
-                canvas,
-                area,
-                &format!("solid rimmed {hue}"),
-                &format!("bold {hue} inverse"),
-                text,
-            );
+            draw_token(canvas, area, SOLID + RIMMED + *hue, BOLD + *hue + INVERSE, text);
         }
         SignKind::Request(TokenLabel { text, hue }) => {
-            draw_token(canvas, area, &format!("outline {hue}"), &format!("bold {hue}"), text);
+            draw_token(canvas, area, OUTLINE + *hue, BOLD + *hue, text);
         }
         SignKind::Elected { hue } => {
-            canvas.dot(&format!("solid {hue}"), center, SIGN_RADIUS + 1.0);
-            canvas.path("solid gold", CROWN.centered_at(center));
+            canvas.dot(SOLID + *hue, center, SIGN_RADIUS + 1.0);
+            canvas.path(SOLID + GOLD, CROWN.centered_at(center));
         }
         SignKind::Timeout => {
-            canvas.dot("outline", center, SIGN_RADIUS - 1.0);
-            canvas.path("stroke", CLOCK_HANDS.centered_at(center));
+            canvas.dot(OUTLINE, center, SIGN_RADIUS - 1.0);
+            canvas.path(STROKE, CLOCK_HANDS.centered_at(center));
         }
         SignKind::Fault(_) => {
-            canvas.dot("outline bad", center, SIGN_RADIUS);
-            canvas.path("solid bad", LIGHTNING_BOLT.centered_at(center));
+            canvas.dot(OUTLINE + BAD, center, SIGN_RADIUS);
+            canvas.path(SOLID + BAD, LIGHTNING_BOLT.centered_at(center));
         }
-        SignKind::Heartbeat => canvas.dot("outline", center, HEARTBEAT_RADIUS),
+        SignKind::Heartbeat => canvas.dot(OUTLINE, center, HEARTBEAT_RADIUS),
         SignKind::Dropped(_) => return,
     }
     canvas.reserve_area(area.shrunk(OVERLAP_MAX));
 }
 
-fn draw_token(canvas: &mut Canvas, area: Area, pill_look: &str, text_look: &str, text: &str) {
+fn draw_token(canvas: &mut Canvas, area: Area, pill_look: Look, text_look: Look, text: &str) {
     canvas.rounded(pill_look, area, SIGN_RADIUS);
     canvas.text(
         text_look,

@@ -10,6 +10,7 @@ use kvs_sim::words::entry_label;
 
 use crate::figure::RunView;
 use crate::figure::canvas::text_width;
+use crate::figure::look::{BOLD, PLAIN};
 use crate::player::StoredValue;
 
 /// The widest text that fits on an arrow, in pixels.
@@ -25,7 +26,7 @@ pub(super) fn message_words(message: &Message) -> String {
     let brief = label.brief();
     [brief.as_str(), up_to_first_detail(&brief)]
         .into_iter()
-        .find(|text| text_width("", text) < ARROW_TEXT_WIDTH_MAX)
+        .find(|text| text_width(PLAIN, text) < ARROW_TEXT_WIDTH_MAX)
         .unwrap_or(&label.kind)
         .into()
 }
@@ -67,7 +68,7 @@ pub(super) fn entry_operations(entry: &LogEntry) -> impl Iterator<Item = &KVSOpe
 pub(super) fn value_words(run: RunView<'_>, StoredValue { key, value, .. }: &StoredValue) -> String {
     let with_key = format!("{key}={value}");
     let is_name = run.player.names().node(value).is_some();
-    if is_name || text_width("bold", &with_key) > TOKEN_TEXT_WIDTH_MAX {
+    if is_name || text_width(BOLD, &with_key) > TOKEN_TEXT_WIDTH_MAX {
         value.clone()
     } else {
         with_key

@@ -3,7 +3,9 @@
 //! The box's shape shows the record's condition: for example, it is dashed until the record is synced, and has a jagged
 //! edge if a crash has torn it. All lengths are in pixels.
 
+use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, MIDDLE, fitted, text_width};
+use crate::figure::look::{BAD, BOLD, DASHED, INVERSE, Look, MUTED, OUTLINE, SMALL, SOLID, STRONG};
 use crate::geometry::{Area, Point, point};
 use crate::markup::number;
 
@@ -24,7 +26,7 @@ pub(super) struct RecordCell {
     pub(super) text: String,
     /// A smaller second line, such as the ID of a request. May be empty.
     pub(super) detail: String,
-    pub(super) hue: &'static str,
+    pub(super) hue: Hue,
     pub(super) style: CellStyle,
 }
 
@@ -46,7 +48,7 @@ pub(super) enum CellStyle {
 }
 
 impl RecordCell {
-    pub(super) fn new(text: String, hue: &'static str) -> Self {
+    pub(super) fn new(text: String, hue: Hue) -> Self {
         Self {
             text,
             detail: String::new(),
@@ -90,48 +92,48 @@ impl RecordCell {
         } else {
             0.0
         };
-        let content_width = text_width(font(canvas), &self.text).max(text_width("small", &self.note()));
+        let content_width = text_width(font(canvas), &self.text).max(text_width(SMALL, &self.note()));
         content_width + padding + zigzag
     }
 
     pub(super) fn draw(&self, canvas: &mut Canvas, area: Area) {
         let hue = self.hue;
         match self.style {
-            CellStyle::Plain => canvas.rounded(&format!("solid {hue}"), area, CORNER_RADIUS),
-            CellStyle::File => canvas.rounded("outline muted", area, CORNER_RADIUS),
-            CellStyle::Unsynced => canvas.rounded(&format!("outline dashed {hue}"), area, CORNER_RADIUS),
-            CellStyle::Unreachable => canvas.rounded(&format!("outline {hue}"), area, CORNER_RADIUS),
-            CellStyle::Lost => canvas.rounded("outline dashed bad", area, CORNER_RADIUS),
-            CellStyle::Tombstone => canvas.path("solid", tombstone_path(area)),
-            CellStyle::Torn => canvas.line("solid bad", &torn_outline(area)),
+            CellStyle::Plain => canvas.rounded(SOLID + hue, area, CORNER_RADIUS),
+            CellStyle::File => canvas.rounded(OUTLINE + MUTED, area, CORNER_RADIUS),
+            CellStyle::Unsynced => canvas.rounded(OUTLINE + DASHED + hue, area, CORNER_RADIUS),
+            CellStyle::Unreachable => canvas.rounded(OUTLINE + hue, area, CORNER_RADIUS),
+            CellStyle::Lost => canvas.rounded(OUTLINE + DASHED + BAD, area, CORNER_RADIUS),
+            CellStyle::Tombstone => canvas.path(SOLID, tombstone_path(area)),
+            CellStyle::Torn => canvas.line(SOLID + BAD, &torn_outline(area)),
         }
 
         let ink = match self.style {
-            CellStyle::Plain | CellStyle::Tombstone | CellStyle::Torn => "inverse",
-            CellStyle::File | CellStyle::Unsynced | CellStyle::Unreachable => hue,
-            CellStyle::Lost => "bad",
+            CellStyle::Plain | CellStyle::Tombstone | CellStyle::Torn => INVERSE,
+            CellStyle::File | CellStyle::Unsynced | CellStyle::Unreachable => hue.look(),
+            CellStyle::Lost => BAD,
         };
         let font = font(canvas);
         let note = self.note();
         let Point { x, y } = area.middle();
         let offset = if note.is_empty() { 0.0 } else { LINE_OFFSET };
         canvas.text(
-            &format!("{font} {ink}"),
+            font + ink,
             point(x, y - offset),
             MIDDLE,
             &fitted(font, &self.text, area.width()),
         );
         canvas.text(
-            &format!("small {ink}"),
+            SMALL + ink,
             point(x, y + offset),
             MIDDLE,
-            &fitted("small", &note, area.width()),
+            &fitted(SMALL, &note, area.width()),
         );
     }
 }
 
-fn font(canvas: &Canvas) -> &'static str {
-    if canvas.is_narrow() { "bold" } else { "strong" }
+fn font(canvas: &Canvas) -> Look {
+    if canvas.is_narrow() { BOLD } else { STRONG }
 }
 
 /// Returns the SVG path of a rectangle whose upper corners are rounded.

@@ -14,6 +14,7 @@ use kvs_process::status::{DecodeFile, Lookup, Memory, Record};
 use kvs_sim::world::World;
 
 use super::cell::{CellStyle, RecordCell};
+use crate::colors::{BAD_HUE, Hue, MUTED_HUE};
 use crate::disk_view::format_size;
 use crate::figure::{RunView, restarted};
 use crate::player::StoredValue;
@@ -115,7 +116,7 @@ pub(super) fn memory_rows(run: RunView<'_>, world: &World, node: NodeId) -> Vec<
             .filter_map(|entry| Some(format!("{}: {}", entry.index, entry.command.as_ref()?)));
         return vec![RecordRow::new(
             "log",
-            entries.map(|text| RecordCell::new(text, "muted")).collect(),
+            entries.map(|text| RecordCell::new(text, MUTED_HUE)).collect(),
         )];
     }
 
@@ -195,7 +196,7 @@ fn size_cells(disk: &Disk, names: &[&str]) -> Vec<RecordCell> {
         let text = format!("{name}: {}", format_size(content.map_or(0, <[u8]>::len)));
         cells.push(RecordCell {
             style,
-            ..RecordCell::new(text, "")
+            ..RecordCell::new(text, Hue::None)
         });
     }
     cells
@@ -265,7 +266,7 @@ fn record_cell(run: RunView<'_>, record: &Record) -> RecordCell {
         Record::Tombstone(key) => RecordCell {
             detail: "deleted".into(),
             style: CellStyle::Tombstone,
-            ..RecordCell::new(key.to_string(), "muted")
+            ..RecordCell::new(key.to_string(), MUTED_HUE)
         },
         Record::Request(id, op) => {
             let text = if let KVSOperation::Put(key, value) = op {
@@ -281,11 +282,11 @@ fn record_cell(run: RunView<'_>, record: &Record) -> RecordCell {
         Record::Id(id) => RecordCell::new(id_text(id), run.hue_of(id.client.node)),
         Record::File(name) => RecordCell {
             style: CellStyle::File,
-            ..RecordCell::new(name.clone(), "")
+            ..RecordCell::new(name.clone(), Hue::None)
         },
         Record::Torn => RecordCell {
             style: CellStyle::Torn,
-            ..RecordCell::new("torn".into(), "bad")
+            ..RecordCell::new("torn".into(), BAD_HUE)
         },
     }
 }

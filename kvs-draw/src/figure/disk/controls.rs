@@ -7,6 +7,7 @@ use kvs_process::process::NodeId;
 use kvs_sim::moves::MoveInput;
 
 use crate::figure::canvas::{Canvas, START, text_width};
+use crate::figure::look::{BAD, BUTTON, MUTED, RULE, SMALL, SOLID, STROKE, STRONG, THICK};
 use crate::figure::{Axis, Controls, MoveOptions, Offer, RunView};
 use crate::geometry::{Area, Extent, point};
 
@@ -72,9 +73,9 @@ fn draw_buttons(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, controls: &
         if controls.hinted.as_ref() == Some(&offer.action) {
             canvas.hint_at(button, BUTTON_CORNER_RADIUS);
         }
-        canvas.rounded("button", button, BUTTON_CORNER_RADIUS);
+        canvas.rounded(BUTTON, button, BUTTON_CORNER_RADIUS);
 
-        let look = if is_plug(offer) { "strong bad" } else { "strong" };
+        let look = if is_plug(offer) { STRONG + BAD } else { STRONG };
         let label = if is_plug(offer) { "pull the plug" } else { &offer.label };
         canvas.text_in(look, button.middle(), button.width(), label);
         canvas.button(button, format!("{}: {label}", run.name(node)), ("data-offer", index));
@@ -84,15 +85,15 @@ fn draw_buttons(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, controls: &
 /// Draws a slider with a dot for each move along the bottom of an area, and returns its axis.
 fn draw_slider(run: RunView<'_>, canvas: &mut Canvas, moves: &MoveOptions, area: Area) -> Axis {
     let y = area.bottom - SLIDER_HEIGHT / 2.0;
-    canvas.text("small muted", point(area.left, y), START, SLIDER_HINT);
+    canvas.text(SMALL + MUTED, point(area.left, y), START, SLIDER_HINT);
 
-    let start = area.left + text_width("small", SLIDER_HINT) + 2.0 * HANDLE_RADIUS;
+    let start = area.left + text_width(SMALL, SLIDER_HINT) + 2.0 * HANDLE_RADIUS;
     let end = area.right - GRIP_WIDTH / 2.0;
     let axis = Axis::evenly_spaced(&moves.instants, Extent { start, end });
-    canvas.line("stroke thick rule", &[point(start, y), point(end, y)]);
+    canvas.line(STROKE + THICK + RULE, &[point(start, y), point(end, y)]);
     for instant in &moves.instants {
         canvas.dot(
-            "solid muted",
+            SOLID + MUTED,
             point(axis.position_of_time(*instant), y),
             MOVE_DOT_RADIUS,
         );
@@ -101,7 +102,7 @@ fn draw_slider(run: RunView<'_>, canvas: &mut Canvas, moves: &MoveOptions, area:
     let now = run.world.now();
     let handle = point(axis.position_of_time(now), y);
     let moves_made = moves.instants.partition_point(|instant| *instant <= now);
-    canvas.dot("solid", handle, HANDLE_RADIUS);
+    canvas.dot(SOLID, handle, HANDLE_RADIUS);
     canvas.slider(
         Area::around(handle, GRIP_WIDTH, SLIDER_HEIGHT),
         moves_made,

@@ -8,7 +8,9 @@ use kvs_process::status::Lookup;
 
 use super::contents::{RecordRow, Remark};
 use super::panel::{GAP, GUTTER_WIDTH, LINE_HEIGHT, PADDING, Panel, PlacedRow, REMARK_WIDTH};
+use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, END, fitted};
+use crate::figure::look::{ASIDE, BAND, BOLD, MUTED, OUTLINE, SMALL, SOLID, STROKE, THICK};
 use crate::geometry::{Area, point};
 
 /// The height of a bit in a Bloom filter.
@@ -30,7 +32,7 @@ pub(super) struct LastRead {
     /// The read's key and where it was looked up, or None if the server reports no read.
     pub(super) lookup: Option<Lookup>,
     /// The color for everything that belongs to the read.
-    pub(super) hue: &'static str,
+    pub(super) hue: Hue,
 }
 
 impl LastRead {
@@ -48,11 +50,11 @@ impl LastRead {
 
         let x = memory.area.left + GUTTER_WIDTH / 2.0;
         let path = [point(x, memory.area.top - GAP), point(x, last.y)];
-        canvas.line(&format!("stroke thick {}", self.hue), &path);
+        canvas.line(STROKE + THICK + self.hue, &path);
         for row in visited {
             let is_skipped = row.contents.remark == Some(Remark::Skipped);
-            let fill = if is_skipped { "outline" } else { "solid" };
-            canvas.dot(&format!("{fill} {}", self.hue), point(x, row.y), PATH_DOT_RADIUS);
+            let fill = if is_skipped { OUTLINE } else { SOLID };
+            canvas.dot(fill + self.hue, point(x, row.y), PATH_DOT_RADIUS);
         }
     }
 
@@ -61,16 +63,12 @@ impl LastRead {
         let RecordRow { remark, filter, .. } = row.contents;
         if remark.is_some_and(Remark::is_searched) {
             let highlight = Area::around(point(canvas.width / 2.0, row.y), panel.width() - GAP, HIGHLIGHT_HEIGHT);
-            canvas.rounded(&format!("band {}", self.hue), highlight, 0.0);
+            canvas.rounded(BAND + self.hue, highlight, 0.0);
         }
         if let Some(remark) = remark {
-            let look = if remark.is_searched() {
-                format!("bold {}", self.hue)
-            } else {
-                "aside".into()
-            };
+            let look = if remark.is_searched() { BOLD + self.hue } else { ASIDE };
             let y = if filter.is_empty() { row.y } else { row.y + REMARK_DROP };
-            canvas.text(&look, point(panel.right - PADDING, y), END, remark.text());
+            canvas.text(look, point(panel.right - PADDING, y), END, remark.text());
         }
 
         // Find the Bloom filter bits that the read tested. If the row has no remark, the read never reached it and
@@ -86,12 +84,12 @@ impl LastRead {
     /// to, for comparison with the filters.
     pub(super) fn draw_filter_heading(&self, canvas: &mut Canvas, panel: Area, y: f64) {
         if let Some(Lookup { key, bits, .. }) = &self.lookup {
-            let text = fitted("small", &format!("bits of {key}"), FILTER_HEADING_WIDTH_MAX);
+            let text = fitted(SMALL, &format!("bits of {key}"), FILTER_HEADING_WIDTH_MAX);
             let text_right = panel.right - 2.0 * PADDING - REMARK_WIDTH;
-            canvas.text(&format!("small {}", self.hue), point(text_right, y), END, &text);
+            canvas.text(SMALL + self.hue, point(text_right, y), END, &text);
             self.draw_bits(canvas, panel, bits, bits, y);
         } else {
-            canvas.text("small muted", point(panel.right - PADDING, y), END, "Bloom filters");
+            canvas.text(SMALL + MUTED, point(panel.right - PADDING, y), END, "Bloom filters");
         }
     }
 
@@ -102,14 +100,14 @@ impl LastRead {
         for (index, is_set) in bits.iter().enumerate() {
             let is_tested = tested.get(index) == Some(&true);
             let look = match (is_tested, is_set) {
-                (true, true) => format!("solid {}", self.hue),
-                (true, false) => format!("outline {}", self.hue),
-                (false, true) => "solid muted".into(),
-                (false, false) => "band muted".into(),
+                (true, true) => SOLID + self.hue,
+                (true, false) => OUTLINE + self.hue,
+                (false, true) => SOLID + MUTED,
+                (false, false) => BAND + MUTED,
             };
             let height = if is_tested { TESTED_BIT_HEIGHT } else { BIT_HEIGHT };
             let center = point(left + pitch * (index as f64 + 0.5), y);
-            canvas.rounded(&look, Area::around(center, pitch - BIT_GAP, height), BIT_CORNER_RADIUS);
+            canvas.rounded(look, Area::around(center, pitch - BIT_GAP, height), BIT_CORNER_RADIUS);
         }
     }
 }

@@ -20,7 +20,9 @@ use self::last_read::LastRead;
 use self::panel::{CORNER_RADIUS, Panel};
 use super::canvas::{Canvas, MARGIN, START};
 use super::{DisplayMode, FigureGeometry, RunView, culprit};
+use crate::colors::{BAD_HUE, Hue};
 use crate::disk_view::is_used;
+use crate::figure::look::{MUTED, OUTLINE, STROKE, STRONG, THICK, TRAY};
 use crate::geometry::{Area, Extent, point};
 
 /// The figure stops showing a crash once this many trace entries have followed it.
@@ -119,33 +121,30 @@ fn recent_crash(run: RunView<'_>) -> Option<RecentCrash> {
 }
 
 /// Writes the last request and its outcome. Returns the color used: the client's, or red if the reply is wrong.
-fn draw_last_request(run: RunView<'_>, canvas: &mut Canvas, left: f64) -> &'static str {
+fn draw_last_request(run: RunView<'_>, canvas: &mut Canvas, left: f64) -> Hue {
     let last = run
         .player
         .history()
         .numbered()
         .rev()
         .find(|(_, operation)| operation.called <= run.world.now());
-    let Some((number, operation)) = last else { return "" };
+    let Some((number, operation)) = last else {
+        return Hue::None;
+    };
 
     let hue = if culprit::is_wrong(run, number) {
-        "bad"
+        BAD_HUE
     } else {
         run.hue_of(operation.client())
     };
     let text = run.describe_operation(operation);
-    canvas.text(
-        &format!("strong {hue}"),
-        point(left, REQUEST_HEIGHT / 2.0 - 1.0),
-        START,
-        &text,
-    );
+    canvas.text(STRONG + hue, point(left, REQUEST_HEIGHT / 2.0 - 1.0), START, &text);
     canvas.describe(&text);
     hue
 }
 
 fn draw_memory(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, panel: &Panel<'_>, read: &LastRead) {
-    canvas.rounded("outline muted", panel.area, CORNER_RADIUS);
+    canvas.rounded(OUTLINE + MUTED, panel.area, CORNER_RADIUS);
     // For the versioned store, which we recognize by its conditional puts, call the panel "engine". Its storage engine
     // may keep some values only on disk, so "memory" would be wrong.
     let place = if run.config.supports(OperationKind::ConditionalPut) {
@@ -157,8 +156,8 @@ fn draw_memory(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, panel: &Pane
 }
 
 fn draw_disk(run: RunView<'_>, canvas: &mut Canvas, node: NodeId, panel: &Panel<'_>, read: &LastRead) {
-    canvas.rounded("tray", panel.area, CORNER_RADIUS);
-    canvas.rounded("stroke thick muted", panel.area, CORNER_RADIUS);
+    canvas.rounded(TRAY, panel.area, CORNER_RADIUS);
+    canvas.rounded(STROKE + THICK + MUTED, panel.area, CORNER_RADIUS);
     panel.draw_contents(canvas, &format!("{}'s disk", run.name(node)), read);
 }
 

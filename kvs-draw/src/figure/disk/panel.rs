@@ -7,7 +7,9 @@
 use super::cell::{CellStyle, RecordCell};
 use super::contents::{RecordRow, Remark};
 use super::last_read::LastRead;
+use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, fitted};
+use crate::figure::look::{ASIDE, BAD, BOLD, MUTED, SMALL, SOLID, STROKE, THICK};
 use crate::geometry::{Area, Extent, Point, point};
 
 pub(super) const CORNER_RADIUS: f64 = 7.0;
@@ -66,7 +68,7 @@ impl<'a> Panel<'a> {
     /// Draws the title and the rows, and describes them for screen readers.
     pub(super) fn draw_contents(&self, canvas: &mut Canvas, title: &str, read: &LastRead) {
         let title_y = self.title_y();
-        canvas.text("muted", point(self.area.left + GUTTER_WIDTH, title_y), START, title);
+        canvas.text(MUTED, point(self.area.left + GUTTER_WIDTH, title_y), START, title);
         canvas.describe(title);
         if self.rows.iter().any(|row| !row.contents.filter.is_empty()) {
             read.draw_filter_heading(canvas, self.area, title_y);
@@ -74,7 +76,7 @@ impl<'a> Panel<'a> {
 
         if self.rows.is_empty() {
             let center = point(self.area.middle().x, line_y(self.area.top, 0));
-            canvas.text("muted aside", center, MIDDLE, "empty");
+            canvas.text(MUTED + ASIDE, center, MIDDLE, "empty");
             canvas.describe("Empty");
         }
         for row in &self.rows {
@@ -90,8 +92,8 @@ impl<'a> Panel<'a> {
     /// Draws a text and a lightning bolt in the top right corner.
     pub(super) fn draw_crash_notice(&self, canvas: &mut Canvas, text: &str) {
         let center = point(self.area.right - PADDING - MARGIN, self.title_y());
-        canvas.line("solid bad", &LIGHTNING_BOLT.map(|corner| center + corner));
-        canvas.text("small bad", center - point(PADDING, 0.0), END, text);
+        canvas.line(SOLID + BAD, &LIGHTNING_BOLT.map(|corner| center + corner));
+        canvas.text(SMALL + BAD, center - point(PADDING, 0.0), END, text);
     }
 
     fn title_y(&self) -> f64 {
@@ -132,19 +134,19 @@ impl<'a> PlacedRow<'a> {
     fn draw_name(&self, canvas: &mut Canvas) {
         let RecordRow { name, cells, .. } = self.contents;
         let has_lost_records = cells.iter().any(|cell| cell.style == CellStyle::Lost);
-        let look = if has_lost_records { "bold bad" } else { "bold" };
+        let look = if has_lost_records { BOLD + BAD } else { BOLD };
         let at = point(self.name_left, self.y);
         canvas.text(look, at, START, &fitted(look, name, NAME_WIDTH));
         if self.omitted > 0 {
-            canvas.text("small muted", at + point(0.0, LINE_HEIGHT / 2.0), START, "(in part)");
+            canvas.text(SMALL + MUTED, at + point(0.0, LINE_HEIGHT / 2.0), START, "(in part)");
         }
     }
 
     /// Draws the cells. If the last read found its key in one of them, that cell gets a ring in the color `read_hue`.
-    fn draw_cells(&self, canvas: &mut Canvas, read_hue: &str) {
+    fn draw_cells(&self, canvas: &mut Canvas, read_hue: Hue) {
         let cells_left = self.name_left + NAME_WIDTH;
         if self.contents.cells.is_empty() {
-            canvas.text("muted aside", point(cells_left, self.y), START, "empty");
+            canvas.text(MUTED + ASIDE, point(cells_left, self.y), START, "empty");
         }
 
         let mut index = self.omitted;
@@ -156,8 +158,8 @@ impl<'a> PlacedRow<'a> {
                 let area = Area::from_corner(point(left, top), width, CELL_HEIGHT);
                 cell.draw(canvas, area);
                 if self.contents.remark == Some(Remark::Found(index)) {
-                    let ring = format!("stroke thick {read_hue}");
-                    canvas.in_foreground(|canvas| canvas.rounded(&ring, area.shrunk(-GAP), CORNER_RADIUS));
+                    let ring = STROKE + THICK + read_hue;
+                    canvas.in_foreground(|canvas| canvas.rounded(ring, area.shrunk(-GAP), CORNER_RADIUS));
                 }
                 left = area.right + GAP;
                 index += 1;

@@ -9,6 +9,7 @@ use kvs_process::process::NodeId;
 use super::steps::LaneStep;
 use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, LINE, MARGIN, text_width};
+use crate::figure::look::{Look, PLAIN, STRONG};
 use crate::geometry::{Extent, Point, point};
 
 const STEPS_MAX: usize = 60;
@@ -168,7 +169,7 @@ impl StepAxis {
         } else if self.runs_down {
             LINE + 1.0
         } else {
-            let width = text_width("", &step.label.action).max(text_width("strong", &step.label.value));
+            let width = text_width(PLAIN, &step.label.action).max(text_width(STRONG, &step.label.value));
             width / 2.0 + LABEL_PADDING
         }
     }
@@ -200,7 +201,7 @@ impl StepAxis {
     }
 
     /// Draws a rectangle that runs parallel to the axis, centered on `across`.
-    pub(super) fn draw_strip(&self, canvas: &mut Canvas, look: &str, along: Extent, across: f64, thickness: f64) {
+    pub(super) fn draw_strip(&self, canvas: &mut Canvas, look: Look, along: Extent, across: f64, thickness: f64) {
         let corner = self.point_at(along.start, across - thickness / 2.0);
         let size = self.point_at(along.length(), thickness);
         canvas.rect(look, corner, size);
@@ -212,6 +213,6 @@ fn names_width(run: RunView<'_>) -> f64 {
     let widths = run
         .config
         .client_ids()
-        .map(|client| text_width("strong", run.name(client)));
+        .map(|client| text_width(STRONG, run.name(client)));
     widths.fold(NAME_WIDTH_MIN, f64::max) + 3.0 * MARGIN
 }

@@ -9,7 +9,9 @@ use kvs_process::model::transaction::Mutation;
 use super::LanesFigure;
 use super::layout::NAMES_Y;
 use super::steps::{self, LaneStepKind};
+use crate::colors::{Hue, MUTED_HUE};
 use crate::figure::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
+use crate::figure::look::{AREA, DASHED, MUTED, PLAIN, STROKE, STRONG};
 use crate::geometry::{Extent, point};
 
 /// The distance between the strips of neighboring keys.
@@ -25,7 +27,7 @@ const LABEL_PADDING: f64 = 2.0;
 struct KeyPeriod {
     /// The position along the time axis at which the period starts.
     start: f64,
-    hue: &'static str,
+    hue: Hue,
     /// The committed value or, while the key is locked, the value that it is about to get.
     value: String,
     is_locked: bool,
@@ -36,7 +38,7 @@ impl LanesFigure<'_> {
         let layout = &self.layout;
         if !layout.axis.runs_down && !layout.keys.is_empty() {
             canvas.text(
-                "muted",
+                MUTED,
                 point(MARGIN, layout.keys_start - HEADING_OFFSET),
                 START,
                 "What the store holds",
@@ -46,9 +48,9 @@ impl LanesFigure<'_> {
         for (index, key) in layout.keys.iter().enumerate() {
             let across = layout.key_start(index) + layout.key_pitch / 2.0;
             if layout.axis.runs_down {
-                canvas.text("", point(across, NAMES_Y), MIDDLE, key.as_str());
+                canvas.text(PLAIN, point(across, NAMES_Y), MIDDLE, key.as_str());
             } else {
-                canvas.text("", point(MARGIN, across), START, key.as_str());
+                canvas.text(PLAIN, point(MARGIN, across), START, key.as_str());
             }
 
             let mut end = layout.axis.extent.end;
@@ -68,7 +70,7 @@ impl LanesFigure<'_> {
         let value = if steps::are_complete(self.run) { "nothing" } else { "" };
         let mut committed = KeyPeriod {
             start: axis.extent.start,
-            hue: "muted",
+            hue: MUTED_HUE,
             value: value.into(),
             is_locked: false,
         };
@@ -83,7 +85,7 @@ impl LanesFigure<'_> {
                     let hue = if position.is_some() {
                         self.run.hue_of(step.client)
                     } else {
-                        "muted"
+                        MUTED_HUE
                     };
                     let value = match change {
                         Mutation::Put(value) => value.to_string(),
@@ -121,19 +123,19 @@ impl LanesFigure<'_> {
     fn draw_period(&self, canvas: &mut Canvas, period: &KeyPeriod, end: f64, across: f64) {
         let axis = &self.layout.axis;
         let thickness = self.layout.key_pitch - STRIP_GAP;
-        let fill = if period.is_locked { "stroke dashed" } else { "area" };
+        let fill = if period.is_locked { STROKE + DASHED } else { AREA };
         let along = Extent {
             start: period.start + PERIOD_INSET,
             end: end - PERIOD_INSET,
         };
-        axis.draw_strip(canvas, &format!("{fill} {}", period.hue), along, across, thickness);
+        axis.draw_strip(canvas, fill + period.hue, along, across, thickness);
 
         let length = end - period.start;
         if axis.runs_down && length <= LINE {
             return;
         }
         let room = if axis.runs_down { thickness } else { length };
-        let fits = |text: &str| text_width("", text) < room;
+        let fits = |text: &str| text_width(PLAIN, text) < room;
         let label = if period.is_locked {
             [format!("locked, to become {}", period.value), "locked".into()]
                 .into_iter()
@@ -145,9 +147,14 @@ impl LanesFigure<'_> {
         };
 
         if let Some(label) = label {
-            let look = if period.is_locked { period.hue } else { "strong" };
+            let look = if period.is_locked { period.hue.look() } else { STRONG };
             let center = axis.point_at((period.start + end) / 2.0, across);
-            canvas.text_in(look, center, room.max(text_width("", &label) + LABEL_PADDING), &label);
+            canvas.text_in(
+                look,
+                center,
+                room.max(text_width(PLAIN, &label) + LABEL_PADDING),
+                &label,
+            );
         }
     }
 }

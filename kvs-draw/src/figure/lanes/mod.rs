@@ -26,6 +26,7 @@ use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
 use super::faults::{FaultSpan, FaultTarget, recent_faults};
 use super::labels::spot;
 use super::{RunView, Tone};
+use crate::figure::look::{BAD, BAND, DASHED, FAULT, OUTLINE, RULE, SOLID, STROKE, STRONG, THICK};
 use crate::geometry::{Extent, Point, point};
 
 const BAND_THICKNESS: f64 = 18.0;
@@ -87,7 +88,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
 
     let height = figure.layout.height();
     match run.player.anomaly() {
-        Some(anomaly) if figure.layout.shows_anomaly => canvas.note("bad strong", height, &verdict(run, anomaly)),
+        Some(anomaly) if figure.layout.shows_anomaly => canvas.note(BAD + STRONG, height, &verdict(run, anomaly)),
         _ => height,
     }
 }
@@ -122,10 +123,10 @@ impl LanesFigure<'_> {
             } else {
                 spot(lane - NAME_OVERHANG, NAMES_Y, START)
             };
-            let classes = format!("strong {}", self.run.hue_of(client));
-            canvas.text(&classes, name_spot.at, name_spot.anchor, self.run.name(client));
+            let look = STRONG + self.run.hue_of(client);
+            canvas.text(look, name_spot.at, name_spot.anchor, self.run.name(client));
             canvas.line(
-                "stroke rule",
+                STROKE + RULE,
                 &[
                     axis.point_at(axis.extent.start, lane),
                     axis.point_at(axis.extent.end, lane),
@@ -150,7 +151,7 @@ impl LanesFigure<'_> {
                     start: along - BAND_OVERHANG,
                     end: self.band_end(index),
                 };
-                axis.draw_strip(canvas, &format!("band {hue}"), band, lane, BAND_THICKNESS);
+                axis.draw_strip(canvas, BAND + hue, band, lane, BAND_THICKNESS);
             }
 
             let center = axis.point_at(along, lane);
@@ -159,16 +160,12 @@ impl LanesFigure<'_> {
                     start: along,
                     ..axis.extent
                 };
-                axis.draw_strip(canvas, "band fault bad", rest_of_lane, lane, CUT_OFF_THICKNESS);
+                axis.draw_strip(canvas, BAND + FAULT + BAD, rest_of_lane, lane, CUT_OFF_THICKNESS);
                 canvas.cross(center);
                 self.label_step(canvas, index, center);
             } else if step.has_label() {
-                let fill = if step.label.tone == Tone::Muted {
-                    "outline"
-                } else {
-                    "solid"
-                };
-                canvas.dot(&format!("{fill} {hue}"), center, DOT_RADIUS);
+                let fill = if step.label.tone == Tone::Muted { OUTLINE } else { SOLID };
+                canvas.dot(fill + hue, center, DOT_RADIUS);
                 self.label_step(canvas, index, center);
             }
         }
@@ -197,7 +194,7 @@ impl LanesFigure<'_> {
             LabelSide::Above => spot(x, y - LABEL_OFFSET_Y - second_line_height, MIDDLE),
             LabelSide::Below => spot(x, y + LABEL_OFFSET_Y, MIDDLE),
         };
-        canvas.text(Tone::Normal.class(), first_line.at, first_line.anchor, action);
+        canvas.text(Tone::Normal.look(), first_line.at, first_line.anchor, action);
 
         let misses_write = self
             .dependencies
@@ -211,7 +208,7 @@ impl LanesFigure<'_> {
             *tone
         };
         canvas.text(
-            &format!("strong {}", value_tone.class()),
+            STRONG + value_tone.look(),
             first_line.at + point(0.0, LINE),
             first_line.anchor,
             value,
@@ -266,7 +263,7 @@ impl LanesFigure<'_> {
                 spot(MARGIN, lane + LINE + FAULT_LABEL_GAP, START)
             };
             let above_name = spot(MARGIN, below_name.at.y - 2.0 * LINE - 2.0 * FAULT_LABEL_GAP, START);
-            canvas.label("strong bad", &fault.description, &[below_name, above_name]);
+            canvas.label(STRONG + BAD, &fault.description, &[below_name, above_name]);
         }
     }
 
@@ -284,7 +281,7 @@ impl LanesFigure<'_> {
             let Some([from, to]) = self.arrow_ends(dependency) else {
                 continue;
             };
-            canvas.arrow("thick bad", from, to, ARROW_GAP);
+            canvas.arrow(THICK + BAD, from, to, ARROW_GAP);
 
             let client = self.steps[dependency.from].client;
             let misses_earlier_write = dependency.relation == StepRelation::Misses && dependency.to < dependency.from;
@@ -306,7 +303,7 @@ impl LanesFigure<'_> {
                     ]
                 }
             });
-            canvas.label("bad", dependency.relation.label(), spots.as_flattened());
+            canvas.label(BAD, dependency.relation.label(), spots.as_flattened());
         }
     }
 
@@ -343,11 +340,11 @@ impl LanesFigure<'_> {
             .unwrap_or(0);
         let strip_edge = self.layout.key_start(key_index) + STRIP_GAP / 2.0;
 
-        canvas.arrow("dashed thick bad", read, snapshot, SNAPSHOT_ARROW_GAP);
-        canvas.arrow("dashed bad", snapshot, axis.point_at(along, strip_edge), 0.0);
-        canvas.dot("outline thick bad", snapshot, DOT_RADIUS);
+        canvas.arrow(DASHED + THICK + BAD, read, snapshot, SNAPSHOT_ARROW_GAP);
+        canvas.arrow(DASHED + BAD, snapshot, axis.point_at(along, strip_edge), 0.0);
+        canvas.dot(OUTLINE + THICK + BAD, snapshot, DOT_RADIUS);
         canvas.label(
-            "strong bad",
+            STRONG + BAD,
             "reads as of here",
             &[spot(snapshot.x, snapshot.y - SNAPSHOT_LABEL_OFFSET, MIDDLE)],
         );

@@ -6,6 +6,7 @@
 use super::{LatticeFigure, LatticeNode, TAG_HEIGHT};
 use crate::figure::WIDTH_MIN;
 use crate::figure::canvas::{MARGIN, text_width};
+use crate::figure::look::{BOLD, SMALL};
 use crate::geometry::{Area, Point, point};
 
 const ONE_LINE_HEIGHT: f64 = 24.0;
@@ -105,7 +106,7 @@ fn widest(figure: &LatticeFigure, states: &[usize]) -> f64 {
 }
 
 fn preferred_width(state: &LatticeNode) -> f64 {
-    text_width("bold", &state.label).max(text_width("small", &state.contents)) + STATE_PADDING
+    text_width(BOLD, &state.label).max(text_width(SMALL, &state.contents)) + STATE_PADDING
 }
 
 /// Returns the rows of states, from the bottom up.

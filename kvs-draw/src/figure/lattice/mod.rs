@@ -11,7 +11,10 @@ use self::layout::{LatticeLayout, route};
 use super::canvas::{Canvas, END, MIDDLE, START, text_width};
 use super::labels::spot;
 use super::{Drawing, WIDTH_MIN};
-use crate::colors::hue;
+use crate::colors::{BAD_HUE, Hue, hue};
+use crate::figure::look::{
+    AREA, BAD, BARE, BOLD, DASHED, FAINT, FIRM, GOOD, INVERSE, MUTED, OUTLINE, RIMMED, SMALL, SOLID, STROKE, THICK,
+};
 use crate::geometry::{Area, Point, point};
 
 /// The state in which all replicas begin.
@@ -88,7 +91,7 @@ impl ReplicaTrail {
     }
 
     fn tag_width(&self) -> f64 {
-        text_width("bold", &self.name) + TAG_PADDING
+        text_width(BOLD, &self.name) + TAG_PADDING
     }
 }
 
@@ -127,7 +130,7 @@ impl LatticeFigure {
         for &(low, high) in &self.order {
             let is_implied = (0..areas.len()).any(|between| is_less(low, between) && is_less(between, high));
             if !is_implied {
-                canvas.line("stroke faint muted", &route(areas, low, high, 0));
+                canvas.line(STROKE + FAINT + MUTED, &route(areas, low, high, 0));
             }
         }
     }
@@ -144,16 +147,16 @@ impl LatticeFigure {
             for (index, step) in replica.path.iter().enumerate() {
                 let is_last_move = replica.has_moved && index + 1 == replica.path.len();
                 let tone = if is_last_move && replica.is_wrong && has_culprit {
-                    "bad"
+                    BAD_HUE
                 } else if step.is_update {
                     hue(number)
                 } else {
-                    ""
+                    Hue::None
                 };
                 let line = self.next_route(areas, &mut routed, from, step.state);
                 if let [.., base, tip] = line[..] {
-                    canvas.line(&format!("stroke thick {tone}"), &line);
-                    canvas.arrow(&format!("thick {tone}"), base, tip, 0.0);
+                    canvas.line(STROKE + THICK + tone, &line);
+                    canvas.arrow(THICK + tone, base, tip, 0.0);
                 }
                 from = step.state;
             }
@@ -164,7 +167,7 @@ impl LatticeFigure {
                 && merged != replica.previous_state()
             {
                 let line = self.next_route(areas, &mut routed, merged, replica.current_state());
-                canvas.line("stroke firm dashed", &line);
+                canvas.line(STROKE + FIRM + DASHED, &line);
             }
         }
     }
@@ -199,23 +202,23 @@ impl LatticeFigure {
         } = &self.states[state];
         canvas.rounded(
             if answer.is_some() {
-                "outline good"
+                OUTLINE + GOOD
             } else {
-                "outline muted"
+                OUTLINE + MUTED
             },
             area,
             STATE_CORNER_RADIUS,
         );
         canvas.tooltip(format!("{label} {contents}"));
         if answer.is_some() {
-            canvas.rounded("area good", area, STATE_CORNER_RADIUS);
+            canvas.rounded(AREA + GOOD, area, STATE_CORNER_RADIUS);
         }
         if self
             .replicas
             .iter()
             .any(|replica| replica.is_wrong && replica.current_state() == state)
         {
-            canvas.rounded("stroke thick bad", area, STATE_CORNER_RADIUS);
+            canvas.rounded(STROKE + THICK + BAD, area, STATE_CORNER_RADIUS);
         }
 
         let offset = if contents.is_empty() {
@@ -223,9 +226,9 @@ impl LatticeFigure {
         } else {
             point(0.0, LINE_OFFSET)
         };
-        let look = if self.is_occupied(state) { "bare bold" } else { "bare" };
+        let look = if self.is_occupied(state) { BARE + BOLD } else { BARE };
         canvas.text_in(look, area.middle() - offset, area.width(), label);
-        canvas.text_in("bare small muted", area.middle() + offset, area.width(), contents);
+        canvas.text_in(BARE + SMALL + MUTED, area.middle() + offset, area.width(), contents);
         canvas.reserve_area(area);
     }
 
@@ -248,13 +251,13 @@ impl LatticeFigure {
                 state
             };
             let look = if replica.is_wrong {
-                "solid rimmed bad"
+                SOLID + RIMMED + BAD
             } else {
-                "solid rimmed"
+                SOLID + RIMMED
             };
             canvas.slide_in(areas[old_state].middle() - areas[state].middle(), |canvas| {
                 canvas.rounded(look, tag, TAG_HEIGHT / 2.0);
-                canvas.text("bold inverse", tag.middle(), MIDDLE, &replica.name);
+                canvas.text(BOLD + INVERSE, tag.middle(), MIDDLE, &replica.name);
             });
             canvas.describe(&format!("{} has {}", replica.name, self.states[state].label));
         }
@@ -277,7 +280,7 @@ impl LatticeFigure {
                     spot(area.right + ANSWER_GAP_BESIDE, area.middle().y, START),
                     spot(area.left, area.bottom + ANSWER_OFFSET_BELOW, START),
                 ];
-                canvas.label("bold good", &format!("“{answer}”"), &spots);
+                canvas.label(BOLD + GOOD, &format!("“{answer}”"), &spots);
             }
         }
     }

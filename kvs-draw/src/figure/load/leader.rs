@@ -6,8 +6,10 @@ use kvs_process::process::NodeId;
 use kvs_sim::words::counted;
 
 use super::{busy_percent, percent_of_second, rate};
+use crate::colors::{Hue, MUTED_HUE};
 use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, MARGIN, START, text_width};
+use crate::figure::look::{DASHED, Look, MUTED, PLAIN, STROKE, STRONG, TINT};
 use crate::geometry::point;
 use crate::player::LoadSample;
 
@@ -22,7 +24,7 @@ const SEGMENT_GAP: f64 = 2.0;
 /// Draws a bar below `top` that shows how `leader` divides its time, averaged over `samples`.
 pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, leader: NodeId, samples: &[LoadSample], top: f64) {
     let title = format!("What the leader {} spends its time on", run.name(leader));
-    canvas.text("muted", point(MARGIN, top + TITLE_OFFSET), START, &title);
+    canvas.text(MUTED, point(MARGIN, top + TITLE_OFFSET), START, &title);
 
     // The samples only say how long the leader was busy in total. Each request takes a known time, which gives the
     // clients' share. The rest is attributed to messages from the other servers.
@@ -41,22 +43,22 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, leader: NodeId, sample
             percent: for_clients,
             name: "requests of clients",
             short_name: "clients",
-            shape: "tint",
-            hue: "hue0",
+            shape: TINT,
+            hue: Hue::Hue0,
         },
         TimeShare {
             percent: busy - for_clients,
             name: &format!("messages of {}", counted(peers, "other server")),
             short_name: &counted(peers, "server"),
-            shape: "tint",
-            hue: "hue3",
+            shape: TINT,
+            hue: Hue::Hue3,
         },
         TimeShare {
             percent: 100 - busy,
             name: "nothing",
             short_name: "idle",
-            shape: "stroke dashed",
-            hue: "muted",
+            shape: STROKE + DASHED,
+            hue: MUTED_HUE,
         },
     ];
     let mut left = MARGIN;
@@ -74,8 +76,8 @@ struct TimeShare<'a> {
     /// Replaces `name` if that doesn't fit.
     short_name: &'a str,
     /// The CSS classes that set the fill and the border.
-    shape: &'static str,
-    hue: &'static str,
+    shape: Look,
+    hue: Hue,
 }
 
 impl TimeShare<'_> {
@@ -88,21 +90,17 @@ impl TimeShare<'_> {
             hue,
         } = self;
         let top_left = point(left + SEGMENT_GAP / 2.0, top + BAR_OFFSET);
-        canvas.rect(
-            &format!("{shape} {hue}"),
-            top_left,
-            point(width - SEGMENT_GAP, BAR_HEIGHT),
-        );
+        canvas.rect(*shape + *hue, top_left, point(width - SEGMENT_GAP, BAR_HEIGHT));
 
         let long = format!("{name}: {percent}%");
         let short = format!("{short_name}: {percent}%");
         canvas.describe(&long);
         if let Some(label) = [long, short]
             .iter()
-            .find(|label| text_width("", label) < width - MARGIN)
+            .find(|label| text_width(PLAIN, label) < width - MARGIN)
         {
             canvas.text_in(
-                &format!("strong {hue}"),
+                STRONG + *hue,
                 point(left + width / 2.0, top + LABEL_OFFSET),
                 width,
                 label,

@@ -23,6 +23,7 @@ use self::servers::QueueRow;
 use super::canvas::{Canvas, MARGIN, text_width};
 use super::faults::recent_faults;
 use super::{RunView, floor_to_usize};
+use crate::figure::look::{Look, STRONG};
 use crate::geometry::{Point, point};
 use crate::player::LoadSample;
 
@@ -108,7 +109,7 @@ impl<'a> LoadFigure<'a> {
 
         let name_widths = servers
             .iter()
-            .map(|node| text_width("strong", run.name(*node)) + 2.0 * MARGIN);
+            .map(|node| text_width(STRONG, run.name(*node)) + 2.0 * MARGIN);
         let left = name_widths.fold(NAMES_WIDTH_MIN, f64::max);
         let right_margin = if canvas.is_narrow() { MARGIN } else { LEGEND_WIDTH };
 
@@ -223,7 +224,7 @@ fn rounded(number: f64) -> usize {
 }
 
 /// Fills the area between a curve and the horizontal line at `bottom`.
-fn fill_below(canvas: &mut Canvas, look: &str, curve: &[Point], bottom: f64) {
+fn fill_below(canvas: &mut Canvas, look: Look, curve: &[Point], bottom: f64) {
     if let [first, .., last] = curve {
         let corners = [point(last.x, bottom), point(first.x, bottom)];
         canvas.line(look, &[curve, &corners].concat());

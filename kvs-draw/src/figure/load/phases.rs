@@ -6,8 +6,10 @@
 use kvs_sim::Input;
 
 use super::{LoadFigure, rate, rounded};
+use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, LINE, MARGIN, MIDDLE};
 use crate::figure::labels::spot;
+use crate::figure::look::{BAD, GOOD, MUTED, PLAIN, RULE, STROKE, STRONG};
 use crate::figure::{RunView, format_duration};
 use crate::geometry::point;
 use crate::player::{LoadSample, SAMPLE_INTERVAL_US};
@@ -94,14 +96,14 @@ impl LoadPhase<'_> {
     pub(super) fn draw(&self, canvas: &mut Canvas, figure: &LoadFigure<'_>) {
         let left = figure.x_of(self.first.time);
         let right = figure.x_of(self.last.time);
-        canvas.line("stroke rule", &[point(left, MARGIN), point(left, figure.chart_bottom)]);
+        canvas.line(STROKE + RULE, &[point(left, MARGIN), point(left, figure.chart_bottom)]);
         canvas.line(
-            "stroke rule",
+            STROKE + RULE,
             &[point(left, figure.rows_top), point(left, figure.rows_bottom())],
         );
 
         let below_chart = spot(right, figure.chart_bottom + TIME_LABEL_OFFSET, MIDDLE);
-        canvas.label("muted", &format_duration(self.last.time.as_us()), &[below_chart]);
+        canvas.label(MUTED, &format_duration(self.last.time.as_us()), &[below_chart]);
 
         let center_x = (left + right) / 2.0;
         match self.traffic {
@@ -115,31 +117,27 @@ impl LoadPhase<'_> {
         let first_line = [spot(x, TRAFFIC_LINE_Y, MIDDLE)];
         if popular_percent > 0 {
             canvas.label(
-                "strong hue0",
+                STRONG + Hue::Hue0,
                 &format!("{rate}/s, {popular_percent}% for one key"),
                 &first_line,
             );
         } else if width > LONG_RATE_WIDTH {
-            canvas.label("strong hue0", &format!("{rate} requests a second"), &first_line);
+            canvas.label(STRONG + Hue::Hue0, &format!("{rate} requests a second"), &first_line);
         } else {
-            canvas.label("hue0", &format!("{rate}/s"), &first_line);
+            canvas.label(Hue::Hue0.look(), &format!("{rate}/s"), &first_line);
         }
 
         let has_details = width > DETAILS_WIDTH;
         if has_details && let Some(latency_us) = self.mean_latency_us(run) {
             canvas.label(
-                "",
+                PLAIN,
                 &format!("replies take {}", format_duration(latency_us)),
                 &[spot(x, LATENCY_LINE_Y, MIDDLE)],
             );
         }
 
         let percent = self.answered_percent();
-        let look = if percent >= HEALTHY_PERCENT {
-            "good"
-        } else {
-            "strong bad"
-        };
+        let look = if percent >= HEALTHY_PERCENT { GOOD } else { STRONG + BAD };
         let word = if has_details { "answered" } else { "ok" };
         canvas.label(look, &format!("{percent}% {word}"), &[spot(x, SUCCESS_LINE_Y, MIDDLE)]);
     }
@@ -155,9 +153,9 @@ impl LoadPhase<'_> {
             return;
         }
         let look = if 100 * answered >= HEALTHY_PERCENT * called {
-            "strong good"
+            STRONG + GOOD
         } else {
-            "strong bad"
+            STRONG + BAD
         };
         canvas.label(
             look,

@@ -8,8 +8,10 @@ use kvs_process::store::ClusterConfig;
 use super::{
     HEADINGS_HEIGHT, LEGEND_GAP, LoadFigure, SAMPLES_SPANNING_SECOND, US_PER_SECOND, fill_below, rate, rounded,
 };
+use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
 use crate::figure::labels::{Spot, spot};
+use crate::figure::look::{AREA, DASHED, GOOD, Look, MUTED, PLAIN, STROKE, THICK};
 use crate::geometry::{Point, point};
 use crate::player::LoadSample;
 
@@ -41,7 +43,7 @@ pub(super) struct RateChart<'a> {
 
 /// The name and the latest value of a curve.
 struct LegendEntry {
-    look: &'static str,
+    look: Look,
     name: &'static str,
     short_name: &'static str,
     rate: f64,
@@ -80,10 +82,10 @@ impl<'a> RateChart<'a> {
         // `sent` and back along `called`.
         let mut retries = self.curve(&self.sent);
         retries.extend(called.iter().rev());
-        canvas.line("area hue1", &retries);
-        fill_below(canvas, "area hue0", &called, self.figure.chart_bottom);
-        canvas.line("stroke hue0", &called);
-        canvas.line("stroke thick good", &answered);
+        canvas.line(AREA + Hue::Hue1, &retries);
+        fill_below(canvas, AREA + Hue::Hue0, &called, self.figure.chart_bottom);
+        canvas.line(STROKE + Hue::Hue0, &called);
+        canvas.line(STROKE + THICK + GOOD, &answered);
 
         self.draw_axis(canvas);
         self.draw_legend(canvas);
@@ -97,9 +99,9 @@ impl<'a> RateChart<'a> {
     fn draw_axis(&self, canvas: &mut Canvas) {
         let x = self.figure.left - AXIS_LABEL_GAP;
         let top = self.y_of(self.top_rate);
-        canvas.text("muted", point(x, top), END, &rounded(self.top_rate).to_string());
-        canvas.text("muted", point(x, top + LINE), END, "/s");
-        canvas.text("muted", point(x, self.figure.chart_bottom - MARGIN), END, "0");
+        canvas.text(MUTED, point(x, top), END, &rounded(self.top_rate).to_string());
+        canvas.text(MUTED, point(x, top + LINE), END, "/s");
+        canvas.text(MUTED, point(x, self.figure.chart_bottom - MARGIN), END, "0");
     }
 
     fn draw_legend(&self, canvas: &mut Canvas) {
@@ -137,7 +139,7 @@ impl<'a> RateChart<'a> {
 
         let mut entries = vec![
             LegendEntry {
-                look: "good",
+                look: GOOD,
                 name: "answered in time",
                 short_name: "answered",
                 rate: answered,
@@ -145,7 +147,7 @@ impl<'a> RateChart<'a> {
                 narrow_spot: spot(right, below_chart, END),
             },
             LegendEntry {
-                look: "hue0",
+                look: Hue::Hue0.look(),
                 name: "new requests",
                 short_name: "new",
                 rate: called,
@@ -158,7 +160,7 @@ impl<'a> RateChart<'a> {
         }
         if last.requests.retried != first.requests.retried {
             entries.push(LegendEntry {
-                look: "hue1",
+                look: Hue::Hue1.look(),
                 name: "retries",
                 short_name: "retries",
                 rate: sent - called,
@@ -173,7 +175,7 @@ impl<'a> RateChart<'a> {
         let left = self.figure.left;
         let right = self.figure.x_of(self.figure.last.time);
         let y = self.y_of(capacity as f64);
-        canvas.line("stroke dashed", &[point(left, y), point(right, y)]);
+        canvas.line(STROKE + DASHED, &[point(left, y), point(right, y)]);
 
         let subject = if self.figure.run.config.entry_points().count() == 1 {
             "the server"
@@ -186,7 +188,7 @@ impl<'a> RateChart<'a> {
             spot((left + right) / 2.0, above, MIDDLE),
             spot(right - MARGIN, above, END),
         ];
-        canvas.label("", &format!("{subject} can do {capacity}"), &spots);
+        canvas.label(PLAIN, &format!("{subject} can do {capacity}"), &spots);
     }
 
     fn curve(&self, rates: &[f64]) -> Vec<Point> {

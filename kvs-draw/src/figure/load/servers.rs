@@ -12,6 +12,7 @@ use crate::colors::QUEUE_HUE;
 use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, text_width};
 use crate::figure::faults::{FaultSpan, FaultTarget};
 use crate::figure::labels::spot;
+use crate::figure::look::{AREA, BAD, BAND, PLAIN, RULE, STROKE, STRONG, THICK};
 use crate::geometry::{Point, point};
 use crate::player::{LoadSample, ServerLoad, queue_length};
 
@@ -57,9 +58,9 @@ impl<'a> QueueRow<'a> {
 
     pub(super) fn draw(&self, canvas: &mut Canvas, faults: &[FaultSpan<'_>]) {
         let name = self.figure.run.name(self.node);
-        canvas.text("strong", point(MARGIN, self.middle()), START, name);
+        canvas.text(STRONG, point(MARGIN, self.middle()), START, name);
         canvas.line(
-            "stroke rule",
+            STROKE + RULE,
             &[
                 point(self.figure.left, self.baseline),
                 point(self.figure.right, self.baseline),
@@ -91,15 +92,15 @@ impl<'a> QueueRow<'a> {
         let left = self.figure.x_of(fault.from.time);
         let width = self.figure.x_of(fault.until.time) - left;
         canvas.rect(
-            "band bad",
+            BAND + BAD,
             point(left, self.top() + FAULT_BAND_DROP),
             point(width, self.height - FAULT_BAND_DROP),
         );
 
-        let fits = text_width("strong", &fault.description) < width;
+        let fits = text_width(STRONG, &fault.description) < width;
         let text = if fits { &fault.description } else { fault.first_word() };
         canvas.label(
-            "strong bad",
+            STRONG + BAD,
             text,
             &[spot(left + MARGIN, self.top() + FAULT_LABEL_DROP, START)],
         );
@@ -112,7 +113,7 @@ impl<'a> QueueRow<'a> {
             point(self.figure.x_of(sample.time), self.baseline - rise)
         };
         let curve: Vec<Point> = self.figure.samples.iter().map(point_of).collect();
-        fill_below(canvas, &format!("area {QUEUE_HUE}"), &curve, self.baseline);
+        fill_below(canvas, AREA + QUEUE_HUE, &curve, self.baseline);
     }
 
     fn label_queue(&self, canvas: &mut Canvas, waiting: usize) {
@@ -138,7 +139,7 @@ impl<'a> QueueRow<'a> {
         } else {
             spot(right + LEGEND_GAP, y, START)
         };
-        canvas.label(&format!("{QUEUE_HUE} strong"), &format!("queue: {waiting}"), &[at_end]);
+        canvas.label(QUEUE_HUE.look() + STRONG, &format!("queue: {waiting}"), &[at_end]);
 
         // The rows have no vertical axis, so label the highest peak to give a scale. Skip this if the queue's current
         // length, which is already labeled, is at least half the peak, or if `label_phase` will describe the queue.
@@ -146,7 +147,7 @@ impl<'a> QueueRow<'a> {
         if peak == longest_queue && peak > 2 * waiting && !has_phase_labels {
             let x = self.figure.x_of(peak_sample.time);
             let spots = [spot(x, self.middle(), MIDDLE), spot(x, self.middle(), END)];
-            canvas.label("strong", &format!("peak: {peak}"), &spots);
+            canvas.label(STRONG, &format!("peak: {peak}"), &spots);
         }
     }
 
@@ -161,10 +162,14 @@ impl<'a> QueueRow<'a> {
                 let left = self.figure.x_of(period[0].time);
                 let right = self.figure.x_of(period[period.len() - 1].time);
                 canvas.line(
-                    "stroke thick",
+                    STROKE + THICK,
                     &[point(left, self.baseline), point(right, self.baseline)],
                 );
-                canvas.label("", "★ leader", &[spot(left, self.baseline - LEADER_LABEL_RISE, START)]);
+                canvas.label(
+                    PLAIN,
+                    "★ leader",
+                    &[spot(left, self.baseline - LEADER_LABEL_RISE, START)],
+                );
             }
         }
     }
@@ -200,7 +205,7 @@ impl<'a> QueueRow<'a> {
         ];
 
         // Drop facts from the end until the label fits.
-        let look = if busy > SATURATED_PERCENT { "strong" } else { "" };
+        let look = if busy > SATURATED_PERCENT { STRONG } else { PLAIN };
         while !facts.is_empty() {
             let text = facts.join(", ");
             let is_placed = text_width(look, &text) < room && canvas.label(look, &text, &spots);

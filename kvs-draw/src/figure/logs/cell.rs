@@ -7,8 +7,11 @@ use kvs_process::replication::LogCommand;
 use kvs_process::status::{LogEntry, Term};
 
 use super::server_log::{ServerLog, is_committed};
-use crate::colors::hue_of_term;
+use crate::colors::{Hue, hue_of_term};
 use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, text_width};
+use crate::figure::look::{
+    BAD, DASHED, INVERSE, Look, MUTED, OUTLINE, PLAIN, RULE, SMALL, SOLID, STROKE, STRONG, TINT,
+};
 use crate::figure::{RunView, floor_to_usize};
 use crate::geometry::{Point, point};
 
@@ -28,17 +31,17 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, log: &ServerLog<'_>, i
     let replaced = log.replaced_entry(index);
 
     let mut lines = if let Some(entry) = current {
-        let shape = if is_committed(entry) { "solid" } else { "outline" };
-        canvas.rect(&format!("{} {shape}", entry_hue(run, entry)), top_left, size);
+        let shape = if is_committed(entry) { SOLID } else { OUTLINE };
+        canvas.rect(entry_hue(run, entry).look() + shape, top_left, size);
         entry_lines(run, entry, replaced, size)
     } else if log.is_compacted(index) {
-        canvas.rect("tint muted", top_left, size);
+        canvas.rect(TINT + MUTED, top_left, size);
         vec![CellLine {
-            look: "muted".into(),
+            look: MUTED,
             text: "in snapshot".into(),
         }]
     } else {
-        canvas.rect("stroke dashed rule", top_left, size);
+        canvas.rect(STROKE + DASHED + RULE, top_left, size);
         Vec::new()
     };
     lines.truncate(floor_to_usize(size.y / LINE).max(1));
@@ -49,7 +52,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, log: &ServerLog<'_>, i
     let first_y = center.y - (line_count as f64 - 1.0) * LINE / 2.0;
     for (number, line) in lines.iter().enumerate() {
         canvas.text_in(
-            &line.look,
+            line.look,
             point(center.x, first_y + number as f64 * LINE),
             size.x,
             &line.text,
@@ -60,17 +63,17 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, log: &ServerLog<'_>, i
         let y = first_y + lines.len() as f64 * LINE + BADGE_GAP;
         let width = size.x - 2.0 * BADGE_INSET;
         canvas.rect(
-            "outline bad",
+            OUTLINE + BAD,
             point(top_left.x + BADGE_INSET, y - BADGE_HEIGHT / 2.0),
             point(width, BADGE_HEIGHT),
         );
 
         let room = width - BOX_PADDING;
         let text = badge_text(run, old, current, room);
-        let look = if text_width("", &text) > room {
-            "small bad"
+        let look = if text_width(PLAIN, &text) > room {
+            SMALL + BAD
         } else {
-            "bad"
+            BAD
         };
         canvas.text_in(look, point(center.x, y), width, &text);
     }
@@ -78,7 +81,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, log: &ServerLog<'_>, i
 
 /// Returns the color of an entry. If entries keep their term forever, as in Raft, this is the term's color. Otherwise
 /// it is the color of the client that made the request.
-pub(super) fn entry_hue(run: RunView<'_>, entry: &LogEntry) -> &'static str {
+pub(super) fn entry_hue(run: RunView<'_>, entry: &LogEntry) -> Hue {
     match entry.term {
         Some(term) if term.identifies_entries() => hue_of_term(term),
         _ => run.hue_of_entry(entry),
@@ -87,7 +90,7 @@ pub(super) fn entry_hue(run: RunView<'_>, entry: &LogEntry) -> &'static str {
 
 struct CellLine {
     /// The CSS classes of the text.
-    look: String,
+    look: Look,
     text: String,
 }
 
@@ -95,12 +98,12 @@ struct CellLine {
 /// if it is missing, hidden or doesn't fit.
 fn entry_lines(run: RunView<'_>, entry: &LogEntry, replaced: Option<&LogEntry>, size: Point) -> Vec<CellLine> {
     let tone = if is_committed(entry) {
-        "inverse"
+        INVERSE
     } else {
-        entry_hue(run, entry)
+        entry_hue(run, entry).look()
     };
     let headline = |text: String| CellLine {
-        look: format!("strong {tone}"),
+        look: STRONG + tone,
         text,
     };
     let command = abbreviate(&command_text(entry), size.x - BOX_PADDING).to_owned();
@@ -128,7 +131,7 @@ fn entry_lines(run: RunView<'_>, entry: &LogEntry, replaced: Option<&LogEntry>, 
     vec![
         headline(command),
         CellLine {
-            look: tone.into(),
+            look: tone,
             text: format!("{prefix}{term}"),
         },
     ]
@@ -143,14 +146,14 @@ fn badge_text(run: RunView<'_>, old: &LogEntry, current: Option<&LogEntry>, room
         } else {
             format!("deleted {command}, {term}")
         };
-        if text_width("", &full) <= room {
+        if text_width(PLAIN, &full) <= room {
             return full;
         }
         if current.is_some_and(|current| current.command == old.command) {
             return format!("was {term}");
         }
     }
-    format!("was {}", abbreviate(&command, room - text_width("", "was ")))
+    format!("was {}", abbreviate(&command, room - text_width(PLAIN, "was ")))
 }
 
 fn is_hidden_no_op(run: RunView<'_>, entry: &LogEntry) -> bool {
@@ -164,7 +167,7 @@ fn command_text(entry: &LogEntry) -> String {
 /// Drops the key from a command that is wider than `room`, so that `seat=booked` becomes `booked`.
 fn abbreviate(command: &str, room: f64) -> &str {
     match command.split_once('=') {
-        Some((_, value)) if text_width("", command) > room => value,
+        Some((_, value)) if text_width(PLAIN, command) > room => value,
         _ => command,
     }
 }

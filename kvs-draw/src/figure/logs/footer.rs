@@ -12,6 +12,7 @@ use super::server_log::{ServerLog, is_committed};
 use super::{FOOTER_OFFSET, HEADER_HEIGHT, LogGrid, LogsFigure};
 use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, LINE, MARGIN, text_width};
+use crate::figure::look::{BAD, BOLD, GOOD, Look, MUTED, PLAIN, STROKE, THICK};
 use crate::geometry::point;
 
 /// How many of the latest operations are searched to find the client's write that a log entry contains.
@@ -54,7 +55,7 @@ impl<'a> ColumnFooter<'a> {
             if can_count {
                 self.draw_tally(canvas, entry);
             } else if is_committed(entry) {
-                self.write_line(canvas, "good", "committed");
+                self.write_line(canvas, GOOD, "committed");
             }
             self.draw_client_outcome(canvas, entry);
         }
@@ -78,12 +79,12 @@ impl<'a> ColumnFooter<'a> {
         }
 
         let (look, text) = match verdict {
-            EntryVerdict::Pending => ("muted", "not yet"),
+            EntryVerdict::Pending => (MUTED, "not yet"),
             // The color shows which of the competing entries is being counted.
-            EntryVerdict::Contested => (entry_hue(self.figure.run, entry), "not yet"),
-            EntryVerdict::Committed => ("good", "committed"),
-            EntryVerdict::Disputed => ("bad", "disputed"),
-            EntryVerdict::Overwritten => ("bad", "overwritten"),
+            EntryVerdict::Contested => (entry_hue(self.figure.run, entry).look(), "not yet"),
+            EntryVerdict::Committed => (GOOD, "committed"),
+            EntryVerdict::Disputed => (BAD, "disputed"),
+            EntryVerdict::Overwritten => (BAD, "overwritten"),
         };
         if canvas.is_narrow() || self.grid.column_width < ONE_LINE_WIDTH {
             self.write_line(canvas, look, &format!("{copies} of {voters}"));
@@ -107,7 +108,7 @@ impl<'a> ColumnFooter<'a> {
             let height = self.grid.row_height * block.len() as f64;
             if block[0].has_copy_of(entry) {
                 canvas.rect(
-                    "stroke thick good",
+                    STROKE + THICK + GOOD,
                     point(left, top) + inset,
                     point(width, height) - inset * 2.0,
                 );
@@ -126,15 +127,15 @@ impl<'a> ColumnFooter<'a> {
         }
         let outcome = run.outcome_label(write);
         let with_name = format!("{}: {}", run.name(write.client()), outcome.text);
-        let text = if text_width("", &with_name) <= self.grid.column_width {
+        let text = if text_width(PLAIN, &with_name) <= self.grid.column_width {
             with_name
         } else {
             outcome.text
         };
-        self.write_line(canvas, outcome.tone.class(), &text);
+        self.write_line(canvas, outcome.tone.look(), &text);
     }
 
-    fn write_line(&mut self, canvas: &mut Canvas, look: &str, text: &str) {
+    fn write_line(&mut self, canvas: &mut Canvas, look: Look, text: &str) {
         canvas.text_in(
             look,
             point(self.center_x, self.next_line_y),
@@ -225,8 +226,8 @@ pub(super) fn note_competing_writes(figure: &LogsFigure<'_>, canvas: &mut Canvas
                 write.op().brief(),
                 run.outcome_label(write).text
             );
-            let look = format!("bold {}", run.hue_of(write.client()));
-            top = canvas.note(&look, top, &note) - MARGIN;
+            let look = BOLD + run.hue_of(write.client());
+            top = canvas.note(look, top, &note) - MARGIN;
         }
     }
     top

@@ -13,6 +13,7 @@ use super::{LogGrid, LogsFigure};
 use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, LINE, MARGIN, START, fitted, text_width};
 use crate::figure::faults::{FaultTarget, recent_faults};
+use crate::figure::look::{BAD, MUTED, PLAIN, STRONG};
 use crate::geometry::point;
 use crate::player::term_or_activity;
 
@@ -33,11 +34,7 @@ pub(super) fn draw(figure: &LogsFigure<'_>, canvas: &mut Canvas, grid: LogGrid, 
     let current_fault = run.current_fault(log.node, &figure.nodes);
     let fault = current_fault.or_else(|| recently_ended_fault(run, log.node));
 
-    let name_look = if current_fault.is_some() {
-        "strong bad"
-    } else {
-        "strong"
-    };
+    let name_look = if current_fault.is_some() { STRONG + BAD } else { STRONG };
     let star = if log.status.leads && run.world.is_up(log.node) {
         " ★"
     } else {
@@ -45,7 +42,7 @@ pub(super) fn draw(figure: &LogsFigure<'_>, canvas: &mut Canvas, grid: LogGrid, 
     };
     let title = format!("{name}{star}");
     let full_role = role_and_term(&log.status);
-    let fits = text_width("", &full_role) < grid.left - 2.0 * MARGIN;
+    let fits = text_width(PLAIN, &full_role) < grid.left - 2.0 * MARGIN;
     let role = if fits {
         &full_role
     } else {
@@ -54,9 +51,9 @@ pub(super) fn draw(figure: &LogsFigure<'_>, canvas: &mut Canvas, grid: LogGrid, 
 
     let mut lines = vec![(name_look, title.as_str())];
     if let Some(fault) = fault {
-        lines.push(("bad", fault));
+        lines.push((BAD, fault));
     }
-    lines.push(("muted", role));
+    lines.push((MUTED, role));
     lines.truncate(lines_that_fit(grid.row_height));
 
     let first_y = grid.center_y(row) - (lines.len() as f64 - 1.0) * LINE / 2.0;
@@ -109,10 +106,10 @@ fn role_and_term(status: &StatusSnapshot) -> String {
 
 fn short_role(status: &StatusSnapshot, room: f64) -> String {
     let mut role = status.role.name();
-    if role == "pre-candidate" && text_width("", role) > room {
+    if role == "pre-candidate" && text_width(PLAIN, role) > room {
         role = "pre-vote";
     }
-    fitted("", role, room)
+    fitted(PLAIN, role, room)
 }
 
 /// Lists the entries of a log, each preceded by a semicolon.

@@ -20,6 +20,7 @@ use self::server_log::{ServerLog, logs_of_active_group};
 use super::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
 use super::labels::spot;
 use super::{RunView, floor_to_usize};
+use crate::figure::look::{ASIDE, MUTED};
 use crate::geometry::point;
 
 const HEADING_WIDTH: f64 = 132.0;
@@ -151,7 +152,7 @@ impl<'a> LogsFigure<'a> {
         let mut bottom = grid.bottom() + 2.0 * LINE;
         for (column, &index) in indices.iter().enumerate() {
             canvas.text_in(
-                "muted",
+                MUTED,
                 point(grid.center_x(column), INDEX_Y),
                 grid.column_width,
                 &index.to_string(),
@@ -179,7 +180,7 @@ impl<'a> LogsFigure<'a> {
                 && last.index < indices[0]
             {
                 canvas.label(
-                    "muted aside",
+                    MUTED + ASIDE,
                     &format!("◂ ends at {}", last.index),
                     &[spot(grid.center_x(0), y, MIDDLE)],
                 );
@@ -196,7 +197,7 @@ impl<'a> LogsFigure<'a> {
         } else {
             "index".into()
         };
-        canvas.text("muted", point(self.left - CORNER_GAP, INDEX_Y), END, &text);
+        canvas.text(MUTED, point(self.left - CORNER_GAP, INDEX_Y), END, &text);
     }
 
     fn draw_legend(&self, canvas: &mut Canvas, y: f64) {
@@ -209,7 +210,7 @@ impl<'a> LogsFigure<'a> {
             ["filled: known to", "be committed"]
         };
         for (line, text) in lines.into_iter().enumerate() {
-            canvas.text("muted aside", point(MARGIN, y + line as f64 * LINE), START, text);
+            canvas.text(MUTED + ASIDE, point(MARGIN, y + line as f64 * LINE), START, text);
         }
     }
 

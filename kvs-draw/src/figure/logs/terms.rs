@@ -6,6 +6,7 @@ use super::server_log::{ServerLog, is_committed};
 use super::{HEADER_HEIGHT, LogsFigure, heading};
 use crate::colors::hue_of_term;
 use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE};
+use crate::figure::look::{ASIDE, INVERSE, MUTED, OUTLINE, SOLID, STRONG, TINT};
 use crate::geometry::{Area, point};
 
 pub(super) const COLUMN_WIDTH_MIN: f64 = 18.0;
@@ -22,10 +23,10 @@ pub(super) fn draw(figure: &LogsFigure<'_>, canvas: &mut Canvas, column_width: f
     let indices = figure.index_range();
 
     let header_y = HEADER_HEIGHT / 2.0;
-    canvas.text("muted", point(grid.left - 2.0 * MARGIN, header_y), END, "index");
+    canvas.text(MUTED, point(grid.left - 2.0 * MARGIN, header_y), END, "index");
     for (column, index) in indices.clone().enumerate() {
         canvas.text(
-            "muted",
+            MUTED,
             point(grid.center_x(column), header_y),
             MIDDLE,
             &index.to_string(),
@@ -45,7 +46,7 @@ pub(super) fn draw(figure: &LogsFigure<'_>, canvas: &mut Canvas, column_width: f
         }
     }
 
-    canvas.note("muted aside", grid.bottom(), LEGEND)
+    canvas.note(MUTED + ASIDE, grid.bottom(), LEGEND)
 }
 
 fn draw_entry(canvas: &mut Canvas, log: &ServerLog<'_>, index: u64, area: Area) {
@@ -53,15 +54,11 @@ fn draw_entry(canvas: &mut Canvas, log: &ServerLog<'_>, index: u64, area: Area) 
         && let Some(term) = entry.term
     {
         let hue = hue_of_term(term);
-        let shape = if is_committed(entry) { "solid" } else { "outline" };
-        let font = if is_committed(entry) {
-            "strong inverse"
-        } else {
-            "strong"
-        };
-        canvas.rounded(&format!("{shape} {hue}"), area, CORNER_RADIUS);
-        canvas.text(&format!("{font} {hue}"), area.middle(), MIDDLE, &term.number());
+        let shape = if is_committed(entry) { SOLID } else { OUTLINE };
+        let font = if is_committed(entry) { STRONG + INVERSE } else { STRONG };
+        canvas.rounded(shape + hue, area, CORNER_RADIUS);
+        canvas.text(font + hue, area.middle(), MIDDLE, &term.number());
     } else if log.is_compacted(index) {
-        canvas.rounded("tint muted", area, CORNER_RADIUS);
+        canvas.rounded(TINT + MUTED, area, CORNER_RADIUS);
     }
 }

@@ -8,8 +8,10 @@ use std::f64::consts::TAU;
 use kvs_process::data::sort_by;
 
 use super::{RingFigure, draw_dots};
+use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, MIDDLE, extend_path};
 use crate::figure::labels::Spot;
+use crate::figure::look::{AHEAD, ARC, GRIP, MUTED, OUTLINE, PLAIN, STROKE, STRONG, THICK, WIDE};
 use crate::geometry::{Point, point};
 use crate::keyspace::{Keyspace, RingArc, spare_servers};
 use crate::markup::number;
@@ -78,16 +80,16 @@ impl<'a> RingCircle<'a> {
         if self.keyspace.keys.len() <= NAMED_KEYS_MAX {
             for dot in &self.keyspace.keys {
                 let at = self.inside_ring(dot.at, KEY_NAME_INSET);
-                canvas.label("", dot.key.as_str(), &[Spot { at, anchor: MIDDLE }]);
+                canvas.label(PLAIN, dot.key.as_str(), &[Spot { at, anchor: MIDDLE }]);
             }
         }
         if self.keyspace.moved > 0 {
-            canvas.text("strong", self.center, MIDDLE, &format!("{} move", self.keyspace.moved));
+            canvas.text(STRONG, self.center, MIDDLE, &format!("{} move", self.keyspace.moved));
         }
         self.draw_spare(canvas);
     }
 
-    fn draw_arcs(&self, canvas: &mut Canvas, shard: usize, hue: &str) {
+    fn draw_arcs(&self, canvas: &mut Canvas, shard: usize, hue: Hue) {
         let mut path = String::new();
         for arc in self.keyspace.arcs.iter().filter(|arc| arc.shard == shard) {
             extend_path(&mut path, 'M', self.on_ring(arc.from));
@@ -97,10 +99,10 @@ impl<'a> RingCircle<'a> {
                 extend_path(&mut path, ' ', self.on_ring(end));
             }
         }
-        canvas.path(&format!("stroke wide arc {hue}"), path);
+        canvas.path(STROKE + WIDE + ARC + hue, path);
     }
 
-    fn draw_keys(&self, canvas: &mut Canvas, shard: usize, hue: &str) {
+    fn draw_keys(&self, canvas: &mut Canvas, shard: usize, hue: Hue) {
         let is_crowded = self.keyspace.keys.len() > LARGE_DOTS_MAX;
         let diameter = if is_crowded {
             SMALL_DOT_DIAMETER
@@ -112,9 +114,9 @@ impl<'a> RingCircle<'a> {
         for has_moved in [false, true] {
             // If any keys have moved, the others are faded, so that the moved ones stand out.
             let fade = if !has_moved && self.keyspace.moved > 0 {
-                "ahead"
+                AHEAD
             } else {
-                ""
+                PLAIN
             };
             let mut centers = self
                 .keyspace
@@ -123,7 +125,7 @@ impl<'a> RingCircle<'a> {
                 .zip(insets.iter().cycle())
                 .filter(|(key, _)| key.shard == shard && key.has_moved == has_moved)
                 .map(|(key, inset)| self.inside_ring(key.at, *inset));
-            draw_dots(canvas, &format!("{hue} {fade}"), diameter, &mut centers);
+            draw_dots(canvas, hue.look() + fade, diameter, &mut centers);
         }
     }
 
@@ -146,13 +148,13 @@ impl<'a> RingCircle<'a> {
             let short_name: String = name.chars().take(TOKEN_LABEL_CHARS).collect();
 
             let at = self.on_ring(arc.to);
-            let is_labeled = canvas.label(hue, &short_name, &[Spot { at, anchor: MIDDLE }]);
+            let is_labeled = canvas.label(hue.look(), &short_name, &[Spot { at, anchor: MIDDLE }]);
             let radius = if is_labeled {
                 TOKEN_RADIUS
             } else {
                 UNLABELED_TOKEN_RADIUS
             };
-            canvas.dot(&format!("outline thick {hue}"), at, radius);
+            canvas.dot(OUTLINE + THICK + hue, at, radius);
         }
     }
 
@@ -174,18 +176,18 @@ impl<'a> RingCircle<'a> {
             };
         let drag = point(right, down);
         let hue = self.figure.shard_hue(&servers);
-        canvas.dot(&format!("outline thick grip {hue}"), home + drag, SPARE_RADIUS);
+        canvas.dot(OUTLINE + THICK + GRIP + hue, home + drag, SPARE_RADIUS);
         // The playground's pointer handler looks for this attribute.
         canvas.set_attribute("data-spare", servers[0].0.into());
         canvas.text(
-            &format!("strong {hue}"),
+            STRONG + hue,
             home + drag,
             MIDDLE,
             self.figure.shard_label(&name, &servers),
         );
 
         if drag == Point::ORIGIN && is_center_free {
-            canvas.text("muted", home + HINT_OFFSET, MIDDLE, "drag it to the ring");
+            canvas.text(MUTED, home + HINT_OFFSET, MIDDLE, "drag it to the ring");
         }
     }
 

@@ -18,7 +18,8 @@ use self::circle::RingCircle;
 use self::shards::{ROW_HEIGHT_MIN, ShardRows};
 use super::RunView;
 use super::canvas::{Canvas, MARGIN, START, extend_path};
-use crate::colors::hue;
+use crate::colors::{Hue, hue};
+use crate::figure::look::{DOTS, Look, MUTED, RULE, SOLID, STRONG};
 use crate::geometry::{Point, point};
 use crate::keyspace::Keyspace;
 
@@ -111,7 +112,7 @@ impl<'a> RingFigure<'a> {
         let is_beside_ring = self.has_ring() && !canvas.is_narrow();
         let left = if is_beside_ring { ring_size + RING_GAP } else { MARGIN };
         let top = if is_beside_ring { 0.0 } else { ring_size };
-        canvas.text("muted", point(left, top + TITLE_OFFSET), START, &self.title());
+        canvas.text(MUTED, point(left, top + TITLE_OFFSET), START, &self.title());
 
         let mut room_for_rows = self.run.options.height - RESERVED_HEIGHT;
         if self.is_squeezed(canvas) {
@@ -150,7 +151,7 @@ impl<'a> RingFigure<'a> {
             "With hash mod n"
         };
         let label = format!("{actual}, {moved} of {} keys move", keys.len());
-        let bottom = self.draw_bar(canvas, "strong", top_left, moved, &label);
+        let bottom = self.draw_bar(canvas, STRONG, top_left, moved, &label);
 
         let other_placement = if self.has_ring() {
             Placement::Modulo
@@ -169,24 +170,24 @@ impl<'a> RingFigure<'a> {
             "On a ring"
         };
         let label = format!("{alternative}, {would_move} would");
-        self.draw_bar(canvas, "muted", point(top_left.x, bottom), would_move, &label)
+        self.draw_bar(canvas, MUTED, point(top_left.x, bottom), would_move, &label)
     }
 
     /// Draws a labeled bar that shows `moved` as a share of all keys. Returns the bottom edge.
-    fn draw_bar(&self, canvas: &mut Canvas, look: &str, top_left: Point, moved: usize, label: &str) -> f64 {
+    fn draw_bar(&self, canvas: &mut Canvas, look: Look, top_left: Point, moved: usize, label: &str) -> f64 {
         canvas.text(look, top_left + point(0.0, BAR_LABEL_OFFSET), START, label);
         canvas.describe(label);
 
         let corner = top_left + point(0.0, BAR_OFFSET);
         let full_width = canvas.width - top_left.x - MARGIN;
         let moved_width = full_width * moved as f64 / self.keyspace.keys.len() as f64;
-        canvas.rect("solid rule", corner, point(full_width, BAR_THICKNESS));
-        canvas.rect(&format!("solid {look}"), corner, point(moved_width, BAR_THICKNESS));
+        canvas.rect(SOLID + RULE, corner, point(full_width, BAR_THICKNESS));
+        canvas.rect(SOLID + look, corner, point(moved_width, BAR_THICKNESS));
         top_left.y + BAR_ROW_HEIGHT
     }
 
     /// Returns the color of the shard that these servers belong to.
-    fn shard_hue(&self, servers: &[NodeId]) -> &'static str {
+    fn shard_hue(&self, servers: &[NodeId]) -> Hue {
         let index = servers.first().and_then(|node| self.run.config.shard_index(*node));
         hue(index.unwrap_or(0).into())
     }
@@ -201,12 +202,12 @@ impl<'a> RingFigure<'a> {
 }
 
 /// Draws many dots as a single path, in which each dot is a line of length 0 with round ends.
-fn draw_dots(canvas: &mut Canvas, look: &str, diameter: u64, centers: &mut dyn Iterator<Item = Point>) {
+fn draw_dots(canvas: &mut Canvas, look: Look, diameter: u64, centers: &mut dyn Iterator<Item = Point>) {
     let mut path = String::new();
     for center in centers {
         extend_path(&mut path, 'M', center);
         path.push_str("h0");
     }
-    canvas.path(&format!("dots {look}"), path);
+    canvas.path(DOTS + look, path);
     canvas.set_attribute("stroke-width", diameter);
 }

@@ -8,8 +8,10 @@ use std::ops::Range;
 use kvs_process::routing::view::Shard;
 
 use super::{RingFigure, draw_dots};
+use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, END, LINE, START};
 use crate::figure::floor_to_usize;
+use crate::figure::look::{AHEAD, BAD, Look, MOVED, MUTED, PLAIN, STRONG};
 use crate::geometry::{Point, point};
 use crate::keyspace::ShardShare;
 
@@ -91,7 +93,7 @@ impl<'a> ShardRows<'a> {
     fn draw_row(&self, canvas: &mut Canvas, index: usize, shard: &Shard, y: f64) {
         let name = self.figure.shard_label(&shard.name, &shard.nodes);
         let hue = self.figure.shard_hue(&shard.nodes);
-        canvas.text(&format!("strong {hue}"), point(self.left, y), START, name);
+        canvas.text(STRONG + hue, point(self.left, y), START, name);
 
         let is_down = !shard.nodes.iter().any(|node| self.figure.run.world.is_up(*node));
         let is_new = self
@@ -100,9 +102,9 @@ impl<'a> ShardRows<'a> {
             .is_some_and(|view| view.shards.iter().all(|old| old.name != shard.name));
         let before_grid = point(self.grid_left - TEXT_GAP, y);
         if is_down {
-            canvas.text("bad", before_grid, END, "down");
+            canvas.text(BAD, before_grid, END, "down");
         } else if is_new {
-            canvas.text("", before_grid, END, "new");
+            canvas.text(PLAIN, before_grid, END, "new");
         }
 
         let dots = self.draw_keys(canvas, index, hue, y);
@@ -123,15 +125,15 @@ impl<'a> ShardRows<'a> {
 
     /// Draws a dot for each of a shard's keys: first those that it already owned, and then those that moved in, grouped
     /// by previous owner. Returns the number of dots.
-    fn draw_keys(&self, canvas: &mut Canvas, shard: usize, hue: &str, y: f64) -> usize {
+    fn draw_keys(&self, canvas: &mut Canvas, shard: usize, hue: Hue, y: f64) -> usize {
         let keys = self.figure.keyspace.keys.iter().filter(|key| key.shard == shard);
         let stayed = keys.clone().filter(|key| !key.has_moved).count();
         let fade = if self.figure.previous_view.is_some() {
-            "ahead"
+            AHEAD
         } else {
-            ""
+            PLAIN
         };
-        self.fill_grid(canvas, &format!("{hue} {fade}"), 0..stayed, y);
+        self.fill_grid(canvas, hue.look() + fade, 0..stayed, y);
 
         let Some(previous_view) = self.figure.previous_view else {
             return stayed;
@@ -142,15 +144,15 @@ impl<'a> ShardRows<'a> {
                 .clone()
                 .filter(|key| key.has_moved && key.owner_before == Some(old_index))
                 .count();
-            let look = format!("moved {}", self.figure.shard_hue(&old_shard.nodes));
-            self.fill_grid(canvas, &look, drawn..drawn + moved, y);
+            let look = MOVED + self.figure.shard_hue(&old_shard.nodes);
+            self.fill_grid(canvas, look, drawn..drawn + moved, y);
             drawn += moved;
         }
         drawn
     }
 
     /// Draws a dot in each of these cells of the grid, which is vertically centered on `y`.
-    fn fill_grid(&self, canvas: &mut Canvas, look: &str, cells: Range<usize>, y: f64) {
+    fn fill_grid(&self, canvas: &mut Canvas, look: Look, cells: Range<usize>, y: f64) {
         let middle_line = (self.dots_per_column as f64 - 1.0) / 2.0;
         let mut centers = cells.map(|cell| {
             let column = (cell / self.dots_per_column) as f64;
@@ -168,11 +170,11 @@ impl<'a> ShardRows<'a> {
         let stayed = share.keys - share.gained;
         if self.figure.previous_view.is_some() {
             let half_line = point(0.0, LINE / 2.0);
-            canvas.text("muted", at - half_line, START, &format!("{stayed} stay"));
-            canvas.text("", at + half_line, START, &format!("{} move in", share.gained));
+            canvas.text(MUTED, at - half_line, START, &format!("{stayed} stay"));
+            canvas.text(PLAIN, at + half_line, START, &format!("{} move in", share.gained));
         } else {
             let noun = if stayed == 1 { "key" } else { "keys" };
-            canvas.text("", at, START, &format!("{stayed} {noun}"));
+            canvas.text(PLAIN, at, START, &format!("{stayed} {noun}"));
         }
     }
 }

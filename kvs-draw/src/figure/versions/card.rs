@@ -8,7 +8,9 @@ use kvs_process::time::Time;
 
 use super::VersionsFigure;
 use super::history::{VersionCard, writes_at};
+use crate::colors::{Hue, MUTED_HUE};
 use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, MIDDLE};
+use crate::figure::look::{MUTED, OUTLINE, PLAIN, SOLID, STROKE, STRONG, THICK};
 use crate::figure::{OutcomeLabel, SEARCH_LIMIT, Tone, format_duration};
 use crate::geometry::{Point, point};
 
@@ -69,12 +71,12 @@ impl VersionsFigure<'_> {
         let hue = if let [value] = values[..] {
             self.hue_of_value(index, value)
         } else {
-            ""
+            Hue::None
         };
         let is_current = !self.cards[index + 1..].iter().any(|later| later.node == card.node);
-        let border = if is_current { "thick" } else { "" };
+        let border = if is_current { THICK } else { PLAIN };
         canvas.rect(
-            &format!("outline {hue} {border}"),
+            OUTLINE + hue + border,
             point(at.x, at.y - self.card_size.y / 2.0),
             self.card_size,
         );
@@ -85,14 +87,14 @@ impl VersionsFigure<'_> {
         let origin = self.origin_label(card);
         if values.len() == 2 && self.card_size.y >= THREE_LINES_HEIGHT {
             // Each of the two values gets its own line, in the color of its writer.
-            canvas.text_in(origin.tone.class(), middle - point(0.0, LINE), room, &origin.text);
+            canvas.text_in(origin.tone.look(), middle - point(0.0, LINE), room, &origin.text);
             for (line, value) in values.iter().enumerate() {
-                let look = format!("strong {}", self.hue_of_value(index, value));
-                canvas.text_in(&look, middle + point(0.0, line as f64 * LINE), room, value);
+                let look = STRONG + self.hue_of_value(index, value);
+                canvas.text_in(look, middle + point(0.0, line as f64 * LINE), room, value);
             }
         } else {
-            canvas.text_in(origin.tone.class(), middle + UPPER_LINE, room, &origin.text);
-            canvas.text_in(&format!("strong {hue}"), middle + LOWER_LINE, room, &values.join(", "));
+            canvas.text_in(origin.tone.look(), middle + UPPER_LINE, room, &origin.text);
+            canvas.text_in(STRONG + hue, middle + LOWER_LINE, room, &values.join(", "));
         }
 
         let right_part = point(at.x + room, at.y);
@@ -105,7 +107,7 @@ impl VersionsFigure<'_> {
     }
 
     /// Returns the color of the client that wrote one of the values on the card with this index.
-    fn hue_of_value(&self, index: usize, value: &str) -> &'static str {
+    fn hue_of_value(&self, index: usize, value: &str) -> Hue {
         let is_write_with_value =
             |card: &&VersionCard<'_>| card.writer(self.run).is_some() && card.values().contains(&value);
 
@@ -184,14 +186,14 @@ impl VersionsFigure<'_> {
     /// the client that made the write.
     fn draw_stack(&self, canvas: &mut Canvas, node: NodeId, blocks: u64, base: Point) {
         if let Some(letter) = identifying_letter(self.run.name(node)) {
-            canvas.text("muted", base + LOWER_LINE, MIDDLE, &letter.to_string());
+            canvas.text(MUTED, base + LOWER_LINE, MIDDLE, &letter.to_string());
         }
         let left = base.x - BLOCK_WIDTH / 2.0;
         let right = base.x + BLOCK_WIDTH / 2.0;
-        canvas.line("stroke muted", &[point(left, base.y), point(right, base.y)]);
+        canvas.line(STROKE + MUTED, &[point(left, base.y), point(right, base.y)]);
 
         if blocks > BLOCKS_MAX {
-            canvas.text("", base + UPPER_LINE, MIDDLE, &blocks.to_string());
+            canvas.text(PLAIN, base + UPPER_LINE, MIDDLE, &blocks.to_string());
             return;
         }
         for block in 1..=blocks {
@@ -201,22 +203,18 @@ impl VersionsFigure<'_> {
                 .find(|card| card.node == node && writes_at(&card.stored.clock, node) >= block);
             let hue = write
                 .and_then(|card| card.from)
-                .map_or("muted", |writer| self.run.hue_of(writer));
+                .map_or(MUTED_HUE, |writer| self.run.hue_of(writer));
             let top = base.y - BLOCK_GAP - (BLOCK_HEIGHT + BLOCK_GAP) * block as f64;
-            canvas.rect(
-                &format!("solid {hue}"),
-                point(left, top),
-                point(BLOCK_WIDTH, BLOCK_HEIGHT),
-            );
+            canvas.rect(SOLID + hue, point(left, top), point(BLOCK_WIDTH, BLOCK_HEIGHT));
         }
     }
 }
 
 fn draw_timestamp(canvas: &mut Canvas, timestamp: Time, left_middle: Point, width: f64) {
     let middle = point(left_middle.x + width / 2.0 - TIMESTAMP_INSET, left_middle.y);
-    canvas.text_in("muted", middle + UPPER_LINE, width - 2.0 * TIMESTAMP_INSET, "stamp");
+    canvas.text_in(MUTED, middle + UPPER_LINE, width - 2.0 * TIMESTAMP_INSET, "stamp");
     canvas.text_in(
-        "",
+        PLAIN,
         middle + LOWER_LINE,
         width - BOX_PADDING,
         &format_duration(timestamp.as_us()),

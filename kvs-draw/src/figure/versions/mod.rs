@@ -16,6 +16,7 @@ use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
 use super::faults::{FaultSpan, FaultTarget, recent_faults};
 use super::labels::spot;
 use super::{RunView, floor_to_usize};
+use crate::figure::look::{ASIDE, BAD, BAND, FAULT, MUTED, PLAIN, RULE, STROKE, STRONG};
 use crate::geometry::{Point, point};
 use crate::player::StoredValue;
 
@@ -71,7 +72,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
 
     let bottom = TITLE_HEIGHT + figure.row_height * figure.replicas.len() as f64;
     match figure.latest_conflict() {
-        Some(conflict) => canvas.note("", bottom, &figure.describe_conflict(&conflict)),
+        Some(conflict) => canvas.note(PLAIN, bottom, &figure.describe_conflict(&conflict)),
         None => bottom + MARGIN,
     }
 }
@@ -101,7 +102,7 @@ impl<'a> VersionsFigure<'a> {
             .filter(|&node| run.config.home_shard(node) == shard && run.config.takes_requests(node) && !run.hides(node))
             .take(ROWS_MAX)
             .collect();
-        let name_widths = replicas.iter().map(|node| text_width("strong", run.name(*node)));
+        let name_widths = replicas.iter().map(|node| text_width(STRONG, run.name(*node)));
         let left = name_widths.fold(NAME_WIDTH_MIN, f64::max) + 2.0 * MARGIN;
 
         let metadata = VersionMetadata::detect(&cards);
@@ -164,7 +165,7 @@ impl<'a> VersionsFigure<'a> {
             VersionMetadata::None => "on each server",
         };
         canvas.text(
-            "muted",
+            MUTED,
             point(MARGIN, TITLE_Y),
             START,
             &format!("The values of “{}” {ending}", self.key),
@@ -175,16 +176,16 @@ impl<'a> VersionsFigure<'a> {
         for (row, &node) in self.replicas.iter().enumerate() {
             let y = self.row_y(row);
             let name = self.run.name(node);
-            canvas.line("stroke rule", &[point(self.left, y), point(canvas.width - MARGIN, y)]);
-            canvas.text("strong", point(MARGIN, y), START, name);
+            canvas.line(STROKE + RULE, &[point(self.left, y), point(canvas.width - MARGIN, y)]);
+            canvas.text(STRONG, point(MARGIN, y), START, name);
             if let Some(fault) = self.run.current_fault(node, &self.replicas) {
-                canvas.text("bad", point(MARGIN, y + LINE), START, fault);
+                canvas.text(BAD, point(MARGIN, y + LINE), START, fault);
             }
 
             let latest = self.cards.iter().rfind(|card| card.node == node);
             if latest.is_none() {
                 canvas.text(
-                    "muted aside",
+                    MUTED + ASIDE,
                     point(self.left + EMPTY_ROW_INDENT, y),
                     START,
                     "nothing yet",
@@ -203,7 +204,7 @@ impl<'a> VersionsFigure<'a> {
             {
                 let tail = point(from.x + self.card_size.x, from.y);
                 let tip = point(to.x, to.y + (from.y - to.y).signum() * ARROW_OFFSET);
-                canvas.arrow("muted", tail, tip, ARROW_GAP);
+                canvas.arrow(MUTED, tail, tip, ARROW_GAP);
             }
         }
     }
@@ -229,8 +230,8 @@ impl<'a> VersionsFigure<'a> {
             if cut_links.contains(&(neighbors[0], neighbors[1])) {
                 let y = self.row_y(row) + self.row_height / 2.0;
                 let top_left = point(left, y - PARTITION_THICKNESS / 2.0);
-                canvas.rect("band fault bad", top_left, point(width, PARTITION_THICKNESS));
-                canvas.label("bad", "cut", &[spot(left + width / 2.0, y, MIDDLE)]);
+                canvas.rect(BAND + FAULT + BAD, top_left, point(width, PARTITION_THICKNESS));
+                canvas.label(BAD, "cut", &[spot(left + width / 2.0, y, MIDDLE)]);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! Draws one round of voting as a column: the leader's question, a cell for each voter, and the result.
 //!
-//! All lengths are in pixels. A *look* is a list of CSS classes, and a *tone* is the class that sets the color.
+//! All lengths are in pixels.
 
 use kvs_process::message::RoundId;
 use kvs_process::process::NodeId;
@@ -8,9 +8,10 @@ use kvs_process::status::{Ballot, Term};
 
 use super::rounds::{Vote, VoteRound};
 use super::{HEADER_HEIGHT, VotesFigure, majority};
-use crate::colors::{hue, hue_of_term};
+use crate::colors::{BAD_HUE, Hue, MUTED_HUE, hue, hue_of_term};
 use crate::figure::RunView;
 use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, text_width};
+use crate::figure::look::{BAD, DASHED, GOOD, INVERSE, Look, MUTED, PLAIN, SOLID, STROKE, STRONG, THICK, TINT};
 use crate::geometry::{Point, point};
 
 /// The distance from the top of a column to the first line of its header.
@@ -69,7 +70,7 @@ impl<'a> RoundColumn<'a> {
 
     fn draw_header(&self, canvas: &mut Canvas) {
         let y = self.figure.table_top(self.table) + HEADER_OFFSET;
-        let is_too_wide = |text: &str| text_width("", text) > self.width - BOX_PADDING;
+        let is_too_wide = |text: &str| text_width(PLAIN, text) > self.width - BOX_PADDING;
 
         // If the round's leader is down, say so only in the header of the last round that it led.
         let leader = self.run.name(self.round.leader);
@@ -83,19 +84,19 @@ impl<'a> RoundColumn<'a> {
             } else {
                 crashed
             };
-            self.write(canvas, "strong bad", y, &text);
+            self.write(canvas, STRONG + BAD, y, &text);
         } else {
-            self.write(canvas, &format!("strong {}", self.hue()), y, &format!("{leader} asks"));
+            self.write(canvas, STRONG + self.hue(), y, &format!("{leader} asks"));
         }
 
-        self.write(canvas, self.hue(), y + LINE, &self.title());
+        self.write(canvas, self.hue().look(), y + LINE, &self.title());
 
         let question = match self.round.id {
             RoundId::Accept(_, slot) if is_too_wide(&self.round.question) => &format!("slot {slot}"),
             RoundId::Prepare(_) if is_too_wide(&self.round.question) => "promise?",
             _ => &self.round.question,
         };
-        self.write(canvas, "", y + 2.0 * LINE, question);
+        self.write(canvas, PLAIN, y + 2.0 * LINE, question);
     }
 
     fn title(&self) -> String {
@@ -107,7 +108,7 @@ impl<'a> RoundColumn<'a> {
         }
     }
 
-    fn hue(&self) -> &'static str {
+    fn hue(&self) -> Hue {
         match self.round.id {
             RoundId::Prepare(ballot) | RoundId::Accept(ballot, _) => hue_of_term(Term::Ballot(ballot)),
             RoundId::Read(_) | RoundId::Exchange(..) => hue(0),
@@ -120,14 +121,14 @@ impl<'a> RoundColumn<'a> {
             Some(Vote::Yes(reported)) => self.agreement_cell(voter, reported),
             Some(Vote::No(higher)) => {
                 let mut detail = format!("promised {higher}");
-                if text_width("", &detail) > cell_width - 2.0 * BOX_PADDING {
+                if text_width(PLAIN, &detail) > cell_width - 2.0 * BOX_PADDING {
                     detail = format!("saw {higher}");
                 }
-                VoteCell::new("stroke", "muted").headline("refuses").detail(detail)
+                VoteCell::new(STROKE, MUTED_HUE).headline("refuses").detail(detail)
             }
-            Some(Vote::Lost(reason)) => VoteCell::new("stroke dashed", "bad").detail(*reason),
-            Some(Vote::Pending) => VoteCell::new("stroke dashed", "muted").detail("on its way"),
-            None => VoteCell::new("stroke dashed", "rule"),
+            Some(Vote::Lost(reason)) => VoteCell::new(STROKE + DASHED, BAD_HUE).detail(*reason),
+            Some(Vote::Pending) => VoteCell::new(STROKE + DASHED, MUTED_HUE).detail("on its way"),
+            None => VoteCell::new(STROKE + DASHED, Hue::Rule),
         }
     }
 
@@ -136,17 +137,17 @@ impl<'a> RoundColumn<'a> {
     fn agreement_cell(&self, voter: NodeId, reported: &str) -> VoteCell {
         let hue = self.hue();
         if self.round.stores_value() {
-            VoteCell::new("solid", hue)
+            VoteCell::new(SOLID, hue)
                 .headline(self.round.value_label())
                 .detail("accepted")
         } else if reported.is_empty() && self.round.forgetful_voters.contains(&voter) {
-            VoteCell::new("tint", "bad").headline("forgot").detail("its vote")
+            VoteCell::new(TINT, BAD_HUE).headline("forgot").detail("its vote")
         } else if reported.is_empty() {
-            VoteCell::new("tint", hue).detail("promises")
+            VoteCell::new(TINT, hue).detail("promises")
         } else if matches!(self.round.id, RoundId::Read(_)) {
-            VoteCell::new("tint", hue).headline(reported)
+            VoteCell::new(TINT, hue).headline(reported)
         } else {
-            VoteCell::new("tint thick", hue)
+            VoteCell::new(TINT + THICK, hue)
                 .headline(format!("has {reported}"))
                 .detail("promises")
         }
@@ -155,11 +156,11 @@ impl<'a> RoundColumn<'a> {
     /// Draws an outline around each block of adjacent voters that agreed.
     fn outline_quorum(&self, canvas: &mut Canvas) {
         let look = if !self.round.stores_value() {
-            "stroke"
+            STROKE
         } else if self.contradicts_chosen_value() {
-            "stroke thick bad"
+            STROKE + THICK + BAD
         } else {
-            "stroke thick good"
+            STROKE + THICK + GOOD
         };
 
         let left = self.center_x - self.width / 2.0;
@@ -184,7 +185,7 @@ impl<'a> RoundColumn<'a> {
         let (look, result) = self.result();
 
         let y = self.figure.table_top(self.table) + self.figure.table_height() + RESULT_OFFSET;
-        self.write(canvas, "muted", y, &tally);
+        self.write(canvas, MUTED, y, &tally);
         self.write(canvas, look, y + LINE, &result);
 
         let leader = self.run.name(self.round.leader);
@@ -196,7 +197,7 @@ impl<'a> RoundColumn<'a> {
     }
 
     /// Returns the CSS classes and the text for the round's result, such as "rejected" or "no majority".
-    fn result(&self) -> (&'static str, String) {
+    fn result(&self) -> (Look, String) {
         let voters = &self.figure.voters;
         let quorum_name = if self.quorum_size() == majority(voters) {
             "majority"
@@ -204,25 +205,25 @@ impl<'a> RoundColumn<'a> {
             "quorum"
         };
         if self.round.count_no(voters) >= majority(voters) {
-            return ("strong muted", "rejected".into());
+            return (STRONG + MUTED, "rejected".into());
         }
         if !self.has_quorum() {
-            return ("muted", format!("no {quorum_name}"));
+            return (MUTED, format!("no {quorum_name}"));
         }
 
         match self.round.id {
             RoundId::Prepare(ballot) if self.has_led_with(ballot) => {
-                ("", format!("{} leads", self.run.name(self.round.leader)))
+                (PLAIN, format!("{} leads", self.run.name(self.round.leader)))
             }
-            RoundId::Prepare(_) | RoundId::Read(_) | RoundId::Exchange(..) => ("", quorum_name.into()),
-            RoundId::Write(_) => ("strong good", quorum_name.into()),
+            RoundId::Prepare(_) | RoundId::Read(_) | RoundId::Exchange(..) => (PLAIN, quorum_name.into()),
+            RoundId::Write(_) => (STRONG + GOOD, quorum_name.into()),
             RoundId::Accept(..) => {
                 let look = if self.contradicts_chosen_value() {
-                    "strong bad"
+                    STRONG + BAD
                 } else {
-                    "strong good"
+                    STRONG + GOOD
                 };
-                let is_too_wide = text_width("", self.round.value_label()) > self.width - CHOSEN_WIDTH;
+                let is_too_wide = text_width(PLAIN, self.round.value_label()) > self.width - CHOSEN_WIDTH;
                 let text = if is_too_wide {
                     "chosen".into()
                 } else {
@@ -266,7 +267,7 @@ impl<'a> RoundColumn<'a> {
             .any(|status| status.leads && status.term == Some(Term::Ballot(ballot)))
     }
 
-    fn write(&self, canvas: &mut Canvas, look: &str, y: f64, text: &str) {
+    fn write(&self, canvas: &mut Canvas, look: Look, y: f64, text: &str) {
         canvas.text_in(look, point(self.center_x, y), self.width, text);
     }
 }
@@ -274,15 +275,15 @@ impl<'a> RoundColumn<'a> {
 /// A box that shows one voter's answer, in up to two lines.
 struct VoteCell {
     /// The classes that set the fill and the border.
-    shape: &'static str,
-    tone: &'static str,
+    shape: Look,
+    tone: Hue,
     headline: String,
     /// A second line, which is dropped if the cell has a headline and no room for both.
     detail: String,
 }
 
 impl VoteCell {
-    fn new(shape: &'static str, tone: &'static str) -> Self {
+    fn new(shape: Look, tone: Hue) -> Self {
         Self {
             shape,
             tone,
@@ -306,16 +307,16 @@ impl VoteCell {
     }
 
     fn draw(&self, canvas: &mut Canvas, center: Point, size: Point) {
-        canvas.rect(&format!("{} {}", self.shape, self.tone), center - size * 0.5, size);
+        canvas.rect(self.shape + self.tone, center - size * 0.5, size);
 
-        let text_tone = if self.shape == "solid" { "inverse" } else { self.tone };
+        let text_tone = if self.shape == SOLID { INVERSE } else { self.tone.look() };
         let has_two_lines = !self.headline.is_empty() && !self.detail.is_empty() && size.y >= TWO_LINES_HEIGHT;
         let offset = if has_two_lines {
             point(0.0, LINE / 2.0)
         } else {
             Point::ORIGIN
         };
-        canvas.text_in(&format!("strong {text_tone}"), center - offset, size.x, &self.headline);
+        canvas.text_in(STRONG + text_tone, center - offset, size.x, &self.headline);
         if has_two_lines || self.headline.is_empty() {
             canvas.text_in(text_tone, center + offset, size.x + DETAIL_OVERHANG, &self.detail);
         }

@@ -14,6 +14,7 @@ use self::column::RoundColumn;
 use self::rounds::{VoteRound, latest_rounds};
 use super::canvas::{Canvas, MARGIN, START, text_width};
 use super::{Figure, RunView, culprit, floor_to_usize};
+use crate::figure::look::{BAD, MUTED, STRONG, STRUCK};
 use crate::geometry::point;
 
 /// An exported file shows up to this many rounds, even if they don't fit side by side.
@@ -57,7 +58,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
         && !culprit::needs_note(run, Figure::Votes)
     {
         canvas.note(
-            run.outcome_label(operation).tone.class(),
+            run.outcome_label(operation).tone.look(),
             bottom + NOTE_OFFSET,
             &run.describe_operation(operation),
         )
@@ -157,9 +158,9 @@ impl<'a> VotesFigure<'a> {
         for table in 0..self.tables {
             for (row, &voter) in self.voters.iter().enumerate() {
                 let look = if self.run.world.is_up(voter) {
-                    "strong"
+                    STRONG
                 } else {
-                    "strong bad struck"
+                    STRONG + BAD + STRUCK
                 };
                 canvas.text(look, point(MARGIN, self.row_y(table, row)), START, self.run.name(voter));
             }
@@ -170,7 +171,7 @@ impl<'a> VotesFigure<'a> {
             } else {
                 "replicas"
             };
-            canvas.text("muted", point(MARGIN, NAMES_HEADING_Y), START, heading);
+            canvas.text(MUTED, point(MARGIN, NAMES_HEADING_Y), START, heading);
         }
     }
 
@@ -197,7 +198,7 @@ fn names_width(run: RunView<'_>, canvas: &Canvas) -> f64 {
     run.config
         .server_ids()
         .filter(|node| is_voter(run, *node))
-        .map(|node| text_width("strong", run.name(node)) + 2.0 * MARGIN)
+        .map(|node| text_width(STRONG, run.name(node)) + 2.0 * MARGIN)
         .fold(width_min, f64::max)
 }
 

@@ -9,7 +9,7 @@ use kvs_process::status::{FieldValue, Term};
 
 use super::MoveContents;
 use super::columns::HORIZONTAL_SPACING;
-use crate::colors::hue_of_term;
+use crate::colors::{Hue, MUTED_HUE, hue_of_term};
 use crate::figure::canvas::{Canvas, END, MIDDLE, START};
 use crate::figure::diagram::events::{Events, TracedFlight};
 use crate::figure::diagram::signs::{SIGN_RADIUS, Sign, SignKind};
@@ -17,6 +17,7 @@ use crate::figure::diagram::states::state_at;
 use crate::figure::diagram::words::message_words;
 use crate::figure::diagram::{Diagram, LABEL_OFFSET};
 use crate::figure::labels::Spot;
+use crate::figure::look::{BOLD, DASHED, FIRM, FRESH, MUTED, PLATE, STROKE, THICK};
 use crate::geometry::Segment;
 use crate::player::{RecordedState, Stamp};
 
@@ -30,7 +31,7 @@ const SIGN_CLEARANCE: f64 = 1.0;
 /// An arrow that has been drawn, but not yet labeled.
 pub(super) struct MoveArrow {
     line: Segment,
-    hue: &'static str,
+    hue: Hue,
     /// The text to write on the arrow. Empty if the arrow needs no label.
     pub(super) label: String,
     /// Whether the message arrives in the circled step.
@@ -50,20 +51,23 @@ impl Diagram<'_> {
             };
 
             let term = message_term(flight, &contents.states);
-            let hue = self.hue_of_client(flight).or(term.map(hue_of_term)).unwrap_or("muted");
+            let hue = self
+                .hue_of_client(flight)
+                .or(term.map(hue_of_term))
+                .unwrap_or(MUTED_HUE);
             let is_circled = self
                 .run
                 .options
                 .circle
                 .is_some_and(|circle| circle.is_around(arrival.time, flight.to));
-            let weight = if is_circled { "thick" } else { "firm" };
+            let weight = if is_circled { THICK } else { FIRM };
             if arrival.time == self.now.time && !self.run.options.mode.is_file() {
                 // Animate the arrows of the latest move.
-                canvas.arrow(&format!("{hue} {weight} fresh"), line.from, line.to, 0.0);
+                canvas.arrow(hue.look() + weight + FRESH, line.from, line.to, 0.0);
                 canvas.set_attribute("pathLength", 1);
                 canvas.restart_animation(format!("message {}", flight.id.0));
             } else {
-                canvas.arrow(&format!("{hue} {weight}"), line.from, line.to, 0.0);
+                canvas.arrow(hue.look() + weight, line.from, line.to, 0.0);
             }
             canvas.avoid(&[line.from, line.to]);
 
@@ -170,13 +174,13 @@ impl Diagram<'_> {
                 continue;
             };
 
-            canvas.line("stroke dashed muted", &[line.from, line.to]);
+            canvas.line(STROKE + DASHED + MUTED, &[line.from, line.to]);
             canvas.cross(line.to);
             canvas.reserve(line.to);
             canvas.avoid(&[line.from, line.to]);
             arrows.push(MoveArrow {
                 line,
-                hue: "muted",
+                hue: MUTED_HUE,
                 label: message_words(update.message),
                 is_circled: false,
             });
@@ -202,7 +206,7 @@ impl Diagram<'_> {
 
     /// Writes an arrow's label on the arrow, away from the nodes' lines.
     pub(super) fn label_move_arrow(&self, canvas: &mut Canvas, arrow: &MoveArrow) {
-        let look = format!("bold {}", arrow.hue);
+        let look = BOLD + arrow.hue;
         // If there is no room for the whole label, the message's name may still fit.
         let name = arrow.label.split_once(": ").map(|(name, _)| name);
         let texts = std::iter::once(arrow.label.as_str()).chain(name);
@@ -217,7 +221,7 @@ impl Diagram<'_> {
                     })
                     .filter(|spot| self.distance_to_nearest_line(spot.at) > LABEL_OFFSET)
                     .collect();
-                if canvas.label_on("plate", &look, text, &spots) {
+                if canvas.label_on(PLATE, look, text, &spots) {
                     return;
                 }
             }

@@ -11,11 +11,12 @@ use kvs_process::process::NodeId;
 use kvs_sim::moves::MoveInput;
 
 use super::layout::ButtonPlacement;
-use crate::colors::hue_of_term;
+use crate::colors::{Hue, MUTED_HUE, hue_of_term};
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, fitted, text_width};
 use crate::figure::diagram::events::{Events, TracedFlight};
 use crate::figure::diagram::words::up_to_first_detail;
 use crate::figure::diagram::{Diagram, HALF_STRIP};
+use crate::figure::look::{BOLD, BUTTON, DOTTED, Look, MUTED, NOW, OUTLINE, PLAIN, SMALL, STROKE, THICK, TRAY};
 use crate::figure::{Offer, WaitingMessage, floor_to_usize};
 use crate::geometry::{Area, Point, point};
 use crate::text::wrapped;
@@ -131,7 +132,7 @@ struct MessageChip<'a> {
     index: usize,
     message: &'a WaitingMessage,
     flight: &'a TracedFlight<'a>,
-    hue: &'static str,
+    hue: Hue,
     area: Area,
 }
 
@@ -155,7 +156,7 @@ impl Diagram<'_> {
         let chip_pitch = self.target_height() + GAP;
         let page_size = floor_to_usize((area.height() - TITLE_HEIGHT) / chip_pitch).max(1);
         let page = controls.page(node, page_size);
-        canvas.rounded("tray", area, INBOX_CORNER_RADIUS);
+        canvas.rounded(TRAY, area, INBOX_CORNER_RADIUS);
         self.draw_inbox_title(canvas, node, &page, area);
 
         for (slot, (index, message)) in page.messages.into_iter().enumerate() {
@@ -163,7 +164,7 @@ impl Diagram<'_> {
                 continue;
             };
             let hue = if message.is_ignored {
-                "muted"
+                MUTED_HUE
             } else {
                 self.hue_of_client(flight)
                     .or(message.term.map(hue_of_term))
@@ -191,7 +192,7 @@ impl Diagram<'_> {
         // An inbox below a vertical line is too narrow for both its owner's name and the link to more messages.
         if page.others == 0 || !self.axis.runs_down {
             canvas.text(
-                "small muted",
+                SMALL + MUTED,
                 point(inbox.left + 2.0 * MARGIN, y),
                 START,
                 &format!("to {name}"),
@@ -199,7 +200,7 @@ impl Diagram<'_> {
         }
         if page.others > 0 {
             canvas.text(
-                "bold now",
+                BOLD + NOW,
                 point(inbox.right - 2.0 * MARGIN, y),
                 END,
                 &format!("{} more ▸", page.others),
@@ -228,9 +229,9 @@ impl Diagram<'_> {
             point(chip.area.left, center.y)
         };
 
-        let weight = if controls.is_hinted(chip.message) { "thick" } else { "" };
-        let look = format!("stroke dotted {weight} {}", chip.hue);
-        canvas.line(&look, &[start + start.direction_to(end) * HALF_STRIP, end]);
+        let weight = if controls.is_hinted(chip.message) { THICK } else { PLAIN };
+        let look = STROKE + DOTTED + weight + chip.hue;
+        canvas.line(look, &[start + start.direction_to(end) * HALF_STRIP, end]);
     }
 
     fn draw_chip(&self, canvas: &mut Canvas, controls: &Controls, chip: &MessageChip<'_>) {
@@ -244,7 +245,7 @@ impl Diagram<'_> {
         if controls.is_hinted(message) {
             canvas.hint_at(area, TARGET_CORNER_RADIUS);
         }
-        canvas.rounded(&format!("outline {hue}"), area, TARGET_CORNER_RADIUS);
+        canvas.rounded(OUTLINE + hue, area, TARGET_CORNER_RADIUS);
 
         let has_exchange = !controls.is_locked && message.is_answered && area.width() > WIDTH_WITH_EXCHANGE_MIN;
         let body = if has_exchange {
@@ -293,13 +294,8 @@ impl Diagram<'_> {
 
         let brief = chip.flight.message.label().brief();
         let choices = [message.label.as_str(), &brief, up_to_first_detail(&brief)];
-        let title = first_that_fits("bold", room, &choices, &message.name.kind);
-        canvas.text(
-            &format!("bold {}", chip.hue),
-            point(x, y - CHIP_LINE_OFFSET),
-            START,
-            &title,
-        );
+        let title = first_that_fits(BOLD, room, &choices, &message.name.kind);
+        canvas.text(BOLD + chip.hue, point(x, y - CHIP_LINE_OFFSET), START, &title);
 
         let from = self.run.name(message.name.from);
         let term = term_suffix(message);
@@ -312,8 +308,8 @@ impl Diagram<'_> {
             &format!("{from}{term}"),
             &format!("{from}{number}"),
         ];
-        let sender = first_that_fits("small", room, &choices, from);
-        canvas.text("small muted", point(x, y + CHIP_LINE_OFFSET), START, &sender);
+        let sender = first_that_fits(SMALL, room, &choices, from);
+        canvas.text(SMALL + MUTED, point(x, y + CHIP_LINE_OFFSET), START, &sender);
     }
 
     /// Draws a server's buttons, dividing `area` evenly among them.
@@ -349,7 +345,7 @@ impl Diagram<'_> {
             if controls.hinted.as_ref() == Some(&offer.action) {
                 canvas.hint_at(button, TARGET_CORNER_RADIUS);
             }
-            canvas.rounded("button", button, TARGET_CORNER_RADIUS);
+            canvas.rounded(BUTTON, button, TARGET_CORNER_RADIUS);
             draw_wrapped_text(canvas, button.middle(), size.x - BUTTON_TEXT_PADDING, &offer.label);
             canvas.button(
                 button,
@@ -366,7 +362,7 @@ fn term_suffix(message: &WaitingMessage) -> String {
 }
 
 /// Returns the first choice that is at most `room` wide, or else `fallback`, shortened if necessary.
-fn first_that_fits(look: &str, room: f64, choices: &[&str], fallback: &str) -> String {
+fn first_that_fits(look: Look, room: f64, choices: &[&str], fallback: &str) -> String {
     let fitting = choices
         .iter()
         .copied()
@@ -376,24 +372,24 @@ fn first_that_fits(look: &str, room: f64, choices: &[&str], fallback: &str) -> S
 }
 
 /// Draws two opposite arrows, and a divider on their left.
-fn draw_exchange_icon(canvas: &mut Canvas, area: Area, hue: &str) {
+fn draw_exchange_icon(canvas: &mut Canvas, area: Area, hue: Hue) {
     let divider = [point(area.left, area.top + GAP), point(area.left, area.bottom - GAP)];
-    canvas.line(&format!("stroke dotted {hue}"), &divider);
+    canvas.line(STROKE + DOTTED + hue, &divider);
     for direction in [1.0, -1.0] {
         let center = area.middle() - point(0.0, direction * MARGIN);
         let half_arrow = point(direction * EXCHANGE_WIDTH / 4.0, 0.0);
-        canvas.arrow(hue, center - half_arrow, center + half_arrow, 0.0);
+        canvas.arrow(hue.look(), center - half_arrow, center + half_arrow, 0.0);
     }
 }
 
 fn draw_wrapped_text(canvas: &mut Canvas, center: Point, width: f64, text: &str) {
     // `wrapped` measures in ems, and an em dash is one em wide.
-    let em = text_width("bold", "—");
+    let em = text_width(BOLD, "—");
     let lines = wrapped(text, width / em);
     let first_y = center.y - (lines.len() as f64 - 1.0) * BUTTON_LINE_HEIGHT / 2.0;
     for (index, line) in lines.iter().enumerate() {
         canvas.text(
-            "bold",
+            BOLD,
             point(center.x, first_y + index as f64 * BUTTON_LINE_HEIGHT),
             MIDDLE,
             line,

@@ -10,11 +10,12 @@ use super::{MoveContents, MoveOptions};
 use crate::figure::RunView;
 use crate::figure::canvas::{MARGIN, NOTE_HEIGHT, text_width};
 use crate::figure::diagram::{HEADER_HEIGHT, cards, names_width};
+use crate::figure::look::{BAD, BOLD, Look};
 use crate::geometry::{Area, Extent, point};
 
 /// The room below horizontal lines, which holds the numbers of the moves.
 pub(super) const FOOTER_HEIGHT: f64 = 24.0;
-pub(super) const LEGEND_LOOK: &str = "bold bad";
+pub(super) const LEGEND_LOOK: Look = BOLD.and(BAD);
 /// The distance between the cards and the edge of the figure.
 const CARD_MARGIN: f64 = 2.0;
 

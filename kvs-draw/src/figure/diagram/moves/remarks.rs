@@ -8,6 +8,7 @@ use crate::figure::canvas::{Canvas, text_width};
 use crate::figure::diagram::Diagram;
 use crate::figure::diagram::events::{Events, MarkEvent};
 use crate::figure::diagram::states::state_at;
+use crate::figure::look::{ASIDE, STRONG};
 use crate::figure::{OutcomeLabel, Tone};
 
 impl Diagram<'_> {
@@ -37,12 +38,12 @@ impl Diagram<'_> {
             } else {
                 format!("{name}: {outcome}")
             };
-            let hue = if tone == Tone::Normal {
-                self.run.hue_of(flight.to)
+            let color = if tone == Tone::Normal {
+                self.run.hue_of(flight.to).look()
             } else {
-                tone.class()
+                tone.look()
             };
-            self.draw_remark(canvas, &format!("strong {hue}"), &text, on_line);
+            self.draw_remark(canvas, STRONG + color, &text, on_line);
         }
     }
 
@@ -69,7 +70,7 @@ impl Diagram<'_> {
             };
             let mut text = format!("{speaker}“{}”", mark.0);
             // The caption has the reason, too, so it can go if there is no room for it.
-            if text_width("aside", &text) > canvas.width
+            if text_width(ASIDE, &text) > canvas.width
                 && let Some((decision, _)) = mark.0.split_once(", because ")
             {
                 text = format!("{speaker}“{decision}”");
@@ -77,7 +78,7 @@ impl Diagram<'_> {
             if !canvas.has_text(&text)
                 && let Some(on_line) = self.point_on_line(node, at)
             {
-                self.draw_remark(canvas, "aside", &text, on_line);
+                self.draw_remark(canvas, ASIDE, &text, on_line);
             }
         }
     }

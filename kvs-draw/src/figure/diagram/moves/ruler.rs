@@ -9,6 +9,7 @@ use crate::figure::DisplayMode;
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
 use crate::figure::diagram::Diagram;
 use crate::figure::labels::{Spot, spot};
+use crate::figure::look::{DASHED, Look, MUTED, RULE, SMALL, SOLID, STROKE};
 use crate::geometry::Area;
 use crate::player::Stamp;
 
@@ -17,7 +18,7 @@ pub(super) const HANDLE_RADIUS: f64 = 8.0;
 const HANDLE_MARGIN: f64 = 2.0;
 /// The width of the invisible area in which the reader can grab the handle.
 const GRIP_WIDTH: f64 = 40.0;
-const TEXT_LOOK: &str = "small muted";
+const TEXT_LOOK: Look = SMALL.and(MUTED);
 
 impl Diagram<'_> {
     pub(super) fn draw_ruler(&self, canvas: &mut Canvas, moves: &MoveOptions) {
@@ -50,8 +51,8 @@ impl Diagram<'_> {
     /// Draws a line across the diagram at the current moment, with the slider's handle at its end.
     fn draw_slider(&self, canvas: &mut Canvas, moves_made: usize, move_count: usize) {
         let handle = self.point_at(self.now_along, self.slider_track(canvas));
-        canvas.line("stroke", &[self.point_at(self.now_along, MARGIN), handle]);
-        canvas.dot("solid", handle, HANDLE_RADIUS);
+        canvas.line(STROKE, &[self.point_at(self.now_along, MARGIN), handle]);
+        canvas.dot(SOLID, handle, HANDLE_RADIUS);
         canvas.reserve_area(Area::around(handle, 2.0 * HANDLE_RADIUS, 2.0 * HANDLE_RADIUS));
         canvas.slider(Area::around(handle, GRIP_WIDTH, FOOTER_HEIGHT), moves_made, move_count);
     }
@@ -103,7 +104,7 @@ impl Diagram<'_> {
             self.point_at(border, MARGIN),
             self.point_at(border, self.slider_track(canvas)),
         ];
-        canvas.line("stroke dashed rule", &line);
+        canvas.line(STROKE + DASHED + RULE, &line);
         if !self.axis.runs_down {
             canvas.label(
                 TEXT_LOOK,

@@ -8,6 +8,7 @@ use crate::figure::diagram::axis::Knot;
 use crate::figure::diagram::events::MarkEvent;
 use crate::figure::diagram::{Diagram, LABEL_OFFSET};
 use crate::figure::labels::spot;
+use crate::figure::look::{ASIDE, MUTED, NOW, PLAIN, RULE, SOLID, STROKE, STRONG};
 use crate::figure::{DisplayMode, FigureNote, format_duration};
 use crate::geometry::{Point, point};
 
@@ -29,7 +30,7 @@ impl Diagram<'_> {
                 self.draw_cursor(canvas, cursor, tick_y - MARGIN);
                 let x = self.axis.position(cursor.selected.stamp());
                 canvas.text(
-                    "",
+                    PLAIN,
                     point(x, label_y),
                     MIDDLE,
                     &format_duration(cursor.selected.at.as_us()),
@@ -39,13 +40,18 @@ impl Diagram<'_> {
             DisplayMode::File if self.now.time >= self.run.player.horizon() => {}
             DisplayMode::Screen | DisplayMode::File => {
                 let x = self.now_along;
-                canvas.line("stroke now", &[point(x, MARGIN / 2.0), point(x, tick_y)]);
-                canvas.dot("solid now", point(x, tick_y), NOW_DOT_RADIUS);
-                canvas.text("", point(x, label_y), MIDDLE, &format_duration(self.now.time.as_us()));
+                canvas.line(STROKE + NOW, &[point(x, MARGIN / 2.0), point(x, tick_y)]);
+                canvas.dot(SOLID + NOW, point(x, tick_y), NOW_DOT_RADIUS);
+                canvas.text(
+                    PLAIN,
+                    point(x, label_y),
+                    MIDDLE,
+                    &format_duration(self.now.time.as_us()),
+                );
             }
         }
         if self.run.options.mode.is_file() {
-            canvas.text("muted aside", point(MARGIN, label_y), START, "not to scale");
+            canvas.text(MUTED + ASIDE, point(MARGIN, label_y), START, "not to scale");
         }
         self.draw_ticks(canvas, tick_y, label_y);
     }
@@ -64,10 +70,10 @@ impl Diagram<'_> {
                 continue;
             }
 
-            let is_placed = canvas.label("muted", &time, &[spot(x, label_y, MIDDLE)]);
+            let is_placed = canvas.label(MUTED, &time, &[spot(x, label_y, MIDDLE)]);
             if is_placed {
                 canvas.line(
-                    "stroke rule",
+                    STROKE + RULE,
                     &[point(x, tick_y - TICK_HALF_LENGTH), point(x, tick_y + TICK_HALF_LENGTH)],
                 );
                 previous_x = x;
@@ -82,7 +88,7 @@ impl Diagram<'_> {
             let x = self.axis.position_of_time(time);
             let spots = [MIDDLE, START, END]
                 .map(|anchor| [spot(x, y - LABEL_OFFSET, anchor), spot(x, y + LABEL_OFFSET, anchor)]);
-            canvas.label("strong aside", text, spots.as_flattened());
+            canvas.label(STRONG + ASIDE, text, spots.as_flattened());
             canvas.describe(&format!("{}: {text}", self.run.name(node)));
         }
     }
@@ -99,7 +105,7 @@ impl Diagram<'_> {
 
             // If the whole text is too wide, leave out the reason.
             let text = match mark.0.split_once(", because ") {
-                Some((decision, _)) if text_width("", mark.0) > canvas.width - 2.0 * MARGIN => decision,
+                Some((decision, _)) if text_width(PLAIN, mark.0) > canvas.width - 2.0 * MARGIN => decision,
                 _ => mark.0,
             };
             if !canvas.has_text(text)
@@ -127,9 +133,9 @@ impl Diagram<'_> {
         // In an exported picture of a run without a failure, leave the text out if there is no spot that is free of
         // arrows.
         if self.run.options.mode.is_file() && self.run.options.circle.is_none() {
-            canvas.clear_label("muted aside", text, &spots);
+            canvas.clear_label(MUTED + ASIDE, text, &spots);
         } else {
-            canvas.label("muted aside", text, &spots);
+            canvas.label(MUTED + ASIDE, text, &spots);
         }
     }
 }

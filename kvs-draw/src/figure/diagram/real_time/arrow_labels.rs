@@ -12,6 +12,7 @@ use crate::figure::diagram::states::state_at;
 use crate::figure::diagram::words::message_words;
 use crate::figure::diagram::{Diagram, HALF_STRIP};
 use crate::figure::labels::{Spot, spot};
+use crate::figure::look::{BAD, GOOD, Look, STRONG};
 use crate::geometry::{Point, point};
 use crate::player::RecordedState;
 
@@ -42,7 +43,7 @@ impl Diagram<'_> {
     ) {
         for arrow in arrows.iter().rev() {
             if let Some(text) = self.describe_copies(arrow.flight, events, changes) {
-                canvas.label("good strong", &text, &self.spots_beside_arrow(arrow));
+                canvas.label(GOOD + STRONG, &text, &self.spots_beside_arrow(arrow));
             }
         }
     }
@@ -76,17 +77,17 @@ impl Diagram<'_> {
         (!others.is_empty()).then(|| format!("after the copy on {}", others.join(", ")))
     }
 
-    pub(super) fn label_arrow(&self, canvas: &mut Canvas, arrow: &FlightArrow<'_>, arrow_look: &str) {
+    pub(super) fn label_arrow(&self, canvas: &mut Canvas, arrow: &FlightArrow<'_>, arrow_look: Look) {
         let FlightArrow { flight, earlier, .. } = arrow;
         let Some(text) = self.arrow_text(canvas, arrow) else {
             return;
         };
         let (full_text, look) = if arrow.is_lost {
-            (format!("{text}, lost"), "bad")
+            (format!("{text}, lost"), BAD)
         } else if arrow.is_late {
             (
                 format!("{text}, delayed"),
-                if flight.is_duplicate { "bad strong" } else { arrow_look },
+                if flight.is_duplicate { BAD + STRONG } else { arrow_look },
             )
         } else {
             (text.clone(), arrow_look)

@@ -12,12 +12,14 @@ use kvs_process::process::NodeId;
 use kvs_process::store::invariant::LossReason;
 
 use super::arrow_labels::keep_arrowheads_clear;
+use crate::colors::Hue;
 use crate::figure::canvas::Canvas;
 use crate::figure::diagram::bands::has_term_or_field;
 use crate::figure::diagram::events::{Events, TracedFlight};
 use crate::figure::diagram::states::state_at;
 use crate::figure::diagram::{Diagram, HALF_STRIP};
 use crate::figure::faults::FaultTarget;
+use crate::figure::look::{AHEAD, BAD, DASHED, FAINT, MUTED, REACH, STROKE, THICK};
 use crate::geometry::{Point, Segment, point};
 use crate::player::{RecordedState, Stamp};
 
@@ -39,8 +41,8 @@ pub(super) struct FlightArrow<'a> {
     /// Whether the message is late, and still hasn't arrived.
     is_held: bool,
     /// The arrow's color. That is the color of the client that sends or receives the message, or else of the new value
-    /// that the message brings to a server. Empty if neither applies.
-    hue: &'static str,
+    /// that the message brings to a server. [`Hue::None`] if neither applies.
+    hue: Hue,
 }
 
 impl Diagram<'_> {
@@ -151,7 +153,7 @@ impl Diagram<'_> {
     }
 
     /// Returns the color of the new value that a message brings to a server, if any.
-    fn hue_of_new_value(&self, flight: &TracedFlight<'_>, changes: &[&RecordedState]) -> Option<&'static str> {
+    fn hue_of_new_value(&self, flight: &TracedFlight<'_>, changes: &[&RecordedState]) -> Option<Hue> {
         if !flight.has_effect {
             return None;
         }
@@ -198,27 +200,27 @@ impl Diagram<'_> {
         let Segment { from, to } = arrow.line;
         let is_future = flight.sent > self.now;
         let look = if is_future {
-            "muted ahead"
+            MUTED + AHEAD
         } else if flight.is_duplicate {
-            "bad thick"
-        } else if !arrow.hue.is_empty() {
-            arrow.hue
+            BAD + THICK
+        } else if arrow.hue != Hue::None {
+            arrow.hue.look()
         } else if flight.message.label().look().color == Color::Rejection {
-            "bad"
+            BAD
         } else {
-            "muted"
+            MUTED
         };
 
         if !canvas.joins_paths {
             self.draw_click_target(canvas, arrow);
         }
         if arrow.is_lost {
-            canvas.line(&format!("stroke {look}"), &[from, to]);
+            canvas.line(STROKE + look, &[from, to]);
             canvas.cross(to);
         } else if arrow.is_held {
-            canvas.line(&format!("stroke dashed {look}"), &[from, to]);
+            canvas.line(STROKE + DASHED + look, &[from, to]);
         } else if self.is_crowded && !is_future && flight.is_minor(self.run) {
-            canvas.arrow("muted faint", from, to, 0.0);
+            canvas.arrow(MUTED + FAINT, from, to, 0.0);
         } else {
             canvas.arrow(look, from, to, 0.0);
         }
@@ -229,7 +231,7 @@ impl Diagram<'_> {
 
     /// Adds an invisible line along an arrow, which has the message's tooltip and selects it on a click.
     fn draw_click_target(&self, canvas: &mut Canvas, FlightArrow { flight, line, .. }: &FlightArrow<'_>) {
-        canvas.line("reach", &[line.from, line.to]);
+        canvas.line(REACH, &[line.from, line.to]);
         canvas.set_attribute("data-go", flight.sent.time.as_us());
         canvas.set_attribute("data-id", flight.id.0);
 

@@ -9,6 +9,7 @@ use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width
 use crate::figure::diagram::Diagram;
 use crate::figure::faults::{FaultSpan, FaultTarget};
 use crate::figure::labels::{Spot, spot};
+use crate::figure::look::{BAD, BAND, FAULT, PAPER, PLAIN};
 use crate::geometry::{Area, Extent};
 use crate::player::Stamp;
 
@@ -80,7 +81,7 @@ impl Diagram<'_> {
             top: y - PATCH_HALF_THICKNESS,
             bottom: y + PATCH_HALF_THICKNESS,
         };
-        canvas.rounded("paper", patch, 0.0);
+        canvas.rounded(PAPER, patch, 0.0);
         draw_shading(
             canvas,
             fault,
@@ -127,7 +128,7 @@ impl Diagram<'_> {
 }
 
 fn draw_shading(canvas: &mut Canvas, fault: &FaultSpan<'_>, area: Area) {
-    canvas.rounded("band fault bad", area, area.height() / 4.0);
+    canvas.rounded(BAND + FAULT + BAD, area, area.height() / 4.0);
     // A click on the shading goes to the beginning of the fault.
     canvas.set_attribute("data-go", fault.from.time.as_us());
 }
@@ -135,8 +136,8 @@ fn draw_shading(canvas: &mut Canvas, fault: &FaultSpan<'_>, area: Area) {
 /// Labels a fault with the first of these texts that fits.
 fn label_fault(canvas: &mut Canvas, texts: &[&str], shading: Extent, spots: &[Spot]) {
     let room = shading.length().max(SHORT_LABEL_WIDTH);
-    for text in texts.iter().filter(|text| text_width("", text) < room) {
-        if canvas.label("bad", text, spots) {
+    for text in texts.iter().filter(|text| text_width(PLAIN, text) < room) {
+        if canvas.label(BAD, text, spots) {
             return;
         }
     }

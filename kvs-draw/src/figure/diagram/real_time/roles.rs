@@ -9,6 +9,7 @@ use super::periods::StatePeriod;
 use crate::figure::canvas::{Canvas, START};
 use crate::figure::diagram::{Diagram, LABEL_OFFSET};
 use crate::figure::labels::spot;
+use crate::figure::look::{Look, MUTED, STROKE, STRONG, THICK};
 use crate::geometry::{Area, point};
 
 /// The distances by which a label may move to the right to avoid an arrow.
@@ -47,7 +48,7 @@ impl Diagram<'_> {
                 draw_leading_role(canvas, role, area);
                 last_labeled = Some(role);
             } else if is_informative(role, last_labeled, tenures.peek()) {
-                label_role(canvas, "muted", role.name(), area);
+                label_role(canvas, MUTED, role.name(), area);
                 last_labeled = Some(role);
             }
         }
@@ -82,12 +83,12 @@ fn is_informative(role: ServerRole, last_labeled: Option<ServerRole>, next: Opti
 
 fn draw_leading_role(canvas: &mut Canvas, role: ServerRole, area: Area) {
     let top_edge = [point(area.left, area.top), point(area.right, area.top)];
-    canvas.line("stroke thick", &top_edge);
-    label_role(canvas, "strong", &format!("★ {}", role.name()), area);
+    canvas.line(STROKE + THICK, &top_edge);
+    label_role(canvas, STRONG, &format!("★ {}", role.name()), area);
 }
 
 /// Writes a role above the start of an area, or inside the area if there is no room above.
-fn label_role(canvas: &mut Canvas, look: &str, text: &str, area: Area) {
+fn label_role(canvas: &mut Canvas, look: Look, text: &str, area: Area) {
     let y = area.middle().y;
     let above = LABEL_SHIFTS.map(|shift| spot(area.left + shift, y - LABEL_OFFSET, START));
     let is_placed = canvas.label(look, text, &above);

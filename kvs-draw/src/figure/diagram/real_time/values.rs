@@ -6,9 +6,11 @@
 use kvs_process::process::{NodeId, Server};
 
 use super::periods::StatePeriod;
+use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, END, MARGIN, START, text_width};
 use crate::figure::diagram::{Diagram, HALF_STRIP, LABEL_OFFSET};
 use crate::figure::labels::spot;
+use crate::figure::look::{BAND, MUTED, PAPER, STRONG};
 use crate::geometry::Area;
 use crate::player::StoredValue;
 
@@ -33,7 +35,7 @@ impl ValueBand<'_> {
     fn text(&self) -> String {
         let lines: Vec<_> = self.values.iter().map(|value| value.line()).collect();
         let all = lines.join(", ");
-        if text_width("strong", &all) + 2.0 * MARGIN < self.area.width() {
+        if text_width(STRONG, &all) + 2.0 * MARGIN < self.area.width() {
             all
         } else {
             self.values[0].line()
@@ -53,7 +55,7 @@ impl Diagram<'_> {
 
         let is_empty = periods.last().is_none_or(|period| period.state.values.is_empty());
         if is_empty && self.expects_values(node) {
-            canvas.label("muted", "empty", &[spot(self.now_along - LABEL_INDENT, y, END)]);
+            canvas.label(MUTED, "empty", &[spot(self.now_along - LABEL_INDENT, y, END)]);
         }
     }
 
@@ -72,24 +74,24 @@ impl Diagram<'_> {
             left: band.area.left,
             ..band.area.shrunk(BAND_INSET)
         };
-        canvas.rounded("paper", shape, HALF_STRIP / 2.0);
-        canvas.rounded(&format!("band {hue}"), shape, HALF_STRIP / 2.0);
+        canvas.rounded(PAPER, shape, HALF_STRIP / 2.0);
+        canvas.rounded(BAND + hue, shape, HALF_STRIP / 2.0);
         self.label_value_band(canvas, band, hue);
     }
 
     /// Names a band's values, preferably inside the band if the text fits there, and otherwise below it.
-    fn label_value_band(&self, canvas: &mut Canvas, band: &ValueBand<'_>, hue: &str) {
+    fn label_value_band(&self, canvas: &mut Canvas, band: &ValueBand<'_>, hue: Hue) {
         let area = band.area;
         let text = band.text();
-        let look = if text_width("strong", &text) < area.width() {
-            format!("{hue} strong")
+        let look = if text_width(STRONG, &text) < area.width() {
+            hue.look() + STRONG
         } else {
-            hue.to_owned()
+            hue.look()
         };
 
         let x = area.left + LABEL_INDENT;
         let y = area.middle().y;
-        let slack = area.width() - text_width(&look, &text) - 2.0 * MARGIN;
+        let slack = area.width() - text_width(look, &text) - 2.0 * MARGIN;
         let inside = VALUE_SHIFTS.map(|fraction| spot(x + fraction * slack.clamp(0.0, SHIFT_MAX), y, START));
         let below = [
             spot(x, y + LABEL_OFFSET, START),
@@ -104,7 +106,7 @@ impl Diagram<'_> {
             [&below, &inside]
         };
         for spots in choices {
-            let is_placed = canvas.label(&look, &text, spots);
+            let is_placed = canvas.label(look, &text, spots);
             if is_placed {
                 return;
             }
