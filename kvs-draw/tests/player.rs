@@ -205,7 +205,8 @@ proptest! {
 
 #[test]
 fn the_ring_marks_keys_moved_by_the_current_shard_map() {
-    let config = catalog().find("sharded").expect("it is in the catalog").config();
+    let mut config = catalog().get("sharded").config();
+    config.set("routing", "sticky").unwrap();
     let first = config.initial_shard_map();
     let mut player = Player::new(Recording::new(config, 7));
     let seconds = |seconds: u64| Command::Seek(Time::from_us(seconds * 1_000_000));

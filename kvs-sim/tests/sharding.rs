@@ -331,7 +331,7 @@ fn invalid_schedules_get_clear_errors() {
             "line 1, column 1: `read-context` has no effect without `values=causal`",
         ),
         (
-            "zoo sharded\nview S1 = S9",
+            "zoo sharded routing=sticky\nview S1 = S9",
             "line 2, column 11: expected a server (S1, S2, S3, S4), not `S9`",
         ),
         (

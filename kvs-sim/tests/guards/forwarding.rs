@@ -7,6 +7,7 @@ use super::run::Run;
 
 /// S1 owns `a` and `x`, and S2 owns `b` and `c`. If S3 joins, it gets `b` and `x`.
 const SHARDS: &str = "zoo sharded routing=sticky shards=2 retry-after=60s";
+const BEHIND_PROXY: &str = "zoo sharded shards=2 retry-after=60s";
 
 #[test]
 fn old_shard_map_is_good_enough_for_a_key_that_has_not_moved_since() {
@@ -180,7 +181,7 @@ fn proxy_fetches_a_shard_map_that_it_has_missed() {
 #[test]
 fn proxy_learns_the_shard_map_from_a_refusal() {
     Run::play(&format!(
-        "{SHARDS} routing=proxy
+        "{BEHIND_PROXY}
          view S3 = S3 -> S1 S2 S3
          put x=1
          run 200ms
@@ -191,7 +192,7 @@ fn proxy_learns_the_shard_map_from_a_refusal() {
 #[test]
 fn proxy_passes_on_the_refusal_of_one_part_of_a_read() {
     let run = Run::play(&format!(
-        "{SHARDS} routing=proxy
+        "{BEHIND_PROXY}
          join S3
          mget a b
          run 200ms"
@@ -204,7 +205,7 @@ fn proxy_passes_on_the_refusal_of_one_part_of_a_read() {
 #[test]
 fn proxy_drops_the_refusal_of_a_server_with_an_older_shard_map() {
     let run = Run::play(&format!(
-        "{SHARDS} routing=proxy
+        "{BEHIND_PROXY}
          view S3 = S3 -> P1 C1
          put x=1
          run 100ms"
@@ -217,7 +218,7 @@ fn proxy_drops_the_refusal_of_a_server_with_an_older_shard_map() {
 #[test]
 fn proxy_drops_the_refusal_of_an_earlier_request() {
     let run = Run::play(&format!(
-        "{SHARDS} routing=proxy
+        "{BEHIND_PROXY}
          join S3
          hold WrongShard S1->P1
          put x=1
