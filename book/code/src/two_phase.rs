@@ -20,6 +20,8 @@ pub use self::rules::Rule;
 pub use self::show::{server, store};
 
 const COORDINATOR: NodeId = NodeId(0);
+/// The participant that can become full.
+const HOTEL: NodeId = NodeId(2);
 const TIMEOUT: Span = Span::from_ms(500);
 /// How long a participant pretends to be out of space, which makes it vote no.
 const FULL_FOR: Span = Span::from_secs(30);
@@ -76,8 +78,10 @@ pub enum Timer {
     NoVote(RequestId),
     /// A participant still lacks the decision.
     NoDecision(RequestId),
-    /// A participant becomes full, or has room again.
+    /// A participant becomes full.
     Full,
+    /// A full participant has room again.
+    Room,
 }
 
 type Cx<'a> = Context<'a, TwoPhase>;
@@ -124,17 +128,20 @@ impl Process for TwoPhase {
         match timer {
             Timer::NoVote(id) => self.decide(id, Outcome::Abort, cx),
             Timer::NoDecision(id) => self.on_no_decision(id, cx),
-            Timer::Full if self.is_full => self.is_full = false,
             Timer::Full => {
                 self.is_full = true;
-                cx.set_timer(Timer::Full, FULL_FOR);
+                cx.set_timer(Timer::Room, FULL_FOR);
             }
+            Timer::Room => self.is_full = false,
         }
     }
 
     /// Lets you, or the search for bugs, make the second participant run out of space, so that it votes no.
     fn actions(&self) -> Vec<Timer> {
-        if self.me == NodeId(2) { vec![Timer::Full] } else { Vec::new() }
+        if self.me != HOTEL {
+            return Vec::new();
+        }
+        if self.is_full { vec![Timer::Full, Timer::Room] } else { vec![Timer::Full] }
     }
 
     fn status(&self) -> ServerStatus<'_> {

@@ -7,7 +7,7 @@ use kvs_zoo::catalog::{Store, StoreInfo};
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{Color, Field, Label, LogEntry, MessageKind, ServerRole, ServerStatus, Wait};
 
-use super::{COORDINATOR, Message, Outcome, Rule, Saved, Timer, TwoPhase};
+use super::{COORDINATOR, HOTEL, Message, Outcome, Rule, Saved, Timer, TwoPhase};
 
 const KINDS: &[MessageKind] = &[
     MessageKind::new("Prepare", Color::Election, "the coordinator asks for a vote"),
@@ -32,10 +32,14 @@ pub(super) fn status(server: &TwoPhase) -> ServerStatus<'_> {
     status.with_fields(|| fields(server))
 }
 
-/// Shows the decisions of the coordinator, and the promises of a participant.
+/// Shows the decisions of the coordinator, the promises of a participant, and whether the hotel is full.
 fn fields(server: &TwoPhase) -> Vec<Field> {
     if server.me != COORDINATOR {
-        return vec![transactions("promised to", server.saved.prepared.keys())];
+        let mut fields = vec![transactions("promised to", server.saved.prepared.keys())];
+        if server.me == HOTEL {
+            fields.push(Field::text("rooms", Some(if server.is_full { "full" } else { "free" })));
+        }
+        return fields;
     }
     let ended = |wanted| server.saved.outcomes.iter().filter(move |(_, outcome)| **outcome == wanted).map(|(id, _)| id);
     vec![transactions("committed", ended(Outcome::Commit)), transactions("aborted", ended(Outcome::Abort))]
@@ -96,7 +100,8 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
     match timer {
         Timer::NoVote(_) => Label::new("NoVote", "has waited too long for a vote"),
         Timer::NoDecision(_) => Label::new("NoDecision", "has waited too long for the decision"),
-        Timer::Full => Label::new("Full", "becomes full, or has room again"),
+        Timer::Full => Label::action("Full", "is full"),
+        Timer::Room => Label::action("Room", "has room again"),
     }
 }
 

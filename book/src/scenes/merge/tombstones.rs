@@ -102,12 +102,15 @@ impl Server {
         }
     }
 
-    /// Shows the first tombstone, and the replicas that are known to have seen its delete.
+    /// Shows the first tombstone, the replicas that are known to have seen its delete, and the clocks.
     fn fields(&self) -> Vec<Field> {
         let first = self.entries.iter().find(|(_, entry)| entry.value.is_none());
+        let heard: Vec<String> = self.heard.values().map(format_clock).collect();
         vec![
             Field::text("tombstone", first.map(|(key, _)| format!("no {key}"))),
             Field::text("seen by", first.map(|(_, entry)| self.seen_by(entry.dot))),
+            Field::text("clock", Some(format_clock(&self.clock))),
+            Field::text("heard", Some(heard.join(" "))),
         ]
     }
 
@@ -184,13 +187,14 @@ impl Process for Server {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        let Message::Gossip { entries, .. } = message;
+        let Message::Gossip { entries, clock } = message;
+        let clock = format_clock(clock);
         let label = match entries.iter().next() {
             Some((key, entry)) => match &entry.value {
-                Some(value) => Label::new("Gossip", key.to_string()).carrying(key, value),
-                None => Label::new("Gossip", "tombstone"),
+                Some(value) => Label::new("Gossip", format!("{key} {clock}")).carrying(key, value),
+                None => Label::new("Gossip", format!("tombstone {clock}")),
             },
-            None => Label::new("Gossip", "empty"),
+            None => Label::new("Gossip", format!("clock {clock}")),
         };
         label.among(KINDS)
     }
@@ -198,6 +202,16 @@ impl Process for Server {
     fn describe_timer((): &()) -> Label<'_> {
         Label::action("Round", "gossips")
     }
+}
+
+/// Formats a clock as `[2,0,1]`. Trailing zeros are left out, because a clock doesn't know how many replicas there are.
+fn format_clock(clock: &VectorClock) -> String {
+    let last = clock.iter().map(|(replica, _)| replica.node.index()).max().unwrap_or(0);
+    let mut counts = vec!["0".to_string(); last + 1];
+    for (replica, count) in clock.iter() {
+        counts[replica.node.index()] = count.to_string();
+    }
+    format!("[{}]", counts.join(","))
 }
 
 fn no_value_outlives_its_tombstone(servers: &[&Server]) -> Result<(), String> {

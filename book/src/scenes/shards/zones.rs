@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{Label, ServerValues};
+use kvs_zoo::status::{Field, Label, ServerStatus, ServerValues};
 use kvs_zoo::time::Time;
 
 const COPIES: usize = 3;
@@ -27,6 +27,8 @@ type Cx<'a> = Context<'a, Server>;
 
 #[derive(Clone, Debug, Default)]
 pub struct Server {
+    /// This server's places on the ring, counted from 1.
+    places: Vec<usize>,
     data: BTreeMap<Key, Write>,
     /// The replicas of each key that a client has asked this server about.
     placed: BTreeMap<Key, Vec<NodeId>>,
@@ -88,7 +90,8 @@ impl Process for Server {
         if cx.incarnation() > 0 {
             cx.broadcast(Message::Refill);
         }
-        Self::default()
+        let places = (1..=RING.len()).filter(|place| NodeId(RING[place - 1]) == cx.me()).collect();
+        Self { places, ..Self::default() }
     }
 
     fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Cx<'_>) {
@@ -132,6 +135,13 @@ impl Process for Server {
 
     fn values(&self) -> ServerValues<'_> {
         self.data.iter().map(|(key, write)| (key, &write.value)).collect()
+    }
+
+    fn status(&self) -> ServerStatus<'_> {
+        ServerStatus::default().with_fields(|| {
+            let places: Vec<String> = self.places.iter().map(|place| place.to_string()).collect();
+            vec![Field::text("ring", Some(places.join(", ")))]
+        })
     }
 
     fn describe(message: &Message) -> Label<'_> {
