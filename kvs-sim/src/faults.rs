@@ -40,6 +40,7 @@ impl Input {
             | Self::Clock { .. }
             | Self::ClockSpeed { .. }
             | Self::Call { .. }
+            | Self::Connect { .. }
             | Self::Watch { .. }
             | Self::Traffic(_)
             | Self::Fill(_)

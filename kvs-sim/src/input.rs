@@ -133,6 +133,13 @@ pub enum Input {
         /// Selects the file and the position in it, by an offset across all files as in [`Self::FlipBit`].
         byte: u32,
     },
+    /// A client sends its later [calls](Self::Call) to this server, unless a call names another.
+    Connect {
+        /// The client.
+        client: NodeId,
+        /// The server, or `None` to leave the choice to the client's router again.
+        server: Option<NodeId>,
+    },
 }
 
 impl Input {

@@ -68,7 +68,7 @@ pub fn entry_label(entry: &LogEntry, names: &Names) -> String {
 }
 
 /// Returns `term 3`, `view 2` or `ballot 2.1`.
-pub(crate) fn term_words(term: Term) -> String {
+pub fn term_words(term: Term) -> String {
     match term {
         Term::Ballot(ballot) => format!("ballot {ballot}"),
         term => term.to_string(),

@@ -29,6 +29,10 @@ pub fn renumbered(input: &Input, new_id: Renumbering<'_>) -> Option<Input> {
             }
             .into();
         }
+        Input::Connect { client, server } => {
+            *client = new_id(*client)?;
+            *server = server.and_then(new_id);
+        }
         Input::Watch { client, watch } => {
             *client = new_id(*client)?;
             Arc::make_mut(watch).server = new_id(watch.server)?;

@@ -56,10 +56,10 @@ pub struct FaultStep {
 impl FaultStory {
     /// Whether an input has a story: it takes servers or links out of service, or brings them back.
     pub fn begins_with(input: &Input) -> bool {
-        use Input::{Crash, Cut, Heal, HealAll, Pause, Restart, Resume, Wipe};
+        use Input::{Connect, Crash, Cut, Heal, HealAll, Pause, Restart, Resume, Wipe};
         matches!(
             input,
-            Crash(_) | Restart(_) | Wipe(_) | Pause(_) | Resume(_) | Cut(_) | Heal(_) | HealAll
+            Crash(_) | Restart(_) | Wipe(_) | Pause(_) | Resume(_) | Cut(_) | Heal(_) | HealAll | Connect { .. }
         )
     }
 

@@ -122,7 +122,7 @@ impl ConvertedRun {
                 self.add(MoveInput::Input(input.clone()));
                 self.add(MoveInput::Input(Input::Restart(node)));
             }
-            Input::Clock { .. } | Input::View { .. } | Input::Lost(_) | Input::Watch { .. } => {
+            Input::Clock { .. } | Input::View { .. } | Input::Lost(_) | Input::Watch { .. } | Input::Connect { .. } => {
                 self.add(MoveInput::Input(input.clone()));
             }
             _ => {}

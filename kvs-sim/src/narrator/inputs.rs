@@ -30,6 +30,10 @@ impl InputDescriber<'_> {
         let name = |node: &NodeId| self.names.name(*node);
         Some(match input {
             Input::Call { .. } | Input::Crash(_) | Input::Restart(_) | Input::Fire { .. } => return None,
+            Input::Connect { client, server } => {
+                let server = server.map_or("the usual server", |server| self.names.name(server));
+                format!("{} now sends requests to {server}", self.names.name(*client))
+            }
             Input::Watch { client, watch } => {
                 let change = if watch.is_on { "on" } else { "off" };
                 format!(

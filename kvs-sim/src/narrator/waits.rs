@@ -76,12 +76,21 @@ pub(crate) fn common_absence(absent: &[(NodeId, Absence)], narrator: &Narrator<'
 
 /// States a wait, without a period: "To commit slot 3, Proposer1 needs 2 of 3 acceptors".
 pub(crate) fn need(wait: &Wait, server: NodeId, narrator: &Narrator<'_>) -> String {
-    let what = match (&wait.need, &wait.among[..]) {
+    format!(
+        "To {}, {} needs {}",
+        wait.goal,
+        narrator.name(server),
+        awaited(wait, server, narrator)
+    )
+}
+
+/// Says what a wait is for: "2 of 3 acceptors".
+pub(crate) fn awaited(wait: &Wait, server: NodeId, narrator: &Narrator<'_>) -> String {
+    match (&wait.need, &wait.among[..]) {
         (Need::Other(what), _) => what.clone(),
         (Need::Answers(_), [only]) => format!("an answer from {}", narrator.name_from(*only, server)),
         (Need::Answers(needed), _) => share(*needed, wait),
-    };
-    format!("To {}, {} needs {what}", wait.goal, narrator.name(server))
+    }
 }
 
 /// Returns the clause for the last answer that a wait has needed. Returns `None` if there was nothing to count.

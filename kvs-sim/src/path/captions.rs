@@ -19,7 +19,7 @@ use crate::words::{counted, span};
 
 /// Explains logs to the reader. It is shown once, in the step in which the request first enters one.
 const LOG_DEFINITION: &str = "The **log** is the order in which requests are executed, with one entry in each \
-                              **slot**. A value is outlined on a server that has stored it, but hasn't executed it.";
+                              **slot**. An entry is outlined until its server knows that it is committed.";
 
 /// Writes the texts of one step.
 pub(super) struct Caption<'a> {
@@ -30,13 +30,19 @@ pub(super) struct Caption<'a> {
 }
 
 impl Caption<'_> {
-    /// Says what the sender has waited for, what it sends, and what becomes of the message.
-    pub(super) fn sentence(&self) -> String {
+    /// Says what the sender has waited for, and what it sends.
+    pub(super) fn departure(&self) -> Paragraph<'_> {
         let mut text = self.narrator.paragraph();
         if let Some(delay) = self.leg.delay {
             self.add_delay(delay, &mut text);
         }
         self.add_sending(&mut text);
+        text
+    }
+
+    /// Tells of the message's departure, and of what becomes of it.
+    pub(super) fn sentence(&self) -> String {
+        let mut text = self.departure();
 
         match self.graph.log.messages[self.leg.message].outcome {
             MessageOutcome::Handled(index) => self.add_effects(index, &mut text),

@@ -52,7 +52,8 @@ pub(super) fn conclude(path: &mut RequestPath, graph: &CausalGraph<'_>, narrator
     });
 
     if let Some((server, wait)) = graph.main_wait().or_else(|| graph.hidden_write()) {
-        text.sentence(format!("{}.", waits::need(wait, server, narrator)));
+        let awaited = waits::awaited(wait, server, narrator);
+        text.sentence(format!("To {}, {} needed {awaited}.", wait.goal, narrator.name(server)));
         path.reason = wait.reason.into();
     } else if matches!(&end.outcome, Outcome::Ok(response) if response.is_confirmation()) {
         path.reason = graph.trade_off().unwrap_or_default().into();

@@ -90,10 +90,6 @@ pub struct PathStep {
     pub message: Message,
     /// The other nodes to which the sender sends a message of this kind at the same time.
     pub other_receivers: Vec<NodeId>,
-    /// The sender and receiver of each message that accompanies this step without being on the path. These are the
-    /// copies for the other receivers, the earlier answers that [`answers`](Self::answers) counts, and any message that
-    /// replicates the write during this step.
-    pub side_messages: Vec<(NodeId, NodeId)>,
     /// Why the message is lost, if it is.
     pub loss: Option<LossReason>,
     /// When this step begins, which is when the previous step ends.
@@ -112,6 +108,8 @@ pub struct PathStep {
     pub answers: Option<AnswerCount>,
     /// The caption of the step, in a few short sentences. Requests and values are in backticks.
     pub sentence: String,
+    /// The caption while the message is on its way. It doesn't tell what the receiver will do.
+    pub departure: String,
     /// Background for the caption: what the message is for, and what its receiver makes of it. It may be empty.
     pub detail: String,
 }
@@ -166,7 +164,7 @@ impl RequestPath {
             steps.push(PathStep {
                 sentence: caption.sentence(),
                 detail: caption.detail(),
-                side_messages: side_messages(&graph, leg, &step),
+                departure: caption.departure().finish(),
                 ..step
             });
         }
@@ -204,34 +202,6 @@ impl RequestPath {
     }
 }
 
-/// Returns the sender and receiver of each of the [side messages](PathStep::side_messages) of `step`, leaving out
-/// messages that never arrive.
-fn side_messages(graph: &CausalGraph<'_>, leg: &Leg, step: &PathStep) -> Vec<(NodeId, NodeId)> {
-    if leg.purpose == LegPurpose::Replication {
-        return Vec::new();
-    }
-    let log = &graph.log;
-    let mut indices = log.broadcast_of(leg.message);
-    for (message, arrival) in graph.copies() {
-        let time = log.steps[arrival].at.time;
-        if step.start < time && time < step.end {
-            indices.push(message);
-        }
-    }
-
-    let arrived = indices
-        .into_iter()
-        .map(|index| &log.messages[index])
-        .filter(|sent| sent.handled_in().is_some());
-    let mut ends: SortedSet<(NodeId, NodeId)> = arrived.map(|sent| (sent.from, sent.to)).collect();
-    if let Some(wait) = completed_wait(graph, leg) {
-        ends.extend(wait.answered.iter().map(|server| (*server, step.to)));
-    }
-    ends.into_iter()
-        .filter(|(from, to)| from != to && (*from, *to) != (step.from, step.to))
-        .collect()
-}
-
 /// Returns the wait for several servers that the message of `leg` completes.
 fn completed_wait<'a>(graph: &'a CausalGraph<'_>, leg: &Leg) -> Option<&'a Wait> {
     let handling = &graph.log.steps[graph.log.messages[leg.message].handled_in()?];
@@ -254,7 +224,7 @@ impl PathEnd {
 }
 
 impl PathStep {
-    /// Creates a step whose `sentence`, `detail` and `side_messages` are empty. The caller fills them in.
+    /// Creates a step whose texts are empty. The caller fills them in.
     fn new(graph: &CausalGraph<'_>, leg: &Leg, start: Time, urgency: Urgency) -> Self {
         let transmission = &graph.log.messages[leg.message];
         let copies = graph.log.broadcast_of(leg.message);
@@ -274,7 +244,7 @@ impl PathStep {
             to: transmission.to,
             message: transmission.message.clone(),
             other_receivers: copies[1..].iter().map(|copy| graph.log.messages[*copy].to).collect(),
-            side_messages: Vec::new(),
+
             loss,
             start,
             has_timer: ready > start && matches!(wait_trigger, Some(Trigger::Timer(_))),
@@ -287,6 +257,7 @@ impl PathStep {
                 total: wait.among.len(),
             }),
             sentence: String::new(),
+            departure: String::new(),
             detail: String::new(),
         }
     }

@@ -18,6 +18,16 @@ impl Sim {
     pub fn apply(&mut self, input: &Input, observer: &mut dyn Observer) -> Result<(), Refusal> {
         self.check(input)?;
         match input {
+            Input::Connect { client, server } => {
+                self.connections.retain(|(other, _)| other != client);
+                self.connections.extend(server.map(|server| (*client, server)));
+            }
+            Input::Call { client, call }
+                if call.to.is_none()
+                    && let Some(server) = self.connection_of(*client) =>
+            {
+                self.apply(&Input::call(*client, call.op.clone(), Some(server)), observer)?;
+            }
             Input::Hold(pattern) => self.hold_matching(pattern),
             Input::DropNext(pattern) => self.drop_next_matching(pattern),
             Input::Release(pattern) => self.release_matching(pattern, observer),
@@ -51,6 +61,12 @@ impl Sim {
             self.remember_view(view);
         }
         Ok(())
+    }
+
+    /// Returns the server to which an [`Input::Connect`] has tied a client.
+    pub fn connection_of(&self, client: NodeId) -> Option<NodeId> {
+        let (_, server) = self.connections.iter().find(|(other, _)| *other == client)?;
+        Some(*server)
     }
 
     fn drops_duplicates(&self, node: NodeId) -> bool {
@@ -164,6 +180,7 @@ fn apply_to_world(world: &mut World, input: &Input, observer: &mut dyn Observer)
         Input::Restart(_)
         | Input::View { .. }
         | Input::Lost(_)
+        | Input::Connect { .. }
         | Input::Hold(_)
         | Input::Release(_)
         | Input::DropNext(_) => {}

@@ -16,6 +16,7 @@ use alloc::vec::Vec;
 
 use kvs_process::message::{PacketLoss, sharding};
 use kvs_process::model::{OperationKinds, Workload};
+use kvs_process::process::NodeId;
 use kvs_process::routing::view::ShardView;
 use kvs_process::store::{ClusterConfig, Resharding};
 use kvs_process::time::Time;
@@ -56,6 +57,8 @@ pub struct Sim {
     /// The packet loss that the latest [`Input::PacketLoss`](crate::Input::PacketLoss) has set.
     changed_loss: Option<PacketLoss>,
     rules: Vec<MessageRule>,
+    /// Each client that an [`Input::Connect`](crate::Input::Connect) has tied to a server, with that server.
+    connections: Vec<(NodeId, NodeId)>,
     /// The messages that declared shards lost. They are sent again to servers that restart.
     lost_shards: Vec<sharding::Message>,
     /// Whether the store uses a user-defined value type or state machine.
@@ -95,6 +98,7 @@ impl Sim {
             initial_loss: config.protocol.packet_loss(),
             changed_loss: None,
             rules: Vec::new(),
+            connections: Vec::new(),
             lost_shards: Vec::new(),
             has_custom_types: config.custom.specification.is_some(),
         }

@@ -36,6 +36,12 @@ impl Sim {
                 self.check_operation(&call.op)?;
                 self.check_client(*client)
             }
+            Input::Connect { client, server } => {
+                if let Some(server) = server {
+                    self.check_server(*server)?;
+                }
+                self.check_client(*client)
+            }
             // This store has no notifications, so refuse the watch. If its server is invalid, report that instead.
             Input::Watch { watch, .. } if !self.supports(OperationKind::Subscribe) => {
                 self.check_server(watch.server)?;

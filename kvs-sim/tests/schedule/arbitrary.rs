@@ -215,6 +215,8 @@ fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<>
             any::<u32>()
         )
             .prop_map(|(node, how, byte)| Statement::Act(Input::DamageFile { node, how, byte })),
+        (client.clone(), proptest::option::of(server.clone()))
+            .prop_map(|(client, server)| Statement::Act(Input::Connect { client, server })),
         server.clone().prop_map(Input::Pause).prop_map(Statement::Act),
         server.clone().prop_map(Input::Resume).prop_map(Statement::Act),
         (server.clone(), any::<i64>()).prop_map(|(node, offset_us)| Statement::Act(Input::Clock { node, offset_us })),

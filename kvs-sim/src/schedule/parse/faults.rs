@@ -28,6 +28,17 @@ impl Cursor<'_> {
         Ok(Statement::Act(Input::Cut(Links::Between(vec![vec![node], others]))))
     }
 
+    /// Parses the rest of `connect C1 -> R2`, or of `connect C1`.
+    pub(super) fn connect(&mut self) -> Parsed<Statement> {
+        let client = self.client()?;
+        let server = if self.take_sign("->") {
+            Some(self.server()?)
+        } else {
+            None
+        };
+        Ok(Statement::Act(Input::Connect { client, server }))
+    }
+
     /// Parses the rest of a line such as `zero-file R2 100`: a server, and the offset of a byte on its disk.
     pub(super) fn damage_file(&mut self, how: FileDamage) -> Parsed<Statement> {
         let node = self.server()?;

@@ -17,9 +17,9 @@ use crate::schedule::tokens::parse_fate;
 use crate::schedule::{ParseProblem, Statement, Task};
 
 /// The keywords of all statements other than client operations, as an error message lists them.
-const STATEMENTS: &str = "subscribe, unsubscribe, fill, traffic, open-traffic, view, join, leave, lost, cut, heal, \
-                          isolate, crash, restart, reboot, wipe, flip-bit, zero-file, cut-file, remove-file, \
-                          pause, resume, slow, clock, links, packet-loss, \
+const STATEMENTS: &str = "subscribe, unsubscribe, connect, fill, traffic, open-traffic, view, join, leave, lost, \
+                          cut, heal, isolate, crash, restart, reboot, wipe, flip-bit, zero-file, cut-file, \
+                          remove-file, pause, resume, slow, clock, links, packet-loss, \
                           fire, drop, hold, release, deliver, exchange, duplicate, run, step, at, settle, say, ask, \
                           task, puzzle, set, note, highlight, expect or fix";
 
@@ -79,6 +79,7 @@ impl Cursor<'_> {
             "cut" => Statement::Act(Input::Cut(self.links()?)),
             "heal" if self.is_at_end() => Statement::Act(Input::HealAll),
             "heal" => Statement::Act(Input::Heal(self.links()?)),
+            "connect" => self.connect()?,
             "isolate" => self.isolate()?,
             "crash" => Statement::Act(Input::Crash(self.server()?)),
             "restart" => Statement::Act(Input::Restart(self.server()?)),

@@ -98,6 +98,7 @@ fn is_allowed_in_puzzle(statement: &Statement) -> bool {
                 | Input::DamageFile { .. }
                 | Input::Lost(_)
                 | Input::Watch { .. }
+                | Input::Connect { .. }
         ),
         Statement::Message { fate, .. } => !matches!(fate, Fate::Hold | Fate::Release),
         // Time stands still in a puzzle, so a request can't have an `expect`, which would wait for the reply.

@@ -157,6 +157,10 @@ impl NamedStatement<'_> {
                 write!(f, "-> {}", name(&watch.server))
             }
             Input::Lost(shard) => write!(f, "lost {shard}"),
+            Input::Connect { client, server } => match server {
+                Some(server) => write!(f, "connect {} -> {}", name(client), name(server)),
+                None => write!(f, "connect {}", name(client)),
+            },
             Input::Cut(links) => write!(f, "cut {}", self.links(links)),
             Input::Heal(links) => write!(f, "heal {}", self.links(links)),
             Input::HealAll => f.write_str("heal"),
