@@ -11,7 +11,7 @@ use super::{PaxosConfig, PaxosNodes};
 pub(super) const WHY_PROMISES: &str =
     "Any two majorities share an acceptor, so a new leader can't overlook a committed slot.";
 pub(super) const WHY_VOTES: &str =
-    "It takes a majority, because any two majorities overlap. So the next leader will hear of the value.";
+    "It takes a majority, because any two majorities overlap. So the next leader will hear of every chosen value.";
 pub(super) const WHY_READ: &str =
     "A majority must confirm that it still leads, because a newer leader could have newer values.";
 pub(super) const WHY_LEASE: &str =

@@ -14,7 +14,7 @@ const WHY_LEADER: &str = "Only a leader can add entries to the log.";
 const WHY_PRE_VOTE: &str = "Only a majority can elect a leader, so a server first asks whether it could win.";
 const WHY_VOTE: &str = "Any two majorities share a server, which votes only once, so a term has at most one leader.";
 const WHY_COMMIT: &str =
-    "It takes a majority, because any two majorities overlap. So the next leader will have the entry.";
+    "It takes a majority, because any two majorities overlap. So the next leader will have every committed entry.";
 const WHY_OWN_TERM: &str = "A leader commits an entry of an earlier term only together with an entry of its own term.";
 const WHY_READ: &str = "A majority must confirm that it still leads, because a newer leader could have newer values.";
 const WHY_CATCH_UP: &str = "A member that is far behind could delay commits.";
