@@ -9,6 +9,8 @@ use kvs_sim::{Input, Recording};
 pub enum Command {
     /// Apply an input to the world now. This discards the rest of the run; [`Command::Undo`] restores it.
     Input(Input),
+    /// Apply several inputs as one action, which [`Command::Undo`] takes back as a whole.
+    Inputs(Vec<Input>),
     /// Start playing.
     Play,
     /// Stop playing.
@@ -64,8 +66,11 @@ pub enum Command {
 impl Command {
     /// Whether the command acts on the cluster, as opposed to controlling playback or switching between runs.
     pub fn is_action(&self) -> bool {
-        use Command::{Input, Reconfigure, Reseed, Restart, SetOption};
-        matches!(self, Input(_) | Restart | Reseed(_) | SetOption { .. } | Reconfigure(_))
+        use Command::{Input, Inputs, Reconfigure, Reseed, Restart, SetOption};
+        matches!(
+            self,
+            Input(_) | Inputs(_) | Restart | Reseed(_) | SetOption { .. } | Reconfigure(_)
+        )
     }
 }
 

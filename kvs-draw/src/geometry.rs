@@ -7,6 +7,9 @@ use kvs_process::data::sort_by;
 /// A length that is too small to divide by.
 pub(crate) const EPSILON: f64 = 1e-6;
 
+/// The number of straight lines that approximate a curve.
+const PIECES: u32 = 23;
+
 /// A position or a direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Point {
@@ -92,11 +95,9 @@ impl Mul<f64> for Point {
 
 /// A straight line between two points.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Segment {
-    /// The start point.
-    pub from: Point,
-    /// The end point.
-    pub to: Point,
+pub(crate) struct Segment {
+    pub(crate) from: Point,
+    pub(crate) to: Point,
 }
 
 impl Segment {
@@ -106,7 +107,7 @@ impl Segment {
     }
 
     /// Returns the distance between the two ends.
-    pub fn length(self) -> f64 {
+    pub(crate) fn length(self) -> f64 {
         self.from.distance(self.to)
     }
 
@@ -154,7 +155,7 @@ impl Segment {
     }
 
     /// Cuts off the part that lies beyond `limit` in the direction `outward`. Returns None if nothing is left.
-    fn clipped_at(self, limit: Point, outward: Point) -> Option<Self> {
+    pub(crate) fn clipped_at(self, limit: Point, outward: Point) -> Option<Self> {
         let start_excess = (self.from - limit).dot(outward);
         let end_excess = (self.to - limit).dot(outward);
         let crossing = || self.at(start_excess / (start_excess - end_excess));
@@ -179,12 +180,28 @@ pub(crate) struct Curve {
 }
 
 impl Curve {
-    pub(crate) fn straight(segment: Segment) -> Self {
+    pub(crate) fn reversed(self) -> Self {
         Self {
-            from: segment.from,
-            control: segment.at(0.5),
-            to: segment.to,
+            from: self.to,
+            to: self.from,
+            ..self
         }
+    }
+
+    pub(crate) fn moved(self, by: Point) -> Self {
+        Self {
+            from: self.from + by,
+            control: self.control + by,
+            to: self.to + by,
+        }
+    }
+
+    /// Returns where the curve first crosses one of these lines, as a fraction of the way.
+    pub(crate) fn first_crossing(self, lines: &[Segment]) -> Option<f64> {
+        self.pieces().enumerate().find_map(|(index, piece)| {
+            let within_piece = lines.iter().find_map(|line| piece.crossed_by(*line))?;
+            Some((index as f64 + within_piece) / f64::from(PIECES))
+        })
     }
 
     /// Returns the point at a fraction of the way.
@@ -204,7 +221,6 @@ impl Curve {
 
     /// Approximates the curve with short straight lines.
     pub(crate) fn pieces(self) -> impl Iterator<Item = Segment> {
-        const PIECES: u32 = 23;
         let corner = move |index: u32| self.at(f64::from(index) / f64::from(PIECES));
         (0..PIECES).map(move |index| Segment {
             from: corner(index),
@@ -273,6 +289,48 @@ impl Area {
         }
     }
 
+    /// Returns the smallest rectangle that has all of these points.
+    pub(crate) fn enclosing(points: &[Point]) -> Self {
+        let mut area = Self::around(points.first().copied().unwrap_or_default(), 0.0, 0.0);
+        for at in points {
+            area.left = area.left.min(at.x);
+            area.top = area.top.min(at.y);
+            area.right = area.right.max(at.x);
+            area.bottom = area.bottom.max(at.y);
+        }
+        area
+    }
+
+    pub(crate) fn corners_of(areas: &[Self]) -> Vec<Point> {
+        let mut corners = Vec::new();
+        for &Self {
+            left,
+            top,
+            right,
+            bottom,
+        } in areas
+        {
+            corners.extend([
+                point(left, top),
+                point(right, top),
+                point(right, bottom),
+                point(left, bottom),
+            ]);
+        }
+        corners
+    }
+
+    pub(crate) fn contains(self, at: Point) -> bool {
+        self.overlaps(Self::between(at, at))
+    }
+
+    /// Returns where a ray from the middle through `target` leaves the rectangle.
+    pub(crate) fn edge_toward(self, target: Point) -> Point {
+        let ray = target - self.middle();
+        let excess = 2.0 * (ray.x.abs() / self.width()).max(ray.y.abs() / self.height());
+        self.middle() + ray * excess.max(EPSILON).recip()
+    }
+
     pub(crate) fn width(self) -> f64 {
         self.right - self.left
     }
@@ -311,13 +369,6 @@ impl Area {
         self.left < other.right && other.left < self.right && self.top < other.bottom && other.top < self.bottom
     }
 
-    /// Returns the size of the part that two rectangles share, in square pixels.
-    pub(crate) fn overlap_area(self, other: Self) -> f64 {
-        let width = self.right.min(other.right) - self.left.max(other.left);
-        let height = self.bottom.min(other.bottom) - self.top.max(other.top);
-        width.max(0.0) * height.max(0.0)
-    }
-
     /// Returns `middle`, moved as little as necessary for a rectangle of this size centered on it to stay inside this
     /// area.
     pub(crate) fn keep_inside(self, middle: Point, width: f64, height: f64) -> Point {
@@ -325,12 +376,6 @@ impl Area {
         let y = middle.y.min(self.bottom - height / 2.0).max(self.top + height / 2.0);
         point(x, y)
     }
-}
-
-/// Returns the average of the points, or the origin if there are none.
-pub(crate) fn centroid(points: &[Point]) -> Point {
-    let sum = points.iter().fold(Point::ORIGIN, |sum, at| sum + *at);
-    sum * (1.0 / points.len().max(1) as f64)
 }
 
 /// Returns the corners of the convex hull, clockwise, by Andrew's monotone chain.

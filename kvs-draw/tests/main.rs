@@ -6,7 +6,10 @@
 #[path = "../../tests/support/drawing.rs"]
 mod drawing;
 mod figures;
+mod gestures;
 mod numbers;
+#[path = "../../tests/support/picture.rs"]
+mod picture;
 mod player;
 mod stage;
 #[path = "../../tests/support/schedule.rs"]

@@ -3,139 +3,16 @@
 use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
 use kvs_draw::player::Player;
-use kvs_draw::stage::{Interaction, Point, Segment, Stage, StageOptions};
+use kvs_draw::stage::{Interaction, Point, Stage, StageOptions};
 use kvs_process::process::NodeId;
-use kvs_process::time::{Span, Time};
+use kvs_process::time::Span;
 
-use crate::drawing::{attribute, regular_width};
+use crate::drawing::attribute;
 use crate::figures::{run, run_on_page};
-use crate::support::catalog;
-
-/// The sizes of a stage on a phone, in a chapter, and on a store's page.
-const SIZES: [(f64, f64); 3] = [(356.0, 400.0), (748.0, 380.0), (870.0, 510.0)];
-
-/// An element, the classes of the elements around it, and the origin of its coordinates.
-struct Placed<'a> {
-    element: &'a Element,
-    within: String,
-    origin: Point,
-}
-
-fn flatten<'a>(element: &'a Element, within: &str, mut origin: Point, all: &mut Vec<Placed<'a>>) {
-    if let Some(shift) = attribute(element, "transform").strip_prefix("translate(") {
-        let (x, y) = shift.trim_end_matches(')').split_once(' ').unwrap();
-        origin = Point {
-            x: origin.x + x.parse::<f64>().unwrap(),
-            y: origin.y + y.parse::<f64>().unwrap(),
-        };
-    }
-    let within = format!(
-        "{within} {} {}",
-        attribute(element, "class"),
-        attribute(element, "data-node")
-    );
-    for child in &element.children {
-        flatten(child, &within, origin, all);
-    }
-    all.push(Placed {
-        element,
-        within,
-        origin,
-    });
-}
-
-/// Returns the elements that have all these classes or node names, themselves or around them.
-fn find<'a>(stage: &'a Element, tag: &str, words: &str) -> Vec<Placed<'a>> {
-    let mut all = Vec::new();
-    flatten(stage, "", Point::default(), &mut all);
-    let has_words = |placed: &Placed<'_>| {
-        words
-            .split_whitespace()
-            .all(|word| placed.within.split(' ').any(|it| it == word))
-    };
-    all.retain(|placed| placed.element.tag == tag && has_words(placed));
-    all
-}
-
-fn texts(stage: &Element, words: &str) -> Vec<String> {
-    find(stage, "text", words)
-        .into_iter()
-        .map(|placed| placed.element.text.clone())
-        .collect()
-}
-
-fn center(stage: &Element, node: &str) -> Point {
-    find(stage, "g", node).last().unwrap().origin
-}
+use crate::picture::{center, find, misfits_in, texts};
 
 fn drawn(player: &Player, options: &StageOptions) -> Element {
     Stage::new(player, options, 748.0, 380.0).draw(&Interaction::default())
-}
-
-/// Returns the texts that leave the stage or overlap.
-pub(crate) fn misfits(player: &Player, options: &StageOptions) -> Vec<String> {
-    let mut found = Vec::new();
-    for (width, height) in SIZES {
-        let stage = Stage::new(player, options, width, height).draw(&Interaction::default());
-        let extent = |Placed { element, origin, .. }: Placed<'_>| {
-            let [x, y, size] = ["x", "y", "font-size"].map(|name| attribute(element, name).parse::<f64>().unwrap());
-            // Bold letters are about 7 % wider.
-            let half = regular_width(&element.text) * 1.07 * size / 2.0;
-            (
-                element.text.clone(),
-                [
-                    origin.x + x - half,
-                    origin.x + x + half,
-                    origin.y + y - 0.75 * size,
-                    origin.y + y + 0.2 * size,
-                ],
-            )
-        };
-        let texts: Vec<_> = find(&stage, "text", "").into_iter().map(extent).collect();
-        for (index, (text, [left, right, top, bottom])) in texts.iter().enumerate() {
-            if *left < 0.0 || *right > width || *top < 0.0 || *bottom > height {
-                found.push(format!("{width} px, {}: `{text}` is outside", player.now()));
-            }
-            for (other, [from, to, above, below]) in &texts[..index] {
-                if left < to && from < right && top < below && above < bottom {
-                    found.push(format!("{width} px, {}: `{text}` overlaps `{other}`", player.now()));
-                }
-            }
-        }
-    }
-    found
-}
-
-#[test]
-fn no_text_overlaps_another_or_leaves_the_stage_in_any_store() {
-    let mut found = Vec::new();
-    for store in catalog()
-        .stores()
-        .iter()
-        .map(|store| store.name)
-        .chain(["paxos roles=together"])
-    {
-        let last = run(&format!("zoo {store}"))
-            .names()
-            .iter()
-            .filter(|it| !it.starts_with('C'))
-            .last()
-            .unwrap()
-            .to_owned();
-        let mut player = run_on_page(&format!(
-            "zoo {store}\nrun 3s\nput x=1\nC2: put y=22\nrun 1s\ncrash {last}\nget x\nrun 3s"
-        ));
-        for ms in (0..7_000).step_by(37) {
-            let _changes = player.apply(Command::Seek(Time::ZERO + Span::from_ms(ms))).unwrap();
-            found.extend(
-                misfits(&player, &StageOptions::for_free_play(&player))
-                    .into_iter()
-                    .map(|it| format!("{store}, {it}")),
-            );
-        }
-    }
-    found.truncate(30);
-    assert!(found.is_empty(), "{}", found.join("\n"));
 }
 
 #[test]
@@ -150,7 +27,7 @@ fn servers_show_their_values_and_people_what_they_were_told() {
         [["x=2"], ["x=2"], ["x=1"]]
     );
     assert_eq!(texts(&stage, "R1 f-hue0 token solid"), ["x=2"]);
-    assert_eq!(texts(&stage, "R3 f-muted"), ["x=1"], "Alice has replaced it");
+    assert_eq!(texts(&stage, "R3 values f-muted"), ["x=1"], "Alice has replaced it");
     assert_eq!(texts(&stage, "C1 bubble good").join(" "), "x=2 is saved ✓");
     assert_eq!(texts(&stage, "C2 bubble bad"), ["x is 1"]);
     assert_eq!(texts(&stage, "action"), ["write x=3", "read x", "write x=3", "read x"]);
@@ -159,7 +36,7 @@ fn servers_show_their_values_and_people_what_they_were_told() {
 #[test]
 fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
     let player = run("zoo raft\nfire Election S2\nrun 500ms\ncrash S3");
-    assert_eq!(texts(&drawn(&player, &StageOptions::default()), "server-card"), [""; 0]);
+    assert_eq!(texts(&drawn(&player, &StageOptions::default()), "field"), [""; 0]);
     let notes = vec![(NodeId(0), "follows".into())];
     let options = StageOptions {
         card_fields: vec!["voted-for".into()],
@@ -167,10 +44,10 @@ fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
         ..StageOptions::default()
     };
     assert_eq!(
-        texts(&drawn(&player, &options), "server-card"),
-        ["voted for", "S2", "voted for", "S2"]
+        texts(&drawn(&player, &options), "field"),
+        ["voted for:", "S2", "voted for:", "S2"]
     );
-    assert_eq!(misfits(&player, &options), [""; 0]);
+    assert_eq!(misfits_in(&drawn(&player, &options)), [""; 0]);
 }
 
 #[test]
@@ -180,7 +57,7 @@ fn a_queue_is_a_pile_with_a_dot_for_each_request() {
         drawn(&player, &StageOptions::default()),
         player.world().queue_length(NodeId(0)) - 1,
     );
-    assert_eq!(texts(&stage, "server token"), [format!("{waiting} waiting")]);
+    assert_eq!(texts(&stage, "activity"), [format!("{waiting} waiting")]);
     assert_eq!(
         attribute(find(&stage, "path", "queued")[0].element, "d")
             .matches('M')
@@ -220,12 +97,12 @@ fn dots_are_counted_and_take_notes_as_people_do() {
         ..StageOptions::default()
     };
     assert_eq!(
-        texts(&drawn(&player, &options), "remark"),
+        texts(&drawn(&player, &options), "labels"),
         ["40 of 40 have it", "is slow", "is in a hurry"]
     );
     player = run("zoo replicated replicas=40 values=lww\nisolate R2\nput x=1 -> R1 expect ok\nrun 30s\ncrash R3");
     assert_eq!(
-        texts(&drawn(&player, &StageOptions::default()), "remark"),
+        texts(&drawn(&player, &StageOptions::default()), "labels"),
         ["38 of 40 have it"]
     );
 }
@@ -248,18 +125,24 @@ fn the_wall_crosses_the_links_of_a_partition_and_no_others() {
                     .map(|(x, y)| (x.parse().unwrap(), y.parse().unwrap()))
                     .unwrap()
             };
-            let wall = attribute(find(&stage, "path", "wall")[0].element, "d")
-                .split('M')
-                .skip(1);
-            let lines: Vec<Vec<(f64, f64)>> = wall.map(|line| line.split('L').map(point).collect()).collect();
+            let mut lines = Vec::new();
+            for wall in find(&stage, "path", "wall") {
+                let mut corners: Vec<(f64, f64)> = attribute(wall.element, "d")
+                    .trim_matches(['M', 'Z'])
+                    .split('L')
+                    .map(point)
+                    .collect();
+                corners.push(corners[0]);
+                lines.push(corners);
+            }
             for (one, other) in (0..servers).flat_map(|one| (0..one).map(move |other| (one, other))) {
                 let link = [center(&stage, &name(one)), center(&stage, &name(other))].map(|at| (at.x, at.y));
-                let is_crossed = lines
+                let crossings = lines
                     .iter()
                     .flat_map(|line| line.windows(2))
-                    .any(|it| cross(link, [it[0], it[1]]));
+                    .filter(|it| cross(link, [it[0], it[1]]));
                 assert_eq!(
-                    is_crossed,
+                    crossings.count() % 2 == 1,
                     (one < size) != (other < size),
                     "{servers} servers: {} | …, {one}-{other}",
                     side(0..size)
@@ -280,13 +163,10 @@ fn a_person_who_reaches_no_server_is_behind_a_wall() {
     let stage = drawn(&run("zoo replicated\ncut C1 | R1 R2 R3"), &StageOptions::default());
     assert_eq!(
         (find(&stage, "path", "wall").len(), find(&stage, "path", "bar").len()),
-        (2, 0)
+        (1, 0)
     );
     let label = attribute(find(&stage, "g", "heal")[0].element, "aria-label");
-    assert_eq!(
-        label,
-        "Partition: R1, R2, R3, C2 apart from C1. Press Enter to heal it."
-    );
+    assert_eq!(label, "Partition: C1 apart from R1, R2 and R3. Press Enter to heal it.");
 }
 
 #[test]
@@ -300,39 +180,13 @@ fn a_single_cut_is_no_wall() {
 }
 
 #[test]
-fn a_stroke_divides_the_servers_and_replaces_earlier_cuts() {
-    let mut player = run("zoo replicated\ncut R2 | R3");
-    let options = StageOptions::for_free_play(&player);
-    let at = center(&drawn(&player, &options), "R1");
-    let stroke = Segment {
-        from: Point {
-            x: at.x + 70.0,
-            y: 100.0,
-        },
-        to: Point {
-            x: at.x + 70.0,
-            y: 200.0,
-        },
-    };
-    for input in Stage::new(&player, &options, 748.0, 380.0).partition_by(stroke) {
-        let _changes = player.apply(Command::Input(input)).unwrap();
-    }
-    let names = player.names();
-    let cuts = player.world().cuts().filter(|(from, to)| from < to);
-    let cuts: Vec<String> = cuts
-        .map(|(from, to)| format!("{}-{}", names.name(from), names.name(to)))
-        .collect();
-    assert_eq!(cuts, ["R1-R2", "R1-R3", "R1-C2", "R2-C1", "R3-C1", "C1-C2"]);
-}
-
-#[test]
 fn quorums_count_the_servers_that_answered() {
     let store = "zoo abd replicas=5 write-quorum=3 read-quorum=2 read-writes-back=off\ncut R1 R4 R5 | R2 R3";
     let options = StageOptions {
         shows_quorums: true,
         ..StageOptions::default()
     };
-    let labels = |text: &str| texts(&drawn(&run(&format!("{store}\n{text}")), &options), "quorum");
+    let labels = |text: &str| texts(&drawn(&run(&format!("{store}\n{text}")), &options), "labels");
     assert_eq!(
         labels("put x=1 -> R1 expect ok\nC2: get x -> R2 expect none"),
         ["3 stored x=1", "2 answered C2"]
@@ -406,9 +260,7 @@ fn a_chain_stands_in_a_row_with_links_between_neighbors() {
 fn the_link_of_a_person_goes_around_a_server_in_its_way() {
     let player = run("zoo replicated replicas=2\nC1: put x=1 -> R1 expect ok\nC2: put x=2 -> R1 expect ok");
     let stage = Stage::new(&player, &StageOptions::default(), 1_000.0, 370.0).draw(&Interaction::default());
-    let radius: f64 = attribute(find(&stage, "circle", "R2 body")[0].element, "r")
-        .parse()
-        .unwrap();
+    let card = find(&stage, "rect", "R2 body")[0].extent();
     let wires = find(&stage, "path", "client wire");
     assert_eq!(wires.len(), 2);
     for wire in wires {
@@ -420,7 +272,49 @@ fn the_link_of_a_person_goes_around_a_server_in_its_way() {
         });
         for part in (0..=100).map(|percent| f64::from(percent) / 100.0) {
             let at = from * (1.0 - part).powi(2) + control * (2.0 * part * (1.0 - part)) + to * part.powi(2);
-            assert!(at.distance(center(&stage, "R2")) > radius, "{at:?}");
+            assert!(!card.contains(at), "{at:?}");
         }
+    }
+}
+
+#[test]
+fn a_card_shows_the_state_that_its_protocol_is_about() {
+    for (schedule, row, expected) in [
+        ("zoo replicated\nput x=1 -> R2 expect ok", "R2 clock", "clock: [0,1,0]"),
+        (
+            "zoo replicated\nput x=1 expect ok\ndelete x expect ok",
+            "R1 values",
+            "x deleted",
+        ),
+        ("zoo versioned\nput x=1 expect ok", "values", "x=1 v1"),
+        ("zoo raft\nfire Election S1\nrun 500ms", "S1 role", "leader, term 1"),
+        (
+            "zoo raft\nfire Election S1\nrun 500ms\nisolate S1\nput x=1 -> S1\nrun 90ms",
+            "S1 log hollow",
+            "2: x=1",
+        ),
+        (
+            "zoo raft\nfire Election S1\nrun 500ms\nisolate S1\nput x=1 -> S1\nrun 90ms",
+            "S1 wait",
+            "needs 2 1✓ 2✕ 3✕",
+        ),
+    ] {
+        let stage = drawn(&run(schedule), &StageOptions::default());
+        assert_eq!(texts(&stage, row).join(" "), expected, "{schedule}");
+    }
+}
+
+#[test]
+fn twelve_servers_keep_their_names_on_a_phone() {
+    for store in [
+        "replicated replicas=12",
+        "sharded-replicated shards=4",
+        "linearizable replicas=5",
+    ] {
+        let player = run_on_page(&format!("zoo {store}"));
+        let stage =
+            Stage::new(&player, &StageOptions::for_free_play(&player), 368.0, 440.0).draw(&Interaction::default());
+        assert_eq!(texts(&stage, "server name").len(), 12, "{store}");
+        assert_eq!(misfits_in(&stage), [""; 0], "{store}");
     }
 }

@@ -53,7 +53,7 @@ function drawStill(run, width) {
 /** Removes what a still doesn't need: it isn't interactive, and the element already has the styles. */
 function minify(svg) {
   const styles = /<style>.*?<\/style>/gs;
-  const clickTargets = /<(path|circle) class="reach"[^>]*><\/\1>/g;
+  const clickTargets = /<(path|circle|rect) class="reach"[^>]*><\/\1>/g;
   const invisibleAttributes = / (role|tabindex|xmlns|aria-[a-z]+|data-[a-z]+)="[^"]*"/g;
   const stripped = svg.replace(styles, "").replace(clickTargets, "").replace(invisibleAttributes, "");
 

@@ -9,6 +9,7 @@ use kvs_zoo::values::Siblings;
 
 use crate::claims::assert_says;
 use crate::scenes::text_of;
+use crate::scenes::words_in;
 
 const CHAPTER: &str = include_str!("../../src/merge.md");
 
@@ -155,11 +156,11 @@ fn play(text: &str) -> String {
 fn the_tombstones_stay_until_lima_is_back() {
     assert_says("merge-tombstones.md", "Berlin and Tokyo have both seen the delete, and both keep the tombstone.");
     let scene = text_of("merge/tombstone_waits");
-    let waiting = play(&format!("{scene}\nrun 30s"));
-    assert_eq!(waiting.matches(">Berlin, Tokyo<").count(), 2);
-    assert_eq!(waiting.matches(">no photo<").count(), 2);
+    let waiting = words_in(&play(&format!("{scene}\nrun 30s")));
+    assert_eq!(waiting.matches("Berlin, Tokyo").count(), 2);
+    assert_eq!(waiting.matches("no photo").count(), 2);
     let restarted = play(&format!("{scene}\nrestart Lima\nrun 5s\nexpect Lima photo = none"));
-    assert!(!restarted.contains(">no photo<"));
+    assert!(!words_in(&restarted).contains("no photo"));
 }
 
 #[test]

@@ -79,6 +79,12 @@ fn linked(path: &Path) -> String {
         .unwrap_or_else(|why| panic!("{}: {why}", path.display()))
 }
 
+/// Returns the texts of a picture, with a space between them.
+pub(crate) fn words_in(svg: &str) -> String {
+    let texts: Vec<&str> = svg.split("</text>").filter_map(|before| before.rsplit('>').next()).collect();
+    texts.join(" ")
+}
+
 #[test]
 fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
     for (name, words, servers) in [
@@ -93,7 +99,7 @@ fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
         let scene = Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library())
             .unwrap();
         let svg = Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End);
-        assert_eq!(svg.matches(&format!(">{words}<")).count(), servers, "{name}");
+        assert_eq!(words_in(&svg).matches(words).count(), servers, "{name}");
     }
 }
 

@@ -8,9 +8,10 @@ use kvs_process::process::NodeId;
 
 use super::canvas::{Canvas, MARGIN, START};
 use super::look::{MUTED, OUTLINE, STRONG};
-use super::versions::{latest_key, writes_at};
+use super::versions::latest_key;
 use super::{RunView, floor_to_usize};
 use crate::geometry::point;
+use crate::player::writes_at;
 use crate::player::{RecordedState, StoredValue};
 
 const TITLE_Y: f64 = 10.0;

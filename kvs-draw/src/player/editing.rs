@@ -81,13 +81,42 @@ impl Player {
         Changes::BRANCH
     }
 
+    /// Applies inputs as one action. If one of them is refused, none is applied.
+    pub(super) fn apply_inputs(&mut self, mut inputs: Vec<Input>) -> Result<Changes, CommandError> {
+        let now = self.now();
+        if let [Input::Message { id, .. }] = inputs[..]
+            && let Some(time) = self.time_in_flight(id)
+        {
+            // Keep whatever else the reader has set up since the message arrived.
+            let since = self.past_inputs().iter().filter(|(at, _)| at.time > time);
+            inputs.extend(since.map(|(_, input)| input.clone()));
+            self.seek(SeekTarget::Time(time));
+            self.finish_seek();
+        }
+
+        let mut trial = self.sim().clone();
+        if let Err(refusal) = inputs.iter().try_for_each(|input| trial.apply(input, &mut ())) {
+            if self.now() != now {
+                self.seek(SeekTarget::Time(now));
+            }
+            return Err(refusal.into());
+        }
+
+        self.save_branch(self.tail_from(self.inputs_done()));
+        self.violation_stop = None;
+        let mut changes = Changes::default();
+        for input in inputs {
+            changes = changes.and(self.apply_input(input)?);
+        }
+        Ok(changes)
+    }
+
     /// Applies an input now, in place of all inputs that were recorded after the current moment.
-    pub(super) fn apply_input(&mut self, input: Input) -> Result<Changes, CommandError> {
+    fn apply_input(&mut self, input: Input) -> Result<Changes, CommandError> {
         let index = self.inputs_done();
-        let old_tail = self.tail_from(index);
+
         let is_call = matches!(input, Input::Call { .. });
         self.timeline.apply_input(input)?;
-        self.save_branch(old_tail);
 
         if is_call && self.settings.follows_requests {
             self.follow(index);
@@ -95,7 +124,6 @@ impl Player {
             self.update_followed_path(index);
         }
 
-        self.violation_stop = None;
         // The later inputs have been discarded, so forget the violations that the reader dismissed in that part of the
         // run.
         self.dismissed.retain(|violation| violation.inputs <= index);

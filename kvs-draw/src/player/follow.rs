@@ -5,6 +5,9 @@
 //! recomputed whenever the recording changes. Which step is shown depends only on the current time, so it stays correct
 //! after any seek.
 
+use kvs_process::message::Message;
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::fault::FaultStory;
@@ -61,6 +64,7 @@ pub struct FollowedRequest<'a> {
     /// The index of the current step in `path.steps`. After the last step, it equals `path.steps.len()`, and the path's
     /// conclusion is shown.
     pub step_index: usize,
+    now: Time,
 }
 
 impl<'a> FollowedRequest<'a> {
@@ -71,15 +75,30 @@ impl<'a> FollowedRequest<'a> {
 
     /// Returns the caption of the current step as Markdown, or the conclusion after the last step.
     pub fn caption(self) -> String {
-        match self.step() {
-            Some(step) => format!(
-                "**Step {} of {}.** {}",
-                self.step_index + 1,
-                self.path.steps.len(),
-                step.sentence
-            ),
-            None => self.path.conclusion.clone(),
+        let Some(step) = self.step() else {
+            return self.path.conclusion.clone();
+        };
+        let sentence = if self.now < step.end {
+            &step.departure
+        } else {
+            &step.sentence
+        };
+        format!("**Step {}.** {sentence}", self.step_index + 1)
+    }
+
+    /// Returns the step that Next plays. That is the rest of the current step after a pause, but not while it plays.
+    pub fn next_step(self, is_playing: bool) -> usize {
+        if is_playing {
+            self.step_index + 1
+        } else {
+            self.steps_done()
         }
+    }
+
+    /// Returns the number of steps that have been played to their end.
+    pub fn steps_done(self) -> usize {
+        let is_over = self.step().is_some() && end_of(self.path, self.step_index) <= self.now;
+        self.step_index + usize::from(is_over)
     }
 }
 
@@ -137,6 +156,7 @@ impl Player {
         Some(FollowedRequest {
             path,
             step_index: position,
+            now,
         })
     }
 
@@ -172,6 +192,30 @@ impl Player {
             }
         }
         FaultStory::find(replay, &crashed, self.recording())
+    }
+
+    /// Returns the sender, the receiver and the content of a message that is in flight, or is the current step.
+    pub fn message(&self, id: Sequence) -> Option<(NodeId, NodeId, &Message)> {
+        if let Some(step) = self
+            .followed()
+            .and_then(FollowedRequest::step)
+            .filter(|step| step.id == id)
+        {
+            return Some((step.from, step.to, &step.message));
+        }
+        let (_, _, envelope) = self.world().in_flight().into_iter().find(|(other, ..)| *other == id)?;
+        Some((envelope.from, envelope.to, &envelope.message))
+    }
+
+    /// If the message of the current step has this ID, and has arrived or not left yet, returns a time at which it is
+    /// on its way. The reader can then still decide its fate.
+    pub(super) fn time_in_flight(&self, id: Sequence) -> Option<Time> {
+        let step = self
+            .followed()?
+            .step()
+            .filter(|step| step.id == id && step.sent < step.end)?;
+        let halfway = step.sent + Span::from_us(step.end.since(step.sent).as_us() / 2);
+        (!(step.sent..step.end).contains(&self.now())).then_some(halfway)
     }
 
     /// Stops following the current request.
@@ -217,6 +261,9 @@ impl Player {
     /// Plays the step of the followed request that has the index `position`, and pauses at its end. If `position` is
     /// past the last step, shows the request's closing caption instead.
     pub(super) fn show_step(&mut self, position: usize) -> Changes {
+        let is_halfway = self.followed().is_some_and(|followed| {
+            followed.step().is_some() && followed.step_index == position && followed.steps_done() == position
+        });
         let Some(following) = &mut self.following else {
             return Changes::default();
         };
@@ -226,7 +273,9 @@ impl Player {
         self.is_playing = following.chosen_step.is_some();
 
         let beginning = beginning_of(&following.path, position);
-        self.seek(SeekTarget::Time(beginning));
+        if !is_halfway {
+            self.seek(SeekTarget::Time(beginning));
+        }
         Changes::TIME_AND_PLAYBACK
     }
 

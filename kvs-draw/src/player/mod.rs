@@ -22,6 +22,7 @@ mod changes;
 mod editing;
 mod follow;
 mod keyframes;
+mod milestones;
 mod playback;
 mod recent_writes;
 mod replay_state;
@@ -51,6 +52,7 @@ pub use self::changes::Changes;
 use self::editing::{RecordingTail, ReplacedRun, UndoStacks};
 use self::follow::FollowState;
 pub use self::follow::FollowedRequest;
+pub use self::milestones::{Milestone, milestones};
 pub(crate) use self::recent_writes::{ClientWrite, RecentWrites, is_open_traffic};
 pub(crate) use self::routed_message::{LOSS_SHOWN, LostMessage, RoutedMessage, recent_losses};
 use self::routine::DeliveryPreviews;
@@ -58,7 +60,7 @@ pub(crate) use self::routine::MessageClassifier;
 pub(crate) use self::server_states::{RecordedState, term_or_activity};
 pub(crate) use self::stamp::Stamp;
 pub(crate) use self::stats::{LoadSample, SAMPLE_INTERVAL_US, ServerLoad, queue_length};
-pub(crate) use self::stored_value::StoredValue;
+pub(crate) use self::stored_value::{StoredValue, writes_at};
 use self::timeline::{SeekTarget, Timeline};
 use crate::command::{Command, Speed};
 
@@ -149,7 +151,12 @@ impl Player {
         // new violation.
         let clears_violation_stop = !matches!(
             command,
-            Command::Pause | Command::SetSpeed(_) | Command::Input(_) | Command::Skip | Command::StepForward
+            Command::Pause
+                | Command::SetSpeed(_)
+                | Command::Input(_)
+                | Command::Inputs(_)
+                | Command::Skip
+                | Command::StepForward
         );
         let changes = self.dispatch(command)?;
         if clears_violation_stop {
@@ -160,7 +167,8 @@ impl Player {
 
     fn dispatch(&mut self, command: Command) -> Result<Changes, CommandError> {
         let changes = match command {
-            Command::Input(input) => self.apply_input(input)?,
+            Command::Input(input) => self.apply_inputs(vec![input])?,
+            Command::Inputs(inputs) => self.apply_inputs(inputs)?,
             Command::Skip => self.skip(),
             Command::StepForward => self.step_forward(),
             Command::Play => self.set_playing(true),

@@ -6,6 +6,7 @@
 use kvs_process::client::RETRIED;
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
+use kvs_process::status::Term;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Anomaly;
@@ -23,6 +24,15 @@ const LIST_LENGTH_MAX: usize = 2_000;
 pub(super) struct RunStats {
     anomalies: Vec<FoundAnomaly>,
     samples: Vec<LoadSample>,
+    pub(super) leaders: Vec<NewLeader>,
+}
+
+/// A server has begun to lead.
+pub(super) struct NewLeader {
+    step: u64,
+    pub(super) time: Time,
+    pub(super) server: NodeId,
+    pub(super) term: Term,
 }
 
 impl RunStats {
@@ -69,7 +79,28 @@ impl RunStats {
 
     pub(super) fn discard_after(&mut self, step: u64) {
         self.anomalies.retain(|found| found.step <= step);
+        self.leaders.retain(|leader| leader.step <= step);
         self.samples.retain(|sample| sample.step <= step);
+    }
+
+    /// Records that `server` leads after this step, if it does so in a new term.
+    pub(super) fn record_leader(&mut self, step: u64, server: NodeId, world: &World) {
+        let status = world.node(server).status();
+        let Some(term) = status.term.filter(|_| status.leads) else {
+            return;
+        };
+        let is_known = |known: &NewLeader| known.step >= step || (known.server == server && known.term == term);
+        if !self.leaders.iter().rev().any(is_known) {
+            push_bounded(
+                &mut self.leaders,
+                NewLeader {
+                    step,
+                    time: world.now(),
+                    server,
+                    term,
+                },
+            );
+        }
     }
 
     pub(super) fn latest_anomaly(&self, up_to_step: u64) -> Option<&FoundAnomaly> {

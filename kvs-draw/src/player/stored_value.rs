@@ -1,7 +1,7 @@
 //! A server's keys and values as text, so that figures can show and compare them whatever the store's value type is.
 
 use kvs_process::model::{Key, StoredCrdt, VectorClock};
-use kvs_process::process::Server;
+use kvs_process::process::{NodeId, Server};
 use kvs_process::status::StorageRef;
 use kvs_process::store::Node;
 use kvs_process::time::Time;
@@ -99,4 +99,13 @@ impl StoredValue {
     pub(crate) fn line(&self) -> String {
         format!("{} = {}", self.key, self.value)
     }
+}
+
+/// Returns how many of the writes in a clock were made at this replica.
+pub(crate) fn writes_at(clock: &VectorClock, node: NodeId) -> u64 {
+    clock
+        .iter()
+        .filter(|(replica, _)| replica.node == node)
+        .map(|(_, count)| count)
+        .sum()
 }

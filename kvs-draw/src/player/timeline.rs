@@ -10,7 +10,7 @@ use std::cell::{Ref, RefCell};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Anomaly;
 use kvs_sim::world::{Moment, World};
-use kvs_sim::{Input, RecentHistory, Recording, Refusal, Replay, Sim, TraceEntry};
+use kvs_sim::{Input, RecentHistory, Recording, Refusal, Replay, Sim, TraceEntry, TraceEvent};
 
 use super::keyframes::Keyframes;
 use super::replay_state::ReplayState;
@@ -264,6 +264,13 @@ impl Timeline {
         }
         self.stats
             .sample_if_due(step, self.current.replay.sim().world(), &self.current.totals.requests);
+        if let Some(TraceEntry {
+            event: TraceEvent::Delivered { to, .. },
+            ..
+        }) = self.last_step_entries().first()
+        {
+            self.stats.record_leader(step, *to, self.current.replay.sim().world());
+        }
         self.keyframes.save_if_due(&self.current);
     }
 
@@ -359,11 +366,8 @@ impl Timeline {
 
     // ---- changing the run
 
-    /// Applies an input now, and discards everything after the current moment.
+    /// Applies an input now, and discards everything after the current moment, even if the input is refused.
     pub(super) fn apply_input(&mut self, input: Input) -> Result<(), Refusal> {
-        // A refused input must not discard anything, so try it on a copy first. Copies are cheap.
-        self.sim().clone().apply(&input, &mut ())?;
-
         self.discard_future();
         self.horizon = self.now();
         self.current.apply_input(&mut self.recording, input, &mut self.window)?;

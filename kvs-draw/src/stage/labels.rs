@@ -1,155 +1,147 @@
-//! The methods of [`Stage`] that choose the text and the color of a message's token, the rounded label that travels
-//! along a link.
-//!
-//! Room on the stage is scarce, so a message offers several wordings, such as `put x=1` and just `x=1`. The caller
-//! draws the first one that fits. A token is solid if it carries a value, and hollow otherwise.
+//! Finds a free place for everything on the stage that doesn't have a fixed one.
 
-use kvs_process::message::{Color, Message};
-use kvs_process::model::{KVSOperation, KVSResponse, Key};
-use kvs_process::process::NodeId;
+use std::f64::consts::{FRAC_PI_2, TAU};
 
-use super::Stage;
-use super::shapes::text_width;
-use super::tokens::StageToken;
-use crate::colors::{ELECTION_HUE, GOOD_HUE, MUTED_HUE};
-use crate::player::ClientWrite;
+use super::shapes::{FONT_SIZE_MIN, ems_in, line, line_height, text_block, widest_line};
+use super::style::{Class, Styled};
+use super::token::Token;
+use crate::geometry::{Area, Point, Segment, point};
+use crate::markup::{Element, element};
+use crate::text::lines;
 
-/// The maximum width of a message's label, in pixels. Longer texts are shortened.
-const WIDTH_MAX: f64 = 200.0;
-/// The font size of a message's label.
-const FONT_SIZE: f64 = 12.5;
-/// How many of the latest operations are searched for the one that a response belongs to.
-const OPERATIONS_MAX: usize = 60;
+pub(super) const FONT_SIZE: f64 = 13.0;
+/// The room that stays free around a label.
+const GAP: f64 = 1.0;
+/// The search for a free place tries circles that are this far apart, and [`DIRECTIONS`] places on each.
+const SEARCH_STEP: f64 = 6.0;
+const DIRECTIONS: u32 = 12;
+/// The font sizes and widths to try for a note. Between crowded servers, only a narrow one finds room.
+const NOTE_SHAPES: [(f64, f64); 3] = [(FONT_SIZE, 220.0), (12.0, 100.0), (FONT_SIZE_MIN, 80.0)];
 
-impl Stage<'_> {
-    /// Returns the color of a message. A message that carries a client's request or write has that client's color.
-    pub(super) fn hue_of_message(&self, message: &Message, receiver: NodeId) -> &'static str {
-        self.tokens_of_message(message, receiver)
-            .first()
-            .map_or(MUTED_HUE, |token| token.hue)
+/// How far a label may be from the thing that it is about, in steps of the search.
+#[derive(Clone, Copy)]
+pub(super) enum Reach {
+    Exact = 0,
+    Near = 4,
+    /// The label matters so much that it is better far away than missing.
+    Far = 24,
+}
+
+/// The areas of the stage that are taken, and the labels that have been added.
+pub(super) struct Labels {
+    bounds: Area,
+    taken: Vec<Area>,
+    elements: Vec<Element>,
+}
+
+impl Labels {
+    pub(super) fn new(bounds: Area, taken: Vec<Area>) -> Self {
+        Self {
+            bounds: bounds.shrunk(GAP),
+            taken,
+            elements: Vec::new(),
+        }
     }
 
-    /// Returns alternative labels for a message, from the most detailed to the shortest.
-    pub(super) fn tokens_of_message(&self, message: &Message, receiver: NodeId) -> Vec<StageToken> {
-        let tokens = if let Some(request) = message.as_request() {
-            self.request_tokens(&request.op, self.hue_of(request.id.client.node))
-        } else if let Some(response) = message.as_response() {
-            // A response doesn't name its key, so look up the request.
-            let key = self
-                .player
-                .history()
-                .latest(self.player.now())
-                .take(OPERATIONS_MAX)
-                .find(|operation| operation.id == response.id)
-                .and_then(|operation| operation.op().key());
-            vec![self.response_token(key, &response.result)]
-        } else {
-            self.peer_tokens(message, receiver)
-        };
-        tokens
-            .into_iter()
-            .map(|token| token.fitted(WIDTH_MAX, FONT_SIZE))
-            .collect()
+    pub(super) fn reserve(&mut self, area: Area) {
+        self.taken.push(area);
     }
 
-    fn request_tokens(&self, op: &KVSOperation, hue: &'static str) -> Vec<StageToken> {
-        let short = self.request_words(op);
-        let mut wordings = match op {
-            KVSOperation::Put(..) => vec![format!("put {short}")],
-            KVSOperation::PutIf(.., version) => vec![format!("put {short} if v{version}")],
-            _ => Vec::new(),
-        };
-        if fits(&short) {
-            wordings.push(short);
-        } else {
-            let first_words: Vec<&str> = short.split(' ').take(2).collect();
-            wordings.push(first_words.join(" "));
-        }
-
-        let new_token = if op.puts().is_empty() {
-            StageToken::hollow
-        } else {
-            StageToken::solid
-        };
-        wordings.into_iter().map(|words| new_token(words, hue)).collect()
+    pub(super) fn is_free(&self, area: Area) -> bool {
+        let padded = area.shrunk(-GAP);
+        !self.taken.iter().any(|taken| taken.overlaps(padded))
     }
 
-    fn response_token(&self, key: Option<&Key>, result: &KVSResponse) -> StageToken {
-        if result.refusal().is_some() {
-            return StageToken::hollow("refused".into(), MUTED_HUE);
+    /// Reserves the free area that is nearest to `wanted` and has its size, and returns its middle.
+    pub(super) fn place(&mut self, wanted: Area, reach: Reach) -> Option<Point> {
+        if wanted.width() > self.bounds.width() {
+            return None;
         }
-        if result.is_confirmation() {
-            return StageToken::hollow("ok ✓".into(), GOOD_HUE);
-        }
-        if let KVSResponse::Transaction(answer) = result {
-            return StageToken::hollow(answer.to_string(), MUTED_HUE);
-        }
-        if let Some(key) = key {
-            let mut values = self.read_tokens(key, result);
-            match values.len() {
-                0 => return StageToken::hollow("no value".into(), MUTED_HUE),
-                1 => return values.remove(0),
-                _ => {}
+        for attempt in 0..=reach as u32 * DIRECTIONS {
+            let distance = f64::from(attempt.div_ceil(DIRECTIONS)) * SEARCH_STEP;
+            let direction = Point::at_angle(FRAC_PI_2 + TAU * f64::from(attempt) / f64::from(DIRECTIONS));
+            let middle =
+                self.bounds
+                    .keep_inside(wanted.middle() + direction * distance, wanted.width(), wanted.height());
+            let area = Area::around(middle, wanted.width(), wanted.height());
+            if self.is_free(area) {
+                self.reserve(area);
+                return Some(middle);
             }
         }
-        StageToken::solid(result.to_string(), MUTED_HUE)
+        None
     }
 
-    /// Returns alternative labels for a message between servers. If the message's summary is too long, as `Debug`
-    /// output often is, the name of its kind is used instead.
-    fn peer_tokens(&self, message: &Message, receiver: NodeId) -> Vec<StageToken> {
-        let summary = self.message_summary(message);
-        let kind = message.kind();
-        if let Some(ClientWrite { write, client }) = self.recent_writes.write_in(message, receiver) {
-            let value = self.write_token(write, *client);
-            let words = if fits(&summary) {
-                summary
-            } else {
-                format!("{kind}: {}", value.words)
-            };
-            return vec![StageToken::solid(words, value.hue), value];
+    /// Adds a token near `at`, unless there is no room.
+    pub(super) fn add(&mut self, token: &Token, at: Point, reach: Reach) {
+        if let Some(middle) = self.place(token.area(at, FONT_SIZE), reach) {
+            self.elements.push(token.draw(middle, FONT_SIZE));
         }
-
-        let hue = if message.label().look().color == Color::Election {
-            ELECTION_HUE
-        } else {
-            MUTED_HUE
-        };
-        let mut tokens = Vec::new();
-        if fits(&summary) {
-            tokens.push(StageToken::hollow(summary, hue));
-        }
-        tokens.push(StageToken::hollow(kind.into(), hue));
-        tokens
     }
 
-    /// Returns a message's own brief description. If the scene is about a single key `x`, shortens `x=1` to `1`.
-    fn message_summary(&self, message: &Message) -> String {
-        let summary = self.player.names().replace_debug_ids(&message.label().brief());
-        match &self.options.key {
-            Some(key) => without_key(&summary, key.as_str()),
-            None => summary,
+    /// Adds a note about the node in `subject`, with a line that points there.
+    pub(super) fn add_note(&mut self, note: &str, subject: Area) {
+        for reach in [Reach::Near, Reach::Far] {
+            for (font_size, width_max) in NOTE_SHAPES {
+                let lines = lines(note, ems_in(width_max, font_size));
+                let size = point(
+                    widest_line(&lines, font_size),
+                    lines.len() as f64 * line_height(font_size),
+                );
+                let Some(middle) = self.place_beside(subject, size, reach) else {
+                    continue;
+                };
+
+                let pointer = Segment {
+                    from: Area::around(middle, size.x, size.y).edge_toward(subject.middle()),
+                    to: subject.edge_toward(middle),
+                };
+                let note = element("g").class(Class::Remark).child(line(Class::Pointer, pointer));
+                return self.elements.push(note.children(text_block(middle, font_size, &lines)));
+            }
         }
+    }
+
+    /// Reserves an area of this size below, above or beside `subject`, and returns its middle.
+    pub(super) fn place_beside(&mut self, subject: Area, size: Point, reach: Reach) -> Option<Point> {
+        let middles = Area::around(subject.middle(), subject.width() + size.x, subject.height() + size.y);
+        [point(0.0, 1.0), point(0.0, -1.0), point(1.0, 0.0), point(-1.0, 0.0)]
+            .into_iter()
+            .map(|side| middles.shrunk(-SEARCH_STEP).at(side))
+            .find_map(|middle| self.place(Area::around(middle, size.x, size.y), reach))
+    }
+
+    pub(super) fn into_elements(self) -> Vec<Element> {
+        self.elements
     }
 }
 
-/// Replaces each `key=value` and `key = value` in a text with just the value.
-fn without_key(text: &str, key: &str) -> String {
-    let mut words: Vec<&str> = Vec::new();
-    for word in text.split(' ') {
-        if word == "=" && words.last() == Some(&key) {
-            words.pop();
-        } else if let Some((name, value)) = word.split_once('=')
-            && name == key
-        {
-            words.push(value);
-        } else {
-            words.push(word);
-        }
-    }
-    words.join(" ")
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-fn fits(words: &str) -> bool {
-    text_width(words, FONT_SIZE) < WIDTH_MAX
+    fn empty(width: f64, height: f64) -> Labels {
+        Labels::new(Area::from_corner(Point::ORIGIN, width, height), Vec::new())
+    }
+
+    #[test]
+    fn a_second_label_steps_aside() {
+        let mut labels = empty(200.0, 200.0);
+        let wanted = Area::around(point(100.0, 100.0), 60.0, 16.0);
+
+        let first = labels.place(wanted, Reach::Near).unwrap();
+        let second = labels.place(wanted, Reach::Near).unwrap();
+
+        assert_eq!(first, wanted.middle());
+        assert!((second.y - first.y).abs() >= 16.0, "{second:?} covers the first label");
+    }
+
+    #[test]
+    fn a_label_without_room_gets_no_place() {
+        let mut labels = empty(70.0, 30.0);
+        let wanted = Area::around(Point::ORIGIN, 60.0, 16.0);
+
+        assert_eq!(labels.place(wanted, Reach::Far), Some(point(31.0, 9.0)));
+        assert_eq!(labels.place(wanted, Reach::Far), None);
+    }
 }

@@ -1,254 +1,197 @@
-//! The methods of [`Stage`] that choose and draw the links between nodes.
+//! Chooses and draws the links between nodes.
 //!
-//! Any node can send to any other, but drawing every link would clutter the stage. A person (a client) gets a link to
-//! the server that they currently use, and servers get links to the peers that they regularly talk to.
-//! [`link_geometry`](super::link_geometry) computes the shape of each link. All lengths are in pixels.
+//! Any node can send to any other, but drawing every link would clutter the stage. A person gets a link to the server
+//! that she currently uses, and servers get links to the peers that they regularly talk to. A link is named by its two
+//! nodes, the lower ID first.
 
-use kvs_process::data::SortedSet;
 use kvs_process::process::NodeId;
 use kvs_process::store::Role;
-use kvs_sim::TraceEvent;
+use kvs_sim::{Input, TraceEvent};
 
-use super::layout::is_chain;
-use super::link_geometry::CUT_POSITION;
-use super::shapes::{button, circle, curve, group, path, rotated};
-use super::{Interaction, Stage};
-use crate::geometry::Curve;
+use super::frame::Frame;
+use super::labels::Labels;
+use super::layout::{Layout, is_chain};
+use super::shapes::{TabStop, button, curve, sign};
+use super::style::{Class, Styled};
+use super::view::ClusterView;
+use crate::Selection;
+use crate::geometry::Area;
 use crate::markup::{Element, element};
 use crate::player::statements::Highlight;
 
+/// Where a cut is marked, as a fraction of the link's length. It is off center, because links often cross there.
+pub(super) const CUT_POSITION: f64 = 0.41;
 /// How many of the latest trace entries are searched for the server that last answered a client.
 const ENTRIES_MAX: usize = 1_000;
-/// The radius of the dot at the server's end of a person's link.
-const PLUG_RADIUS: f64 = 4.0;
-/// The distance from a person's center at which the link ends.
-const PERSON_RADIUS: f64 = 27.0;
+/// With more servers in a group than this, only a leader's links are drawn. All of them would be a gray mesh.
+const MESH_SERVERS_MAX: u32 = 9;
 /// The mark for a cut: a bar across a horizontal link.
-const BAR_PATH: &str = "M0-19V19";
+const BAR_PATH: &str = "M0-14V14";
 /// The mark for a one-way cut: an arrow that runs into the bar from the left.
-const ONE_WAY_BAR_PATH: &str = "M0-19V19M-22 0H-8M-14-6L-8 0-14 6";
+const ONE_WAY_BAR_PATH: &str = "M0-14V14M-22 0H-6M-12-6L-6 0-12 6";
+const MARK_SIZE: f64 = 16.0;
 
-/// Which directions of a link are cut. Forward is from the lower node ID to the higher.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum LinkState {
-    Up,
-    Cut,
-    CutForward,
-    CutBackward,
-}
-
-impl Stage<'_> {
-    pub(super) fn draw_links(&self, interaction: &Interaction) -> Vec<Element> {
-        let links = self.visible_links();
-        let tab_stop = interaction
-            .link_tab_stop
-            .filter(|link| links.contains(link))
-            .or(links.first().copied());
-        links
-            .into_iter()
-            .filter_map(|link| self.draw_link(link, tab_stop == Some(link), interaction))
-            .collect()
+/// Returns the links that are drawn even if nothing is cut.
+pub(super) fn usual(view: &ClusterView<'_>, layout: &Layout) -> Vec<(NodeId, NodeId)> {
+    // Where links cross, the later one takes the click. That should be the one between servers.
+    let mut links = Vec::new();
+    for &person in &view.people {
+        links.extend(server_of(view, person).map(|server| (server, person)));
     }
-
-    /// Returns the server to which a client's link is drawn. This is the first of the following that exists: the proxy,
-    /// the server that the client is waiting for, the server that answered it last, or the server that will get its
-    /// next request.
-    pub(super) fn server_of(&self, person: NodeId) -> Option<NodeId> {
-        let client = self.world.node(person).as_client()?;
-        if let Some(proxy) = self.config.proxy() {
-            return Some(proxy);
-        }
-        if let Some((_, server)) = client.pending() {
-            return Some(server);
-        }
-        if let [only] = self.servers[..] {
-            return Some(only);
-        }
-
-        let last_to_answer = self
-            .player
-            .trace()
-            .iter()
-            .rev()
-            .take(ENTRIES_MAX)
-            .find_map(|entry| match entry.event {
-                TraceEvent::Delivered { from, to, .. } if to == person && self.servers.contains(&from) => Some(from),
-                _ => None,
-            });
-        if let Some(server) = last_to_answer.or_else(|| self.options.servers_of(person).next()) {
-            return Some(server);
-        }
-        // With shards, the next server depends on the key, which isn't known yet.
-        if self.config.sharding.is_some() {
-            None
-        } else {
-            client.router().server(0)
-        }
-    }
-
-    /// Returns the links to draw, each with the lower ID first. Servers have lower IDs than people.
-    fn visible_links(&self) -> SortedSet<(NodeId, NodeId)> {
-        let mut links = SortedSet::new();
-        for seat in &self.layout.seats {
-            if let Some(server) = self.server_of(seat.client) {
-                links.insert((server, seat.client));
-            }
-        }
-        if self.layout.servers_are_dots() {
-            return links;
-        }
-
-        for (index, &one) in self.servers.iter().enumerate() {
-            let peers = self.servers[index + 1..]
+    if layout.card.is_some() {
+        for (index, &one) in view.servers.iter().enumerate() {
+            let peers = view.servers[index + 1..]
                 .iter()
-                .filter(|other| self.are_peers(one, **other));
+                .filter(|other| are_peers(view, one, **other));
             links.extend(peers.map(|other| (one, *other)));
         }
-
-        // Every cut has to be visible. So add each cut link, unless the wall drawn for a partition already separates
-        // its two nodes.
-        let cuts = self.world.cuts().filter(|(from, to)| !self.wall.is_between(*from, *to));
-        links.extend(cuts.map(|(from, to)| (from.min(to), from.max(to))));
-        links
     }
-
-    /// Whether two servers talk to each other regularly enough to get a link. `one` must have the lower ID.
-    fn are_peers(&self, one: NodeId, other: NodeId) -> bool {
-        if self.config.proxy() == Some(other) {
-            // The proxy forwards each request to a server at the client's site, so link it only to servers whose site
-            // has a client. The nth client is at the nth site.
-            let site = one.0 % self.config.sites();
-            return site < self.config.clients;
-        }
-
-        // Servers of different shards only talk when keys move, so they normally get no link. The exception is a store
-        // with one server per shard and no proxy, whose servers would otherwise have no links at all.
-        let has_other_links = self.layout.has_shard_boxes() || self.config.proxy().is_some();
-        if self.config.shard_index(one) != self.config.shard_index(other) && has_other_links {
-            return false;
-        }
-
-        let roles = (self.config.role(one), self.config.role(other));
-        if self.layout.has_role_columns() {
-            // Each role has a column. Leave out the replicas' links, which would cross other columns and steal the
-            // clicks that are meant for the links there.
-            return matches!(
-                roles,
-                (Role::Proposer, Role::Proxy | Role::Acceptor) | (Role::Proxy | Role::Acceptor, Role::Proposer)
-            );
-        }
-        match roles {
-            (Role::Acceptor, role) | (role, Role::Acceptor) => role == Role::Proposer,
-            (Role::Proposer, role) | (role, Role::Proposer) => role != Role::Proposer,
-            (Role::Proxy, role) | (role, Role::Proxy) => role == Role::Replica,
-            (Role::ViewService, _) | (_, Role::ViewService) => true,
-            // Other servers are all linked, except in chain replication. A chain is drawn in a straight row, where any
-            // longer link would cover those between neighbors.
-            _ => !is_chain(self.config) || self.are_neighbors(one, other),
-        }
-    }
-
-    fn are_neighbors(&self, lower: NodeId, higher: NodeId) -> bool {
-        !self.servers.iter().any(|server| lower < *server && *server < higher)
-    }
-
-    /// Draws the link between two nodes. `a` has the lower ID, so if the link has a person at one end, that is `b`.
-    fn draw_link(&self, (a, b): (NodeId, NodeId), is_tab_stop: bool, interaction: &Interaction) -> Option<Element> {
-        let mut wire = self.link_curve(a, b, 0.0)?;
-        let ends_at_person = !self.config.is_server(b);
-        if ends_at_person {
-            // Messages stop at a person's speech bubble, but the link continues behind it.
-            let person = self.layout.position_of(b)?;
-            wire.to = person + person.direction_to(wire.control) * PERSON_RADIUS;
-        }
-
-        let state = self.link_state(a, b);
-        let is_cut = state != LinkState::Up;
-        let name = format!("{}-{}", self.name(a), self.name(b));
-        let mut link = element("g")
-            .key(name.clone())
-            .with("class", self.link_class(a, b, state, interaction))
-            .with("data-link", name)
-            .with("data-a", a.0.to_string())
-            .with("data-b", b.0.to_string())
-            .with("aria-pressed", is_cut.to_string())
-            .child(curve("reach", wire))
-            .child(curve("wire", wire));
-
-        if ends_at_person && !self.layout.servers_are_dots() {
-            // The link may pass behind another server, so a dot shows where it really ends.
-            let plug = wire.from + wire.from.direction_to(wire.control) * PLUG_RADIUS;
-            link = link.child(group("", plug).child(circle("plug", PLUG_RADIUS)));
-        }
-        if is_cut && !self.wall.is_between(a, b) {
-            link = link.child(draw_cut_mark(wire, state));
-        }
-        Some(button(
-            link,
-            is_tab_stop.into(),
-            describe_link(self.name(a), self.name(b), state),
-        ))
-    }
-
-    fn link_state(&self, a: NodeId, b: NodeId) -> LinkState {
-        match (self.world.is_cut(a, b), self.world.is_cut(b, a)) {
-            (false, false) => LinkState::Up,
-            (true, true) => LinkState::Cut,
-            (true, false) => LinkState::CutForward,
-            (false, true) => LinkState::CutBackward,
-        }
-    }
-
-    fn link_class(&self, a: NodeId, b: NodeId, state: LinkState, interaction: &Interaction) -> String {
-        let state = match state {
-            LinkState::Up => "up",
-            LinkState::Cut => "cut",
-            LinkState::CutForward | LinkState::CutBackward => "cut one-way",
-        };
-        let is_in_anomaly = interaction
-            .anomaly
-            .as_ref()
-            .is_some_and(|anomaly| anomaly.involves_link(a, b));
-        let kind = if self.config.is_server(b) {
-            String::new()
-        } else {
-            format!(" client f-{}", self.hue_of(b))
-        };
-        let lit = if interaction.highlight == Highlight::Link(a, b) {
-            " lit"
-        } else {
-            ""
-        };
-        let bright = if is_in_anomaly { " bright" } else { "" };
-        format!("link {state}{kind}{lit}{bright}")
-    }
+    links
 }
 
-/// Describes the link between the nodes named `a` and `b` for screen readers.
-fn describe_link(a: &str, b: &str, state: LinkState) -> String {
-    let words = match state {
-        LinkState::Up => "up".into(),
-        LinkState::Cut => "cut".into(),
-        LinkState::CutForward => format!("cut from {a} to {b} only"),
-        LinkState::CutBackward => format!("cut from {b} to {a} only"),
+pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
+    let Frame {
+        view,
+        layout,
+        walls,
+        interaction,
+        ..
+    } = frame;
+    let mut links = usual(view, layout);
+    let mut add = |link| {
+        if !links.contains(&link) {
+            links.push(link);
+        }
     };
-    let verb = if state == LinkState::Up { "cut" } else { "heal" };
-    format!("Link {a} – {b}: {words}. Press Enter to {verb} it.")
+    if let Selection::Link(one, other) = interaction.selection {
+        add((one, other));
+    }
+    if layout.card.is_some() {
+        // Every cut has to be visible, unless it is between two clients, who never talk to each other.
+        for (from, to) in view.world.cuts() {
+            if view.config.is_server(from.min(to)) && !walls.is_between(from, to) {
+                add((from.min(to), from.max(to)));
+            }
+        }
+    }
+
+    let tab_stop = interaction
+        .link_tab_stop
+        .filter(|link| links.contains(link))
+        .or(links.first().copied());
+    links
+        .into_iter()
+        .filter_map(|link| draw_link(frame, link, (tab_stop == Some(link)).into(), labels))
+        .collect()
 }
 
-/// Draws a bar across a cut link, with an arrow if messages are lost in only one direction.
-fn draw_cut_mark(wire: Curve, state: LinkState) -> Element {
-    let mut degrees = wire.chord().direction().angle().to_degrees();
-    if state == LinkState::CutBackward {
-        degrees += 180.0;
-    }
-    let shape = if state == LinkState::Cut {
-        BAR_PATH
-    } else {
-        ONE_WAY_BAR_PATH
+fn draw_link(frame: &Frame<'_>, (a, b): (NodeId, NodeId), tab_stop: TabStop, labels: &mut Labels) -> Option<Element> {
+    let Frame { view, interaction, .. } = frame;
+    let wire = frame.layout.link(a, b)?;
+    let forward = wire.chord().direction();
+    let one_way = |from, to| format!("cut from {} to {} only", view.name(from), view.name(to));
+    let (state, mark) = match (view.world.is_cut(a, b), view.world.is_cut(b, a)) {
+        (false, false) => ("up".into(), None),
+        (true, true) => ("cut".into(), Some((BAR_PATH, forward))),
+        (true, false) => (one_way(a, b), Some((ONE_WAY_BAR_PATH, forward))),
+        (false, true) => (one_way(b, a), Some((ONE_WAY_BAR_PATH, -forward))),
     };
-    let mark = rotated(element("g"), degrees)
-        .child(path("glow", BAR_PATH))
-        .child(path("bar", shape));
-    group("", wire.at(CUT_POSITION)).child(mark)
+
+    let name = format!("{}-{}", view.name(a), view.name(b));
+    let is_lit = interaction.highlight == Highlight::Link(a, b) || interaction.selection == Selection::Link(a, b);
+    let mut link = element("g")
+        .key(name.clone())
+        .class(Class::Link)
+        .class(if mark.is_some() { Class::Cut } else { Class::Up })
+        .class_if(is_lit, Class::Lit)
+        .class_if(
+            interaction
+                .anomaly
+                .as_ref()
+                .is_some_and(|anomaly| anomaly.involves_link(a, b)),
+            Class::Bright,
+        )
+        .with("data-link", name)
+        .with("data-a", a.0.to_string())
+        .with("data-b", b.0.to_string())
+        .with("aria-pressed", mark.is_some().to_string())
+        .child(curve(Class::Reach, wire))
+        .child(curve(Class::Wire, wire));
+    if !view.config.is_server(b) {
+        link = link.class(Class::Client).hue(view.hue_of(b));
+    }
+    if let Some((shape, direction)) = mark
+        && !frame.walls.is_between(a, b)
+    {
+        labels.reserve(Area::around(wire.at(CUT_POSITION), MARK_SIZE, MARK_SIZE));
+        link = link.child(sign(Class::Bar, shape, wire.at(CUT_POSITION), direction));
+    }
+
+    let effect = match mark {
+        _ if view.options.has_link_menus => "for its menu",
+        Some(_) => "to heal it",
+        None => "to cut it",
+    };
+    let label = format!(
+        "Link {} – {}: {state}. Press Enter {effect}.",
+        view.name(a),
+        view.name(b)
+    );
+    Some(button(link, tab_stop, label))
+}
+
+/// Returns the server to which a client's link is drawn. This is the first of the following that exists: the server
+/// that the client was moved to, the proxy, the server that the client is waiting for, the server that answered it
+/// last, or the server that will get its next request.
+fn server_of(view: &ClusterView<'_>, person: NodeId) -> Option<NodeId> {
+    let client = view.world.node(person).as_client()?;
+    if let Some(server) = view.player.sim().connection_of(person).or(view.config.proxy()) {
+        return Some(server);
+    }
+    if let Some((_, server)) = client.pending() {
+        return Some(server);
+    }
+    if let [only] = view.servers[..] {
+        return Some(only);
+    }
+
+    for entry in view.player.trace().iter().rev().take(ENTRIES_MAX) {
+        match entry.event {
+            TraceEvent::Delivered { from, to, .. } if to == person && view.servers.contains(&from) => {
+                return Some(from);
+            }
+            TraceEvent::Input(Input::Connect { client, .. }) if client == person => break,
+            _ => {}
+        }
+    }
+    // With shards, the next server depends on the key, which isn't known yet.
+    let routed = || client.router().server(0).filter(|_| view.config.sharding.is_none());
+    view.options.servers_of(person).next().or_else(routed)
+}
+
+/// Whether two servers talk to each other regularly enough to get a link. `one` must have the lower ID.
+fn are_peers(view: &ClusterView<'_>, one: NodeId, other: NodeId) -> bool {
+    let config = view.config;
+    if config.proxy() == Some(other) {
+        // The proxy forwards each request to a server at the client's site. The nth client is at the nth site.
+        return one.0 % config.sites() < config.clients;
+    }
+    if config.shard_index(one) != config.shard_index(other) {
+        // Shards only talk when keys move. That gets a link only if there would otherwise be none at all.
+        return config.shard_size() == Some(1) && config.proxy().is_none() && config.servers <= MESH_SERVERS_MAX;
+    }
+
+    let has_leader = || view.world.node(one).status().leads || view.world.node(other).status().leads;
+    match (config.role(one), config.role(other)) {
+        (Role::Proposer, role) | (role, Role::Proposer) => match role {
+            Role::Proxy | Role::Acceptor => true,
+            Role::Proposer => false,
+            _ => has_leader(),
+        },
+        (Role::Acceptor | Role::Proxy, _) | (_, Role::Acceptor | Role::Proxy) => false,
+        (Role::ViewService, _) | (_, Role::ViewService) => true,
+        _ if config.has_role(Role::Acceptor) => false,
+        _ if is_chain(config) => !view.servers.iter().any(|server| one < *server && *server < other),
+        _ => config.sites() <= MESH_SERVERS_MAX || has_leader(),
+    }
 }

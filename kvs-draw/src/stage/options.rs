@@ -22,20 +22,15 @@ pub struct StageOptions {
     pub hidden: Vec<String>,
     /// The request buttons to show below the clients.
     pub buttons: Vec<RequestButton>,
-    /// Short texts to show below servers, or above clients.
+    /// Short texts to show next to nodes.
     pub notes: Vec<(NodeId, String)>,
     /// Whether the servers that answered the last write and the last read are outlined.
     pub shows_quorums: bool,
     /// Whether to show the clocks of all servers, instead of only the clocks that are wrong.
     pub shows_clocks: bool,
-    /// Whether to line the servers up by the site that they run at. Each shard then gets a row or, in a store with
-    /// separate acceptors, each role gets a column.
-    pub shows_sites: bool,
-    /// Whether to reserve room above the servers for the bar that breaks down the latency of a followed request.
-    pub shows_latency: bool,
-    /// Whether a server that gossips shows how many rumors it spreads.
-    pub shows_rumors: bool,
-    /// The names of the fields to show on a card above each server, such as `voted-for`. Unknown names are ignored.
+    /// Whether a click on a link opens its menu, instead of cutting or healing it at once.
+    pub has_link_menus: bool,
+    /// The names of the fields to show on each server's card, such as `voted-for`. Unknown names are ignored.
     pub card_fields: Vec<String>,
     /// The key that the scene is about. Labels leave this key out, so they show `1` instead of `x=1`.
     pub key: Option<Key>,
@@ -82,13 +77,6 @@ impl StageOptions {
 
     pub(super) fn is_main_key(&self, key: &Key) -> bool {
         self.key.as_ref() == Some(key)
-    }
-
-    pub(super) fn note_at(&self, node: NodeId) -> Option<&str> {
-        self.notes
-            .iter()
-            .find(|(noted, _)| *noted == node)
-            .map(|(_, note)| note.as_str())
     }
 
     /// Iterates over the servers that a person's buttons are explicitly addressed to.

@@ -5,7 +5,8 @@ use kvs_process::store::invariant::Sequence;
 use kvs_sim::{Input, Links};
 use serde::{Deserialize, Serialize};
 
-use super::StageOptions;
+use super::{Cuts, Intent, StageOptions};
+use crate::Selection;
 use crate::player::Player;
 
 /// How far a click sets a clock back.
@@ -18,16 +19,16 @@ const CLOCK_BEHIND_MAX_US: i64 = 1_500_000;
 pub enum StagePart {
     /// A server or a client.
     Node(NodeId),
-    /// The button for a server's menu.
-    Menu(NodeId),
+    /// The button that crashes or restarts a server.
+    Power(NodeId),
     /// A server's clock.
     Clock(NodeId),
     /// A person's button, by its index in [`StageOptions::buttons`].
     Button(usize),
     /// The link between two nodes.
     Link(NodeId, NodeId),
-    /// The button that heals a partition.
-    Wall,
+    /// The button that heals a wall, by the wall's index among the [`Cuts`].
+    Wall(usize),
     /// A message in flight.
     Message(Sequence),
     /// The background.
@@ -35,12 +36,18 @@ pub enum StagePart {
 }
 
 impl StagePart {
-    /// Returns the simulator input for a click on this part, or None if the click opens a menu or does nothing.
-    pub fn input(self, player: &Player, options: &StageOptions) -> Option<Input> {
+    /// Returns what a click on this part means. A click on a node or a message never changes the run.
+    pub fn intent(self, player: &Player, options: &StageOptions) -> Option<Intent> {
         let world = player.world();
-        match self {
-            Self::Node(server) if world.is_up(server) => Some(Input::Crash(server)),
-            Self::Node(server) => Some(Input::Restart(server)),
+        let input = match self {
+            Self::Ground => return None,
+            Self::Node(node) => return Some(Intent::OpenMenu(Selection::Node(node))),
+            Self::Message(id) => return Some(Intent::OpenMenu(Selection::Message(id))),
+            Self::Link(a, b) if options.has_link_menus => return Some(Intent::OpenMenu(Selection::Link(a, b))),
+            Self::Wall(index) => return Some(Intent::Apply(Cuts::new(player).heal(index))),
+
+            Self::Power(server) if world.is_up(server) => Input::Crash(server),
+            Self::Power(server) => Input::Restart(server),
             Self::Clock(node) => {
                 let set_back_us = world.clock_offset_us(node) - CLOCK_STEP_US;
                 let offset_us = if set_back_us < -CLOCK_BEHIND_MAX_US {
@@ -48,13 +55,12 @@ impl StagePart {
                 } else {
                     set_back_us
                 };
-                Some(Input::Clock { node, offset_us })
+                Input::Clock { node, offset_us }
             }
-            Self::Button(index) => Some(options.buttons.get(index)?.input(player)),
-            Self::Link(a, b) if world.is_cut(a, b) || world.is_cut(b, a) => Some(Input::Heal(Links::pair(a, b))),
-            Self::Link(a, b) => Some(Input::Cut(Links::pair(a, b))),
-            Self::Wall => Some(Input::HealAll),
-            Self::Menu(_) | Self::Message(_) | Self::Ground => None,
-        }
+            Self::Button(index) => options.buttons.get(index)?.input(player),
+            Self::Link(a, b) if world.is_cut(a, b) || world.is_cut(b, a) => Input::Heal(Links::pair(a, b)),
+            Self::Link(a, b) => Input::Cut(Links::pair(a, b)),
+        };
+        Some(Intent::Apply(vec![input]))
     }
 }

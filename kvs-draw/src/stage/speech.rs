@@ -1,69 +1,114 @@
-//! The methods of [`Stage`] that decide what a person's speech bubble says about their latest request, such as
-//! `x=1 waits…` or `x is 2, was 1`.
+//! Decides what a person's speech bubble says, such as `x=1 waits…` or `x is 2, was 1`.
 //!
 //! The bubble normally shows only what the client knows. If the request is the subject of an anomaly, such as a lost
 //! write, the bubble shows that too.
 
 use kvs_process::client::ClientNode;
-use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Value};
-use kvs_sim::Operation;
+use kvs_process::message::Message;
+use kvs_process::model::{KVSOperation, KVSResponse, OperationKind, Outcome, Value};
+use kvs_process::process::NodeId;
 use kvs_sim::check::AnomalyKind;
+use kvs_sim::{Input, Operation, TraceEvent};
 
-use super::Stage;
-use super::layout::Seat;
-use super::node::NOTE_SIZE;
-use super::shapes::text_width;
+use super::style::Class;
+use super::view::ClusterView;
 use crate::player::is_open_traffic;
 
 /// How many of the latest operations are searched for a person's requests.
 const OPERATIONS_MAX: usize = 5_000;
-/// The total width of text that fits into the two lines of a speech bubble, as a multiple of the width reserved for the
-/// speaker (their `Seat`).
-const BUBBLE_CAPACITY: f64 = 1.2;
+/// How many of the latest trace entries are searched for a notification.
+const ENTRIES_MAX: usize = 5_000;
+/// The most bytes that a bubble spends on comparing a read with the one before it.
+const COMPARISON_LENGTH_MAX: usize = 26;
 
 /// The contents of a speech bubble.
 pub(super) struct Speech {
     pub(super) words: String,
     /// The CSS class that styles the bubble.
-    pub(super) class: &'static str,
+    pub(super) class: Class,
 }
 
 impl Speech {
     fn waiting(words: String) -> Self {
-        Self { words, class: "waits" }
+        Self {
+            words,
+            class: Class::Waits,
+        }
     }
 
     fn neutral(words: String) -> Self {
-        Self { words, class: "" }
+        Self {
+            words,
+            class: Class::Plain,
+        }
     }
 
     fn good(words: String) -> Self {
-        Self { words, class: "good" }
+        Self {
+            words,
+            class: Class::Good,
+        }
     }
 
     fn bad(words: String) -> Self {
-        Self { words, class: "bad" }
+        Self {
+            words,
+            class: Class::Bad,
+        }
     }
 }
 
-impl Stage<'_> {
-    /// Returns the speech bubble that describes the latest request of the client drawn at `seat`, or None if that
-    /// client has made no recent request.
-    pub(super) fn speech(&self, seat: &Seat) -> Option<Speech> {
-        let now = self.player.now();
-        let mut operations = self
-            .player
-            .history()
-            .numbered()
-            .rev()
-            .take(OPERATIONS_MAX)
-            .filter(|(_, operation)| {
-                operation.client() == seat.client && operation.called <= now && !is_open_traffic(operation.id)
-            });
+/// A client with a speech bubble.
+pub(super) struct Speaker<'a> {
+    pub(super) view: &'a ClusterView<'a>,
+    pub(super) client: NodeId,
+}
+
+impl Speaker<'_> {
+    /// Returns what the client has heard or asked last, or `None` if that was long ago.
+    pub(super) fn speech(&self) -> Option<Speech> {
+        self.notification().or_else(|| self.latest_request())
+    }
+
+    /// Describes a new subscription or its latest notification, unless a call or a reply has followed it.
+    fn notification(&self) -> Option<Speech> {
+        if !self.view.config.supports(OperationKind::Subscribe) {
+            return None;
+        }
+        let mut recent = self.view.player.trace().iter().rev().take(ENTRIES_MAX);
+        let latest = recent.find(|entry| match entry.event {
+            TraceEvent::ToOutside { node, .. } => node == self.client,
+            TraceEvent::Input(Input::Watch { client, .. }) => client == self.client,
+            _ => false,
+        })?;
+        Some(Speech::neutral(match &latest.event {
+            TraceEvent::ToOutside {
+                message: Message::Noticed(report),
+                ..
+            } => format!("notified: {:#}", report.notice),
+            TraceEvent::Input(Input::Watch { watch, .. }) if watch.is_on => {
+                format!("subscribes at {}", self.view.name(watch.server))
+            }
+            _ => return None,
+        }))
+    }
+
+    fn latest_request(&self) -> Option<Speech> {
+        let now = self.view.player.now();
+        let mut operations =
+            self.view
+                .player
+                .history()
+                .numbered()
+                .rev()
+                .take(OPERATIONS_MAX)
+                .filter(|(_, operation)| {
+                    operation.client() == self.client && operation.called <= now && !is_open_traffic(operation.id)
+                });
         let (number, operation) = operations.next()?;
         let request = match operation.op() {
             KVSOperation::Put(key, value) | KVSOperation::PutIf(key, value, _) => format!("{key}={value}"),
-            other => self.request_words(other),
+            other => self.view.request_words(other),
         };
         let Some(ended) = operation.ended.as_ref().filter(|ended| ended.at <= now) else {
             return Some(Speech::waiting(format!("{request} waits…")));
@@ -72,13 +117,13 @@ impl Stage<'_> {
         let speech = match &ended.outcome {
             Outcome::Ok(response) => {
                 let earlier = operations.map(|(_, operation)| operation);
-                self.describe_response(seat, operation, &request, response, earlier)
+                self.describe_response(operation, &request, response, earlier)
             }
             Outcome::Maybe | Outcome::MaybeClosed => Speech::neutral(format!("{request} may be saved, or not")),
             Outcome::Unavailable => Speech::neutral(format!("{request}: no reply")),
         };
 
-        let anomaly = self.player.anomaly().filter(|anomaly| anomaly.subject == number);
+        let anomaly = self.view.player.anomaly().filter(|anomaly| anomaly.subject == number);
         Some(match anomaly.map(|anomaly| anomaly.kind) {
             Some(AnomalyKind::LostWrite) => Speech::bad(format!("{request} was saved, and is lost")),
             // A reply with several values counts as an anomaly, because a single server would never give it. Don't mark
@@ -95,7 +140,7 @@ impl Stage<'_> {
     /// person's earlier operations, latest first.
     fn describe_response<'o>(
         &self,
-        seat: &Seat,
+
         operation: &Operation,
         request: &str,
         response: &KVSResponse,
@@ -107,8 +152,9 @@ impl Stage<'_> {
 
         let op = operation.op();
         let is_in_transaction = self
+            .view
             .world
-            .node(seat.client)
+            .node(self.client)
             .as_client()
             .is_some_and(ClientNode::is_in_transaction);
         if is_in_transaction && !op.puts().is_empty() {
@@ -120,7 +166,7 @@ impl Stage<'_> {
             return Speech::neutral(format!(
                 "{key} is {}{}",
                 found.value,
-                self.version_suffix(found.version)
+                self.view.version_suffix(found.version)
             ));
         }
         if response.is_confirmation() {
@@ -135,7 +181,7 @@ impl Stage<'_> {
         // Mention the previous value if it fits, so that the reader can see whether the new value is fresh or stale.
         if let Some(previous) = earlier.next()
             && let Some(words) = describe_change(previous, operation)
-            && text_width(&words, NOTE_SIZE) < BUBBLE_CAPACITY * seat.width
+            && words.len() <= COMPARISON_LENGTH_MAX
         {
             return Speech::neutral(words);
         }
@@ -180,7 +226,9 @@ fn describe_result(op: &KVSOperation, response: &KVSResponse) -> String {
         let values: Vec<&str> = values.iter().map(Value::as_str).collect();
         return format!("{key} is {}", values.join(" and "));
     }
-    if op.is_command() {
+    if let KVSOperation::Batch(_) = op {
+        format!("batch: {response}")
+    } else if op.is_command() {
         format!("{op}: {response}")
     } else {
         response.to_string()

@@ -103,7 +103,9 @@ impl Playthrough {
                 let changes = player.apply(command)?;
                 Ok(changes.and(self.check_task(player)))
             }
-            Command::Input(_) | Command::Continue(..) | Command::SetOption { .. } if !self.is_locked() => {
+            Command::Input(_) | Command::Inputs(_) | Command::Continue(..) | Command::SetOption { .. }
+                if !self.is_locked() =>
+            {
                 let changes = player.apply(command)?;
                 self.record_action(changes);
                 Ok(changes.and(player.apply(Command::Play)?))

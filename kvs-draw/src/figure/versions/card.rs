@@ -7,12 +7,13 @@ use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 
 use super::VersionsFigure;
-use super::history::{VersionCard, writes_at};
+use super::history::VersionCard;
 use crate::colors::{Hue, MUTED_HUE};
 use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, MIDDLE};
 use crate::figure::look::{MUTED, OUTLINE, PLAIN, SOLID, STROKE, STRONG, THICK};
 use crate::figure::{OutcomeLabel, SEARCH_LIMIT, Tone, format_duration};
 use crate::geometry::{Point, point};
+use crate::player::writes_at;
 
 /// Where the upper of two lines of text goes, relative to their middle.
 const UPPER_LINE: Point = point(0.0, -9.0);

@@ -141,12 +141,3 @@ pub(in crate::figure) fn latest_key(run: RunView<'_>, states: &[RecordedState]) 
             .map(|stored| stored.key.clone())
     })
 }
-
-/// Returns how many of the writes in a clock were made at this replica.
-pub(in crate::figure) fn writes_at(clock: &VectorClock, node: NodeId) -> u64 {
-    clock
-        .iter()
-        .filter(|(replica, _)| replica.node == node)
-        .map(|(_, count)| count)
-        .sum()
-}

@@ -10,8 +10,8 @@ mod history;
 use kvs_process::process::NodeId;
 
 use self::card::VersionMetadata;
+pub(super) use self::history::latest_key;
 use self::history::{VersionCard, VersionConflict, collect_cards};
-pub(super) use self::history::{latest_key, writes_at};
 use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
 use super::faults::{FaultSpan, FaultTarget, recent_faults};
 use super::labels::spot;
@@ -19,6 +19,7 @@ use super::{RunView, floor_to_usize};
 use crate::figure::look::{ASIDE, BAD, BAND, FAULT, MUTED, PLAIN, RULE, STROKE, STRONG};
 use crate::geometry::{Point, point};
 use crate::player::StoredValue;
+use crate::player::writes_at;
 
 const TITLE_Y: f64 = 10.0;
 const TITLE_HEIGHT: f64 = 22.0;

@@ -1,155 +1,163 @@
-//! Decides where servers and people (the clients) stand. All lengths are in pixels.
+//! Decides where servers and people (the clients) stand, and where the lines between them run.
 //!
-//! The layout depends only on the cluster's configuration, the stage options and the available area, so nothing jumps
-//! while a run plays. It is computed from the outside in:
-//!
-//! 1. [`seats`] puts the people at the sides of the stage, or along its bottom.
-//! 2. The latency bar, if there is one, takes the top of the remaining area.
-//! 3. [`placement`] fills the rest with servers that are as large as possible. It leaves the shape of each group of
-//!    servers, such as a ring, to [`patterns`].
+//! Servers and seats depend only on the configuration, the options and the size of the stage, so nothing jumps while a
+//! run plays. [`seats`] puts the people at the edges. [`arrangement`] proposes patterns for the servers, and
+//! [`card_size`] finds the largest cards with which a pattern fits into the rest.
 
-mod patterns;
-mod placement;
+mod arrangement;
+mod card_size;
+mod route;
 mod seats;
 
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, Role};
-pub(super) use patterns::is_chain;
-use placement::Placement;
-pub(super) use placement::{RoleBox, ServerBoxes, ShardBox};
-pub(super) use seats::{BUBBLE_HEIGHT, Seat};
-use seats::{Seating, Sides};
+use kvs_process::store::Role;
 
-use super::StageOptions;
-use crate::geometry::{Area, Point};
+use self::arrangement::Arrangement;
+pub(super) use self::arrangement::is_chain;
+pub(super) use self::card_size::CardSize;
+pub(super) use self::seats::Seat;
+use self::seats::{Seating, Sides};
+use super::labels::{Labels, Reach};
+use super::view::ClusterView;
+use crate::geometry::{Area, Curve, Point, point};
 
-/// The space along the edges of the stage, and between boxes.
-const MARGIN: f64 = 8.0;
-const LATENCY_BAR_HEIGHT: f64 = 40.0;
-/// The distance from a person's center at which messages start and end.
-const PERSON_RADIUS: f64 = 28.0;
-/// Replaces [`PERSON_RADIUS`] for people below the servers, whose messages have to start above the speech bubble.
-const PERSON_WITH_BUBBLE_RADIUS: f64 = 56.0;
-const LARGE_SERVER_RADIUS_MIN: f64 = 34.0;
+/// The stage is never laid out smaller than this in either direction.
+const SIZE_MIN: f64 = 240.0;
+/// On a stage that is larger than this, everything grows.
+const UNZOOMED_SIZE_MAX: Point = point(980.0, 500.0);
+/// The room between the people and the edge of the stage.
+const MARGIN: f64 = 6.0;
+/// The room around the servers, for their crowns and buttons, and for a finger that draws a wall.
+const CLUSTER_MARGIN: f64 = 14.0;
+/// The extra room to try for the messages between people and servers, if the cards can spare it.
+const AISLES: [f64; 2] = [56.0, 28.0];
+/// The size of a person who stands next to a server.
+const VISITOR_SIZE: Point = point(40.0, 40.0);
+/// How far messages keep to the right of their link, so that the two directions don't collide.
+const LANE_OFFSET: f64 = 6.0;
 
-/// The positions of everything on the stage that doesn't move.
-pub(super) struct StageLayout {
-    /// The area of the whole stage.
+/// The positions of the nodes.
+pub(super) struct Layout {
+    /// The number of pixels per unit.
+    pub(super) zoom: f64,
     pub(super) whole: Area,
-    /// The area that is left for the servers.
-    pub(super) cluster: Area,
-    pub(super) server_radius: f64,
-    pub(super) boxes: ServerBoxes,
-    pub(super) latency_bar: Option<Area>,
+    /// The size of each server's card, or `None` if there are so many servers that they are only dots.
+    pub(super) card: Option<CardSize>,
+    /// The servers of each shard, if each shard has its own row.
+    pub(super) shard_rows: Vec<Vec<NodeId>>,
     pub(super) seats: Vec<Seat>,
-    /// The center of each node, indexed by its ID. None if the node is hidden.
-    positions: Vec<Option<Point>>,
-    /// The number of servers, including hidden ones. Clients have the IDs after those of the servers.
-    server_count: usize,
+    /// The area of each node, indexed by its ID. `None` if the node is hidden.
+    areas: Vec<Option<Area>>,
 }
 
-/// A client that needs a place on the stage, and the number of its request buttons.
-#[derive(Clone, Copy)]
-pub(super) struct SeatRequest {
-    pub(super) client: NodeId,
-    pub(super) button_count: usize,
-}
+impl Layout {
+    /// Lays out a stage of `width` by `height` pixels.
+    pub(super) fn new(view: &ClusterView<'_>, width: f64, height: f64) -> Self {
+        let zoom = (width / UNZOOMED_SIZE_MAX.x).min(height / UNZOOMED_SIZE_MAX.y).max(1.0);
+        let whole = Area::from_corner(Point::ORIGIN, width.max(SIZE_MIN) / zoom, height.max(SIZE_MIN) / zoom);
 
-impl StageLayout {
-    /// Places `servers` and `people` within `node_area`, a part of the `whole` stage. All other nodes are hidden.
-    pub(super) fn new(
-        config: &ClusterConfig,
-        options: &StageOptions,
-        servers: &[NodeId],
-        people: &[SeatRequest],
-        whole: Area,
-        node_area: Area,
-    ) -> Self {
-        let wants_role_columns = options.shows_sites && config.sharding.is_none() && config.has_role(Role::Acceptor);
-        // With a column for each role, requests enter at the leftmost one, so the people should sit on that side.
-        let sides = if wants_role_columns { Sides::Left } else { Sides::Both };
-        let Seating { seats, remaining } = Seating::new(people, sides, node_area.shrunk(MARGIN), whole.width());
+        // If all requests enter through one proxy, the people sit on its side.
+        let config = view.config;
+        let has_one_entry = config.proxy().is_some() || (config.sharding.is_none() && config.has_role(Role::Proxy));
+        let sides = if has_one_entry { Sides::Left } else { Sides::Both };
+        let seating = Seating::new(view, sides, whole.shrunk(MARGIN));
 
-        let latency_bar = options.shows_latency.then_some(Area {
-            bottom: remaining.top + LATENCY_BAR_HEIGHT,
-            ..remaining
-        });
-        let cluster = Area {
-            top: latency_bar.map_or(remaining.top, |bar| bar.bottom),
-            ..remaining
+        let mut room = seating.room(0.0);
+        let candidates = Arrangement::candidates(config, &view.servers, seating.is_below);
+        let (arrangement, card) = match CardSize::best(view, &candidates, room) {
+            Some((arrangement, card)) => {
+                let mut roomier = AISLES.into_iter().map(|aisle| seating.room(aisle));
+                room = roomier.find(|room| card.fits(arrangement, *room)).unwrap_or(room);
+                (arrangement.clone(), Some(card))
+            }
+            None => (Arrangement::for_dots(config, &view.servers), None),
         };
+        let size = card.map_or_else(|| card_size::dot_size(view.servers.len(), room), CardSize::size);
 
-        let preferred = if wants_role_columns {
-            Placement::role_columns(config, servers, cluster)
-        } else if options.shows_sites {
-            Placement::shard_rows(config, servers, cluster)
-        } else {
-            None
-        };
-        let placement = preferred.unwrap_or_else(|| Placement::shard_grid(config, servers, cluster));
+        let mut areas = vec![None; (config.servers + config.clients) as usize];
+        for (server, area) in arrangement.areas(room, size) {
+            let size = card.map_or(size, |card| card.of(view, server).size());
+            areas[server.index()] = Some(Area::around(area.middle(), size.x, size.y));
+        }
+        for seat in &seating.seats {
+            areas[seat.client.index()] = Some(seat.figure);
+        }
 
-        let mut positions = vec![None; (config.servers + config.clients) as usize];
-        for seat in &seats {
-            positions[seat.client.index()] = Some(seat.at);
-        }
-        for (server, at) in placement.positions {
-            positions[server.index()] = Some(at);
-        }
-        Self {
+        let mut layout = Self {
+            zoom,
             whole,
-            cluster,
-            server_radius: placement.radius,
-            boxes: placement.boxes,
-            latency_bar,
-            seats,
-            positions,
-            server_count: config.servers as usize,
+            card,
+            shard_rows: arrangement.shard_rows,
+            seats: seating.seats,
+            areas,
+        };
+        for &person in &view.people {
+            if let Some(area) = view
+                .player
+                .sim()
+                .connection_of(person)
+                .and_then(|server| layout.room_beside(server))
+            {
+                layout.areas[person.index()] = Some(area);
+            }
         }
+        layout
     }
 
-    /// Returns the center of a node; None if it is hidden.
-    pub(super) fn position_of(&self, node: NodeId) -> Option<Point> {
-        self.positions.get(node.index()).copied().flatten()
+    /// Finds room for a person whom the reader has moved to `server`.
+    fn room_beside(&self, server: NodeId) -> Option<Area> {
+        let mut labels = Labels::new(self.whole, self.reserved_areas());
+        let middle = labels.place_beside(
+            self.area_of(server)?.shrunk(-CLUSTER_MARGIN),
+            VISITOR_SIZE,
+            Reach::Exact,
+        )?;
+        Some(Area::around(middle, VISITOR_SIZE.x, VISITOR_SIZE.y))
     }
 
-    /// Returns the distance from a node's center at which its messages start and end.
-    pub(super) fn radius_of(&self, node: NodeId) -> f64 {
-        if node.index() < self.server_count {
-            self.server_radius
-        } else if self.seats.first().is_some_and(|seat| seat.is_below_servers) {
-            PERSON_WITH_BUBBLE_RADIUS
-        } else {
-            PERSON_RADIUS
+    /// Returns the area of a server's card or of a person's figure, or `None` if the node is hidden.
+    pub(super) fn area_of(&self, node: NodeId) -> Option<Area> {
+        *self.areas.get(node.index())?
+    }
+
+    /// Returns the areas of those of the nodes that are shown.
+    pub(super) fn areas_of(&self, nodes: &[NodeId]) -> Vec<Area> {
+        nodes.iter().filter_map(|node| self.area_of(*node)).collect()
+    }
+
+    /// Returns the areas that no label may cover. Dots aren't among them, because they would leave no room.
+    pub(super) fn reserved_areas(&self) -> Vec<Area> {
+        let mut areas = self.obstacles();
+        for seat in &self.seats {
+            areas.extend([seat.figure, seat.speech]);
+            areas.extend(self.area_of(seat.client));
+            areas.extend(&seat.buttons);
         }
+        areas
     }
 
-    /// Returns the part of the stage below the latency bar, or the whole stage if there is no bar.
-    pub(super) fn below_bar(&self) -> Area {
-        Area {
-            top: self.latency_bar.map_or(self.whole.top, |bar| bar.bottom - MARGIN / 2.0),
-            ..self.whole
+    /// Returns the line of the link from one node to another. Returns `None` if one is hidden, or they are the same.
+    pub(super) fn link(&self, from: NodeId, to: NodeId) -> Option<Curve> {
+        if from > to {
+            // Both directions must bend the same way.
+            return self.link(to, from).map(Curve::reversed);
         }
+        let start = self.area_of(from)?;
+        let end = self.area_of(to)?;
+        (from != to).then(|| route::between(start, end, &self.obstacles(), self.whole))
     }
 
-    pub(super) fn has_role_columns(&self) -> bool {
-        matches!(self.boxes, ServerBoxes::RoleColumns(_))
+    /// Returns the line along which messages travel from one node to another.
+    pub(super) fn lane(&self, from: NodeId, to: NodeId) -> Option<Curve> {
+        let link = self.link(from, to)?;
+        let offset = if self.card.is_some() { LANE_OFFSET } else { 0.0 };
+        Some(link.moved(link.chord().direction().perpendicular() * offset))
     }
 
-    pub(super) fn has_shard_rows(&self) -> bool {
-        matches!(self.boxes, ServerBoxes::ShardRows(_))
-    }
-
-    pub(super) fn has_shard_boxes(&self) -> bool {
-        matches!(self.boxes, ServerBoxes::ShardRows(_) | ServerBoxes::ShardGrid(_))
-    }
-
-    /// Whether servers are drawn as plain dots, because they are too small to show their names.
-    pub(super) fn servers_are_dots(&self) -> bool {
-        self.server_radius < placement::NAMED_RADIUS_MIN
-    }
-
-    /// Whether servers have room for two values, and for longer texts.
-    pub(super) fn has_large_servers(&self) -> bool {
-        self.server_radius >= LARGE_SERVER_RADIUS_MIN
+    fn obstacles(&self) -> Vec<Area> {
+        match self.card {
+            Some(_) => self.areas.iter().flatten().copied().collect(),
+            None => Vec::new(),
+        }
     }
 }

@@ -8,7 +8,7 @@ use std::iter;
 
 use kvs_draw::command::Command;
 use kvs_draw::player::{Criterion, Player, statements};
-use kvs_draw::stage::{Interaction, RequestButton, Stage, StageOptions, StagePart};
+use kvs_draw::stage::{Intent, Interaction, RequestButton, Stage, StageOptions, StagePart};
 use kvs_process::message::Call;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
@@ -86,7 +86,6 @@ impl LiveStage {
 
         let options = StageOptions {
             is_locked: self.failure.is_some(),
-            shows_latency: self.player.follows_requests(),
             ..self.stage_options(tester)
         };
         let (width, height) = request.size;
@@ -171,8 +170,8 @@ impl LiveStage {
                 }));
             }
             LiveAction::Stage(part) => {
-                if let Some(input) = part.input(&self.player, &self.stage_options(tester)) {
-                    self.resume_and_apply(Command::Input(input));
+                if let Some(Intent::Apply(inputs)) = part.intent(&self.player, &self.stage_options(tester)) {
+                    self.resume_and_apply(Command::Inputs(inputs));
                 }
             }
             LiveAction::Statements(text) => {

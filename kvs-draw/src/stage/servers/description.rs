@@ -3,9 +3,12 @@
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, LogEntry, ShardStatus, StatusSnapshot};
 use kvs_process::store::ClusterConfig;
+use kvs_sim::words::counted;
+use kvs_sim::world::World;
 
+use super::QUEUE_LENGTH_MIN;
 use crate::disk_view;
-use crate::player::{Player, term_or_activity};
+use crate::player::{Player, queue_length, term_or_activity};
 
 /// If a server has more keys than this, screen readers hear only how many there are.
 const LISTED_MAX: usize = 12;
@@ -18,7 +21,25 @@ pub(super) fn describe_activity(player: &Player, server: NodeId) -> Option<Strin
     {
         return Some(words);
     }
-    (status.waiting > 0).then(|| format!("{} waiting", status.waiting))
+    let queued = queue_length(player.world(), server);
+    if queued >= QUEUE_LENGTH_MIN {
+        Some(format!("{queued} waiting"))
+    } else if player.config().servers == 1 && has_unsynced_values(player.world(), server) {
+        // Runs with several servers are rarely about the disk.
+        Some("not on disk yet".into())
+    } else if let Some((votes, _)) = status.votes {
+        Some(counted(votes as usize, "vote"))
+    } else if status.waiting > 0 {
+        Some(format!("{} waiting", status.waiting))
+    } else {
+        (status.spreading > 0 && player.config().replication().gossips())
+            .then(|| counted(status.spreading, "hot rumor"))
+    }
+}
+
+fn has_unsynced_values(world: &World, node: NodeId) -> bool {
+    let has_values = |server: &Server| !server.storage().keys().is_empty();
+    disk_view::describe_unsynced(world.disk(node)).is_some() && world.node(node).as_server().is_some_and(has_values)
 }
 
 /// Describes a server that is moving keys after a change of the shard map, or that is not in the map at all.

@@ -1,0 +1,322 @@
+//! Turns what a pointer or the keyboard does on the stage into what the reader wants.
+//!
+//! | gesture | meaning |
+//! |---|---|
+//! | a line or a loop | a wall |
+//! | a short slash across one link | a cut of that link |
+//! | a person, dragged to a server | the person uses that server |
+//! | a server, dragged to another node | the menu of their link |
+//! | the hand of a clock, dragged | the clock is set |
+//! | a click | see [`StagePart`] |
+//!
+//! One function decides what a drag means, both for its preview and on its release, so the two can't disagree.
+
+use kvs_process::process::NodeId;
+use kvs_process::store::{ClusterConfig, Role};
+use kvs_sim::{Input, Links};
+
+use super::labels::{Labels, Reach};
+use super::servers::Clock;
+use super::shapes::{path, polyline};
+use super::style::{Class, Styled};
+use super::token::Token;
+use super::walls::{Cuts, Sketch, Stroke, nodes_in, partition};
+use super::{Stage, StagePart, links, people};
+use crate::Selection;
+use crate::colors::MUTED_HUE;
+use crate::geometry::{Point, point};
+use crate::markup::Element;
+
+/// A pressed pointer that moves farther than this is dragging, not clicking.
+const DRAG_LENGTH_MIN: f64 = 12.0;
+/// A shorter line is probably a slip of the hand, so it makes no wall.
+const WALL_LENGTH_MIN: f64 = 40.0;
+/// A longer line is a wall, even if it crosses only one link.
+const SLASH_LENGTH_MAX: f64 = 90.0;
+/// How far from a node something may be dropped.
+const DROP_MARGIN: f64 = 14.0;
+/// A preview names at most this many nodes, and counts them otherwise.
+const NAMED_MAX: usize = 3;
+/// The words of a preview go above the pointer, where a finger doesn't cover them.
+const WORDS_OFFSET: Point = point(0.0, -40.0);
+
+/// What the reader wants.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Intent {
+    /// To apply these inputs as one action.
+    Apply(Vec<Input>),
+    /// To open the menu of this part.
+    OpenMenu(Selection),
+    /// Something that can't be done. The sentence says why.
+    Impossible(String),
+}
+
+/// The gesture in progress, and the shapes of the walls that the reader has drawn. Positions are in pixels.
+#[derive(Clone, Debug, Default)]
+pub struct Gestures {
+    drag: Option<Drag>,
+    /// The nodes that the reader has picked for one side of a wall, while she is picking.
+    picked: Option<Vec<NodeId>>,
+    sketches: Vec<Sketch>,
+}
+
+impl Gestures {
+    /// Begins a gesture on a part of the stage.
+    pub fn press(&mut self, stage: &Stage<'_>, part: StagePart, at: Point) {
+        let stroke = Stroke::new(at * stage.layout.zoom.recip());
+        self.drag = Some(Drag { part, stroke });
+    }
+
+    /// Continues the gesture. Only a clock's hand has an effect before its release.
+    pub fn move_to(&mut self, stage: &Stage<'_>, at: Point) -> Option<Intent> {
+        let at = at * stage.layout.zoom.recip();
+        let drag = self.drag.as_mut()?;
+        drag.stroke.extend_to(at);
+
+        let StagePart::Clock(node) = drag.part else { return None };
+        let offset_us = Clock::on(stage.layout.area_of(node)?).offset_us_toward(at);
+        let is_new = drag.has_moved() && offset_us != stage.view.world.clock_offset_us(node);
+        is_new.then(|| Intent::Apply(vec![Input::Clock { node, offset_us }]))
+    }
+
+    /// Returns the part under a pointer that is pressed, but hasn't moved. Its release will be a click on that part.
+    pub fn pressed_part(&self) -> Option<StagePart> {
+        self.drag
+            .as_ref()
+            .filter(|drag| !drag.has_moved())
+            .map(|drag| drag.part)
+    }
+
+    /// Ends the gesture. If it was a click, the caller passes that on to [`click`](Self::click).
+    pub fn release(&mut self, stage: &Stage<'_>) -> Option<Intent> {
+        let preview = self.drag.take()?.preview(stage);
+        if let Some(sketch) = preview.sketch {
+            self.sketches.retain(|earlier| earlier.cut != sketch.cut);
+            self.sketches.push(sketch);
+        }
+        if matches!(preview.intent, Some(Intent::Apply(_))) {
+            self.picked = None;
+        }
+        preview.intent
+    }
+
+    /// Abandons the gesture, and the nodes that were picked.
+    pub fn cancel(&mut self) {
+        self.drag = None;
+        self.picked = None;
+    }
+
+    /// Handles a click or the Enter key on a part.
+    pub fn click(&mut self, stage: &Stage<'_>, part: StagePart) -> Option<Intent> {
+        if let Some(picked) = &mut self.picked
+            && let StagePart::Node(node) | StagePart::Power(node) = part
+        {
+            if picked.contains(&node) {
+                picked.retain(|other| *other != node);
+            } else {
+                picked.push(node);
+            }
+            return None;
+        }
+        part.intent(stage.view.player, stage.view.options)
+    }
+
+    /// Lets clicks pick the nodes on one side of a wall, which needs neither a pointer nor room to draw.
+    pub fn start_picking(&mut self) {
+        self.picked = Some(Vec::new());
+    }
+
+    /// Returns the nodes that have been picked, or `None` if the reader isn't picking.
+    pub fn picked(&self) -> Option<&[NodeId]> {
+        self.picked.as_deref()
+    }
+
+    /// Stops picking, and cuts off the picked nodes, if there are any.
+    pub fn finish_picking(&mut self, stage: &Stage<'_>) -> Option<Intent> {
+        let cut = partition(&stage.view, &self.picked.take()?)?;
+        Some(Intent::Apply(vec![Input::Cut(cut)]))
+    }
+
+    /// Whether the reader is in the middle of a gesture.
+    pub fn is_active(&self) -> bool {
+        self.drag.is_some() || self.picked.is_some()
+    }
+
+    pub(super) fn sketches(&self) -> &[Sketch] {
+        &self.sketches
+    }
+
+    pub(super) fn preview(&self, stage: &Stage<'_>) -> Preview {
+        match &self.drag {
+            Some(drag) if drag.has_moved() => drag.preview(stage),
+            _ => Preview {
+                nodes: self.picked.clone().unwrap_or_default(),
+                ..Preview::default()
+            },
+        }
+    }
+}
+
+/// A pointer that is down.
+#[derive(Clone, Debug)]
+struct Drag {
+    /// The part on which the pointer went down.
+    part: StagePart,
+    stroke: Stroke,
+}
+
+impl Drag {
+    fn has_moved(&self) -> bool {
+        self.stroke.length() > DRAG_LENGTH_MIN
+    }
+
+    fn preview(&self, stage: &Stage<'_>) -> Preview {
+        let mut preview = Preview {
+            pointer: self.stroke.end(),
+            ..Preview::default()
+        };
+        match self.part {
+            _ if !self.has_moved() => {}
+            StagePart::Clock(_) => {}
+            StagePart::Node(person) if stage.view.people.contains(&person) => {
+                self.move_person(stage, person, &mut preview);
+            }
+            StagePart::Node(server) if let Some(other) = self.target(stage).filter(|other| *other != server) => {
+                preview.shapes.push(path(Class::Way, &polyline(self.stroke.points())));
+                preview.nodes = vec![server, other];
+                preview.words = format!("The link between {}", stage.view.list(&preview.nodes));
+                preview.intent = Some(Intent::OpenMenu(Selection::Link(server.min(other), server.max(other))));
+            }
+            _ => self.cut(stage, &mut preview),
+        }
+        preview
+    }
+
+    /// Returns the node under the pointer, or else one that is close to it.
+    fn target(&self, stage: &Stage<'_>) -> Option<NodeId> {
+        let within = |margin: f64| {
+            let is_hit = |node: &NodeId| {
+                stage
+                    .layout
+                    .area_of(*node)
+                    .is_some_and(|area| area.shrunk(-margin).contains(self.stroke.end()))
+            };
+            stage.view.nodes().into_iter().find(is_hit)
+        };
+        within(0.0).or_else(|| within(DROP_MARGIN))
+    }
+
+    fn move_person(&self, stage: &Stage<'_>, client: NodeId, preview: &mut Preview) {
+        let view = &stage.view;
+        let name = view.name(client);
+        preview
+            .shapes
+            .push(people::icon(self.stroke.end(), 1.0).hue(view.hue_of(client)));
+
+        let is_at_seat = stage
+            .layout
+            .seats
+            .iter()
+            .any(|seat| seat.client == client && seat.figure.shrunk(-DROP_MARGIN).contains(self.stroke.end()));
+        match self.target(stage) {
+            _ if view.options.servers_of(client).next().is_some() => {
+                preview.refuse(format!("{name} can't move in this scene."));
+            }
+            _ if is_at_seat && view.player.sim().connection_of(client).is_some() => {
+                preview.words = format!("{name} goes back");
+                preview.intent = Some(Intent::Apply(vec![Input::Connect { client, server: None }]));
+            }
+            Some(server) if takes_requests(view.config, server) => {
+                preview.nodes = vec![server];
+                preview.words = format!("{name} moves to {}", view.name(server));
+                preview.intent = Some(Intent::Apply(Cuts::new(view.player).move_client(client, server)));
+            }
+            Some(node) if node != client => {
+                preview.refuse(format!("{} takes no requests from clients.", view.name(node)));
+            }
+            _ => preview.refuse(format!("Drop {name} on a server.")),
+        }
+    }
+
+    fn cut(&self, stage: &Stage<'_>, preview: &mut Preview) {
+        let Stage { view, layout } = stage;
+        preview.shapes.push(path(Class::Bar, &polyline(self.stroke.points())));
+        if let Some((one, other)) = self.slashed_link(stage) {
+            preview.words = format!("Cuts the link between {}", view.list(&[one, other]));
+            preview.intent = Some(Intent::Apply(vec![Input::Cut(Links::pair(one, other))]));
+            return;
+        }
+        if self.stroke.length() < WALL_LENGTH_MIN {
+            return;
+        }
+
+        let region = self.stroke.region(layout.whole, &layout.areas_of(&view.nodes()));
+        let Some(sketch) = Sketch::new(stage, region) else {
+            return preview.refuse("A wall needs someone on each side.".into());
+        };
+        preview.shapes.push(sketch.region.draw(Class::Wall));
+        preview.nodes = nodes_in(stage, &sketch.region);
+        preview.words = match preview.nodes.len() {
+            ..=NAMED_MAX => format!("Cuts off {}", view.list(&preview.nodes)),
+            count => format!("Cuts off {count} nodes"),
+        };
+        preview.intent = Some(Intent::Apply(vec![Input::Cut(sketch.cut.clone())]));
+        preview.sketch = Some(sketch);
+    }
+
+    /// Returns the link that the stroke crosses, if the stroke is short and crosses no other.
+    fn slashed_link(&self, stage: &Stage<'_>) -> Option<(NodeId, NodeId)> {
+        if self.stroke.length() > SLASH_LENGTH_MAX {
+            return None;
+        }
+        let mut crossed = links::usual(&stage.view, &stage.layout);
+        crossed.retain(|(one, other)| {
+            stage
+                .layout
+                .link(*one, *other)
+                .is_some_and(|link| self.stroke.crosses(link))
+        });
+        (crossed.len() == 1).then(|| crossed[0])
+    }
+}
+
+/// Whether a client can be moved to this node.
+pub fn takes_requests(config: &ClusterConfig, node: NodeId) -> bool {
+    // A client may go around the proxy of the shards, but not around that of Paxos.
+    let is_behind_proxy = matches!(config.role(node), Role::Server | Role::Replica) && !config.has_role(Role::Acceptor);
+    is_behind_proxy || config.entry_points().any(|entry| entry == node)
+}
+
+/// What would happen if the reader let go now.
+#[derive(Default)]
+pub(super) struct Preview {
+    intent: Option<Intent>,
+    sketch: Option<Sketch>,
+    /// The nodes to highlight.
+    nodes: Vec<NodeId>,
+    shapes: Vec<Element>,
+    words: String,
+    pointer: Point,
+}
+
+impl Preview {
+    fn refuse(&mut self, reason: String) {
+        self.words.clone_from(&reason);
+        self.intent = Some(Intent::Impossible(reason));
+    }
+
+    pub(super) fn affects(&self, node: NodeId) -> bool {
+        self.nodes.contains(&node)
+    }
+
+    pub(super) fn draw(&self, labels: &mut Labels) -> Vec<Element> {
+        if !self.words.is_empty() {
+            labels.add(
+                &Token::solid(self.words.clone(), MUTED_HUE),
+                self.pointer + WORDS_OFFSET,
+                Reach::Far,
+            );
+        }
+        self.shapes.clone()
+    }
+}

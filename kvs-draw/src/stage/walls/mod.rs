@@ -1,0 +1,230 @@
+//! Draws each partition as a wall, instead of a mark on every link that it cuts.
+//!
+//! A wall keeps the shape in which the reader drew it. A partition that comes from a schedule, a link or a menu gets a
+//! straight wall or a loop.
+
+mod cuts;
+mod region;
+mod stroke;
+
+use kvs_process::data::sort_by;
+use kvs_process::process::NodeId;
+use kvs_sim::Links;
+
+pub use self::cuts::Cuts;
+use self::cuts::{is_partition, separates, sides_of};
+pub(super) use self::region::Region;
+pub(super) use self::stroke::Stroke;
+use super::Stage;
+use super::labels::{Labels, Reach};
+use super::links::CUT_POSITION;
+use super::shapes::{CROSS_PATH, TabStop, button, circle, group, hit_circle, path};
+use super::style::Class;
+use super::view::ClusterView;
+use crate::geometry::{Area, Curve, Point};
+use crate::markup::Element;
+
+/// The distance between a loop and the nodes inside it.
+const LOOP_CLEARANCE: f64 = 11.0;
+const BUTTON_RADIUS: f64 = 12.0;
+const BUTTON_HIT_RADIUS: f64 = 19.0;
+
+/// The shape in which the reader has drawn a partition.
+#[derive(Clone, Debug)]
+pub(super) struct Sketch {
+    pub(super) cut: Links,
+    pub(super) region: Region,
+    /// The area of the stage at that time. On a stage of another size, the nodes are elsewhere.
+    pub(super) bounds: Area,
+}
+
+impl Sketch {
+    /// Returns the partition between the nodes inside `region` and the others, unless one side is empty.
+    pub(super) fn new(stage: &Stage<'_>, region: Region) -> Option<Self> {
+        let cut = partition(&stage.view, &nodes_in(stage, &region))?;
+        Some(Self {
+            cut,
+            region,
+            bounds: stage.layout.whole,
+        })
+    }
+
+    fn still_fits(&self, stage: &Stage<'_>) -> bool {
+        let cut_now = partition(&stage.view, &nodes_in(stage, &self.region));
+        self.bounds == stage.layout.whole && cut_now.as_ref() == Some(&self.cut)
+    }
+}
+
+/// Returns the nodes whose middle is inside `region`.
+pub(super) fn nodes_in(stage: &Stage<'_>, region: &Region) -> Vec<NodeId> {
+    let mut nodes = stage.view.nodes();
+    nodes.retain(|node| {
+        stage
+            .layout
+            .area_of(*node)
+            .is_some_and(|area| region.contains(area.middle()))
+    });
+    nodes
+}
+
+/// Returns the links between these nodes and all others, unless one side is empty. It doesn't matter which side is
+/// given, so the same wall is always the same input.
+pub(super) fn partition(view: &ClusterView<'_>, side: &[NodeId]) -> Option<Links> {
+    let nodes = view.nodes();
+    let has_first = side.contains(nodes.first()?);
+    let (first, second): (Vec<NodeId>, _) = nodes.iter().partition(|node| side.contains(node) == has_first);
+    (!second.is_empty()).then(|| Links::Between(vec![first, second]))
+}
+
+struct Wall {
+    /// The index of the wall's cut among the [`Cuts`].
+    index: usize,
+    cut: Links,
+    regions: Vec<Region>,
+}
+
+/// All walls on the stage.
+pub(super) struct Walls {
+    walls: Vec<Wall>,
+    bounds: Area,
+}
+
+impl Walls {
+    pub(super) fn new(stage: &Stage<'_>, sketches: &[Sketch]) -> Self {
+        let servers = &stage.view.servers;
+        let mut walls = Vec::new();
+        for (index, cut) in Cuts::new(stage.view.player).standing.into_iter().enumerate() {
+            // If a server is on neither side, messages can go around, so a wall would promise too much.
+            let nodes = sides_of(cut).concat();
+            let is_wall =
+                servers.iter().all(|server| nodes.contains(server)) && (is_partition(cut) || servers.len() == 2);
+
+            let regions = match sketches
+                .iter()
+                .find(|sketch| sketch.cut == *cut && sketch.still_fits(stage))
+            {
+                Some(sketch) => vec![sketch.region.clone()],
+                None if is_wall => regions_of(stage, sides_of(cut)),
+                None => continue,
+            };
+            walls.push(Wall {
+                index,
+                cut: cut.clone(),
+                regions,
+            });
+        }
+        Self {
+            walls,
+            bounds: stage.layout.whole,
+        }
+    }
+
+    /// Whether a point is on the tinted side of a wall.
+    pub(super) fn encloses(&self, at: Point) -> bool {
+        self.walls
+            .iter()
+            .flat_map(|wall| &wall.regions)
+            .any(|region| region.contains(at))
+    }
+
+    pub(super) fn is_between(&self, one: NodeId, other: NodeId) -> bool {
+        self.walls.iter().any(|wall| separates(&wall.cut, one, other))
+    }
+
+    /// Returns where a message stops on a cut link, as a fraction of its `lane`: at the first wall that cuts the link,
+    /// or else at the bar across it.
+    pub(super) fn stop(&self, from: NodeId, to: NodeId, lane: Curve) -> f64 {
+        let mut edges = Vec::new();
+        for wall in self.walls.iter().filter(|wall| separates(&wall.cut, from, to)) {
+            edges.extend(wall.regions.iter().flat_map(Region::edges));
+        }
+        let bar = if from < to { CUT_POSITION } else { 1.0 - CUT_POSITION };
+        lane.first_crossing(&edges).unwrap_or(bar)
+    }
+
+    pub(super) fn draw(&self) -> Vec<Element> {
+        let mut elements = Vec::new();
+        for wall in &self.walls {
+            elements.extend(wall.regions.iter().map(|region| region.draw(Class::Wall)));
+        }
+        elements
+    }
+
+    /// Draws a button on each wall that heals it.
+    pub(super) fn draw_buttons(&self, view: &ClusterView<'_>, labels: &mut Labels) -> Vec<Element> {
+        if view.options.is_locked {
+            return Vec::new();
+        }
+        let mut elements = Vec::new();
+        for wall in &self.walls {
+            let Some(at) = self.place_button(wall, labels) else {
+                continue;
+            };
+            let sides: Vec<String> = sides_of(&wall.cut).iter().map(|side| view.list(side)).collect();
+            let heal = group(Class::Heal, at)
+                .key(format!("wall {}", wall.index))
+                .with("data-wall", wall.index.to_string())
+                .child(hit_circle(BUTTON_HIT_RADIUS))
+                .child(circle(Class::Body, BUTTON_RADIUS))
+                .child(path(Class::Sign, CROSS_PATH));
+            let label = format!("Partition: {}. Press Enter to heal it.", sides.join(" apart from "));
+            elements.push(button(heal, TabStop::Yes, label));
+        }
+        elements
+    }
+
+    /// Takes the highest free place on a wall, or else one near it.
+    fn place_button(&self, wall: &Wall, labels: &mut Labels) -> Option<Point> {
+        let visible = self.bounds.shrunk(BUTTON_HIT_RADIUS);
+        let mut places = Vec::new();
+        for edge in wall.regions.iter().flat_map(Region::edges) {
+            if let Some(edge) = edge.clipped_to(visible) {
+                places.extend([0.0, 0.25, 0.5, 0.75, 1.0].map(|fraction| edge.at(fraction)));
+            }
+        }
+        sort_by(&mut places, |one, other| one.y.total_cmp(&other.y));
+
+        let area = |at: &Point| Area::around(*at, 2.0 * BUTTON_RADIUS, 2.0 * BUTTON_RADIUS);
+        [Reach::Exact, Reach::Near, Reach::Far]
+            .into_iter()
+            .find_map(|reach| places.iter().find_map(|at| labels.place(area(at), reach)))
+    }
+}
+
+/// Returns regions that enclose each side of a partition but the largest.
+fn regions_of(stage: &Stage<'_>, sides: &[Vec<NodeId>]) -> Vec<Region> {
+    let Stage { view, layout } = stage;
+    let nodes = sides.concat();
+    // A straight wall would seem to cut off the people behind it, even if the partition leaves them alone.
+    let prefers_straight = view.servers.len() == 2 || view.people.iter().all(|person| nodes.contains(person));
+    let largest = sides.iter().rev().max_by_key(|side| side.len());
+
+    let mut regions = Vec::new();
+    for side in sides.iter().filter(|side| Some(*side) != largest) {
+        let others: Vec<NodeId> = nodes.iter().copied().filter(|node| !side.contains(node)).collect();
+        let inside = layout.areas_of(side);
+        let outside = layout.areas_of(&others);
+        if inside.is_empty() || outside.is_empty() {
+            continue;
+        }
+
+        let straight = || Region::behind_straight_wall(&inside, &outside, layout.whole);
+        let one_loop = || {
+            let region = Region::around(&inside, LOOP_CLEARANCE);
+            outside
+                .iter()
+                .all(|area| !region.contains(area.middle()))
+                .then_some(region)
+        };
+        let best = if prefers_straight {
+            straight().or_else(one_loop)
+        } else {
+            one_loop()
+        };
+        match best {
+            Some(region) => regions.push(region),
+            None => regions.extend(inside.chunks(1).map(|node| Region::around(node, LOOP_CLEARANCE))),
+        }
+    }
+    regions
+}

@@ -1,0 +1,105 @@
+//! The part of the stage that a wall encloses.
+
+use std::f64::consts::TAU;
+
+use crate::geometry::{Area, Point, Segment, convex_hull, point};
+use crate::markup::Element;
+use crate::stage::shapes::{path, polyline};
+use crate::stage::style::Class;
+
+/// A distance that is far outside of any stage.
+const FAR: f64 = 20_000.0;
+/// The number of directions that are tried for a straight wall, and of corners in a full circle.
+const DIRECTIONS: u32 = 24;
+/// A region ends this far outside the stage, so that the edges that close it aren't seen.
+const OVERHANG: f64 = 8.0;
+
+/// A polygon.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Region {
+    pub(crate) corners: Vec<Point>,
+}
+
+impl Region {
+    /// Returns the rounded outline that keeps a `distance` from all of these areas.
+    pub(crate) fn around(areas: &[Area], distance: f64) -> Self {
+        let mut points = Vec::new();
+        for corner in convex_hull(Area::corners_of(areas)) {
+            points.extend(directions().map(|direction| corner + direction * distance));
+        }
+        Self {
+            corners: convex_hull(points),
+        }
+    }
+
+    /// Returns all of `bounds` that is to the right of a line, whose first and last segments go on forever.
+    pub(super) fn right_of(line: &[Point], bounds: Area) -> Self {
+        let last = line.len() - 1;
+        let backward = line[1].direction_to(line[0]);
+        let forward = line[last - 1].direction_to(line[last]);
+
+        // Go back from the end to the start in a wide, clockwise arc.
+        let mut corners = line.to_vec();
+        let sweep = (backward.angle() - forward.angle()).rem_euclid(TAU);
+        for quarter in [0.0, 0.25, 0.5, 0.75] {
+            corners.push(line[last] + Point::at_angle(forward.angle() + sweep * quarter) * FAR);
+        }
+        corners.push(line[0] + backward * FAR);
+        Self { corners }.clipped_to(bounds.shrunk(-OVERHANG))
+    }
+
+    /// Returns the region behind the straight wall that is farthest from both groups of areas, if one fits.
+    pub(super) fn behind_straight_wall(inside: &[Area], outside: &[Area], bounds: Area) -> Option<Self> {
+        let inside = Area::corners_of(inside);
+        let outside = Area::corners_of(outside);
+        let reach = |corners: &[Point], axis: Point| corners.iter().map(|at| at.dot(axis)).fold(f64::MIN, f64::max);
+        let gap = |outward: Point| -reach(&outside, -outward) - reach(&inside, outward);
+
+        let outward = directions().max_by(|one, other| gap(*one).total_cmp(&gap(*other)))?;
+        let base = outward * (reach(&inside, outward) + gap(outward) / 2.0);
+        (gap(outward) > 0.0).then(|| Self::right_of(&[base, base + outward.perpendicular()], bounds))
+    }
+
+    /// Whether the outline winds around a point. A loop that goes around twice still encloses what is inside.
+    pub(crate) fn contains(&self, at: Point) -> bool {
+        let mut windings = 0;
+        for edge in self.edges() {
+            let goes_down = edge.to.y > at.y;
+            if (edge.from.y > at.y) != goes_down && (edge.side_of(at) > 0.0) == goes_down {
+                windings += if goes_down { 1 } else { -1 };
+            }
+        }
+        windings != 0
+    }
+
+    pub(super) fn edges(&self) -> impl Iterator<Item = Segment> {
+        (0..self.corners.len()).map(|index| Segment {
+            from: self.corners[index],
+            to: self.corners[(index + 1) % self.corners.len()],
+        })
+    }
+
+    pub(in crate::stage) fn draw(&self, class: Class) -> Element {
+        path(class, &(polyline(&self.corners) + "Z"))
+    }
+
+    /// Cuts off what is outside `area`, by the algorithm of Sutherland and Hodgman.
+    fn clipped_to(mut self, area: Area) -> Self {
+        for outward in [point(-1.0, 0.0), point(1.0, 0.0), point(0.0, -1.0), point(0.0, 1.0)] {
+            let mut corners = Vec::new();
+            for edge in self
+                .edges()
+                .filter_map(|edge| edge.clipped_at(area.at(outward), outward))
+            {
+                corners.extend([edge.from, edge.to]);
+            }
+            corners.dedup();
+            self.corners = corners;
+        }
+        self
+    }
+}
+
+fn directions() -> impl Iterator<Item = Point> {
+    (0..DIRECTIONS).map(|index| Point::at_angle(TAU * f64::from(index) / f64::from(DIRECTIONS)))
+}
