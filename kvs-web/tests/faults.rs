@@ -162,7 +162,7 @@ fn a_quorum_stays_the_same_while_servers_are_down() {
 
         for value in ["tea", "jam"] {
             let told = reader.watch(&format!("Alice: put cart={value}"));
-            assert!(told.contains("needs 3 of 5 servers"), "{told}");
+            assert!(told.contains("needed 3 of 5 servers"), "{told}");
         }
     }
 }

@@ -8,15 +8,21 @@ mod clerks;
 mod code;
 mod compare;
 mod damaged_input;
+#[path = "../../tests/support/drawing.rs"]
+#[expect(dead_code, reason = "no figures are tested here")]
+mod drawing;
 #[path = "../../tests/support/effort.rs"]
 mod effort;
 mod faults;
+mod free_play;
 mod links;
 mod load;
 mod long_runs;
 mod names;
 mod openings;
 mod options;
+#[path = "../../tests/support/picture.rs"]
+mod picture;
 mod scenes;
 #[path = "../../tests/support/schedule.rs"]
 mod support;

@@ -73,7 +73,7 @@ fn a_caption_stays_until_the_reader_has_done_what_it_asks_for() {
     let mut run = open("local");
     for input in [Input::Crash(NodeId(0)), Input::Restart(NodeId(0))] {
         let _changes = run.apply(Command::Input(input)).unwrap();
-        assert!(run.headline().contains("Click it twice"));
+        assert!(run.headline().contains("power button twice"));
     }
     let _changes = run
         .apply(Command::Input(run.stage_options().buttons[1].input(&run.player)))

@@ -8,7 +8,7 @@ use kvs_draw::command::Command;
 use kvs_draw::figure::{self, FigureOptions};
 use kvs_draw::keyspace::Keyspace;
 use kvs_draw::player::Player;
-use kvs_draw::stage::{Point, Segment, Stage, to_bare_svg};
+use kvs_draw::stage::{Gestures, Intent, Point, Stage, StagePart, to_bare_svg};
 use kvs_lesson::library::Library;
 use kvs_lesson::work::JobReport;
 use kvs_process::store::{ClusterConfig, Guarantee};
@@ -26,6 +26,8 @@ use kvs_web::model::zoo::guarantees::{lacking, search_against};
 use kvs_web::model::zoo::parts::{StoreType, TypeSlot};
 use kvs_web::model::zoo::stats::RequestStats;
 use kvs_web::model::zoo::{PRESETS, agreement};
+
+use crate::picture::drag;
 
 const SLOTS: [TypeSlot; 5] = [
     TypeSlot::Values,
@@ -58,10 +60,10 @@ pub(crate) fn library() -> &'static Library {
 }
 
 /// The page, as a reader uses it.
-struct Page(GuidedPlayer);
+pub(crate) struct Page(pub(crate) GuidedPlayer);
 
 impl Page {
-    fn open(fragment: &str) -> Self {
+    pub(crate) fn open(fragment: &str) -> Self {
         let Ok(PageRoute::Run(start)) = PageRoute::parse(fragment, library()) else {
             panic!("{fragment} is no run")
         };
@@ -75,7 +77,7 @@ impl Page {
         Self(run)
     }
 
-    fn apply(&mut self, command: Command) {
+    pub(crate) fn apply(&mut self, command: Command) {
         let _changes = self.0.apply(command).unwrap();
         self.0.player.finish_seek();
     }
@@ -111,7 +113,10 @@ impl Page {
             let _changes = self.0.advance(100.0, || true).unwrap();
             lines.push(self.0.headline());
         }
-        lines.dedup();
+        // A step's line grows when its message arrives. Keep the last version of each.
+        lines.reverse();
+        lines.dedup_by(|earlier, later| earlier.split('.').next() == later.split('.').next());
+        lines.reverse();
         lines
     }
 
@@ -229,9 +234,9 @@ fn each_type_keeps_its_own_guarantees_in_a_short_search() {
 
 #[test]
 fn the_presets_have_the_types_of_the_original_zoo() {
-    let types = PRESETS.map(|(name, title)| {
+    let types = PRESETS.map(|name| {
         let page = Page::open(name);
-        assert_eq!(page.0.player.config().info().title, title);
+
         SLOTS
             .map(|slot| {
                 StoreType::from_config(page.0.player.config(), library().catalog())
@@ -607,13 +612,17 @@ fn one_stroke_cuts_off_a_site_of_all_shards() {
             .find(|it| matches!(it, Input::Cut(_)));
         for (width, height) in [(940.0, 440.0), (370.0, 420.0)] {
             let stage = Stage::new(player, &direction, width, height);
-            let upwards = |x| Segment {
-                from: Point { x, y: height },
-                to: Point { x, y: 0.0 },
+            let upwards = |x| {
+                drag(
+                    &mut Gestures::default(),
+                    &stage,
+                    StagePart::Ground,
+                    &[height, 0.0].map(|y| Point { x, y }),
+                )
             };
             let mut strokes = (50..100).map(|percent| upwards(width * f64::from(percent) / 100.0));
             assert!(
-                strokes.any(|stroke| stage.partition_by(stroke).last() == wall),
+                strokes.any(|intent| matches!(intent, Some(Intent::Apply(inputs)) if inputs.last() == wall)),
                 "{parts:?} at {width}"
             );
         }

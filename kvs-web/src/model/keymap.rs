@@ -28,6 +28,12 @@ pub enum KeyAction {
     Crash,
     /// Isolate the selected server, or reconnect it.
     Isolate,
+    /// Start to pick the nodes behind a wall, or put that wall up.
+    Wall,
+    /// Heal all links, and bring all servers back.
+    Heal,
+    /// Enter or leave full screen.
+    FullScreen,
     /// Select a server by its index, from 0.
     SelectServer(u32),
     /// Clear the selection, and close what is open.
@@ -61,14 +67,17 @@ impl Binding {
 pub const BINDINGS: &[Binding] = &[
     Binding::new("Space", "play or pause", &[(" ", KeyAction::TogglePlay)]),
     Binding::new(
-        "→ or .",
+        "→, Page Down",
         "one step forward: the next event, or the next message if you are following a request",
-        &[("ArrowRight", KeyAction::StepForward), (".", KeyAction::StepForward)],
+        &[
+            ("ArrowRight", KeyAction::StepForward),
+            ("PageDown", KeyAction::StepForward),
+        ],
     ),
     Binding::new(
-        "← or ,",
+        "←, Page Up",
         "one step back",
-        &[("ArrowLeft", KeyAction::StepBack), (",", KeyAction::StepBack)],
+        &[("ArrowLeft", KeyAction::StepBack), ("PageUp", KeyAction::StepBack)],
     ),
     Binding::new("Home", "to the beginning", &[("Home", KeyAction::ToStart)]),
     Binding::new("End", "to the end of the run", &[("End", KeyAction::ToHorizon)]),
@@ -84,12 +93,15 @@ pub const BINDINGS: &[Binding] = &[
         "isolate the selected server, or reconnect it",
         &[("i", KeyAction::Isolate)],
     ),
-    // The browser and the stage handle these keys themselves.
     Binding::new(
-        "Tab, Enter",
-        "move through the picture; cut or heal a link, open a node or a message",
-        &[],
+        "w",
+        "start a wall; pick nodes, and press again to cut them off",
+        &[("w", KeyAction::Wall)],
     ),
+    Binding::new("h", "heal all links and servers", &[("h", KeyAction::Heal)]),
+    Binding::new("f", "full screen", &[("f", KeyAction::FullScreen)]),
+    // The browser and the stage handle these keys themselves.
+    Binding::new("Tab, Enter", "move through the picture, and click", &[]),
     Binding::new(
         "Esc",
         "clear the selection, close what is open",
@@ -120,6 +132,7 @@ impl KeyAction {
             Self::ToStart => Command::Seek(Time::ZERO),
             Self::Undo => Command::Undo,
             Self::Redo => Command::Redo,
+
             _ => return None,
         })
     }

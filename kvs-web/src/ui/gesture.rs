@@ -29,6 +29,8 @@ pub enum Gesture {
     Activate(StagePart, InputDevice),
     /// A part has received the keyboard focus.
     Focus(StagePart),
+    /// The reader starts to pick the nodes behind a wall, or is done with that.
+    TogglePicking,
 }
 
 /// The device with which the user has activated a part of the stage.
@@ -71,12 +73,12 @@ pub(super) fn part_of(event: &Event) -> Option<StagePart> {
         StagePart::Button(index.try_into().ok()?)
     } else if let Some(node) = node("data-id") {
         StagePart::Node(node)
-    } else if let Some(server) = node("data-menu") {
-        StagePart::Menu(server)
+    } else if let Some(server) = node("data-power") {
+        StagePart::Power(server)
     } else if let Some(server) = node("data-clock") {
         StagePart::Clock(server)
-    } else if button.has_attribute("data-wall") {
-        StagePart::Wall
+    } else if let Some(index) = number("data-wall") {
+        StagePart::Wall(index.try_into().ok()?)
     } else {
         StagePart::Link(node("data-a")?, node("data-b")?)
     })

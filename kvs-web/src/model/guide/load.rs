@@ -38,6 +38,7 @@ impl GuidedPlayer {
         };
         self.is_zoo = false;
         self.fault = None;
+        self.is_paused_by_reader = false;
         // The setting that shows each request message by message is ignored in a scene, because there the author
         // decides what the reader looks at.
         self.player

@@ -23,6 +23,7 @@ use kvs_lesson::playthrough::{PassageState, Playthrough, SceneAction};
 use kvs_lesson::work::{FoundRun, JobReport};
 use kvs_process::store::{Catalog, Figure};
 use kvs_process::time::Time;
+use kvs_sim::Input;
 
 pub use self::fault::FollowedFault;
 use super::anomaly::AnomalyExplanation;
@@ -32,7 +33,7 @@ use super::zoo::opening::{ExperimentButton, Opening, preset_start};
 use super::zoo::swap::PreviousStore;
 
 /// The hint that is shown while a link is cut.
-pub const HOW_TO_HEAL: &str = "Click a cut link, or the ✕ on a wall, to heal it.";
+pub const HOW_TO_HEAL: &str = "Click the ✕ on a wall, or a cut link, to heal it.";
 
 /// A user's action or a worker's report that the [`GuidedPlayer`] handles itself, unlike a [`Command`] for the player.
 pub enum GuideEvent {
@@ -94,6 +95,10 @@ pub struct GuidedPlayer {
     pub shows_code: bool,
     /// Whether a newly opened run is still seeking to the moment at which it starts.
     is_seeking_start: bool,
+    /// Whether the reader has paused the run herself. Unlike an automatic pause, hers outlasts her actions.
+    is_paused_by_reader: bool,
+    /// Whether the reader's last command was about a single event, which the headline then tells.
+    is_stepping: bool,
 }
 
 impl GuidedPlayer {
@@ -117,6 +122,8 @@ impl GuidedPlayer {
             hidden: Vec::new(),
             shows_code: false,
             is_seeking_start: false,
+            is_paused_by_reader: false,
+            is_stepping: false,
         }
     }
 
@@ -147,10 +154,26 @@ impl GuidedPlayer {
     /// Executes a command. On an error, nothing changes.
     pub fn apply(&mut self, command: Command) -> Result<Changes, CommandError> {
         self.sync_stop_setting();
+        self.is_paused_by_reader = match command {
+            Command::Play => false,
+            Command::TogglePlay => self.player.is_playing(),
+            Command::Pause => true,
+            Command::StepForward | Command::StepBack | Command::ShowPathStep(_) => self.playthrough.is_none(),
+            _ => self.is_paused_by_reader,
+        };
         if let Some(playthrough) = &mut self.playthrough {
-            return playthrough.apply(command, &mut self.player);
+            let changes = playthrough.apply(command, &mut self.player)?;
+            return self.keep_pause(changes);
         }
         self.apply_in_free_play(command)
+    }
+
+    /// Restores the reader's pause after an action in a scene, which always resumes the run.
+    fn keep_pause(&mut self, changes: Changes) -> Result<Changes, CommandError> {
+        if !self.is_paused_by_reader {
+            return Ok(changes);
+        }
+        Ok(changes.and(self.player.apply(Command::Pause)?))
     }
 
     fn apply_in_free_play(&mut self, command: Command) -> Result<Changes, CommandError> {
@@ -158,6 +181,12 @@ impl GuidedPlayer {
             return self.apply_all([Command::Pause, Command::Seek(time)]);
         }
         let command = self.along_path(command);
+        self.is_stepping = match &command {
+            Command::Inputs(inputs) => {
+                matches!(inputs[..], [Input::Message { .. }]) && self.player.followed().is_none()
+            }
+            command => matches!(command, Command::StepForward | Command::StepBack),
+        };
         let is_action = command.is_action();
         let shows_path_step = matches!(command, Command::ShowPathStep(_));
         let was_following = self.player.followed().is_some();
@@ -221,9 +250,11 @@ impl GuidedPlayer {
         }
     }
 
-    /// Returns the command that lets the run go on. With reduced motion, it skips ahead instead of animating.
+    /// Returns the command that follows an action. With reduced motion, the run skips ahead instead of playing.
     fn resume_command(&self) -> Command {
-        if self.reduces_motion {
+        if self.is_paused_by_reader {
+            Command::Pause
+        } else if self.reduces_motion {
             Command::Skip
         } else {
             Command::Play
@@ -237,7 +268,9 @@ impl GuidedPlayer {
             return command;
         };
         match command {
-            Command::StepForward if followed.step().is_some() => Command::ShowPathStep(followed.step_index + 1),
+            Command::StepForward if followed.step().is_some() => {
+                Command::ShowPathStep(followed.next_step(self.player.is_playing()))
+            }
             Command::StepBack => Command::ShowPathStep(followed.step_index.saturating_sub(1)),
             command => command,
         }
@@ -303,7 +336,10 @@ impl GuidedPlayer {
         match event {
             GuideEvent::Scene(step) => {
                 if let Some(playthrough) = &mut self.playthrough {
-                    return playthrough.perform(step, &mut self.player);
+                    // Buttons such as Next and Again ask to see something play.
+                    self.is_paused_by_reader &= matches!(step, SceneAction::Press(_) | SceneAction::SetControl { .. });
+                    let changes = playthrough.perform(step, &mut self.player)?;
+                    return self.keep_pause(changes);
                 }
             }
             GuideEvent::Searched(report) => {

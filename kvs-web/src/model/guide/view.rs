@@ -10,7 +10,7 @@ use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::world::Moment;
 
 use super::{GuidedPlayer, HOW_TO_HEAL};
-use crate::model::transcript::without_markup;
+use crate::model::transcript::{Filter, newest_first, without_markup};
 use crate::model::zoo::guarantees::Example;
 use crate::model::zoo::opening::ExperimentButton;
 use crate::model::zoo::{agreement, moved_keys};
@@ -58,7 +58,7 @@ impl GuidedPlayer {
         if self.player.world().cuts().next().is_some() {
             return state.unwrap_or_default() + " " + HOW_TO_HEAL;
         }
-        state.unwrap_or_else(|| "Draw a partition. Click a server to crash it, or a message to hold it.".into())
+        state.unwrap_or_else(|| "Draw a wall around some servers, or click a server, a link or a person.".into())
     }
 
     /// Describes what the reader last asked to see: a followed request or fault, a prepared run, or a switch of stores.
@@ -66,6 +66,9 @@ impl GuidedPlayer {
         let followed = self.player.followed();
         if let Some(followed) = followed.filter(|followed| followed.step().is_some()) {
             return Some(followed.caption());
+        }
+        if self.is_stepping && !self.player.is_playing() && self.fault_caption().is_none() {
+            return Some(newest_first(&self.player, Filter::All).next()?.text);
         }
         if let Some(caption) = self.caption().filter(|_| self.fault.is_none()) {
             return Some(caption);
@@ -143,12 +146,9 @@ impl GuidedPlayer {
             Some(opening) if !continues_found_run => opening.stage_options(&self.player),
             _ => StageOptions::for_free_play(&self.player),
         };
-        let shows_latency = self.is_zoo || self.player.followed().is_some();
         StageOptions {
             hidden: self.hidden.clone(),
-            shows_sites: true,
-            shows_latency,
-            shows_rumors: true,
+            has_link_menus: self.is_zoo,
             ..options
         }
     }

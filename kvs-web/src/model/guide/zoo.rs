@@ -5,8 +5,10 @@
 
 use kvs_core::catalog::parts::Composition;
 use kvs_draw::command::Command;
+use kvs_draw::keyspace::spare_servers;
 use kvs_draw::player::{Changes, CommandError, statements};
 use kvs_lesson::work::FoundRun;
+use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Figure};
 use kvs_sim::Input;
 
@@ -55,6 +57,15 @@ impl GuidedPlayer {
             (is_related && old != *new).then(|| PreviousStore::new(self.player.recording(), &old, &self.catalog));
     }
 
+    /// Lets the shard of this spare server join the cluster.
+    pub fn add_shard(&mut self, server: NodeId) -> Result<Changes, CommandError> {
+        let shard = spare_servers(&self.player)
+            .into_values()
+            .find(|servers| servers.contains(&server));
+        let join = self.player.sim().membership_change(&shard.unwrap_or_default(), true)?;
+        self.apply(Command::Input(join))
+    }
+
     /// Plays the schedule statements in `text`, starting at the current moment. If the last one is a request, that
     /// request is shown message by message.
     pub(super) fn run_experiment(&mut self, text: &str) -> Result<Changes, CommandError> {
@@ -89,6 +100,7 @@ impl GuidedPlayer {
         let open = Command::Open(Box::new(example.recording.clone()), at);
         let changes = self.apply_all(leave.into_iter().chain([open, playback]))?;
 
+        self.is_paused_by_reader = false;
         self.example = Some(example);
         self.previous_store = None;
         Ok(changes)

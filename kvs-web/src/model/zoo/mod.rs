@@ -22,14 +22,8 @@ use kvs_process::model::{ObjectType, Value};
 use kvs_sim::Input;
 use kvs_sim::words::{counted, list};
 
-/// The five stores of the original KVS Zoo, after which this project is named: each one's catalog name and title.
-pub const PRESETS: [(&str, &str); 5] = [
-    ("local", "Local"),
-    ("replicated", "Replicated"),
-    ("sharded", "Sharded"),
-    ("sharded-replicated", "Sharded + replicated"),
-    ("linearizable", "Linearizable"),
-];
+/// The five stores of the original KVS Zoo, after which this project is named.
+pub const PRESETS: [&str; 5] = ["local", "replicated", "sharded", "sharded-replicated", "linearizable"];
 
 /// Says whether the running replicas agree on the key of the latest request. Returns `None` if the store doesn't merge
 /// values, if fewer than two replicas are running, or if none of them has a value.

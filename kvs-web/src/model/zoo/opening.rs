@@ -18,6 +18,8 @@ use kvs_sim::{Input, Recording};
 use super::translate::translate_request;
 use crate::model::start::{DEFAULT_SEED, Start};
 
+/// A phone has no room for the buttons of more clients than this.
+const CLIENTS_WITH_BUTTONS_MAX: u32 = 4;
 /// The values that put buttons cycle through, so that every press changes the stored value. For example, a button that
 /// the schedule defines as a put of `milk` writes `tea` on its second press.
 const GROCERIES: [[&str; 4]; 2] = [["milk", "tea", "jam", "oats"], ["eggs", "rice", "figs", "nuts"]];
@@ -173,7 +175,24 @@ impl Opening {
 
     /// Returns the options of the stage, with the request buttons translated for the player's current store.
     pub fn stage_options(&self, player: &Player) -> StageOptions {
-        let buttons = self.request_buttons(player);
+        let mut buttons = self.request_buttons(player);
+        // A client whom the reader has added gets the first client's requests.
+        let added = player
+            .config()
+            .client_ids()
+            .filter(|_| player.config().clients <= CLIENTS_WITH_BUTTONS_MAX)
+            .skip(self.start.recording.config.clients as usize);
+        let first: Vec<RequestButton> = buttons
+            .iter()
+            .filter(|button| button.client == buttons[0].client)
+            .cloned()
+            .collect();
+        for client in added {
+            buttons.extend(first.iter().map(|button| RequestButton {
+                client,
+                ..button.clone()
+            }));
+        }
 
         // If all buttons use the same key, the stage shows values without repeating that key.
         let mut keys: Vec<_> = buttons.iter().map(|button| button.call.op.key()).collect();

@@ -13,7 +13,7 @@ use kvs_process::store::{Catalog, ClusterConfig, MenuEntry, OptionError};
 /// The numbers of shards in the menu. `None` is a store without sharding.
 const SHARD_COUNTS: [Option<u32>; 4] = [None, Some(2), Some(3), Some(4)];
 /// The values of the `replicas` option in the menu.
-const REPLICA_COUNTS: [&str; 4] = ["2", "3", "4", "5"];
+const REPLICA_COUNTS: [u32; 5] = [2, 3, 4, 5, 7];
 
 /// A part of the store's type that the reader can change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -141,7 +141,7 @@ impl<'a> StoreType<'a> {
             TypeSlot::Replicas if self.config.option("replicas").is_none() => {}
             TypeSlot::Replicas => {
                 for replicas in REPLICA_COUNTS {
-                    choices.push(self.choice(slot, replicas, None, self.with_option("replicas", replicas)));
+                    choices.push(self.replica_choice(replicas));
                 }
             }
             TypeSlot::Router => {
@@ -152,6 +152,28 @@ impl<'a> StoreType<'a> {
             }
         }
         choices
+    }
+
+    /// Creates the menu entry for a number of replicas. Whoever asks for a larger Paxos expects larger quorums, too.
+    fn replica_choice(&self, replicas: u32) -> PartChoice {
+        let name = replicas.to_string();
+        let store = self.with_option("replicas", &name);
+        if self.config.option("f").is_none() {
+            return self.choice(TypeSlot::Replicas, &name, None, store);
+        }
+
+        let (failures, description) = if replicas < 5 {
+            ("1", "with 3 acceptors")
+        } else {
+            ("2", "with 5 acceptors")
+        };
+        let store = store.and_then(|mut store| {
+            store.set("f", failures)?;
+            store.validate()?;
+            Ok(store)
+        });
+        let description = (replicas != self.replicas()).then_some(description);
+        self.choice(TypeSlot::Replicas, &name, description, store)
     }
 
     /// Creates a menu entry that switches to `store` when chosen. If `name` is already the part in `slot`, the entry

@@ -1,15 +1,15 @@
-//! The methods of [`App`] that keep its run and the page's address in sync. The address says how a run starts, and is
-//! updated when the run changes.
+//! Keeps a run and the page's address in sync. The address says how a run starts, and is updated when the run changes.
 
 use std::rc::Rc;
 
+use gloo_timers::callback::Timeout;
 use yew::prelude::*;
 
-use super::{App, AppLocation, Drawer};
 use crate::model::guide::GuidedPlayer;
 use crate::model::start::Start;
 use crate::ui::address::{set_title, update_address};
 use crate::ui::library;
+use crate::ui::shared_player::SharedPlayer;
 
 /// A navigation to the URL of a run.
 #[derive(Clone)]
@@ -39,44 +39,32 @@ impl Default for PageVisit {
     }
 }
 
-impl App {
-    /// Loads the run that a new address names.
-    pub(super) fn load_visit(&mut self, ctx: &Context<Self>, visit: &PageVisit) {
-        self.change_run(ctx, |run| run.open(&visit.start));
-        self.notice.clone_from(&visit.error);
-        if self.has_scene() {
-            self.drawers.clear();
-        }
-        if visit.start.opens_search {
-            self.drawers = Drawer::FOR_SEARCH.to_vec();
-        }
+/// The title and the URL of a page that has a run to itself.
+pub(super) struct AddressBar {
+    /// The pending update of the URL. Dropping it cancels the update.
+    timer: Option<Timeout>,
+}
+
+impl AddressBar {
+    pub(super) fn new(player: &SharedPlayer) -> Self {
+        player.guided(update_title);
+        Self { timer: None }
     }
 
-    /// Sets the page's title to the scene or the store, so that tabs and history entries can be told apart.
-    pub(super) fn update_title(&self) {
-        let title = self.player.guided(|run| {
-            let scene_title = run
-                .playthrough
-                .as_ref()
-                .and_then(|playthrough| playthrough.scene().header.title.clone());
-            scene_title.unwrap_or_else(|| run.player.config().info().title.into())
-        });
-        set_title(&title);
+    pub(super) fn sync(&mut self, player: &SharedPlayer) {
+        player.guided(update_title);
+        // Keep the URL of a scene. It contains the scene's schedule, which a link to the run would lose.
+        let is_free_play = player.guided(|run| run.playthrough.is_none());
+        let player = player.clone();
+        self.timer = is_free_play.then(|| update_address(move || player.guided(GuidedPlayer::link)));
     }
+}
 
-    /// Updates the title and the URL to match the run. Does nothing unless the run has the page to itself.
-    pub(super) fn sync_address(&mut self, ctx: &Context<Self>) {
-        if !matches!(ctx.props().location, AppLocation::Page(_)) {
-            return;
-        }
-        self.update_title();
-
-        self.address_timer = if self.has_scene() {
-            // Keep the URL of a scene. It contains the scene's schedule, which a link to the run would lose.
-            None
-        } else {
-            let player = self.player.clone();
-            Some(update_address(move || player.guided(GuidedPlayer::link)))
-        };
-    }
+/// Sets the page's title to the scene or the store, so that tabs and history entries can be told apart.
+fn update_title(run: &GuidedPlayer) {
+    let scene_title = run
+        .playthrough
+        .as_ref()
+        .and_then(|playthrough| playthrough.scene().header.title.as_deref());
+    set_title(scene_title.unwrap_or(run.player.config().info().title));
 }

@@ -1,11 +1,13 @@
-//! Drawers are the optional panels beside the stage. Several can be open at once, with the newest on top. This module
-//! has the methods with which the [`App`] opens and renders them.
+//! Drawers are the optional panels beside the stage. Several can be open at once, with the newest on top.
 
+use web_sys::Element;
 use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
-use super::{App, Msg};
+use super::parts::Parts;
+use super::{Msg, code};
 use crate::model::compare::ComparisonLink;
+use crate::model::start::Start;
 use crate::ui::library;
 use crate::ui::panels::menu::menu;
 use crate::ui::panels::{embed, guarantees, help, inspector, load, log, operations, options, schedule, search, share};
@@ -21,7 +23,7 @@ pub enum Drawer {
     Requests,
     /// The state of the servers.
     Servers,
-    /// The messages in flight, and the event log.
+    /// The event log.
     Events,
     /// The code that has just run.
     Code,
@@ -40,9 +42,6 @@ pub enum Drawer {
 }
 
 impl Drawer {
-    /// The drawers that are open after following a link to a search.
-    pub(super) const FOR_SEARCH: [Self; 2] = [Self::Search, Self::Options];
-
     /// The drawer's name in `data-drawer`, and in the `data-testid` of its button.
     fn name(self) -> &'static str {
         match self {
@@ -84,124 +83,159 @@ impl Drawer {
     }
 }
 
-impl App {
-    /// Opens a drawer above the others, or closes it.
-    pub(super) fn toggle_drawer(&mut self, drawer: Drawer) {
-        if self.drawers.contains(&drawer) {
-            self.drawers.retain(|open| *open != drawer);
-            return;
-        }
+/// The open drawers, the newest first.
+#[derive(Default)]
+pub(super) struct Drawers {
+    open: Vec<Drawer>,
+}
 
-        self.drawers.insert(0, drawer);
+impl Drawers {
+    /// Opens or closes drawers to suit a run that has just been opened.
+    pub(super) fn prepare_for(&mut self, start: &Start) {
+        if start.opens_search {
+            self.open = vec![Drawer::Search, Drawer::Options];
+        } else if start.scene.is_some() {
+            self.open.clear();
+        }
+    }
+
+    pub(super) fn is_open(&self, drawer: Drawer) -> bool {
+        self.open.contains(&drawer)
+    }
+
+    /// Opens a drawer above the others. Returns the selector of the element that should get the focus.
+    pub(super) fn open(&mut self, drawer: Drawer) -> Option<&'static str> {
+        self.close(drawer);
+        self.open.insert(0, drawer);
         let selector = if drawer == Drawer::Code { ".code" } else { ".drawer" };
-        self.next_focus = (!drawer.is_dialog()).then_some(selector);
+        (!drawer.is_dialog()).then_some(selector)
     }
 
-    pub(super) fn focused_drawer(&self) -> Option<Drawer> {
-        let name = self.find(".drawer:focus-within")?.get_attribute("data-drawer")?;
-        self.drawers.iter().copied().find(|drawer| drawer.name() == name)
+    pub(super) fn close(&mut self, drawer: Drawer) {
+        self.open.retain(|open| *open != drawer);
     }
 
-    /// Renders the button that opens a drawer.
-    pub(super) fn drawer_button(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
-        let testid = format!("open-{}", drawer.name());
-        let is_open = self.drawers.contains(&drawer);
-        let onclick = ctx.link().callback(move |_: MouseEvent| Msg::ToggleDrawer(drawer));
-        html! {
-            <button class="opener" data-testid={testid} aria-expanded={is_open.to_string()} {onclick}>
-                { drawer.label() }
-            </button>
+    pub(super) fn close_newest(&mut self) {
+        if let Some(&newest) = self.open.first() {
+            self.close(newest);
         }
     }
 
-    /// Renders the buttons that open drawers, and the "Tools" menu. They appear beside the time controls.
-    pub(super) fn drawer_buttons(&self, ctx: &Context<Self>) -> Html {
-        use Drawer::{Code, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
-        let comparison = self.panels.render(PanelGroup::Comparison, || {
-            let link = self
-                .player
-                .read(|player| ComparisonLink::with_store(player.config(), library().catalog()).encode());
+    /// Closes the drawer that is shown in this element.
+    pub(super) fn close_element(&mut self, element: &Element) {
+        let name = element.get_attribute("data-drawer");
+        self.open.retain(|open| Some(open.name()) != name.as_deref());
+    }
+}
+
+/// Renders the button that opens a drawer.
+pub(super) fn button(parts: &Parts<'_>, drawer: Drawer) -> Html {
+    let testid = format!("open-{}", drawer.name());
+    let is_open = parts.drawers.is_open(drawer);
+    let onclick = parts
+        .ctx
+        .link()
+        .callback(move |_: MouseEvent| Msg::ToggleDrawer(drawer));
+    html! {
+        <button class="opener" data-testid={testid} aria-expanded={is_open.to_string()} {onclick}>
+            { drawer.label() }
+        </button>
+    }
+}
+
+/// Renders the buttons that open drawers, and the "Tools" menu. They appear beside the time controls.
+pub(super) fn buttons(parts: &Parts<'_>) -> Html {
+    use Drawer::{Code, Embed, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
+    let comparison = parts.panels.render(PanelGroup::Comparison, || {
+        let link = parts
+            .player
+            .read(|player| ComparisonLink::with_store(player.config(), library().catalog()).encode());
+        html! {
+            <a class="button" href={format!("#{link}")} data-testid="open-comparison">{ "Compare with others" }</a>
+        }
+    });
+    let in_menu = [Servers, Requests, Events, Code, Guarantees, Load, Schedule, Help];
+    let menu_items = html! { <>{ for in_menu.map(|drawer| button(parts, drawer)) }{ comparison }</> };
+
+    html! {
+        <div class="openers" role="group" aria-label="Panels">
+            { for [Search, Share, Embed].map(|drawer| button(parts, drawer)) }
+            { menu("more", "opener opens", "Tools".into(), menu_items) }
+        </div>
+    }
+}
+
+/// Renders the open drawers, the newest first.
+pub(super) fn stack(parts: &Parts<'_>) -> Html {
+    // The code viewer opens like a drawer, but isn't part of this stack. Each layout renders it with `code::viewer`.
+    parts
+        .drawers
+        .open
+        .iter()
+        .filter(|&&drawer| drawer != Drawer::Code)
+        .map(|&drawer| frame(parts, drawer))
+        .collect()
+}
+
+fn frame(parts: &Parts<'_>, drawer: Drawer) -> Html {
+    let name = drawer.name();
+    let label = drawer.label();
+    let onclick = parts
+        .ctx
+        .link()
+        .callback(move |_: MouseEvent| Msg::ToggleDrawer(drawer));
+    html! {
+        <div key={name} class="drawer" data-drawer={name} role="group" aria-label={label} tabindex="-1">
+            if !drawer.is_dialog() {
+                <button class="quiet close" aria-label={format!("Close: {label}")} {onclick}>{ "✕" }</button>
+            }
+            { parts.panels.render(PanelGroup::Drawer(drawer), || contents(parts, drawer)) }
+        </div>
+    }
+}
+
+fn contents(parts: &Parts<'_>, drawer: Drawer) -> Html {
+    let player = parts.player.clone();
+    let send = parts.ctx.link().callback(Msg::Command);
+    let selected = parts.stage.selection();
+    let on_close = parts.ctx.link().callback(move |()| Msg::ToggleDrawer(drawer));
+    let config = || parts.player.read(|player| player.config().clone());
+
+    match drawer {
+        Drawer::Options => {
+            let is_for_search = parts.drawers.is_open(Drawer::Search);
+            html! { <options::Options config={config()} {send} {is_for_search} /> }
+        }
+        Drawer::Guarantees => {
+            let on_point = parts.ctx.link().callback(Msg::ShowOperations);
+            let verdicts = parts.verdicts.cloned();
             html! {
-                <a class="button" href={format!("#{link}")} data-testid="open-comparison">{ "Compare with others" }</a>
+                <guarantees::Guarantees {player} {verdicts} {on_point} shows_summary=true>
+                    { parts.stop_setting() }
+                </guarantees::Guarantees>
             }
-        });
-        let in_menu = [Servers, Requests, Events, Code, Guarantees, Load, Schedule, Help];
-        let menu_items = html! { <>{ for in_menu.map(|drawer| self.drawer_button(ctx, drawer)) }{ comparison }</> };
-
-        html! {
-            <div class="openers" role="group" aria-label="Panels">
-                { for [Search, Share].map(|drawer| self.drawer_button(ctx, drawer)) }
-                { menu("more", "opener opens", "Tools".into(), menu_items) }
-            </div>
         }
-    }
-
-    /// Renders the open drawers, the newest first.
-    pub(super) fn drawer_stack(&self, ctx: &Context<Self>) -> Html {
-        // The code viewer opens like a drawer, but isn't part of this stack. Each layout renders it with `App::code`.
-        self.drawers
-            .iter()
-            .filter(|&&drawer| drawer != Drawer::Code)
-            .map(|&drawer| self.drawer_frame(ctx, drawer))
-            .collect()
-    }
-
-    fn drawer_frame(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
-        let name = drawer.name();
-        let label = drawer.label();
-        let onclick = ctx.link().callback(move |_: MouseEvent| Msg::ToggleDrawer(drawer));
-        html! {
-            <div key={name} class="drawer" data-drawer={name} role="group" aria-label={label} tabindex="-1">
-                if !drawer.is_dialog() {
-                    <button class="quiet close" aria-label={format!("Close: {label}")} {onclick}>{ "✕" }</button>
-                }
-                { self.panels.render(PanelGroup::Drawer(drawer), || self.drawer_contents(ctx, drawer)) }
-            </div>
-        }
-    }
-
-    fn drawer_contents(&self, ctx: &Context<Self>, drawer: Drawer) -> Html {
-        let player = self.player.clone();
-        let send = ctx.link().callback(Msg::Command);
-        let selected = self.selection;
-        let on_close = ctx.link().callback(move |()| Msg::ToggleDrawer(drawer));
-        let config = || self.player.read(|player| player.config().clone());
-
-        match drawer {
-            Drawer::Options => {
-                html! { <options::Options {player} {send} is_for_search={self.drawers.contains(&Drawer::Search)} /> }
-            }
-            Drawer::Guarantees => {
-                let on_point = ctx.link().callback(Msg::ShowOperations);
-                let verdicts = self.verdicts.clone();
-                html! {
-                    <guarantees::Guarantees {player} {verdicts} {on_point} shows_summary=true>
-                        { self.stop_setting(ctx) }
-                    </guarantees::Guarantees>
-                }
-            }
-            Drawer::Requests => html! { <operations::Operations {player} {send} {selected} /> },
-            Drawer::Servers => inspector::inspector(&player, &send, selected, &ctx.link().callback(Msg::Select)),
-            Drawer::Events => html! { <><log::Log {player} {send} />{ self.message_list(ctx) }</> },
-            Drawer::Code => self.code(ctx),
-            Drawer::Search => {
-                html! {
-                    <section class="panel">
-                        <h2>{ "Search for a failure" }</h2>
-                        <search::SearchPanel {player} {send} on_event={ctx.link().callback(Msg::Guide)} />
-                    </section>
-                }
-            }
-            Drawer::Share => html! { <share::SharePanel {player} /> },
-            Drawer::Embed => html! { <embed::EmbedPanel {player} /> },
-            Drawer::Load => html! {
+        Drawer::Requests => html! { <operations::Operations {player} {send} /> },
+        Drawer::Servers => inspector::inspector(&player, selected, &parts.ctx.link().callback(Msg::Select)),
+        Drawer::Events => html! { <log::Log {player} {send} /> },
+        Drawer::Code => code::viewer(parts),
+        Drawer::Search => {
+            html! {
                 <section class="panel">
-                    <h2>{ "Load curve" }</h2>
-                    <load::LoadCurves stores={vec![config()]} />
+                    <h2>{ "Search for a failure" }</h2>
+                    <search::SearchPanel {player} {send} on_event={parts.ctx.link().callback(Msg::Guide)} />
                 </section>
-            },
-            Drawer::Schedule => html! { <schedule::ScheduleDialog {send} {on_close} /> },
-            Drawer::Help => help::help(&config(), on_close),
+            }
         }
+        Drawer::Share => html! { <share::SharePanel {player} /> },
+        Drawer::Embed => html! { <embed::EmbedPanel {player} /> },
+        Drawer::Load => html! {
+            <section class="panel">
+                <h2>{ "Load curve" }</h2>
+                <load::LoadCurves stores={vec![config()]} />
+            </section>
+        },
+        Drawer::Schedule => html! { <schedule::ScheduleDialog {send} {on_close} /> },
+        Drawer::Help => help::help(&config(), on_close),
     }
 }

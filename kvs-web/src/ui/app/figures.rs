@@ -9,7 +9,6 @@ use std::rc::Rc;
 
 use kvs_draw::command::Command;
 use kvs_draw::figure::{Axis, FigureOptions, draw};
-use kvs_draw::player::Player;
 use kvs_draw::{Selection, markup};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
@@ -19,6 +18,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
+use super::parts::Parts;
 use super::{App, AppLocation, Msg};
 use crate::model::anomaly::Evidence;
 use crate::model::guide::GuidedPlayer;
@@ -37,81 +37,71 @@ const MESSAGE_ATTRIBUTE: &str = "data-id";
 /// The SVG attribute with an operation's index in the history.
 const OPERATION_ATTRIBUTE: &str = "data-operation";
 
-impl App {
-    /// Renders the section that contains the figure. In the zoo, where the user can choose the store, the section also
-    /// has a menu for choosing the figure.
-    pub(super) fn figure_frame(&self, ctx: &Context<Self>) -> Html {
-        let shown = self.player.guided(GuidedPlayer::shown_figure);
-        let has_menu = self.player.guided(|run| run.is_zoo);
+/// Renders the section that contains the figure. In the zoo, where the user can choose the store, the section also
+/// has a menu for choosing the figure.
+pub(super) fn frame(parts: &Parts<'_>) -> Html {
+    let shown = parts.player.guided(GuidedPlayer::shown_figure);
+    let has_menu = parts.player.guided(|run| run.is_zoo);
+    html! {
+        <section class="frame own" data-testid="figure">
+            if has_menu { { header(parts, shown) } }
+            { parts.figure.view(parts.ctx, shown) }
+        </section>
+    }
+}
+
+fn header(parts: &Parts<'_>, shown: Figure) -> Html {
+    let default = parts.player.read(|player| Figure::default_for(player.config()));
+    let has_shards = parts.player.read(|player| player.config().sharding.is_some());
+    let available = Figure::ALL.into_iter().filter(|&figure| match figure {
+        Figure::Ring => has_shards,
+        Figure::Lineage if default == Figure::Versions => true,
+        Figure::Time | Figure::Disk | Figure::Load => true,
+        _ => figure == default || figure == shown,
+    });
+    let options = available.map(|figure| {
         html! {
-            <section class="frame own" data-testid="figure">
-                if has_menu { { self.figure_header(ctx, shown) } }
-                { self.figure.view(ctx, shown) }
-            </section>
+            <option key={figure.name()} value={figure.name()} selected={figure == shown}>{ figure.title() }</option>
         }
-    }
+    });
 
-    fn figure_header(&self, ctx: &Context<Self>, shown: Figure) -> Html {
-        let default = self.player.read(|player| Figure::default_for(player.config()));
-        let has_shards = self.player.read(|player| player.config().sharding.is_some());
-        let available = Figure::ALL.into_iter().filter(|&figure| match figure {
-            Figure::Ring => has_shards,
-            Figure::Lineage if default == Figure::Versions => true,
-            Figure::Time | Figure::Disk | Figure::Load => true,
-            _ => figure == default || figure == shown,
-        });
-        let options = available.map(|figure| {
-            html! {
-                <option key={figure.name()} value={figure.name()} selected={figure == shown}>{ figure.title() }</option>
-            }
-        });
-
-        let onchange = ctx
-            .link()
-            .callback(|event: Event| Msg::ShowFigure(Figure::named(&field_value(&event))));
-        html! {
-            <header>
-                <select class="title" aria-label="Figure" data-testid="choose-figure" onkeydown={open_list} {onchange}>
-                    { for options }
-                </select>
-                if shown == Figure::Ring { { self.shard_buttons(ctx) } }
-            </header>
-        }
+    let onchange = parts
+        .ctx
+        .link()
+        .callback(|event: Event| Msg::ShowFigure(Figure::named(&field_value(&event))));
+    html! {
+        <header>
+            <select class="title" aria-label="Figure" data-testid="choose-figure" onkeydown={open_list} {onchange}>
+                { for options }
+            </select>
+            if shown == Figure::Ring { { shard_buttons(parts) } }
+        </header>
     }
+}
 
-    fn shard_buttons(&self, ctx: &Context<Self>) -> Html {
-        self.panels.render(PanelGroup::Shards, || {
-            shards(&self.player, &ctx.link().callback(Msg::Command))
-        })
-    }
-
-    /// Draws the figure, without showing it yet.
-    pub(super) fn prepare_figure(&mut self) {
-        if !self.player.read(Player::is_seeking) {
-            self.player.guided(|run| self.figure.prepare(run, &self.evidence));
-        }
-    }
-
-    /// Shows the figure that was last prepared, unless it is already shown.
-    pub(super) fn show_figure(&mut self) {
-        if let Err(error) = self.figure.canvas.show() {
-            self.show_paint_error(&error);
-        }
-    }
+fn shard_buttons(parts: &Parts<'_>) -> Html {
+    parts.panels.render(PanelGroup::Shards, || {
+        shards(parts.player, &parts.ctx.link().callback(Msg::Command))
+    })
 }
 
 /// The element that shows the figure.
 #[derive(Default)]
 pub(super) struct FigureCanvas {
-    canvas: DomCanvas,
+    pub(super) canvas: DomCanvas,
+    /// The operations and faults that are highlighted.
+    pub(super) evidence: Evidence,
     /// The state of the pointer on the figure, shared with the element's event listeners.
     pointer: Rc<RefCell<FigurePointer>>,
 }
 
 impl FigureCanvas {
-    /// Draws the next picture with `evidence` highlighted. Also stores the picture's time axis in `self.pointer`, which
+    /// Draws the next picture, without showing it yet. Also stores the picture's time axis in `self.pointer`, which
     /// uses it to convert positions to times.
-    fn prepare(&mut self, run: &GuidedPlayer, evidence: &Evidence) {
+    pub(super) fn prepare(&mut self, run: &GuidedPlayer) {
+        if run.player.is_seeking() {
+            return;
+        }
         self.canvas.prepare(|width, height| {
             let mut pointer = self.pointer.borrow_mut();
             let stage_options = run.stage_options();
@@ -128,10 +118,10 @@ impl FigureCanvas {
                 pointer.axis = drawing.axis;
             }
 
-            for operation in &evidence.operations {
+            for operation in &self.evidence.operations {
                 highlight(&mut drawing.root, OPERATION_ATTRIBUTE, &operation.to_string());
             }
-            for instant in &evidence.instants {
+            for instant in &self.evidence.instants {
                 highlight(&mut drawing.root, TIME_ATTRIBUTE, &instant.as_us().to_string());
             }
             drawing.root

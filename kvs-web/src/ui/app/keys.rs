@@ -1,97 +1,53 @@
-//! The methods of [`App`] for keyboard shortcuts: when they apply, and what they do. [`crate::model::keymap`] maps the
-//! keys to actions.
+//! Decides when a key is a shortcut, and what it does to the run. [`keymap`] maps the keys to actions.
 
+use std::cell::Cell;
+use std::rc::Rc;
+
+use gloo_events::{EventListener, EventListenerOptions};
 use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_process::process::NodeId;
-use web_sys::Element;
+use wasm_bindgen::JsCast;
+use web_sys::{Element, EventTarget};
 use yew::prelude::*;
 
-use super::{App, Drawer};
-use crate::model::keymap::KeyAction;
-use crate::ui::gesture::is_inside;
+use super::{App, Msg};
+use crate::model::keymap::{self, KeyAction};
+use crate::ui::document;
+use crate::ui::gesture::{InputDevice, is_inside};
 use crate::ui::panels::popover;
 
-impl App {
-    /// Whether a shortcut currently applies. If it doesn't, its key is left to the browser.
-    pub(super) fn accepts_key(&self, action: KeyAction) -> bool {
-        // A scene has no time controls and no drawers, so only these shortcuts work in it.
-        let is_for_scene = matches!(
-            action,
-            KeyAction::TogglePlay
-                | KeyAction::SelectServer(_)
-                | KeyAction::Crash
-                | KeyAction::Isolate
-                | KeyAction::Escape
-        );
-        if self.has_scene() && !is_for_scene {
-            return false;
-        }
+pub(super) fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> Vec<EventListener> {
+    let focused_by = Rc::new(Cell::new(InputDevice::Key));
+    let on_pointer = EventListener::new(target, "pointerdown", {
+        let focused_by = focused_by.clone();
+        move |_| focused_by.set(InputDevice::Pointer)
+    });
 
-        // The dialog that compares two runs has its own shortcuts.
-        if self.find("dialog.fix-dialog").is_some() {
-            return false;
-        }
-        // The browser needs Escape to close an open menu.
-        action != KeyAction::Escape || self.find("[popover]:popover-open").is_none()
-    }
-
-    /// Executes a shortcut. Returns whether the app must render again.
-    pub(super) fn handle_key(&mut self, ctx: &Context<Self>, action: KeyAction) -> bool {
-        match action {
-            KeyAction::SelectServer(index) => {
-                if index < self.player.read(|player| player.config().servers) {
-                    self.select(Selection::Node(NodeId(index)));
-                }
-            }
-            KeyAction::Help => self.toggle_drawer(Drawer::Help),
-            KeyAction::Escape => self.escape(),
-            _ => {
-                let Some(command) = self.player.read(|player| self.command_for(action, player)) else {
-                    return false;
-                };
-                self.apply_command(ctx, command);
-            }
-        }
-        true
-    }
-
-    /// Translates a shortcut into a command for the player. The shortcuts for crashing and isolating return `None`
-    /// unless a server is selected.
-    fn command_for(&self, action: KeyAction, player: &Player) -> Option<Command> {
-        let server = match self.selection {
-            Selection::Node(node) if player.config().is_server(node) => Some(node),
-            _ => None,
+    let link = ctx.link().clone();
+    // Listeners are passive by default, and then can't stop a key such as Space from scrolling the page.
+    let options = EventListenerOptions::enable_prevent_default();
+    let on_key = EventListener::new_with_options(target, "keydown", options, move |event| {
+        let Some(event) = event.dyn_ref::<KeyboardEvent>() else {
+            return;
         };
-        match action {
-            KeyAction::ToHorizon => Some(Command::Seek(player.horizon())),
-            KeyAction::Faster => Some(Command::SetSpeed(player.speed().faster())),
-            KeyAction::Slower => Some(Command::SetSpeed(player.speed().slower())),
-            KeyAction::Crash => Some(Command::Input(popover::toggle_crash(player, server?))),
-            KeyAction::Isolate => popover::toggle_isolation(player, server?).map(Command::Input),
-            _ => action.command(),
+        if event.key() == "Tab" {
+            focused_by.set(InputDevice::Key);
         }
-    }
-
-    /// Handles the Escape key. Closes the focused drawer if there is one. Otherwise clears the selection or, if nothing
-    /// is selected, closes the newest drawer. Always dismisses the notice, too.
-    fn escape(&mut self) {
-        if let Some(drawer) = self.focused_drawer() {
-            self.toggle_drawer(drawer);
-        } else if self.selection == Selection::Nothing
-            && let Some(&newest) = self.drawers.first()
+        if may_be_shortcut(event, focused_by.get())
+            && let Some(action) = keymap::lookup(&event.key())
+            && link.get_component().is_some_and(|app| applies(action, &app))
         {
-            self.toggle_drawer(newest);
-        } else {
-            self.select(Selection::Nothing);
+            event.prevent_default();
+            event.stop_propagation();
+            link.send_message(Msg::Key(action));
         }
-        self.notice = None;
-    }
+    });
+    vec![on_pointer, on_key]
 }
 
 /// Whether a key press may act as a shortcut, because neither the browser nor the focused control needs it.
-pub(super) fn may_be_shortcut(event: &KeyboardEvent) -> bool {
+fn may_be_shortcut(event: &KeyboardEvent, focused_by: InputDevice) -> bool {
     if event.ctrl_key() || event.meta_key() || event.alt_key() || event.default_prevented() {
         return false;
     }
@@ -100,11 +56,66 @@ pub(super) fn may_be_shortcut(event: &KeyboardEvent) -> bool {
     };
 
     let key = event.key();
-    let is_typing = is_inside(&target, "input, textarea, select");
-    let presses_button = key == " " && is_inside(&target, "button, summary, [role=button]");
-    // Ignore letters while a link or a button has the focus. They were probably typed by mistake, and could change the
-    // run: `c`, for example, crashes a server.
-    let is_letter = key.len() == 1 && key.starts_with(char::is_alphabetic);
-    let is_mistake = is_letter && is_inside(&target, "a, button, summary");
-    key == "Escape" || !(is_typing || presses_button || is_mistake)
+    let needed_by = match focused_by {
+        _ if key == "Escape" => return true,
+        // A control keeps the focus after a click, but the user isn't thinking of it anymore.
+        InputDevice::Pointer => "input:not([type=range]), textarea",
+        InputDevice::Key if key == " " => "input, textarea, select, button, summary, [role=button]",
+        // A letter on a link or a button was probably typed by mistake, and `c`, for example, crashes a server.
+        InputDevice::Key if key.len() == 1 && key.starts_with(char::is_alphabetic) => {
+            "input, textarea, select, a, button, summary"
+        }
+        InputDevice::Key => "input, textarea, select",
+    };
+    !is_inside(&target, needed_by)
+}
+
+/// Whether a shortcut currently applies. If it doesn't, its key is left to the browser.
+fn applies(action: KeyAction, app: &App) -> bool {
+    // The dialog that compares two runs has its own shortcuts.
+    if app.find("dialog.fix-dialog").is_some() {
+        return false;
+    }
+    match action {
+        // The browser needs Escape to close an open menu.
+        KeyAction::Escape => app.find("[popover]:popover-open").is_none(),
+        KeyAction::FullScreen => app.find(".full-screen").is_some(),
+        KeyAction::Heal
+        | KeyAction::TogglePlay
+        | KeyAction::SelectServer(_)
+        | KeyAction::Crash
+        | KeyAction::Isolate
+        | KeyAction::Wall => true,
+        // A scene has no time controls and no drawers.
+        _ => !app.has_scene(),
+    }
+}
+
+/// Translates a shortcut into a command for the player. Crashing and isolating need a selected server.
+pub(super) fn command_for(action: KeyAction, player: &Player, selection: Selection) -> Option<Command> {
+    let server = match selection {
+        Selection::Node(node) if player.config().is_server(node) => Some(node),
+        _ => None,
+    };
+    match action {
+        KeyAction::ToHorizon => Some(Command::Seek(player.horizon())),
+        KeyAction::Faster => Some(Command::SetSpeed(player.speed().faster())),
+        KeyAction::Slower => Some(Command::SetSpeed(player.speed().slower())),
+        KeyAction::Crash => Some(Command::Input(popover::toggle_crash(player, server?))),
+        KeyAction::Isolate if player.config().servers > 1 => {
+            Some(Command::Inputs(popover::toggle_isolation(player, server?)))
+        }
+        KeyAction::Heal => popover::heal_all(player),
+        _ => action.command(),
+    }
+}
+
+/// Enters or leaves full screen. Returns `None` if the browser doesn't allow it.
+pub(super) fn toggle_full_screen() -> Option<()> {
+    let document = document().filter(web_sys::Document::fullscreen_enabled)?;
+    if document.fullscreen_element().is_some() {
+        document.exit_fullscreen();
+        return Some(());
+    }
+    document.document_element()?.request_fullscreen().ok()
 }

@@ -1,14 +1,12 @@
 //! Listens for events outside of the app's own elements: keys, resizing, scrolling, the visibility of the tab, and the
 //! user's preference for reduced motion.
 
-use gloo_events::{EventListener, EventListenerOptions};
-use wasm_bindgen::JsCast;
-use web_sys::{EventTarget, KeyboardEvent};
+use gloo_events::EventListener;
+use web_sys::EventTarget;
 use yew::Context;
 
-use super::keys::may_be_shortcut;
+use super::keys::listen_for_shortcuts;
 use super::{App, AppLocation, Msg};
-use crate::model::keymap;
 use crate::ui::document;
 use crate::ui::frame::reduced_motion_query;
 
@@ -26,15 +24,15 @@ pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
         listeners.push(forward(ctx, &document, "visibilitychange", || Msg::VisibilityChanged));
     }
 
-    listeners.push(match &ctx.props().location {
+    listeners.extend(match &ctx.props().location {
         // An embedded run only gets the keys that are pressed inside it.
         AppLocation::Chapter(embedding) => listen_for_shortcuts(ctx, &embedding.root),
         AppLocation::Page(_) => listen_for_shortcuts(ctx, &window),
         // The front page has no shortcuts, because it needs the keys for scrolling. It only tracks whether its puzzle
         // is in view.
-        AppLocation::Front => forward(ctx, &window, "scroll", || {
+        AppLocation::Front => vec![forward(ctx, &window, "scroll", || {
             Msg::InSight(is_puzzle_in_sight().unwrap_or(true))
-        }),
+        })],
     });
     listeners
 }
@@ -43,23 +41,6 @@ pub(super) fn listeners(ctx: &Context<App>) -> Vec<EventListener> {
 fn forward(ctx: &Context<App>, target: &EventTarget, event: &'static str, message: fn() -> Msg) -> EventListener {
     let link = ctx.link().clone();
     EventListener::new(target, event, move |_| link.send_message(message()))
-}
-
-fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> EventListener {
-    let link = ctx.link().clone();
-    // Listeners are passive by default, and then can't stop a key such as Space from scrolling the page.
-    let options = EventListenerOptions::enable_prevent_default();
-    EventListener::new_with_options(target, "keydown", options, move |event| {
-        if let Some(event) = event.dyn_ref::<KeyboardEvent>()
-            && may_be_shortcut(event)
-            && let Some(action) = keymap::lookup(&event.key())
-            && link.get_component().is_some_and(|app| app.accepts_key(action))
-        {
-            event.prevent_default();
-            event.stop_propagation();
-            link.send_message(Msg::Key(action));
-        }
-    })
 }
 
 /// Whether the front page's puzzle is in the viewport. It is at the top of the page, so only its bottom edge matters.

@@ -2,12 +2,8 @@
 //!
 //! The app owns the player and the state of the interface, such as the selection and the open drawers. Panels and
 //! listeners send it a [`Msg`], it applies the change to the player, and then it updates the panels, the pictures and
-//! the URL. Its methods are spread over the submodules:
-//!
-//! - `message`, `keys` and `listeners` handle input, and `animation` advances the run in each frame.
-//! - `page`, `chapter`, `zoo` and `scene` have the layouts.
-//! - `stage`, `figures`, `code`, `drawers` and `anomaly_card` render the parts that the layouts share.
-//! - `address` and `solved` keep the browser and the embedding page informed.
+//! the URL. Each of its concerns has a type of its own, such as `StageCanvas`, `FigureCanvas`, `Drawers` and
+//! `Animation`. Rendering only reads them, through `Parts`, which `layouts` and `scene` arrange.
 //!
 //! Tests and scripts can rely on these selectors: `[data-node=Lima]`, `[data-link=Tokyo-Lima]` and
 //! `[data-message="17"]` on the stage, `[data-guarantee]` with its `data-verdict`, and the `data-testid` of each
@@ -16,52 +12,61 @@
 mod address;
 mod animation;
 mod anomaly_card;
-mod chapter;
 mod code;
 mod drawers;
 mod figures;
 mod keys;
+mod layouts;
 mod listeners;
 mod memory;
 mod message;
-mod page;
 mod panel_cache;
 mod panes;
+mod parts;
 mod scene;
 mod scene_controls;
 mod solved;
 mod stage;
-mod zoo;
+mod tabs;
 
 use std::rc::Rc;
 
+use address::AddressBar;
 pub use address::PageVisit;
+use animation::{Animation, is_moving};
 use anomaly_card::load_stop_setting;
 pub use drawers::Drawer;
+use drawers::Drawers;
 use figures::FigureCanvas;
 use gloo_events::EventListener;
-use gloo_timers::callback::Timeout;
-use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::{Changes, CommandError, Player};
-use kvs_lesson::playthrough::{Pane, Success};
+use kvs_draw::stage::Intent;
+use kvs_lesson::playthrough::Pane;
 use kvs_lesson::words::sentence;
+use kvs_lesson::work::JobReport;
+use kvs_process::process::NodeId;
+use kvs_process::store::Figure;
 use listeners::listeners;
 use memory::MemoryMonitor;
 pub use message::Msg;
-use panel_cache::PanelCache;
-use stage::StageState;
+use panel_cache::{PanelCache, PanelGroup};
+use parts::Parts;
+use solved::SolvedReporter;
+use stage::StageCanvas;
+pub use tabs::SideTab;
+use wasm_bindgen::JsValue;
 use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
-pub use zoo::SideTab;
 
 use crate::model::anomaly::Evidence;
 use crate::model::front;
-use crate::model::guide::GuidedPlayer;
+use crate::model::guide::{GuideEvent, GuidedPlayer};
+use crate::model::keymap::KeyAction;
 use crate::model::work::Verdicts;
-use crate::ui::frame::{FrameLoop, prefers_reduced_motion};
+use crate::ui::frame::prefers_reduced_motion;
+use crate::ui::gesture::{Gesture, InputDevice};
 use crate::ui::nav::nav;
-use crate::ui::panels::notice::notice;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::{focus, library};
 
@@ -121,11 +126,7 @@ impl AppProps {
 /// The root component of a run.
 pub struct App {
     player: SharedPlayer,
-    selection: Selection,
-    /// The operations and faults that are highlighted in the figure.
-    evidence: Evidence,
-    /// The open drawers, the newest first.
-    drawers: Vec<Drawer>,
+    drawers: Drawers,
     /// The result of the latest check of the guarantees.
     verdicts: Option<Rc<Verdicts>>,
     /// An error or a warning that the user can dismiss.
@@ -134,24 +135,18 @@ pub struct App {
     pane: Option<Pane>,
     /// The tab beside the stage that the reader has chosen last.
     tab: Option<SideTab>,
-    stage: StageState,
+    stage: StageCanvas,
     figure: FigureCanvas,
     /// Whether to repaint all pictures after the next render. Painting has to wait until then, because the render may
     /// resize them.
     needs_paint: bool,
-    frames: FrameLoop,
-    /// The timestamp of the last frame that rendered panels.
-    panels_rendered_ms: f64,
+    animation: Animation,
     panels: PanelCache,
-    /// The pending update of the URL.
-    address_timer: Option<Timeout>,
-    /// Whether the app is in the viewport. The run doesn't advance otherwise.
-    is_in_sight: bool,
+    /// `None` unless the run has the page to itself.
+    address: Option<AddressBar>,
     /// The element to show and focus after the next render, as a selector.
     next_focus: Option<&'static str>,
-    /// Whether the reader has solved the scene or has been shown the author's solution. `None` while it is unsolved.
-    /// Stored so that the embedding page is notified only once.
-    solved_by: Option<Success>,
+    solved: SolvedReporter,
     memory: MemoryMonitor,
     _listeners: Vec<EventListener>,
 }
@@ -163,33 +158,30 @@ impl Component for App {
     fn create(ctx: &Context<Self>) -> Self {
         let location = &ctx.props().location;
         let mut notice = None;
-        let mut drawers = Vec::new();
+        let mut drawers = Drawers::default();
+        let mut address = None;
+        let player = start_player(location);
         if let AppLocation::Page(visit) = location {
             notice = visit.error.clone();
-            if visit.start.opens_search {
-                drawers = Drawer::FOR_SEARCH.to_vec();
-            }
+            drawers.prepare_for(&visit.start);
+            address = Some(AddressBar::new(&player));
         }
 
         Self {
-            player: start_player(location),
-            selection: Selection::Nothing,
-            evidence: Evidence::default(),
+            player,
             drawers,
             verdicts: None,
             notice,
             pane: None,
             tab: None,
-            stage: StageState::default(),
+            stage: StageCanvas::default(),
             figure: FigureCanvas::default(),
             needs_paint: true,
-            frames: FrameLoop::default(),
-            panels_rendered_ms: 0.0,
+            animation: Animation::default(),
             panels: PanelCache::default(),
-            address_timer: None,
-            is_in_sight: true,
+            address,
             next_focus: None,
-            solved_by: None,
+            solved: SolvedReporter::default(),
             memory: MemoryMonitor::default(),
             _listeners: listeners(ctx),
         }
@@ -200,7 +192,7 @@ impl Component for App {
         // too slow, so they leave the panel cache valid. Any other message invalidates it.
         let is_periodic = match msg {
             Msg::Frame(_) => true,
-            Msg::Judged(_) => self.is_moving(),
+            Msg::Judged(_) => self.player.read(is_moving),
             _ => false,
         };
 
@@ -209,7 +201,7 @@ impl Component for App {
             if !is_periodic {
                 self.invalidate_all();
             }
-            self.frames.wait_for_render();
+            self.animation.frames.wait_for_render();
         }
         needs_render
     }
@@ -220,33 +212,44 @@ impl Component for App {
             return false;
         };
         self.invalidate_all();
-        self.load_visit(ctx, visit);
+        self.change_run(ctx, |run| run.open(&visit.start));
+        self.notice.clone_from(&visit.error);
+        self.drawers.prepare_for(&visit.start);
         true
     }
 
     fn view(&self, ctx: &Context<Self>) -> Html {
+        let parts = &Parts {
+            ctx,
+            player: &self.player,
+            panels: &self.panels,
+            stage: &self.stage,
+            figure: &self.figure,
+            drawers: &self.drawers,
+            verdicts: self.verdicts.as_ref(),
+            notice: self.notice.as_ref(),
+        };
+        let scene = scene::view(parts, self.pane);
         let html = match &ctx.props().location {
-            AppLocation::Front => self.front(ctx),
+            AppLocation::Front => html! {
+                <div class="page front-puzzle" data-testid="front-puzzle"><h2>{ front::HEADLINE }</h2>{ scene }</div>
+            },
             AppLocation::Chapter(_) if self.has_scene() => {
-                html! { <div class="page compact" data-testid="embedded">{ self.scene(ctx) }</div> }
+                html! { <div class="page compact" data-testid="embedded">{ scene }</div> }
             }
-            AppLocation::Chapter(_) if self.player.guided(|run| run.is_zoo) => self.zoo_in_chapter(ctx),
-            AppLocation::Chapter(embedding) => self.chapter(ctx, embedding),
+            AppLocation::Chapter(_) if self.player.guided(|run| run.is_zoo) => layouts::zoo_in_chapter(parts, self.tab),
+            AppLocation::Chapter(embedding) => layouts::chapter(parts, embedding),
             AppLocation::Page(_) if self.has_scene() => {
-                html! { <div class="page">{ nav(None) }<main class="scene-page">{ self.scene(ctx) }</main></div> }
+                html! { <div class="page">{ nav(None) }<main class="scene-page">{ scene }</main></div> }
             }
-            AppLocation::Page(_) => self.page(ctx),
+            AppLocation::Page(_) => layouts::page(parts, self.tab),
         };
         self.panels.finish_render();
         html
     }
 
-    fn rendered(&mut self, ctx: &Context<Self>, first_render: bool) {
+    fn rendered(&mut self, ctx: &Context<Self>, _first_render: bool) {
         self.update_animation(ctx);
-        if first_render && let AppLocation::Page(_) = ctx.props().location {
-            self.update_title();
-        }
-
         if self.needs_paint {
             self.needs_paint = false;
             self.paint_pictures(ctx);
@@ -258,11 +261,274 @@ impl Component for App {
             focus::scroll_to(&element, ScrollLogicalPosition::Nearest);
             focus::focus_on(&element);
         }
-        self.report_if_solved(ctx);
+        self.player.guided(|run| self.solved.report_if_solved(ctx, run));
     }
 }
 
 impl App {
+    /// Handles a message. Returns whether the app must render again.
+    fn handle_message(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
+        match msg {
+            Msg::Command(command) => self.apply_command(ctx, command),
+            Msg::Guide(event) => self.handle_guide_event(ctx, event),
+            Msg::Key(action) => self.handle_key(ctx, action),
+            Msg::Select(selection) => self.stage.select(selection),
+            Msg::OpenMenu(selection) => self.stage.toggle_menu(selection),
+            Msg::Inspect(selection, drawer) => {
+                self.stage.select(selection);
+                self.next_focus = self.drawers.open(drawer);
+            }
+            Msg::AddShard(server) => self.change_run(ctx, |run| run.add_shard(server)),
+            Msg::Redraw => {}
+            Msg::ChangedByScript(changes) => {
+                self.player.guided_mut(|run| run.on_external_change(changes));
+                self.notice = None;
+                self.after_change(ctx, changes);
+            }
+            Msg::ShowOperations(operations) => self.show_operations(operations),
+            Msg::ShowEvidence(evidence) => self.figure.evidence = evidence,
+            Msg::ToggleDrawer(drawer) => self.toggle_drawer(ctx, drawer),
+            Msg::ShowFigure(figure) => self.set_figure(figure),
+            Msg::ShowTab(tab) => {
+                self.tab = Some(tab);
+                self.set_figure((tab == SideTab::Figures).then(|| self.player.guided(GuidedPlayer::shown_figure)));
+            }
+            Msg::Judged(verdicts) => self.verdicts = Some(verdicts),
+            Msg::DisplayChanged => self
+                .player
+                .guided_mut(|run| run.reduces_motion = prefers_reduced_motion()),
+            Msg::Notice(notice) => self.notice = notice,
+
+            // The arms below return their own result, because these messages don't always need a render.
+            Msg::Frame(now_ms) => return self.handle_frame(ctx, now_ms),
+            Msg::Gesture(gesture) => return self.handle_gesture(ctx, gesture),
+            Msg::ShowPane(pane) => {
+                let previous = self.pane.replace(pane);
+                return previous != Some(pane);
+            }
+            Msg::Highlight(highlight) => {
+                self.stage.highlight = highlight;
+                self.paint_stage();
+                return false;
+            }
+            Msg::InSight(is_in_sight) => {
+                self.animation.is_out_of_sight = !is_in_sight;
+                self.update_animation(ctx);
+                return false;
+            }
+            Msg::Solved(solved_by) => {
+                self.solved.report_solved(ctx, solved_by);
+                return false;
+            }
+            Msg::Refuted => {
+                SolvedReporter::report_refuted(ctx);
+                return false;
+            }
+            Msg::VisibilityChanged => {
+                // The run must not jump ahead by the time for which the tab was hidden.
+                self.animation.frames.pause();
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Handles the frame with the timestamp `now_ms`. Returns whether the app must render again.
+    fn handle_frame(&mut self, ctx: &Context<Self>, now_ms: f64) -> bool {
+        let renders_batch = self.player.read(|player| self.animation.is_batch_due(player, now_ms));
+        if renders_batch {
+            self.panels.next_batch();
+        }
+        let simulated = self
+            .player
+            .guided_mut(|run| self.animation.simulate(run, now_ms, self.stage.freezes_time()));
+        let changes = match simulated {
+            Ok(changes) => changes,
+            Err(error) => {
+                self.show_error(&error);
+                return true;
+            }
+        };
+        self.update_animation(ctx);
+        if self.player.read(Player::is_seeking) && !changes.playback {
+            // Nothing is drawn until the seek has finished.
+            return false;
+        }
+
+        // If the run has paused, render all panels now, because no more frames will come in which they could take
+        // turns. Do the same if playback has started or changed its speed.
+        let has_paused = !self.player.read(Player::is_playing);
+        if has_paused || changes.playback {
+            self.invalidate_all();
+        }
+        if changes.playback || (changes.any() && has_paused) {
+            // A guarantee broke, a seek has finished, or a scene has moved on.
+            self.after_change(ctx, changes);
+            return true;
+        }
+
+        if changes.any() {
+            // Computing the figure's SVG and putting it into the document are done in consecutive frames, so that
+            // neither frame takes long.
+            if renders_batch && self.panels.is_due(PanelGroup::Figure) {
+                self.player.guided(|run| self.figure.prepare(run));
+            } else {
+                self.show_figure();
+            }
+            self.paint_stage();
+            report_changes(ctx, changes);
+        }
+        let needs_render = renders_batch || has_paused;
+        if needs_render {
+            self.refresh_panels(now_ms);
+        }
+        needs_render
+    }
+
+    /// Marks the player as changed, so that the panels in this frame's batch render again.
+    fn refresh_panels(&mut self, now_ms: f64) {
+        self.animation.panels_rendered_ms = now_ms;
+        // The memory needn't be checked with every batch, so only do it with the batch that has the time controls.
+        if self.panels.is_due(PanelGroup::Time)
+            && let Some(warning) = self.player.write(|player| self.memory.check(player))
+        {
+            self.notice = Some(warning.into());
+        }
+        self.player.touch();
+    }
+
+    /// Handles a gesture on the stage. Returns whether the app must render again.
+    fn handle_gesture(&mut self, ctx: &Context<Self>, gesture: Gesture) -> bool {
+        let only_hovers = self.stage.hover(gesture);
+        if only_hovers {
+            return false;
+        }
+        match self.player.guided(|run| self.stage.handle(run, gesture)) {
+            Some(Intent::Apply(inputs)) => {
+                if self.player.guided(|run| run.is_zoo) {
+                    // On a phone, the caption may have scrolled out of view.
+                    self.bring_into_view(".stage");
+                }
+                self.apply_command(ctx, Command::Inputs(inputs));
+            }
+            Some(Intent::OpenMenu(selection)) => {
+                self.stage.toggle_menu(selection);
+                if let Gesture::Activate(_, InputDevice::Key) = gesture {
+                    self.next_focus = Some(".popover :is(.actions button, input)");
+                }
+            }
+            Some(Intent::Impossible(reason)) => self.notice = Some(reason.into()),
+            None if matches!(gesture, Gesture::Press(..) | Gesture::Move(..) | Gesture::Focus(_)) => {
+                self.paint_stage();
+                return false;
+            }
+            None => {}
+        }
+        true
+    }
+
+    fn handle_key(&mut self, ctx: &Context<Self>, action: KeyAction) {
+        match action {
+            KeyAction::SelectServer(index) => self.player.guided(|run| self.stage.choose_server(run, NodeId(index))),
+            KeyAction::Wall => ctx.link().send_message(Msg::Gesture(Gesture::TogglePicking)),
+            KeyAction::Help => self.toggle_drawer(ctx, Drawer::Help),
+            KeyAction::Escape => self.escape(),
+            KeyAction::FullScreen => {
+                let is_refused = keys::toggle_full_screen().is_none();
+                self.notice = is_refused.then(|| "This browser doesn't allow full screen here.".into());
+            }
+            _ => {
+                let command = self
+                    .player
+                    .read(|player| keys::command_for(action, player, self.stage.selection()));
+                if let Some(command) = command {
+                    self.apply_command(ctx, command);
+                }
+            }
+        }
+    }
+
+    /// Dismisses the notice, and closes one thing: the focused drawer, what is open on the stage, or the newest drawer.
+    fn escape(&mut self) {
+        self.notice = None;
+        if let Some(drawer) = self.find(".drawer:focus-within") {
+            return self.drawers.close_element(&drawer);
+        }
+        let was_in_use = self.stage.reset();
+        if !was_in_use {
+            self.drawers.close_newest();
+        }
+    }
+
+    fn handle_guide_event(&mut self, ctx: &Context<Self>, event: GuideEvent) {
+        match event {
+            GuideEvent::ShowExample(_) | GuideEvent::RunExperiment(_) => {
+                self.stage.reset();
+                self.bring_into_view(".stage");
+            }
+            GuideEvent::Scene(_) => self.stage.close_menu(),
+            // Forget the reader's choice of pane, so that the result of the search comes to the front.
+            GuideEvent::Searched(JobReport::Found(_)) => self.pane = None,
+            _ => {}
+        }
+        self.change_run(ctx, |run| run.handle_event(event));
+    }
+
+    fn toggle_drawer(&mut self, ctx: &Context<Self>, drawer: Drawer) {
+        if self.drawers.is_open(drawer) {
+            return self.drawers.close(drawer);
+        }
+        self.next_focus = self.drawers.open(drawer);
+        // Pause, so that the link points to the moment that the user wants to share. The next action ends this pause.
+        if matches!(drawer, Drawer::Share | Drawer::Embed) && self.player.read(Player::is_playing) {
+            self.change_run(ctx, |run| run.player.apply(Command::Pause));
+        }
+    }
+
+    fn show_operations(&mut self, operations: Vec<usize>) {
+        if !operations.is_empty() {
+            self.player.guided_mut(|run| run.figure = Some(Figure::Time));
+            self.bring_into_view(".own");
+        }
+        self.figure.evidence = Evidence {
+            operations,
+            ..Evidence::default()
+        };
+    }
+
+    fn set_figure(&mut self, figure: Option<Figure>) {
+        self.player.guided_mut(|run| run.figure = figure);
+        self.sync_address();
+        self.player.touch();
+    }
+
+    fn sync_address(&mut self) {
+        if let Some(address) = &mut self.address {
+            address.sync(&self.player);
+        }
+    }
+
+    fn update_animation(&mut self, ctx: &Context<Self>) {
+        self.player.guided_mut(|run| self.animation.update(ctx, run));
+    }
+
+    fn paint_stage(&mut self) {
+        if let Err(error) = self.player.guided(|run| self.stage.paint(run)) {
+            self.show_paint_error(&error);
+        }
+    }
+
+    /// Shows the figure that was last prepared, unless it is already shown.
+    fn show_figure(&mut self) {
+        if let Err(error) = self.figure.canvas.show() {
+            self.show_paint_error(&error);
+        }
+    }
+
+    fn show_paint_error(&mut self, error: &JsValue) {
+        self.notice = Some(format!("The picture cannot be drawn: {error:?}.").into());
+    }
+
     fn has_scene(&self) -> bool {
         self.player.guided(|run| run.playthrough.is_some())
     }
@@ -276,7 +542,7 @@ impl App {
     /// Paints the stage and the figure.
     fn paint_pictures(&mut self, ctx: &Context<Self>) {
         let size = self.stage.canvas.size();
-        self.prepare_figure();
+        self.player.guided(|run| self.figure.prepare(run));
         self.paint_stage();
         self.show_figure();
 
@@ -288,7 +554,7 @@ impl App {
     }
 
     fn apply_command(&mut self, ctx: &Context<Self>, command: Command) {
-        self.stage.is_menu_open = false;
+        self.stage.close_menu();
         if matches!(command, Command::ShowPathStep(_)) {
             self.bring_into_view(".stage");
         }
@@ -316,16 +582,16 @@ impl App {
     fn after_change(&mut self, ctx: &Context<Self>, changes: Changes) {
         // The selection and the evidence may refer to nodes or operations that no longer exist.
         if changes.run {
-            self.select(Selection::Nothing);
+            self.stage.reset();
         }
         if changes.recording {
-            self.evidence = Evidence::default();
+            self.figure.evidence = Evidence::default();
         }
 
         self.update_animation(ctx);
         let is_playing = self.player.read(Player::is_playing);
         if changes.recording || (changes.any() && !is_playing) {
-            self.sync_address(ctx);
+            self.sync_address();
         }
         // `touch` makes the panels render again. Wait with that until a long seek has reached its destination.
         if !self.player.read(Player::is_seeking) {
@@ -336,10 +602,6 @@ impl App {
 
     fn show_error(&mut self, error: &CommandError) {
         self.notice = Some(sentence(&error.to_string()).into());
-    }
-
-    fn notice_bar(&self, ctx: &Context<Self>) -> Html {
-        notice(self.notice.as_ref(), ctx.link().callback(|()| Msg::Notice(None)))
     }
 
     /// Finds an element inside this app, ignoring any other apps in the same document.

@@ -15,8 +15,6 @@ use super::Drawer;
 pub(super) enum PanelGroup {
     /// The time controls.
     Time,
-    /// The messages in flight.
-    Messages,
     /// The line with the verdict.
     Verdict,
     /// The line above the stage.
@@ -82,7 +80,7 @@ impl PanelCache {
             PanelGroup::Drawer(Drawer::Share | Drawer::Embed) | PanelGroup::PlaygroundLink | PanelGroup::Comparison => {
                 return self.batches_started.is_multiple_of(BATCHES_PER_LINK_UPDATE);
             }
-            PanelGroup::Time | PanelGroup::Messages | PanelGroup::Drawer(Drawer::Events) => 0,
+            PanelGroup::Time | PanelGroup::Drawer(Drawer::Events) => 0,
             PanelGroup::Figure | PanelGroup::Shards | PanelGroup::Overview => 1,
             PanelGroup::Verdict | PanelGroup::Experiments | PanelGroup::Drawer(_) => 2,
             PanelGroup::Request | PanelGroup::Caption => 3,

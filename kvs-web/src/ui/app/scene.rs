@@ -13,9 +13,10 @@ use kvs_lesson::words::source_location;
 use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
+use super::parts::Parts;
 use super::scene_controls::SceneControls;
 use super::solved::solver_name;
-use super::{App, AppLocation, Msg, panes};
+use super::{App, AppLocation, Msg, code, figures, panes};
 use crate::model::code::latest;
 use crate::model::front::FIRST_CHAPTER;
 use crate::model::guide::{GuideEvent, GuidedPlayer};
@@ -25,19 +26,17 @@ use crate::ui::panels::scene_texts::{ReservedSpace, TextPosition, text_above, te
 use crate::ui::panels::workbench::WorkbenchLoader;
 use crate::ui::panels::{experiment, listing, order, problem_report, puzzle};
 
-impl App {
-    /// Renders the scene, or nothing if the run has none.
-    pub(super) fn scene(&self, ctx: &Context<Self>) -> Html {
-        self.player.guided(|run| match &run.playthrough {
-            Some(playthrough) => SceneView::new(self, ctx, run, playthrough).render(),
-            None => Html::default(),
-        })
-    }
+/// Renders the scene, or nothing if the run has none. `pane` is the one that the reader has brought to the front.
+pub(super) fn view(parts: &Parts<'_>, pane: Option<Pane>) -> Html {
+    parts.player.guided(|run| match &run.playthrough {
+        Some(playthrough) => SceneView::new(parts, pane, run, playthrough).render(),
+        None => Html::default(),
+    })
 }
 
 /// The state that the methods for rendering a scene share. It lives for one render.
 struct SceneView<'a> {
-    app: &'a App,
+    parts: &'a Parts<'a>,
     ctx: &'a Context<App>,
     run: &'a GuidedPlayer,
     playthrough: &'a Playthrough,
@@ -50,7 +49,8 @@ struct SceneView<'a> {
 }
 
 impl<'a> SceneView<'a> {
-    fn new(app: &'a App, ctx: &'a Context<App>, run: &'a GuidedPlayer, playthrough: &'a Playthrough) -> Self {
+    fn new(parts: &'a Parts<'a>, pane: Option<Pane>, run: &'a GuidedPlayer, playthrough: &'a Playthrough) -> Self {
+        let ctx = parts.ctx;
         let player = &run.player;
         let clients = player
             .config()
@@ -58,10 +58,10 @@ impl<'a> SceneView<'a> {
             .map(|id| player.names().name(id).into())
             .collect();
         let panes = playthrough.panes(run.figure, run.shows_code);
-        let front_pane = playthrough.front_pane(&panes, app.pane);
+        let front_pane = playthrough.front_pane(&panes, pane);
         let on_action = ctx.link().callback(|action| Msg::Guide(GuideEvent::Scene(action)));
         Self {
-            app,
+            parts,
             ctx,
             run,
             playthrough,
@@ -73,9 +73,7 @@ impl<'a> SceneView<'a> {
     }
 
     fn render(&self) -> Html {
-        let Self {
-            app, ctx, playthrough, ..
-        } = self;
+        let Self { parts, playthrough, .. } = self;
         let header = &playthrough.scene().header;
         let title = header.title.clone().unwrap_or_else(|| "Scene".into());
         let phase = match playthrough.state() {
@@ -91,7 +89,7 @@ impl<'a> SceneView<'a> {
                 data-success={playthrough.success().map(solver_name)}
                 data-captioned={playthrough.may_show_book_caption().then_some("")}
                 data-stroke={playthrough.awaits_partition(&self.run.player).then_some("")}>
-                { app.notice_bar(ctx) }
+                { parts.notice_bar() }
                 if header.has_workbench() {
                     { self.workbench() }
                 } else if let Some(experiment) = playthrough.experiment() {
@@ -103,7 +101,7 @@ impl<'a> SceneView<'a> {
                 } else {
                     { self.body() }
                 }
-                if !self.panes.contains(&Pane::Code) { { app.code(ctx) } }
+                if !self.panes.contains(&Pane::Code) { { code::viewer(parts) } }
                 { self.links() }
             </section>
         }
@@ -156,7 +154,7 @@ impl<'a> SceneView<'a> {
                         { self.controls().pause_button() }
                     </div>
                 </header>
-                { self.app.stage(self.ctx) }
+                { self.parts.stage.view(self.parts) }
             </div>
         }
     }
@@ -164,8 +162,7 @@ impl<'a> SceneView<'a> {
     /// Renders the stage with the other panes, the texts above and below them, and all controls.
     fn full_stage(&self) -> Html {
         let Self {
-            app,
-            ctx,
+            parts,
             playthrough,
             clients,
             ..
@@ -185,9 +182,9 @@ impl<'a> SceneView<'a> {
                     { controls.playback_buttons() }
                 </header>
                 <div class="scene-panes" data-front={panes::name(self.front_pane)}>
-                    { app.stage(ctx) }
-                    if self.run.figure.is_some() { { app.figure_frame(ctx) } }
-                    { app.code(ctx) }
+                    { parts.stage.view(parts) }
+                    if self.run.figure.is_some() { { figures::frame(parts) } }
+                    { code::viewer(parts) }
                     { self.tabs() }
                     <p class="scene-time" role="status" data-testid="scene-time">{ self.waiting_hint() }</p>
                 </div>
@@ -274,7 +271,7 @@ impl<'a> SceneView<'a> {
     /// Renders the links below the scene: to its earlier parts, to the book, to a problem report and to the playground.
     fn links(&self) -> Html {
         let Self {
-            app,
+            parts,
             playthrough,
             on_action,
             ..
@@ -289,8 +286,10 @@ impl<'a> SceneView<'a> {
         // a link back.
         let has_left_games = playthrough.game().is_none() && !playthrough.scene().games.is_empty();
         let has_workbench = playthrough.scene().header.has_workbench();
-        let can_take_over = playthrough.puzzle_diagram().is_none() && !has_workbench && app.authors_file().is_none();
-        let take_over = app.panels.render(PanelGroup::PlaygroundLink, || self.take_over_link());
+        let can_take_over = playthrough.puzzle_diagram().is_none() && !has_workbench && parts.authors_file().is_none();
+        let take_over = parts
+            .panels
+            .render(PanelGroup::PlaygroundLink, || self.take_over_link());
 
         html! {
             <p class="scene-links">
@@ -330,7 +329,7 @@ impl<'a> SceneView<'a> {
 
     /// Returns the callback that opens a problem report. Its argument is the URL of the scene.
     fn on_problem_report(&self) -> Callback<String> {
-        let player = self.app.player.clone();
+        let player = self.parts.player.clone();
         let playground = self.ctx.props().embedding().map(|embedding| embedding.page.clone());
         self.ctx.link().batch_callback(move |scene_url: String| {
             let this_page = scene_url.split('#').next()?;

@@ -80,7 +80,7 @@ impl SceneControls<'_> {
         let previous = followed.and_then(|followed| followed.step_index.checked_sub(1));
         let next = followed
             .filter(|followed| followed.step().is_some())
-            .map(|followed| followed.step_index + 1);
+            .map(|followed| followed.next_step(self.run.player.is_playing()));
         html! {
             <div class="scene-path" data-testid="scene-path">
                 { self.step_button(previous, "◀", "Previous step") }

@@ -1,4 +1,4 @@
-//! The methods with which the [`App`] notifies the embedding page that a scene has been solved.
+//! Notifies the embedding page that a scene has been solved.
 //!
 //! The app dispatches a DOM event on its root element, and `embed/kvs-zoo.js` forwards it. The event's `detail` says
 //! whether the reader found the solution, or asked to see the author's. A second event takes that back if the long
@@ -10,25 +10,28 @@ use web_sys::{CustomEvent, Element};
 use yew::Context;
 
 use super::App;
+use crate::model::guide::GuidedPlayer;
 
-impl App {
+/// Remembers what the page has been told, so that it is told only once.
+#[derive(Default)]
+pub(super) struct SolvedReporter {
+    solved_by: Option<Success>,
+}
+
+impl SolvedReporter {
     /// Notifies the page if the scene has just been solved. A scene with a workbench is skipped, since the workbench
     /// sends [`Msg::Solved`](super::Msg::Solved) itself.
-    pub(super) fn report_if_solved(&mut self, ctx: &Context<Self>) {
-        let should_report = self.player.guided(|run| {
-            run.playthrough
-                .as_ref()
-                .is_some_and(|playthrough| !playthrough.scene().header.has_workbench())
-        });
-        if should_report {
-            let solved_by = self.player.guided(|run| run.playthrough.as_ref()?.solved_by());
-            self.report_solved(ctx, solved_by);
+    pub(super) fn report_if_solved(&mut self, ctx: &Context<App>, run: &GuidedPlayer) {
+        if let Some(playthrough) = &run.playthrough
+            && !playthrough.scene().header.has_workbench()
+        {
+            self.report_solved(ctx, playthrough.solved_by());
         }
     }
 
     /// Dispatches the `kvs-zoo:solved` event to the embedding page, if the scene is solved and `solved_by` has changed
     /// since the last call.
-    pub(super) fn report_solved(&mut self, ctx: &Context<Self>, solved_by: Option<Success>) {
+    pub(super) fn report_solved(&mut self, ctx: &Context<App>, solved_by: Option<Success>) {
         if self.solved_by == solved_by {
             return;
         }
@@ -40,7 +43,7 @@ impl App {
     }
 
     /// Tells the embedding page that the reader's code doesn't solve the scene after all.
-    pub(super) fn report_refuted(ctx: &Context<Self>) {
+    pub(super) fn report_refuted(ctx: &Context<App>) {
         notify_page(ctx, "kvs-zoo:refuted", &JsValue::NULL);
     }
 }

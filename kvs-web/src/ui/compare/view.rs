@@ -8,6 +8,7 @@ use std::rc::Rc;
 
 use gloo_events::{EventListener, EventListenerOptions};
 use gloo_timers::callback::Timeout;
+use kvs_draw::player::Milestone;
 use kvs_lesson::share;
 use kvs_process::time::Time;
 use kvs_sim::explore::{FaultPeriod, Measure};
@@ -188,7 +189,8 @@ impl Component for ComparisonView {
                     </section>
                     <TimeControls now={comparison.now()} end={comparison.horizon()} speed={comparison.speed()}
                         is_playing={comparison.is_playing()} can_step_back={comparison.now() > Time::ZERO}
-                        failure={props.failure} id_prefix="all-" on_action={ctx.link().callback(Msg::Time)} />
+                        milestones={Vec::from_iter(props.failure.map(Milestone::failure))}
+                        id_prefix="all-" on_action={ctx.link().callback(Msg::Time)} />
                 </div>
             }
         })

@@ -5,32 +5,25 @@ use kvs_process::store::ClusterConfig;
 use yew::prelude::*;
 
 use super::dialog::Dialog;
+use super::emphasis::rich_text;
 use crate::model::keymap::BINDINGS;
+
+const GESTURES: &[&str] = &[
+    "**Draw a line or a loop** to put up a wall. Its ✕ heals it.",
+    "**Click a link** to cut it, in one direction or in both.",
+    "**Click a server** to see its data, and the faults that it can have. Its power button crashes or restarts it.",
+    "**Click a person** to send a request of your own. Drag the person to use another server.",
+    "**Click a message** to drop, delay or duplicate it. Time stops while you point at it.",
+    "**Click a part of the type** to repeat your requests and faults in another store.",
+    "**Pause** to set up several faults and requests for one moment. Back and Next move one step at a time.",
+];
 
 /// Renders the dialog, which lists what can be clicked, the keyboard shortcuts, and the store's kinds of messages.
 pub fn help(config: &ClusterConfig, on_close: Callback<()>) -> Html {
     html! {
         <Dialog title="Help" testid="help" {on_close}>
-            <h3>{ "What you can click" }</h3>
-            <ul>
-                <li><b>{ "A part of the type" }</b>{ ": repeat your requests and faults in another store." }</li>
-                <li>
-                    <b>{ "A button below a person" }</b>
-                    { ": send that request, and follow it through the store. Back and Next move one message at a \
-                       time. A fault along the way changes the rest of its path." }
-                </li>
-                <li><b>{ "A person" }</b>{ ": send a request of your own." }</li>
-                <li><b>{ "A link" }</b>{ ": cut it, or heal it. Drag across the cluster to draw a partition." }</li>
-                <li>
-                    <b>{ "A server" }</b>
-                    { ": crash or restart it. The small button on its edge offers more faults." }
-                </li>
-                <li>
-                    <b>{ "A message" }</b>
-                    { ": drop, duplicate or hold it, or deliver it now. Time stops while you hover over it." }
-                </li>
-                <li><b>{ "The time axis of a figure" }</b>{ ": go to that moment, or drag to rewind." }</li>
-            </ul>
+            <h3>{ "Gestures" }</h3>
+            <ul>{ for GESTURES.iter().map(|gesture| html! { <li>{ rich_text(gesture) }</li> }) }</ul>
             <p>
                 { "You can go back without losing anything. If you then change something, a new run starts from there, \
                    and " }

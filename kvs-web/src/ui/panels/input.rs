@@ -1,8 +1,10 @@
 //! Event handlers for form fields.
 
 use wasm_bindgen::JsCast;
-use web_sys::{Event, HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement, InputEvent, KeyboardEvent};
-use yew::{Callback, UseStateHandle};
+use web_sys::{
+    Event, HtmlElement, HtmlInputElement, HtmlSelectElement, HtmlTextAreaElement, InputEvent, KeyboardEvent,
+};
+use yew::{Callback, FocusEvent, TargetCast, UseStateHandle};
 
 /// Handles `keydown` on a `<select>` whose choice takes effect immediately, by opening its list.
 ///
@@ -47,4 +49,24 @@ pub fn field_value(event: &Event) -> String {
 pub(super) fn bind(state: &UseStateHandle<String>) -> Callback<InputEvent> {
     let state = state.clone();
     Callback::from(move |event: InputEvent| state.set(field_value(&event)))
+}
+
+/// Handles `focusin` by selecting a field's text, so that typing replaces the suggestion in it.
+#[expect(clippy::needless_pass_by_value, reason = "Yew passes events by value")]
+pub(super) fn select_text(event: FocusEvent) {
+    if let Some(field) = event.target_dyn_into::<HtmlInputElement>() {
+        field.select();
+    }
+}
+
+/// Handles `keydown` in a group of fields. Enter presses the group's own button, or else the form's main button.
+pub(super) fn submit_on_enter(event: &KeyboardEvent) -> Option<()> {
+    let field = event
+        .target_dyn_into::<HtmlInputElement>()
+        .filter(|_| event.key() == "Enter")?;
+    let find = |around, button| field.closest(around).ok()??.query_selector(button).ok()?;
+    let button = find(".fields", "button").or_else(|| find(".operations", "button.primary"))?;
+    event.prevent_default();
+    button.unchecked_ref::<HtmlElement>().click();
+    Some(())
 }

@@ -5,7 +5,7 @@
 //! Panels with their own state are Yew components, and most others are plain functions that return HTML.
 //!
 //! - [`run_controls`], [`operations`], [`popover`], [`options`] and [`store_type`] control a run.
-//! - [`inspector`], [`log`], [`in_flight`] and [`request`] show what happens in it.
+//! - [`inspector`], [`log`] and [`request`] show what happens in it.
 //! - [`verdict`], [`guarantees`], [`overview`] and [`search`] show which guarantees hold.
 //! - [`share`], [`embed`] and [`schedule`] export and import runs.
 //! - [`scene_texts`], [`puzzle`], [`order`], [`listing`] and [`experiment`] are the parts of a scene in the book.
@@ -28,7 +28,6 @@ pub mod experiment;
 mod file;
 pub mod guarantees;
 pub mod help;
-pub mod in_flight;
 mod input;
 pub mod inspector;
 pub mod listing;

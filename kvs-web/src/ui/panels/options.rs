@@ -10,14 +10,20 @@ use kvs_process::store::ClusterConfig;
 use yew::prelude::*;
 
 use super::{field_value, open_list};
-use crate::ui::shared_player::SharedPlayer;
 
-#[derive(Properties, PartialEq)]
+#[derive(Properties)]
 pub struct OptionsProps {
-    pub player: SharedPlayer,
+    pub config: ClusterConfig,
     pub send: Callback<Command>,
     /// Whether the user is searching for a failure. If so, the safety options are expanded.
     pub is_for_search: bool,
+}
+
+impl PartialEq for OptionsProps {
+    fn eq(&self, other: &Self) -> bool {
+        // The callback is new in every frame, and a render would reset the field in which the user is typing.
+        self.config == other.config && self.is_for_search == other.is_for_search
+    }
 }
 
 /// The title of the group whose options deliberately put a bug into the store.
@@ -41,36 +47,34 @@ struct OptionGroup {
 #[component]
 pub fn Options(props: &OptionsProps) -> Html {
     let rejected = use_state(|| None::<RejectedOption>);
-    props.player.read(|player| {
-        let config = player.config();
-        let defaults = config.with_page_options();
+    let config = &props.config;
+    let defaults = config.with_page_options();
 
-        let mut sections = Vec::new();
-        for OptionGroup { title, rows } in grouped_rows(config, &defaults, &rejected, &props.send) {
-            sections.push(if COLLAPSIBLE.contains(&title) {
-                let has_change = config.changes_since(&defaults).any(|(option, _)| option.group == title);
-                let open = has_change || (title == SAFETY && props.is_for_search);
-                html! { <details {open} data-group={title}><summary>{ title }</summary>{ for rows }</details> }
-            } else {
-                html! { <fieldset><legend>{ title }</legend>{ for rows }</fieldset> }
-            });
-        }
+    let mut sections = Vec::new();
+    for OptionGroup { title, rows } in grouped_rows(config, &defaults, &rejected, &props.send) {
+        sections.push(if COLLAPSIBLE.contains(&title) {
+            let has_change = config.changes_since(&defaults).any(|(option, _)| option.group == title);
+            let open = has_change || (title == SAFETY && props.is_for_search);
+            html! { <details {open} data-group={title}><summary>{ title }</summary>{ for rows }</details> }
+        } else {
+            html! { <fieldset><legend>{ title }</legend>{ for rows }</fieldset> }
+        });
+    }
 
-        let is_default = config.changes_since(&defaults).next().is_none();
-        let reset = props
-            .send
-            .reform(move |_: MouseEvent| Command::Reconfigure(Box::new(defaults.clone())));
-        html! {
-            <section class="panel options" aria-label="Options" data-testid="options">
-                <h2>{ "Options" }</h2>
-                <p class="hint">
-                    { "All settings of this store. Changing one replays the run. " }
-                    <button class="quiet" onclick={reset} disabled={is_default}>{ "Reset to defaults" }</button>
-                </p>
-                <div class="groups">{ for sections }</div>
-            </section>
-        }
-    })
+    let is_default = config.changes_since(&defaults).next().is_none();
+    let reset = props
+        .send
+        .reform(move |_: MouseEvent| Command::Reconfigure(Box::new(defaults.clone())));
+    html! {
+        <section class="panel options" aria-label="Options" data-testid="options">
+            <h2>{ "Options" }</h2>
+            <p class="hint">
+                { "All settings of this store. Changing one replays the run. " }
+                <button class="quiet" onclick={reset} disabled={is_default}>{ "Reset to defaults" }</button>
+            </p>
+            <div class="groups">{ for sections }</div>
+        </section>
+    }
 }
 
 /// Renders a row for each option, and returns the groups of rows in display order.

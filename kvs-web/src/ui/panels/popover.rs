@@ -1,13 +1,14 @@
-//! The menu that pops up on the stage, next to the selected node or message.
+//! The menu that pops up on the stage, next to the selected node, link or message.
 //!
-//! For a server, it offers faults such as a crash or a slow clock. For a client, it has a compact request form. For a
-//! message, it lets the user drop, duplicate, hold or deliver it.
+//! A server's menu lists its data, and offers faults such as a crash or a slow clock. A client's has its requests. A
+//! link can be cut in either direction, and a message can be dropped, duplicated, delayed or delivered.
 
 use kvs_draw::command::Command;
-use kvs_draw::player::Player;
-use kvs_draw::stage::Point;
+use kvs_draw::player::{FollowedRequest, Player};
+use kvs_draw::stage::{Cuts, Point};
 use kvs_draw::{Selection, disk_view};
 use kvs_process::process::NodeId;
+use kvs_process::status::EntryState;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Span;
 use kvs_sim::world::MessageStatus;
@@ -15,13 +16,10 @@ use kvs_sim::{Fate, Input, Links};
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
-use super::operations::Operations;
+use super::operations::ClientRequests;
+use super::{field_value, open_list};
 use crate::ui::shared_player::SharedPlayer;
 
-/// The popover opens upward if its anchor is more than this percentage of the way down the stage.
-const OPEN_UPWARD_PERCENT: i32 = 55;
-/// The minimum distance between the anchor and the edges of the stage, in percent.
-const EDGE_MARGIN_PERCENT: f64 = 2.0;
 /// The delay that "Slow down" gives a server.
 const SLOW_DELAY: Span = Span::from_ms(20);
 
@@ -30,35 +28,19 @@ pub struct PopoverProps {
     pub player: SharedPlayer,
     pub send: Callback<Command>,
     pub selected: Selection,
-    pub on_close: Callback<()>,
-    /// Opens the inspector. If `None`, the "Look inside" button is hidden.
-    pub on_inspect: Option<Callback<MouseEvent>>,
+    /// Opens the menu of another part, or closes the menu.
+    pub on_select: Callback<Selection>,
     pub anchor: PopoverAnchor,
-    /// The vertical distance between the anchor and the popover.
-    pub offset_px: i32,
+    /// More buttons, for the end of the menu.
+    pub children: Html,
 }
 
-/// The point that a popover is attached to, in percent of the stage's width and height.
+/// The part of the stage that a popover stands beside.
 #[derive(Clone, Copy, PartialEq)]
 pub struct PopoverAnchor {
-    x: i32,
-    y: i32,
-}
-
-impl PopoverAnchor {
-    /// Creates an anchor at `position` on a stage of the given size. The anchor is moved inward if it is too close to
-    /// an edge.
-    pub fn new(position: Point, width: f64, height: f64) -> Self {
-        #[expect(clippy::cast_possible_truncation, reason = "clamped to a percentage")]
-        let percent = |part: f64, whole: f64| {
-            let exact = part / whole.max(1.0) * 100.0;
-            exact.clamp(EDGE_MARGIN_PERCENT, 100.0 - EDGE_MARGIN_PERCENT) as i32
-        };
-        Self {
-            x: percent(position.x, width),
-            y: percent(position.y, height),
-        }
-    }
+    /// The part's center, in percent of the stage's width and height.
+    pub percent: Point,
+    pub half_width_px: f64,
 }
 
 struct PopoverContent {
@@ -66,73 +48,111 @@ struct PopoverContent {
     actions: Html,
 }
 
-/// Shows the actions for the selected node or message.
+/// Shows the actions for the selected part.
 #[component]
 pub fn Popover(props: &PopoverProps) -> Html {
-    let popover = use_position(props.anchor, props.offset_px);
+    let popover = use_position(props.anchor);
     let content = props.player.read(|player| match props.selected {
-        Selection::Node(node) if player.config().is_server(node) => Some(server_menu(player, node, &props.send)),
+        Selection::Node(node) if player.config().is_server(node) => Some(server_menu(player, node, props)),
         Selection::Node(node) => Some(client_menu(player, node, props)),
+        Selection::Link(one, other) => Some(link_menu(player, one, other, &props.send)),
         Selection::Message(id) => message_menu(player, id, &props.send),
-        _ => None,
+        Selection::Nothing => None,
     });
     let Some(PopoverContent { title, actions }) = content else {
         return html! {};
     };
 
-    let side = if props.anchor.y > OPEN_UPWARD_PERCENT {
-        "above"
-    } else {
-        "below"
-    };
-    let class = classes!("popover", side);
+    let class = classes!("popover", (props.anchor.percent.x > 50.0).then_some("leftward"));
+    let onclick = props.on_select.reform(|_| Selection::Nothing);
     html! {
         <div {class} ref={popover} role="group" aria-label={title.clone()} data-testid="popover">
             <div class="heading">
                 <b>{ title }</b>
-                <button class="quiet" aria-label="Close" onclick={props.on_close.reform(|_| ())}>{ "✕" }</button>
+                <button class="quiet" aria-label="Close" {onclick}>{ "✕" }</button>
             </div>
             { actions }
-            if let Some(onclick) = props.on_inspect.clone() {
-                <button class="quiet" data-testid="look-inside" {onclick}>{ "Look inside" }</button>
-            }
+            <div>{ props.children.clone() }</div>
         </div>
     }
 }
 
 /// Positions an element through custom properties, because a strict content security policy forbids style attributes.
 #[hook]
-fn use_position(anchor: PopoverAnchor, offset_px: i32) -> NodeRef {
-    let PopoverAnchor { x, y } = anchor;
+fn use_position(anchor: PopoverAnchor) -> NodeRef {
     let popover = use_node_ref();
     let element = popover.clone();
     use_effect(move || {
         if let Some(element) = element.cast::<HtmlElement>() {
             let properties = [
-                ("--x", format!("{x}%")),
-                ("--y", format!("{y}%")),
-                ("--reach", format!("{offset_px}px")),
+                ("--x", anchor.percent.x, "%"),
+                ("--y", anchor.percent.y, "%"),
+                ("--reach", anchor.half_width_px, "px"),
             ];
-            for (name, value) in properties {
+            for (name, value, unit) in properties {
                 // This can't fail, since custom properties accept any value.
-                let _ = element.style().set_property(name, &value);
+                let _ = element.style().set_property(name, &format!("{value:.0}{unit}"));
             }
         }
     });
     popover
 }
 
-fn client_menu(player: &Player, node: NodeId, props: &PopoverProps) -> PopoverContent {
+fn client_menu(player: &Player, client: NodeId, props: &PopoverProps) -> PopoverContent {
+    PopoverContent {
+        title: format!("{} sends", player.names().name(client)),
+        actions: html! { <ClientRequests player={props.player.clone()} send={&props.send} {client} /> },
+    }
+}
+
+fn link_menu(player: &Player, one: NodeId, other: NodeId, send: &Callback<Command>) -> PopoverContent {
+    let world = player.world();
+    let name = |node| player.names().name(node);
+    let one_way = |testid, from, to| {
+        let links = Links::OneWay {
+            from: vec![from],
+            to: vec![to],
+        };
+        let (verb, input) = if world.is_cut(from, to) {
+            ("Heal", Input::Heal(links))
+        } else {
+            ("Cut", Input::Cut(links))
+        };
+        button(
+            send,
+            testid,
+            &format!("{verb} only {} → {}", name(from), name(to)),
+            Some(input),
+        )
+    };
+    let both_ways = if world.is_cut(one, other) || world.is_cut(other, one) {
+        button(
+            send,
+            "heal-link",
+            "Heal the link",
+            Some(Input::Heal(Links::pair(one, other))),
+        )
+    } else {
+        button(
+            send,
+            "cut-link",
+            "Cut the link",
+            Some(Input::Cut(Links::pair(one, other))),
+        )
+    };
     let actions = html! {
-        <Operations player={props.player.clone()} send={props.send.clone()} selected={props.selected} is_compact=true />
+        <div class="actions stacked">
+            { both_ways }{ one_way("forward", one, other) }{ one_way("backward", other, one) }
+        </div>
     };
     PopoverContent {
-        title: format!("{} sends", player.names().name(node)),
+        title: format!("Link {} – {}", name(one), name(other)),
         actions,
     }
 }
 
-fn server_menu(player: &Player, node: NodeId, send: &Callback<Command>) -> PopoverContent {
+fn server_menu(player: &Player, node: NodeId, props: &PopoverProps) -> PopoverContent {
+    let send = &props.send;
     let world = player.world();
     let is_up = world.is_up(node);
     let (pause_label, pause) = if world.is_paused(node) {
@@ -147,36 +167,76 @@ fn server_menu(player: &Player, node: NodeId, send: &Callback<Command>) -> Popov
         ("Slow down", SLOW_DELAY)
     };
     let isolate = toggle_isolation(player, node);
-    let isolate_label = if matches!(isolate, Some(Input::Heal(_))) {
-        "Reconnect"
-    } else {
+    let isolate_label = if matches!(isolate[..], [] | [Input::Cut(_)]) {
         "Isolate"
+    } else {
+        "Reconnect"
     };
+    let (power_id, power_label) = if is_up {
+        ("crash", "Crash")
+    } else {
+        ("restart-node", "Restart")
+    };
+    let flip = disk_view::is_used(world.disk(node)).then(|| Input::FlipBit {
+        node,
+        byte: byte_to_corrupt(player),
+    });
 
-    // For a server that uses its disk, a crash is a power cut: it may lose unsynced data. Other servers lose only their
-    // memory.
-    let has_disk = disk_view::is_used(world.disk(node));
-    let crash_label = if has_disk { "Cut power" } else { "Crash" };
-    let byte = byte_to_corrupt(player);
-
-    let actions = html! {
+    let actions = html! { <>
+        if is_up { { stored_data(player, node) } }
         <div class="actions">
-            { button(send, "crash", crash_label, is_up.then_some(Input::Crash(node))) }
-            { button(send, "restart-node", "Restart", (!is_up).then_some(Input::Restart(node))) }
-            { button(send, "isolate", isolate_label, isolate) }
+            { button(send, power_id, power_label, Some(toggle_crash(player, node))) }
+            { action_button(send, "isolate", isolate_label, isolate) }
             { button(send, "pause-node", pause_label, is_up.then_some(pause)) }
             { button(send, "slow", slow_label, Some(Input::Slow { node, by: delay })) }
             { button(send, "wipe", "Wipe disk", Some(Input::Wipe(node))) }
-            { button(send, "flip-bit", "Flip a bit on disk", has_disk.then_some(Input::FlipBit { node, byte })) }
+            { button(send, "flip-bit", "Flip a bit on disk", flip) }
             { membership_button(player, node, send) }
             { clock_speed_button(player, node, send) }
             { for timer_buttons(player, node, send) }
         </div>
-    };
+        { link_select(player, node, &props.on_select) }
+    </> };
     let state = if is_up { "" } else { " is down" };
     PopoverContent {
         title: format!("{}{state}", player.names().name(node)),
         actions,
+    }
+}
+
+/// Lists a server's values, and the end of its log.
+fn stored_data(player: &Player, server: NodeId) -> Html {
+    let node = player.world().node(server);
+    let mut lines = match node.as_server() {
+        Some(server) if !server.hides_values() => server.lines(),
+        _ => Vec::new(),
+    };
+    for entry in node.status().snapshot().map(|status| status.log).unwrap_or_default() {
+        if let Some(command) = entry.command {
+            let state = if entry.state >= EntryState::Chosen {
+                " (committed)"
+            } else {
+                ""
+            };
+            lines.push(format!("log {}: {command}{state}", entry.index));
+        }
+    }
+    html! { if !lines.is_empty() { <pre data-testid="stored" tabindex="0">{ lines.join("\n") }</pre> } }
+}
+
+/// Renders a list that leads to the menu of each of a server's links, since the stage doesn't draw them all.
+fn link_select(player: &Player, server: NodeId, on_select: &Callback<Selection>) -> Html {
+    let onchange = on_select.reform(move |event: Event| match field_value(&event).parse().map(NodeId) {
+        Ok(other) => Selection::Link(server.min(other), server.max(other)),
+        Err(_) => Selection::Nothing,
+    });
+    html! {
+        <select aria-label="Link" data-testid="links" onkeydown={open_list} {onchange}>
+            <option selected=true>{ "Cut or heal its link to…" }</option>
+            { for player.world().node_ids().filter(|other| *other != server).map(|other| html! {
+                <option value={other.0.to_string()}>{ player.names().name(other) }</option>
+            }) }
+        </select>
     }
 }
 
@@ -233,67 +293,77 @@ fn membership_button(player: &Player, node: NodeId, send: &Callback<Command>) ->
 }
 
 fn message_menu(player: &Player, id: Sequence, send: &Callback<Command>) -> Option<PopoverContent> {
-    let envelopes = player.world().in_flight();
-    let (_, status, envelope) = envelopes.into_iter().find(|(each, _, _)| *each == id)?;
+    let (from, to, message) = player.message(id)?;
     let names = player.names();
-    let title = format!(
-        "{} {} → {}",
-        envelope.message.kind(),
-        names.name(envelope.from),
-        names.name(envelope.to)
-    );
+    let title = format!("{} from {} to {}", message.kind(), names.name(from), names.name(to));
 
-    let is_parked = status == MessageStatus::Parked;
+    // The message of the current step has no status if it has just arrived.
+    let status = player
+        .world()
+        .in_flight()
+        .iter()
+        .find(|(other, ..)| *other == id)
+        .map(|(_, status, _)| *status);
+    let is_current_step = player
+        .followed()
+        .and_then(FollowedRequest::step)
+        .is_some_and(|step| step.id == id);
+    let is_parked = status == Some(MessageStatus::Parked) && !is_current_step;
     let fate = |fate: Fate| (!is_parked).then_some(Input::Message { id, fate });
-    let (hold_label, hold) = if status == MessageStatus::Held {
+    // On a short link, a finger that aims at the link often hits a message.
+    let cut = (!player.world().is_cut(from, to)).then(|| Input::Cut(Links::pair(from, to)));
+    let (hold_label, hold) = if status == Some(MessageStatus::Held) {
         ("Release", Fate::Release)
     } else {
-        ("Hold", Fate::Hold)
+        ("Delay", Fate::Hold)
     };
-    let actions = html! {
-        <>
-            <p><bdi>{ envelope.message.to_string() }</bdi></p>
-            if is_parked { <p class="hint">{ "It waits until its sender's disk has the data." }</p> }
-            <div class="actions">
-                { button(send, "drop", "Drop", fate(Fate::Drop)) }
-                { button(send, "duplicate", "Duplicate", fate(Fate::Duplicate)) }
-                { button(send, "hold", hold_label, fate(hold)) }
-                { button(send, "deliver", "Deliver now", fate(Fate::Deliver)) }
-            </div>
-        </>
-    };
+    let actions = html! { <>
+        <p><bdi>{ message.to_string() }</bdi></p>
+        if is_parked { <p class="hint">{ "It waits until its sender's disk has the data." }</p> }
+        <div class="actions">
+            { button(send, "drop", "Drop", fate(Fate::Drop)) }
+            { button(send, "duplicate", "Duplicate", fate(Fate::Duplicate)) }
+            { button(send, "hold", hold_label, fate(hold)) }
+            { button(send, "deliver", "Deliver now", status.and(fate(Fate::Deliver))) }
+            { button(send, "cut-link", "Cut the link", cut) }
+        </div>
+    </> };
     Some(PopoverContent { title, actions })
 }
 
-/// Renders a button that applies `input` to the run. Without an input, the button is disabled.
-fn button(send: &Callback<Command>, testid: &'static str, label: &'static str, input: Option<Input>) -> Html {
-    let disabled = input.is_none();
-    let send = send.clone();
-    let onclick = Callback::from(move |_: MouseEvent| {
-        if let Some(input) = input.clone() {
-            send.emit(Command::Input(input));
-        }
-    });
-    html! { <button data-testid={testid} {disabled} {onclick}>{ label }</button> }
+/// Renders a button that applies `input` to the run, if there is one.
+fn button(send: &Callback<Command>, testid: &'static str, label: &str, input: Option<Input>) -> Html {
+    action_button(send, testid, label, Vec::from_iter(input))
 }
 
-/// Returns the input that isolates a server, or reconnects it if it is isolated. None if there are no other servers.
-pub fn toggle_isolation(player: &Player, node: NodeId) -> Option<Input> {
-    let others: Vec<NodeId> = player.config().server_ids().filter(|&other| other != node).collect();
-    if others.is_empty() {
-        return None;
+/// Renders a button that applies several inputs as one action, if there are any.
+fn action_button(send: &Callback<Command>, testid: &'static str, label: &str, inputs: Vec<Input>) -> Html {
+    if inputs.is_empty() {
+        return Html::default();
     }
+    let onclick = send.reform(move |_: MouseEvent| Command::Inputs(inputs.clone()));
+    html! { <button data-testid={testid} {onclick}>{ label }</button> }
+}
+
+/// Returns the inputs that cut a server off from the other servers, or reconnect it if it is cut off.
+pub fn toggle_isolation(player: &Player, node: NodeId) -> Vec<Input> {
+    let others: Vec<NodeId> = player.config().server_ids().filter(|&other| other != node).collect();
+    let Some(&first) = others.first() else {
+        return Vec::new();
+    };
 
     let world = player.world();
     let is_isolated = others
         .iter()
         .all(|&other| world.is_cut(node, other) && world.is_cut(other, node));
     let links = Links::Between(vec![vec![node], others]);
-    Some(if is_isolated {
-        Input::Heal(links)
+    if is_isolated {
+        Cuts::new(player)
+            .heal_wall_between(node, first)
+            .unwrap_or(vec![Input::Heal(links)])
     } else {
-        Input::Cut(links)
-    })
+        vec![Input::Cut(links)]
+    }
 }
 
 /// Returns the input that crashes a server, or restarts it if it is down.
@@ -303,4 +373,18 @@ pub fn toggle_crash(player: &Player, node: NodeId) -> Input {
     } else {
         Input::Restart(node)
     }
+}
+
+/// Returns the command that heals all links and brings all servers back, or `None` if nothing is broken.
+pub fn heal_all(player: &Player) -> Option<Command> {
+    let world = player.world();
+    let mut inputs = Vec::from_iter(world.cuts().next().map(|_| Input::HealAll));
+    for server in player.config().server_ids() {
+        if !world.is_up(server) {
+            inputs.push(Input::Restart(server));
+        } else if world.is_paused(server) {
+            inputs.push(Input::Resume(server));
+        }
+    }
+    (!inputs.is_empty()).then_some(Command::Inputs(inputs))
 }

@@ -1,28 +1,28 @@
 //! The tab that follows a request or a fault through the store, step by step.
 //!
-//! It lists the steps of the request's path, and explains the current step. Below that, it compares the number of
-//! message hops with what the same kind of request needs in well-known stores.
+//! It lists the steps so far, and explains the current one. At the end, the reader can open what the request has cost:
+//! its time, and its message hops next to those in well-known stores.
 
 use std::cell::OnceCell;
 
 use kvs_draw::command::Command;
+use kvs_draw::figure::format_duration;
 use kvs_draw::player::{FollowedRequest, Player};
-use kvs_draw::stage::Stage;
+use kvs_draw::stage::step_labels;
 use kvs_process::store::Names;
+use kvs_process::time::Span;
 use kvs_sim::fault::FaultStory;
 use kvs_sim::path::{PathStep, RequestPath, Urgency};
 use kvs_sim::words::counted;
 use yew::prelude::*;
 
+use super::disclosure::Disclosure;
 use super::emphasis::rich_text;
 use crate::model::guide::{FollowedFault, GuideEvent, GuidedPlayer, HOW_TO_HEAL};
 use crate::model::zoo::cost::{RequestCost, RequestKind};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 
-/// A dummy size for the [`Stage`] that is only created to get the labels of a request's steps. The labels don't depend
-/// on the size.
-const ARBITRARY_STAGE_SIZE: f64 = 600.0;
 /// A request's cost is drawn as one square per message hop, but with at most this many squares. The number beside them
 /// always shows the full count.
 const SQUARES_MAX: usize = 12;
@@ -55,11 +55,14 @@ pub fn RequestPanel(props: &RequestPanelProps) -> Html {
                 } else if let Some(followed) = followed {
                     { steps(run, followed, &props.send) }
                     { explanation(followed, &headline) }
+                    if followed.step().is_none() && let Some(latency) = followed.path.latency() {
+                        <Disclosure summary="What it cost">
+                            <p data-testid="latency">{ describe_latency(followed.path, latency) }</p>
+                            { comparison(followed.path) }
+                        </Disclosure>
+                    }
                 } else if follows {
                     <p>{ "Press a button below Alice or Bob, and follow that request through the store." }</p>
-                }
-                if run.fault.is_none() {
-                    { comparison(followed.map(|followed| followed.path)) }
                 }
                 <button class="switch" role="switch" aria-checked={follows.to_string()} data-testid="follow"
                     onclick={props.on_event.reform(move |_: MouseEvent| GuideEvent::FollowRequests(!follows))}>
@@ -100,15 +103,22 @@ fn fault_story(fault: &FollowedFault, player: &Player, send: &Callback<Command>)
 
 fn steps(run: &GuidedPlayer, followed: FollowedRequest<'_>, send: &Callback<Command>) -> Html {
     let names = run.player.names();
-    let options = run.stage_options();
-    let labels = Stage::new(&run.player, &options, ARBITRARY_STAGE_SIZE, ARBITRARY_STAGE_SIZE).step_labels();
+    let labels = step_labels(&run.player, &run.stage_options());
     let before_reply = followed.path.steps_before_reply().count();
 
     let mut rows = Vec::new();
-    for (index, (step, label)) in followed.path.steps.iter().zip(labels).enumerate() {
+    for (index, (step, label)) in followed
+        .path
+        .steps
+        .iter()
+        .zip(labels)
+        .enumerate()
+        .take(followed.step_index + 1)
+    {
+        let is_done = index < followed.steps_done();
+        let is_lost = is_done && step.loss.is_some();
         let class = classes!(
-            (index > followed.step_index).then_some("ahead"),
-            step.loss.map(|_| "failed"),
+            is_lost.then_some("failed"),
             (step.urgency == Urgency::Background).then_some("background"),
         );
         let onclick = send.reform(move |_: MouseEvent| Command::ShowPathStep(index));
@@ -121,8 +131,10 @@ fn steps(run: &GuidedPlayer, followed: FollowedRequest<'_>, send: &Callback<Comm
                         { names.name(step.from) }{ " → " }{ names.name(step.to) }
                         { other_receivers(step, names) }
                         { ": " }<b>{ label }</b>
-                        if step.loss.is_some() { { ", lost" } }
-                        if let Some(count) = step.answers { { format!(" ({} of {})", count.received, count.total) } }
+                        if is_lost { { ", lost" } }
+                        if is_done && let Some(count) = step.answers {
+                            { format!(" ({} of {})", count.received, count.total) }
+                        }
                     </span>
                 </button>
             </li>
@@ -150,7 +162,7 @@ fn explanation(followed: FollowedRequest<'_>, headline: &str) -> Html {
     html! {
         <p class="explanation" data-testid="explanation">
             if let Some(step) = followed.step() {
-                { rich_text(&step.detail) }
+                if followed.steps_done() > followed.step_index { { rich_text(&step.detail) } }
             } else {
                 if conclusion != headline { { rich_text(conclusion) }{ " " } }
                 if !reason.is_empty() { <b>{ "Why? " }</b>{ rich_text(reason) } }
@@ -159,10 +171,23 @@ fn explanation(followed: FollowedRequest<'_>, headline: &str) -> Html {
     }
 }
 
+/// Says where the time until the reply went.
+fn describe_latency(path: &RequestPath, latency: Span) -> String {
+    let total =
+        |part: fn(&PathStep) -> Span| format_duration(path.steps_before_reply().map(|step| part(step).as_us()).sum());
+    format!(
+        "The reply took {}: {} on the network, {} on disks, and {} of waiting.",
+        format_duration(latency.as_us()),
+        total(|step| step.end.since(step.sent)),
+        total(PathStep::disk_wait),
+        total(|step| step.ready.since(step.start))
+    )
+}
+
 /// Renders a chart that compares the message hops of this request with those of the same kind of request in each
 /// well-known store.
-fn comparison(path: Option<&RequestPath>) -> Html {
-    let is_read = path.is_some_and(|path| !path.op.is_write());
+fn comparison(path: &RequestPath) -> Html {
+    let is_read = !path.op.is_write();
     let (kind, title) = if is_read {
         (RequestKind::Get, "A read in each store")
     } else {
@@ -175,12 +200,10 @@ fn comparison(path: Option<&RequestPath>) -> Html {
             .clone()
     });
 
-    // A request that never got a reply has no cost to compare.
-    let own = path.filter(|path| path.latency().is_some()).map(RequestCost::from_path);
     html! { <>
         <h2>{ title }<small>{ "message hops before the reply" }</small></h2>
         <dl class="costs" data-testid="costs">
-            if let Some(cost) = own { { cost_row("This request", cost, Some("own")) } }
+            { cost_row("This request", RequestCost::from_path(path), Some("own")) }
             { for costs.into_iter().map(|(title, cost)| cost_row(title, cost, None)) }
         </dl>
     </> }

@@ -1,6 +1,7 @@
 //! The time controls of the playground's run, with extra buttons to undo, redo and restart.
 
 use kvs_draw::command::Command;
+use kvs_draw::player::milestones;
 use yew::prelude::*;
 
 use super::time_controls::{IconButton, TimeAction, TimeControls};
@@ -21,11 +22,16 @@ pub fn RunControls(props: &RunControlsProps) -> Html {
     // That matters because screen readers only announce changes to a region, and not its initial text.
     let announcer = use_mut_ref(Announcer::default);
     let on_click = |command: Command| props.send.reform(move |_: MouseEvent| command.clone());
-    let on_action = props.send.reform(|action| match action {
+    let send = props.send.clone();
+    let on_action = props.send.reform(move |action| match action {
         TimeAction::TogglePlay => Command::TogglePlay,
         TimeAction::StepBack => Command::StepBack,
         TimeAction::StepForward => Command::StepForward,
-        TimeAction::Seek(time) => Command::Seek(time),
+        TimeAction::Seek(time) => {
+            // Otherwise, the moment would be gone before the reader could look at it.
+            send.emit(Command::Pause);
+            Command::Seek(time)
+        }
         TimeAction::SetSpeed(speed) => Command::SetSpeed(speed),
     });
 
@@ -37,7 +43,7 @@ pub fn RunControls(props: &RunControlsProps) -> Html {
         html! {
             <TimeControls now={player.now()} end={player.horizon()} is_playing={player.is_playing()}
                 can_step_back={player.can_step_back()} speed={player.speed()} {on_action}
-                follows_request={player.followed().is_some() || run.fault_caption().is_some()}>
+                milestones={milestones(player)}>
                 <p class="sr-only" aria-live="polite" data-testid="said">{ announcement }</p>
                 <span class="grow"></span>
                 <IconButton testid="undo" icon="↶" label="Undo" title="Undo your last action (u)"

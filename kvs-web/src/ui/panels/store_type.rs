@@ -1,10 +1,12 @@
 //! The bar in which the user picks a store, or composes one from parts.
 //!
-//! The first row has the presets. The second row shows the store as a Rust type, `KVSServer<V, Storage, Router>`, in
-//! which each type parameter opens a menu of replacements.
+//! A menu has the named stores. Next to it is the store as a Rust type, `KVSServer<V, Storage, Router>`, in which each
+//! type parameter opens a menu of replacements.
 
 use kvs_draw::command::Command;
+use kvs_process::data::sort_by_key;
 use kvs_process::store::{ClusterConfig, Store};
+use kvs_sim::words::counted;
 use yew::prelude::*;
 
 use super::clipboard::use_clipboard;
@@ -12,6 +14,8 @@ use super::menu::menu;
 use crate::model::zoo::PRESETS;
 use crate::model::zoo::parts::{PartChoice, StoreType, TypeSlot};
 use crate::ui::library;
+
+const CLIENT_COUNTS: [u32; 3] = [2, 3, 4];
 
 #[derive(Properties)]
 pub struct TypeBarProps {
@@ -29,7 +33,7 @@ impl PartialEq for TypeBarProps {
     }
 }
 
-/// Shows the preset stores, and the current store as a `KVSServer<…>` type. If the store can't be written as that type,
+/// Shows the menu of stores, and the current store as a `KVSServer<…>` type. If the store can't be written as that type,
 /// its description is shown instead.
 #[component]
 pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
@@ -39,89 +43,70 @@ pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
         let onclick = copy.reform(move |_: MouseEvent| (program.clone(), "Copied."));
         html! { <>
             { signature(&store_type, send) }
+            { client_menu(config, send) }
             <div class="copy">{ copy_status }<button data-testid="copy-rust" {onclick}>{ "Copy as Rust" }</button></div>
         </> }
     } else {
-        html! { <p>{ config.introduction().summary }</p> }
+        html! { <><p>{ config.introduction().summary }</p>{ client_menu(config, send) }</> }
     };
-    html! { <>{ presets(config, on_open.as_ref()) }<div class="type-bar">{ contents }</div></> }
+    html! { <>{ store_menu(config, on_open.as_ref()) }<div class="type-bar">{ contents }</div></> }
 }
 
-/// Renders the presets, and a menu with all other stores.
-fn presets(config: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> Html {
-    // Only highlight the current store if its title is still accurate. Some stores let the user replace their protocol,
-    // so the shards of "Sharded Raft" may no longer run Raft.
+/// Renders the menu of all stores, with the presets first.
+fn store_menu(config: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> Html {
+    // Some stores let the user replace their protocol, so the shards of "Sharded Raft" may no longer run Raft.
     let fits_title =
         config.info().protocols.is_none() || config.protocol.part() == config.store_defaults().protocol.part();
-    let links = StoreLinks {
-        current: fits_title.then_some(config.name()),
-        on_open,
-    };
-    let available = PRESETS
-        .iter()
-        .filter(|(name, _)| library().catalog().find(name).is_some());
+    let title = if fits_title { config.info().title } else { "Your store" };
+
+    let mut stores: Vec<&Store> = library().catalog().stores().iter().collect();
+    sort_by_key(&mut stores, |store| {
+        PRESETS.iter().take_while(|preset| **preset != store.name).count()
+    });
+    // A store counts as built in if it has an opening, which is the schedule that the playground plays first.
+    let (others, built_in): (Vec<&Store>, _) = stores.into_iter().partition(|store| store.opening.is_empty());
+    let link = |store: &Store| store_link(store, fits_title && store.name == config.name(), on_open);
+    let items = html! { <>
+        { for built_in.into_iter().map(link) }
+        if !others.is_empty() && on_open.is_none() {
+            <details><summary>{ "Other stores on this site" }</summary>{ for others.into_iter().map(link) }</details>
+        }
+    </> };
     html! {
         <nav class="presets" aria-label="Stores" data-testid="store" data-shown={config.name()}>
-            { for available.map(|(name, title)| links.link(name, (*title).into())) }
-            if fits_title && !is_preset(config.name()) {
-                { links.link(config.name(), config.info().title.into()) }
-            }
-            { menu("more-stores", "quiet opens", "More stores".into(), links.more_stores()) }
+            { menu("stores", "opens", title.into(), items) }
         </nav>
     }
 }
 
-/// Renders links or buttons that open stores.
-struct StoreLinks<'a> {
-    /// The name of the store to highlight.
-    current: Option<&'static str>,
-    on_open: Option<&'a Callback<&'static str>>,
+fn client_menu(config: &ClusterConfig, send: &Callback<Command>) -> Html {
+    let choices = CLIENT_COUNTS.map(|count| {
+        let onclick = send.reform(move |_| Command::SetOption {
+            name: "clients",
+            value: count.to_string(),
+        });
+        html! { <button aria-pressed={(count == config.clients).to_string()} {onclick}>{ count }</button> }
+    });
+    menu(
+        "clients",
+        "quiet opens",
+        counted(config.clients as usize, "client").into(),
+        choices.into_iter().collect(),
+    )
 }
 
-impl StoreLinks<'_> {
-    fn link(&self, name: &'static str, label: Html) -> Html {
-        let current = (self.current == Some(name)).then_some("true");
-        match self.on_open {
-            Some(on_open) => html! {
-                <button class="button" aria-current={current} data-store={name}
-                    onclick={on_open.reform(move |_: MouseEvent| name)}>{ label }</button>
-            },
-            None => html! {
-                <a class="button" href={format!("#{name}")} aria-current={current} data-store={name}>{ label }</a>
-            },
-        }
+fn store_link(store: &Store, is_current: bool, on_open: Option<&Callback<&'static str>>) -> Html {
+    let name = store.name;
+    let current = is_current.then_some("true");
+    let label = html! { <><b>{ store.title }</b><small>{ gist(store) }</small></> };
+    match on_open {
+        Some(on_open) => html! {
+            <button aria-current={current} data-store={name} onclick={on_open.reform(move |_| name)}>{ label }</button>
+        },
+        None => html! {
+            <a class="button" href={format!("#{name}")} aria-current={current} data-store={name}>{ label }</a>
+        },
     }
-
-    /// Lists the stores that are not presets.
-    fn more_stores(&self) -> Html {
-        let mut built_in = Vec::new();
-        let mut others = Vec::new();
-        for store in library()
-            .catalog()
-            .stores()
-            .iter()
-            .filter(|store| !is_preset(store.name))
-        {
-            // Treat a store as built in if it has an opening, which is the schedule that the playground plays first.
-            if store.opening.is_empty() {
-                others.push(self.link(store.name, store.title.into()));
-            } else {
-                let label = html! { <><b>{ store.title }</b><small>{ gist(store) }</small></> };
-                built_in.push(self.link(store.name, label));
-            }
-        }
-
-        html! { <>
-            { for built_in }
-            if !others.is_empty() && self.on_open.is_none() {
-                <details><summary>{ "Other stores on this site" }</summary>{ for others }</details>
-            }
-        </> }
-    }
-}
-
-fn is_preset(name: &str) -> bool {
-    PRESETS.iter().any(|(preset, _)| *preset == name)
 }
 
 /// Returns the first sentence of a store's summary.
@@ -139,53 +124,30 @@ fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
             .collect::<Html>()
     };
 
-    // A sharded store is shown as `Sharded<Storage>`. An unsharded store gets a "+ shards" button in that position.
+    let part = |id, slot| menu(id, "part", store_type.name(slot).into(), choices(slot));
+
     let is_sharded = store_type.parts.shards.is_some();
-    let shard_choices = choices(TypeSlot::Shards);
     let shards = if is_sharded {
-        part(
-            "shards",
-            &store_type.name(TypeSlot::Shards),
-            "Sharded",
-            shard_choices,
-            "<",
-        )
+        store_type.name(TypeSlot::Shards)
     } else {
-        absent_part("shards", "+ shards", shard_choices)
+        "no shards".into()
     };
-    let after_storage = if is_sharded { ">," } else { "," };
-
-    let each = if is_sharded { " each" } else { "" };
-    let replicas = match store_type.replicas() {
-        1 => format!("1 server{each}"),
-        count => format!("{count} replicas{each}"),
-    };
-    let storage = html! { <>
-        <div class="replicas" role="group" aria-label="Replicas">{ choices(TypeSlot::Replicas) }</div>
-        { choices(TypeSlot::Storage) }
-    </> };
-
+    let replicas = counted(store_type.replicas() as usize, "replica");
     html! {
         <div class="signature" role="group" aria-label="The type of the store" data-testid="type">
-            <div>{ "KVSServer<" }</div>
-            { part("values", "values", &store_type.name(TypeSlot::Values), choices(TypeSlot::Values), ",") }
-            { shards }
-            { part("storage", &replicas, &store_type.name(TypeSlot::Storage), storage, after_storage) }
-            { part("router", "router", &store_type.name(TypeSlot::Router), choices(TypeSlot::Router), ">") }
+            <div>{ "KVSServer<" }{ part("values", TypeSlot::Values) }{ "," }</div>
+            <div>
+                { is_sharded.then_some("Sharded<") }
+                { part("storage", TypeSlot::Storage) }
+                { if is_sharded { ">," } else { "," } }
+            </div>
+            <div>{ part("router", TypeSlot::Router) }{ ">" }</div>
+            if !store_type.choices(TypeSlot::Replicas).is_empty() {
+                { menu("replicas", "quiet opens", replicas.into(), choices(TypeSlot::Replicas)) }
+            }
+            { menu("shards", "quiet opens", shards.into(), choices(TypeSlot::Shards)) }
         </div>
     }
-}
-
-/// Renders one part of the type as a menu, followed by the `punctuation` that comes after it in Rust.
-fn part(id: &'static str, caption: &str, name: &str, items: Html, punctuation: &'static str) -> Html {
-    let label = html! { <><small>{ caption }</small>{ " " }{ name }</> };
-    html! { <div>{ menu(id, "part opens", label, items) }{ punctuation }</div> }
-}
-
-/// Renders a menu that adds a part which the store doesn't have yet.
-fn absent_part(id: &'static str, name: &str, items: Html) -> Html {
-    let label = html! { <><small></small>{ " " }{ name }</> };
-    html! { <div>{ menu(id, "part absent", label, items) }</div> }
 }
 
 /// Renders the menu item for one choice of part. If the part doesn't fit the store, the item says why. It then uses

@@ -3,6 +3,7 @@
 //! They only report [`TimeAction`]s to their parent, so they can drive a single run or all runs of a comparison.
 
 use kvs_draw::command::Speed;
+use kvs_draw::player::Milestone;
 use kvs_process::time::Time;
 use yew::prelude::*;
 
@@ -13,6 +14,8 @@ const STEP_BACK_ICON: &str = "❘◀︎";
 
 /// How many presses of an arrow key move the slider through the whole run.
 const KEY_STEPS: u64 = 100;
+/// The most that a letter of a label takes up, in percent of the narrowest slider that shows labels.
+const LETTER_PERCENT: f64 = 1.15;
 
 /// An action of the reader on the time controls.
 #[derive(Clone, Copy, PartialEq)]
@@ -33,12 +36,8 @@ pub struct TimeControlsProps {
     pub can_step_back: bool,
     pub speed: Speed,
     pub on_action: Callback<TimeAction>,
-    /// Whether the step buttons move along the path of a request, instead of by single events.
-    #[prop_or_default]
-    pub follows_request: bool,
-    /// The time of a failure, which gets a mark on the slider.
-    #[prop_or_default]
-    pub failure: Option<Time>,
+    /// The moments to mark on the slider. If their labels would collide, the earlier ones in this list win.
+    pub milestones: Vec<Milestone>,
     /// A prefix for the test IDs, which keeps them unique when a comparison and a run are on the same page.
     #[prop_or_default]
     pub id_prefix: &'static str,
@@ -64,20 +63,15 @@ pub fn TimeControls(props: &TimeControlsProps) -> Html {
     } else {
         ("▶︎", " Play", "Play (Space)")
     };
-    let (step_label, step_title) = if props.follows_request {
-        ("Next", "Next step of the request (→)")
-    } else {
-        ("Step", "One step forward (→)")
-    };
 
     html! {
-        <section class={classes!("transport", props.follows_request.then_some("on-path"))} aria-label="Time">
+        <section class="transport" aria-label="Time">
             <div class="row">
                 <button class="primary play" data-testid={testid("play")} {title} aria-label={title}
                     onclick={on_click(TimeAction::TogglePlay)}>{ icon }<span class="word">{ label }</span></button>
                 <IconButton testid={testid("step-back")} icon={STEP_BACK_ICON} label="Back" title="One step back (←)"
                     disabled={!props.can_step_back} onclick={on_click(TimeAction::StepBack)} />
-                <IconButton testid={testid("step")} icon={STEP_ICON} label={step_label} title={step_title}
+                <IconButton testid={testid("step")} icon={STEP_ICON} label="Next" title="Next step (→)"
                     onclick={on_click(TimeAction::StepForward)} />
                 <label class="speed">
                     <select data-testid={testid("speed")} aria-label="Speed" onchange={on_speed}>
@@ -116,7 +110,6 @@ fn seek_bar(props: &TimeControlsProps) -> Html {
 
     // Keep the slider's range from being empty while the run is still at time zero.
     let end_us = end.as_us().max(1);
-    let failure_percent = props.failure.map(|time| time.as_us() as f64 / end_us as f64 * 100.0);
     html! {
         <div class="row seek">
             <output class="time" aria-live="off" data-testid={testid("now")} data-us={now.as_us().to_string()}>
@@ -127,15 +120,36 @@ fn seek_bar(props: &TimeControlsProps) -> Html {
                     aria-valuetext={clock(now)} min="0" max={end_us.to_string()} step="1"
                     value={now.as_us().to_string()} disabled={end == Time::ZERO} oninput={on_slide}
                     onkeydown={on_key} />
-                if let Some(percent) = failure_percent {
-                    <svg class="ticks" aria-hidden="true">
-                        <rect class="fault" x={format!("{percent:.2}%")} width="3" height="9" />
-                    </svg>
-                }
+                <svg class="ticks" aria-hidden="true">{ for marks(&props.milestones, end_us, on_action) }</svg>
             </div>
             <span class="time end" title="End of the run">{ clock(end) }</span>
         </div>
     }
+}
+
+/// Renders a tick for each milestone, with a label if there is room. A click goes to its moment.
+fn marks(milestones: &[Milestone], end_us: u64, on_action: &Callback<TimeAction>) -> Vec<Html> {
+    let mut taken: Vec<(f64, f64)> = Vec::new();
+    let mut marks = Vec::new();
+    for &Milestone { time, ref words, hue } in milestones {
+        let at = time.as_us() as f64 / end_us as f64 * 100.0;
+        let width = (words.len() + 1) as f64 * LETTER_PERCENT;
+        let middle = at.min(100.0 - width / 2.0).max(width / 2.0);
+        let has_room = taken
+            .iter()
+            .all(|(other, other_width)| (middle - other).abs() >= width.midpoint(*other_width));
+        if has_room {
+            taken.push((middle, width));
+        }
+        marks.push(html! {
+            <g class={format!("f-{hue}")} onclick={on_action.reform(move |_| TimeAction::Seek(time))}>
+                <title>{ words }</title>
+                <rect x={format!("{at:.2}%")} />
+                if has_room { <text x={format!("{middle:.2}%")}>{ words }</text> }
+            </g>
+        });
+    }
+    marks
 }
 
 #[derive(Properties, PartialEq)]

@@ -6,14 +6,10 @@
 mod table;
 
 use kvs_draw::Selection;
-use kvs_draw::command::Command;
 use kvs_draw::player::Player;
-use kvs_process::options::OptionValue;
 use kvs_process::process::NodeId;
 use kvs_process::store::Node;
 use kvs_process::store::invariant::Sequence;
-use kvs_sim::world::MessageStatus;
-use kvs_sim::{Fate, Input, Links};
 use yew::prelude::*;
 
 use self::table::data_table;
@@ -23,21 +19,15 @@ use crate::model::inspect;
 use crate::model::inspect::{FieldChange, Tree};
 use crate::ui::shared_player::SharedPlayer;
 
-/// Shows the data on every server, and the state of the selected node, link or message.
-pub fn inspector(
-    player: &SharedPlayer,
-    send: &Callback<Command>,
-    selected: Selection,
-    on_select: &Callback<Selection>,
-) -> Html {
+/// Shows the data on every server, and the state of the selected node or message.
+pub fn inspector(player: &SharedPlayer, selected: Selection, on_select: &Callback<Selection>) -> Html {
     player.read(|player| {
         let details = match selected {
-            Selection::Nothing => {
+            Selection::Nothing | Selection::Link(..) => {
                 html! { <p class="hint">{ "Select a server, a client or a message in the picture to inspect it." }</p> }
             }
             Selection::Node(node) => node_details(player, node),
-            Selection::Link(a, b) => link_details(player, a, b, send),
-            Selection::Message(id) => message_details(player, id, send),
+            Selection::Message(id) => message_details(player, id),
         };
         html! {
             <section class="panel inspector" aria-labelledby="inspector-title">
@@ -125,72 +115,10 @@ fn field_tree(tree: &Tree, before: Option<&Tree>, depth: usize) -> Html {
     }
 }
 
-fn link_details(player: &Player, a: NodeId, b: NodeId, send: &Callback<Command>) -> Html {
-    if !node_exists(player, a) || !node_exists(player, b) {
-        return html! {};
-    }
-
-    let names = player.names();
-    let one_way = |from: NodeId, to: NodeId| {
-        let links = Links::OneWay {
-            from: vec![from],
-            to: vec![to],
-        };
-        let is_cut = player.world().is_cut(from, to);
-        let input = if is_cut { Input::Heal(links) } else { Input::Cut(links) };
-        let onclick = send.reform(move |_: MouseEvent| Command::Input(input.clone()));
-        let verb = if is_cut { "Heal" } else { "Cut" };
-        html! {
-            <button {onclick}>{ verb }{ " " }{ names.name(from) }{ " → " }{ names.name(to) }</button>
-        }
+fn message_details(player: &Player, id: Sequence) -> Html {
+    let contents = match player.message(id) {
+        Some((_, _, message)) => state_tree(&inspect::tree(&message.kind(), message, player.names()), None),
+        None => html! { <p class="hint">{ "That message has arrived or was lost." }</p> },
     };
-    let options = player.world().link_options(a, b);
-    let description = format!(
-        "A message takes {} to {}. Loss {}, duplication {}.",
-        options.latency_min,
-        options.latency_max,
-        OptionValue::Percent(options.loss),
-        OptionValue::Percent(options.duplication)
-    );
-
-    html! {
-        <div class="inside" data-testid="inside">
-            <h3>{ "Link " }{ names.name(a) }{ " – " }{ names.name(b) }</h3>
-            <p>{ description }</p>
-            <div class="verbs">{ one_way(a, b) }{ one_way(b, a) }</div>
-        </div>
-    }
-}
-
-fn message_details(player: &Player, id: Sequence, send: &Callback<Command>) -> Html {
-    let envelopes = player.world().in_flight();
-    let Some((_, status, envelope)) = envelopes.into_iter().find(|(each, _, _)| *each == id) else {
-        return html! {
-            <div class="inside" data-testid="inside">
-                <p class="hint">{ "That message has arrived or was lost." }</p>
-            </div>
-        };
-    };
-
-    let names = player.names();
-    let state = match status {
-        MessageStatus::Traveling(due) => format!("arrives at {due}"),
-        MessageStatus::Held => "held back".into(),
-        MessageStatus::Parked => "waits until its sender's disk has the data".into(),
-    };
-    let tree = inspect::tree(&envelope.message.kind(), &envelope.message, names);
-    let drop = send.reform(move |_: MouseEvent| Command::Input(Input::Message { id, fate: Fate::Drop }));
-    html! {
-        <div class="inside" data-testid="inside">
-            <h3>
-                { envelope.message.kind() }{ " from " }{ names.name(envelope.from) }{ " to " }
-                { names.name(envelope.to) }
-            </h3>
-            <p>{ format!("Sent at {}, {state}.", envelope.sent) }</p>
-            { state_tree(&tree, None) }
-            <div class="verbs">
-                <button onclick={drop} disabled={status == MessageStatus::Parked}>{ "Drop it" }</button>
-            </div>
-        </div>
-    }
+    html! { <div class="inside" data-testid="inside">{ contents }</div> }
 }

@@ -13,10 +13,12 @@ use kvs_process::data::SortedSet;
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Key, Keyless, ObjectModel, OperationKind, TooLong, UpdateType, Value, Version};
 use kvs_process::process::NodeId;
+use kvs_sim::Input;
 use yew::prelude::*;
 
 use super::sender::RequestSender;
 use crate::ui::panels::input::bind;
+use crate::ui::shared_player::SharedPlayer;
 
 /// Each server gets its own read button if the number of servers is in this range.
 const SERVERS_WITH_READ_BUTTONS: RangeInclusive<usize> = 2..=5;
@@ -33,20 +35,34 @@ pub(super) struct RequestFields {
     only_if: UseStateHandle<String>,
 }
 
-/// A hook that keeps the text of the form's fields between renders. `initial_value` returns the number that the value
-/// field starts with.
+/// A hook that keeps the text of the form's fields. They start with the latest key, and a value that is new.
 #[hook]
-pub(super) fn use_fields<F>(initial_value: F) -> RequestFields
-where
-    F: FnOnce() -> usize,
-{
+pub(super) fn use_fields(player: &SharedPlayer) -> RequestFields {
     RequestFields {
-        key: use_state(|| String::from("x")),
-        value: use_state(|| initial_value().to_string()),
+        key: use_state(|| player.read(latest_key)),
+        value: use_state(|| (player.read(count_writes) + 1).to_string()),
         keys: use_state(|| String::from("x y")),
         version: use_state(String::new),
         only_if: use_state(String::new),
     }
+}
+
+fn latest_key(player: &Player) -> String {
+    let key = player
+        .history()
+        .latest(player.now())
+        .find_map(|operation| operation.op().key());
+    key.map_or("x", Key::as_str).into()
+}
+
+fn count_writes(player: &Player) -> usize {
+    let is_write = |input: &Input| matches!(input, Input::Call { call, .. } if call.op.written().is_some());
+    player
+        .recording()
+        .inputs()
+        .iter()
+        .filter(|(_, input)| is_write(input))
+        .count()
 }
 
 /// Renders the sections of the form from the current text of its fields.
@@ -253,7 +269,7 @@ impl<'a> RequestForm<'a> {
     /// Renders the controls that read a list of keys, or all keys of one server.
     pub(super) fn multi_key_reads(&self) -> Html {
         let multi_get = parse_multi_get(&self.fields.keys);
-        let server = self.sender.target.unwrap_or(NodeId(0));
+        let server = self.player.sim().connection_of(self.sender.client).unwrap_or(NodeId(0));
         html! { <>
             <div class="fields several">
                 <label>{ "Several keys" }

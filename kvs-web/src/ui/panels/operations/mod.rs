@@ -1,8 +1,8 @@
-//! The panel in which the user sends requests to the store, acting as one of its clients.
+//! The forms with which the user sends requests to the store, acting as one of its clients.
 //!
-//! This module picks the client and the server, and assembles the parts that the store supports. [`form`] has the
-//! common requests, [`rabia`] has those of the Rabia store, and both send them through a [`RequestSender`]. Below the
-//! forms, [`loss`] sets the packet loss, and [`replies`] shows what became of the requests.
+//! [`ClientRequests`] is a client's menu on the stage. [`form`] has its common requests, [`rabia`] has those of the
+//! Rabia store, and both send them through a [`RequestSender`]. The panel [`Operations`] has the same forms for a run
+//! without a stage. There, [`loss`] also sets the packet loss, and [`replies`] shows what became of the requests.
 
 mod form;
 mod loss;
@@ -11,13 +11,12 @@ mod replies;
 mod sender;
 
 use form::{RequestForm, use_fields};
-use kvs_draw::Selection;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_draw::stage::{Cuts, takes_requests};
 use kvs_process::message::Traffic;
 use kvs_process::model::OperationKind;
 use kvs_process::process::NodeId;
-use kvs_process::routing::RoutingOptions;
 use kvs_process::time::Span;
 use kvs_sim::Input;
 use loss::loss_sliders;
@@ -27,17 +26,20 @@ use sender::RequestSender;
 use yew::prelude::*;
 
 use super::field_value;
+use super::input::{select_text, submit_on_enter};
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
 pub struct OperationsProps {
     pub player: SharedPlayer,
     pub send: Callback<Command>,
-    /// The selection on the stage. If a client is selected, the form sends its requests as that client.
-    pub selected: Selection,
-    /// Whether to show only the basic form, as in a client's popover.
-    #[prop_or_default]
-    pub is_compact: bool,
+}
+
+#[derive(Properties, PartialEq)]
+pub struct ClientRequestsProps {
+    pub player: SharedPlayer,
+    pub send: Callback<Command>,
+    pub client: NodeId,
 }
 
 /// The load that the "Send random traffic" switch turns on.
@@ -47,89 +49,52 @@ const TRAFFIC: Traffic = Traffic {
     reads_percent: 50,
 };
 
-/// Sends requests to the store as one of the clients.
+/// Sends requests as any client, and lists the replies.
 #[component]
 pub fn Operations(props: &OperationsProps) -> Html {
-    let chosen_client = use_client_index(props);
-    let chosen_target = use_state(|| None::<NodeId>);
-    let is_full = !props.is_compact;
-    // Prefill the value field with a number. The compact form is recreated each time it opens, so starting at 1 would
-    // give every write the same value. It starts at one more than the number of earlier writes instead.
-    let fields = use_fields(|| {
-        if is_full {
-            1
-        } else {
-            1 + props.player.read(count_writes)
-        }
-    });
-
+    let chosen_client = use_state(|| 0);
     props.player.read(|player| {
-        // The cluster may have shrunk since the user chose the client and the server.
-        let config = player.config();
-        let client_index = (*chosen_client).min(config.clients - 1);
-        let target = chosen_target.filter(|target| config.is_server(*target));
-
-        let sender = RequestSender {
-            send: props.send.clone(),
-            client: NodeId(config.servers + client_index),
-            target,
-        };
-        let form = RequestForm::new(player, &fields, &sender);
-        let has_multi_get = config.sharding.is_some() && !config.clients_run_transactions();
+        // The cluster may have shrunk since the user chose the client.
+        let client_index = (*chosen_client).min(player.config().clients - 1);
+        let client = NodeId(player.config().servers + client_index);
         html! {
-            <div class={classes!("operations", is_full.then_some("panel"))}>
-                if is_full {
-                    <h2>{ "Requests" }</h2>
-                    <div class="fields">
-                        { client_select(player, client_index, chosen_client.setter()) }
-                        { target_select(player, client_index, target, chosen_target.setter()) }
-                    </div>
-                }
-                { form.basic_requests() }
-                if is_full && config.supports(OperationKind::Command) {
-                    <RabiaRequests player={props.player.clone()} sender={sender.clone()}
-                        entered_key={form.key()} entered_value={form.value()} />
-                }
-                if is_full && has_multi_get { { form.multi_key_reads() } }
-                { form.get_from_each_replica() }
-                if is_full {
-                    { traffic_switch(player, &props.send) }
-                    { loss_sliders(&props.player, &props.send) }
-                    { replies::pending(player) }
-                    { replies::recent(player) }
-                }
+            <div class="operations panel">
+                <h2>{ "Requests" }</h2>
+                { client_select(player, client_index, chosen_client.setter()) }
+                <ClientRequests player={props.player.clone()} send={&props.send} {client} />
+                { traffic_switch(player, &props.send) }
+                { loss_sliders(&props.player, &props.send) }
+                { replies::pending(player) }
+                { replies::recent(player) }
             </div>
         }
     })
 }
 
-/// Returns the index of the client that sends the form's requests. The index changes whenever the user selects a client
-/// on the stage.
-#[hook]
-fn use_client_index(props: &OperationsProps) -> UseStateHandle<u32> {
-    let selected = props.player.read(|player| match props.selected {
-        // Clients are numbered after the servers.
-        Selection::Node(node) => node.0.checked_sub(player.config().servers),
-        _ => None,
-    });
-    let client_index = use_state(|| selected.unwrap_or(0));
-    let setter = client_index.setter();
-    use_effect_with(selected, move |selected| {
-        if let Some(index) = *selected {
-            setter.set(index);
+/// Offers every request that a client can send to this store.
+#[component]
+pub fn ClientRequests(props: &ClientRequestsProps) -> Html {
+    let fields = use_fields(&props.player);
+    let sender = RequestSender {
+        send: props.send.clone(),
+        client: props.client,
+    };
+    props.player.read(|player| {
+        let config = player.config();
+        let form = RequestForm::new(player, &fields, &sender);
+        html! {
+            <div class="operations" onfocusin={select_text} onkeydown={|key| _ = submit_on_enter(&key)}>
+                { form.basic_requests() }
+                if config.supports(OperationKind::Command) {
+                    <RabiaRequests player={props.player.clone()} sender={sender.clone()}
+                        entered_key={form.key()} entered_value={form.value()} />
+                }
+                if config.sharding.is_some() && !config.clients_run_transactions() { { form.multi_key_reads() } }
+                { form.get_from_each_replica() }
+                { server_select(player, props) }
+            </div>
         }
-    });
-    client_index
-}
-
-fn count_writes(player: &Player) -> usize {
-    let is_write = |input: &Input| matches!(input, Input::Call { call, .. } if call.op.written().is_some());
-    player
-        .recording()
-        .inputs()
-        .iter()
-        .filter(|(_, input)| is_write(input))
-        .count()
+    })
 }
 
 fn client_select(player: &Player, client_index: u32, setter: UseStateSetter<u32>) -> Html {
@@ -146,48 +111,27 @@ fn client_select(player: &Player, client_index: u32, setter: UseStateSetter<u32>
     }
 }
 
-fn target_select(
-    player: &Player,
-    client_index: u32,
-    target: Option<NodeId>,
-    setter: UseStateSetter<Option<NodeId>>,
-) -> Html {
-    let names = player.names();
-    let onchange = move |event: Event| setter.set(field_value(&event).parse().ok().map(NodeId));
+/// Renders the list that moves the client to a server, as dragging her there does.
+fn server_select(player: &Player, props: &ClientRequestsProps) -> Html {
+    let config = player.config();
+    let client = props.client;
+    let current = player.sim().connection_of(client);
+    let shared = props.player.clone();
+    let onchange = props
+        .send
+        .reform(move |event: Event| match field_value(&event).parse() {
+            Ok(server) => Command::Inputs(shared.read(|player| Cuts::new(player).move_client(client, NodeId(server)))),
+            Err(_) => Command::Input(Input::Connect { client, server: None }),
+        });
     html! {
-        <label>{ "asks" }
-            <select data-testid="target" {onchange}>
-                <option value="" selected={target.is_none()}>{ default_target(player, client_index) }</option>
-                { for player.config().server_ids().map(|id| html! {
-                    <option value={id.0.to_string()} selected={target == Some(id)}>{ names.name(id) }</option>
+        <label>{ "Talks to" }
+            <select key={client.0} data-testid="target" {onchange}>
+                <option value="" selected={current.is_none()}>{ "the usual server" }</option>
+                { for config.server_ids().filter(|id| takes_requests(config, *id)).map(|id| html! {
+                    <option value={id.0.to_string()} selected={current == Some(id)}>{ player.names().name(id) }</option>
                 }) }
             </select>
         </label>
-    }
-}
-
-/// Describes where a client sends its requests if the user doesn't choose a server.
-fn default_target(player: &Player, client_index: u32) -> String {
-    let config = player.config();
-    if config.sharding.is_some() && config.proxy().is_none() {
-        return "the key's owner".into();
-    }
-
-    let servers: Vec<NodeId> = config.entry_points().collect();
-    if let [only] = servers.as_slice() {
-        return player.names().name(*only).into();
-    }
-    match config.routing {
-        RoutingOptions::Sticky => {
-            let server = servers
-                .get(client_index as usize % servers.len().max(1))
-                .copied()
-                .unwrap_or(NodeId(0));
-            player.names().name(server).to_string() + " (default)"
-        }
-        RoutingOptions::RoundRobin => "the next one in turn".into(),
-        RoutingOptions::Leader => "the leader".into(),
-        RoutingOptions::Proxy => "the proxy".into(),
     }
 }
 

@@ -43,13 +43,13 @@ pub fn RabiaRequests(props: &RabiaRequestsProps) -> Html {
         let has_notifications = store_config.is_some_and(|config| config.enable_notifications);
         html! {
             <div class="commands" data-testid="commands">
-                { key_buttons(props.entered_key.clone(), &props.sender) }
-                { expiry_form(&ttl, props) }
                 { batch_form(&batch, &props.sender) }
                 if has_notifications {
                     { subscribe_form(&prefix, player, &props.sender) }
                     { subscriptions(player, &props.sender.send) }
                 }
+                { key_buttons(props.entered_key.clone(), &props.sender) }
+                { expiry_form(&ttl, props) }
             </div>
         }
     })
@@ -121,7 +121,10 @@ fn subscribe_form(prefix: &UseStateHandle<String>, player: &Player, sender: &Req
     // Unless the user has chosen a server, the client subscribes at the server that it contacts first.
     let servers = player.config().servers;
     let client_index = client.0.saturating_sub(servers);
-    let server = sender.target.unwrap_or(NodeId(client_index % servers.max(1)));
+    let server = player
+        .sim()
+        .connection_of(client)
+        .unwrap_or(NodeId(client_index % servers.max(1)));
 
     let parsed_prefix = Key::new(prefix.trim());
     let subscribe = parsed_prefix.clone().ok().map(|prefix| {

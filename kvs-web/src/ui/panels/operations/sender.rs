@@ -14,21 +14,19 @@ use yew::prelude::*;
 pub struct RequestSender {
     pub send: Callback<Command>,
     pub client: NodeId,
-    /// The server that the user has chosen, or `None` to let the client choose.
-    pub target: Option<NodeId>,
 }
 
 impl RequestSender {
-    /// Returns a handler that sends `op` to the chosen server. Forms pass `None` while their input is invalid, and the
+    /// Returns a handler that sends `op` where the client does. Forms pass `None` while their input is invalid, and the
     /// handler then does nothing.
     pub fn on_click(&self, op: Option<KVSOperation>) -> Callback<MouseEvent> {
         match op {
-            Some(op) => self.on_click_to(op, self.target),
+            Some(op) => self.on_click_to(op, None),
             None => Callback::noop(),
         }
     }
 
-    /// Returns a handler that sends `op` to the server `to`, regardless of the user's choice.
+    /// Returns a handler that sends `op` to the server `to`.
     pub fn on_click_to(&self, op: KVSOperation, to: Option<NodeId>) -> Callback<MouseEvent> {
         let client = self.client;
         self.send.reform(move |_| {

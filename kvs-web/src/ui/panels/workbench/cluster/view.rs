@@ -50,7 +50,7 @@ impl LiveCluster {
             LiveMode::Puzzle => "**You are the network.** Send a request, and deliver messages in any order.",
         };
         let hint = match mode {
-            LiveMode::Stage => "Click a link to cut it, or a server to crash it.",
+            LiveMode::Stage => "Click a link to cut it, or a server's power button to crash it.",
             LiveMode::Puzzle if props.code.scene.is_some() => "You can also fire timers, and reboot servers.",
             LiveMode::Puzzle => "You can also fire a timer early, though your store may not be designed for that.",
         };

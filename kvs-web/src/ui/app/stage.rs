@@ -1,0 +1,280 @@
+//! The stage's element, with its caption, its tools and its pop-up menu.
+//!
+//! It passes the browser's events on to [`Gestures`](kvs_draw::stage::Gestures), which knows what they mean.
+
+use kvs_draw::Selection;
+use kvs_draw::player::Player;
+use kvs_draw::player::statements::Highlight;
+use kvs_draw::stage::{Intent, Interaction, Point, Stage, StagePart};
+use kvs_process::process::NodeId;
+use wasm_bindgen::JsValue;
+use web_sys::Element;
+use yew::html::Scope;
+use yew::prelude::*;
+
+use super::parts::Parts;
+use super::{App, Drawer, Msg};
+use crate::model::guide::GuidedPlayer;
+use crate::model::keymap::KeyAction;
+use crate::ui::canvas::DomCanvas;
+use crate::ui::focus::focus_on;
+use crate::ui::gesture::{Gesture, InputDevice, PRIMARY_BUTTON, key_on_stage, part_of, position_on};
+use crate::ui::panels::popover::{Popover, PopoverAnchor, heal_all};
+use crate::ui::panels::time_controls::clock;
+
+/// The stage's element, and what the reader is doing there.
+#[derive(Default)]
+pub(super) struct StageCanvas {
+    pub(super) canvas: DomCanvas,
+    /// The node, link or messages that the embedding page wants highlighted. This overrides the scene's own highlight.
+    pub(super) highlight: Highlight,
+    interaction: Interaction,
+    /// Whether the menu of the selected part is open.
+    is_menu_open: bool,
+    pointer: Pointer,
+}
+
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Pointer {
+    #[default]
+    Up,
+    OverMessage,
+    Down,
+    /// The browser is about to send a click. It counts for the part that was pressed, even if that has moved away, and
+    /// for no part after a drag.
+    Released(Option<StagePart>),
+}
+
+impl StageCanvas {
+    pub(super) fn selection(&self) -> Selection {
+        self.interaction.selection
+    }
+
+    /// Changes the selection, and closes the menu.
+    pub(super) fn select(&mut self, selection: Selection) {
+        self.interaction.selection = selection;
+        self.is_menu_open = false;
+    }
+
+    /// Opens the menu of a part, or closes it if it is open.
+    pub(super) fn toggle_menu(&mut self, selection: Selection) {
+        let is_closing = selection == Selection::Nothing || (self.is_menu_open && self.selection() == selection);
+        self.interaction.selection = if is_closing { Selection::Nothing } else { selection };
+        self.is_menu_open = !is_closing;
+    }
+
+    pub(super) fn close_menu(&mut self) {
+        if self.is_menu_open {
+            self.select(Selection::Nothing);
+        }
+    }
+
+    /// Clears the selection, and abandons any gesture. Returns whether there was either.
+    pub(super) fn reset(&mut self) -> bool {
+        let was_in_use = self.selection() != Selection::Nothing || self.interaction.gestures.is_active();
+        self.select(Selection::Nothing);
+        self.interaction.gestures.cancel();
+        was_in_use
+    }
+
+    /// Whether the run should stand still, because the reader is using a menu, aiming at a message, or drawing.
+    pub(super) fn freezes_time(&self) -> bool {
+        self.is_menu_open || self.pointer == Pointer::OverMessage || self.interaction.gestures.is_active()
+    }
+
+    /// Follows a pointer that isn't pressed. Returns whether that is all that the gesture does.
+    pub(super) fn hover(&mut self, gesture: Gesture) -> bool {
+        match gesture {
+            _ if self.pointer == Pointer::Down => return false,
+            Gesture::Move(StagePart::Message(_), _) => self.pointer = Pointer::OverMessage,
+            Gesture::Move(..) | Gesture::Release if self.pointer == Pointer::OverMessage => self.pointer = Pointer::Up,
+            Gesture::Move(..) | Gesture::Release => {}
+            _ => return false,
+        }
+        true
+    }
+
+    /// Returns what the reader wants, if the gesture completes a wish.
+    pub(super) fn handle(&mut self, run: &GuidedPlayer, gesture: Gesture) -> Option<Intent> {
+        let options = run.stage_options();
+        let (width, height) = self.canvas.size()?;
+        let stage = Stage::new(&run.player, &options, width, height);
+        let gestures = &mut self.interaction.gestures;
+        match gesture {
+            Gesture::Focus(StagePart::Node(node)) => self.interaction.node_tab_stop = Some(node),
+            Gesture::Focus(StagePart::Link(a, b)) => self.interaction.link_tab_stop = Some((a, b)),
+            Gesture::Focus(_) => {}
+            Gesture::Cancel => {
+                self.pointer = Pointer::Up;
+                gestures.cancel();
+            }
+            Gesture::Release => {
+                self.pointer = Pointer::Released(gestures.pressed_part());
+                return gestures.release(&stage);
+            }
+            _ if options.is_locked => {}
+            Gesture::Press(part, at) => {
+                self.pointer = Pointer::Down;
+                gestures.press(&stage, part, at);
+            }
+            Gesture::Move(_, to) => return gestures.move_to(&stage, to),
+            Gesture::Activate(part, device) => return self.click(&stage, part, device),
+            Gesture::TogglePicking if gestures.picked().is_some() => return gestures.finish_picking(&stage),
+            Gesture::TogglePicking => {
+                gestures.start_picking();
+                self.select(Selection::Nothing);
+            }
+        }
+        None
+    }
+
+    fn click(&mut self, stage: &Stage<'_>, target: StagePart, device: InputDevice) -> Option<Intent> {
+        let part = match std::mem::take(&mut self.pointer) {
+            Pointer::Released(pressed) if device == InputDevice::Pointer => pressed?,
+            _ => target,
+        };
+        // A click beside an open menu only closes it, even if a link happens to run there.
+        if part == StagePart::Ground || (self.is_menu_open && matches!(part, StagePart::Link(..))) {
+            self.select(Selection::Nothing);
+            return None;
+        }
+        self.interaction.gestures.click(stage, part)
+    }
+
+    /// Selects a server by its number on the keyboard, or picks it for a wall.
+    pub(super) fn choose_server(&mut self, run: &GuidedPlayer, server: NodeId) {
+        if run.player.config().is_server(server) {
+            let click = Gesture::Activate(StagePart::Node(server), InputDevice::Key);
+            if let Some(Intent::OpenMenu(selection)) = self.handle(run, click) {
+                self.select(selection);
+            }
+        }
+    }
+
+    /// Paints the cluster at the current instant. During a seek, the previous picture stays.
+    pub(super) fn paint(&mut self, run: &GuidedPlayer) -> Result<(), JsValue> {
+        if run.player.is_seeking() {
+            return Ok(());
+        }
+        let scene_highlight = run
+            .playthrough
+            .as_ref()
+            .and_then(|playthrough| playthrough.highlight(run.player.now()));
+        self.interaction.highlight = match scene_highlight {
+            Some(highlight) if self.highlight == Highlight::Nothing => highlight.clone(),
+            _ => self.highlight.clone(),
+        };
+        self.interaction.anomaly = run
+            .explanation
+            .as_ref()
+            .and_then(|explanation| explanation.highlight.clone());
+        self.canvas
+            .paint(|width, height| Stage::new(&run.player, &run.stage_options(), width, height).draw(&self.interaction))
+    }
+
+    /// Renders everything but the picture, which [`paint`](Self::paint) fills in.
+    pub(super) fn view(&self, parts: &Parts<'_>) -> Html {
+        let is_zoo = parts.player.guided(|run| run.is_zoo);
+        let is_picking = self.interaction.gestures.picked().is_some();
+        html! {
+            <div class={classes!("stage", is_picking.then_some("picking"))} data-testid="stage">
+                if is_zoo { { parts.caption() } }
+                { self.canvas_element(parts.ctx.link()) }
+                // This hint is hidden from screen readers, because the picture's own description already explains the
+                // keyboard controls.
+                <p class="stage-keys" aria-hidden="true">{ "Press ↑ or ↓ to choose, and Enter to click." }</p>
+                if is_zoo || is_picking { { self.tools(parts) } }
+                if let Some(time) = parts.player.read(Player::destination) {
+                    <p class="travelling" role="status">{ format!("Going to {}…", clock(time)) }</p>
+                }
+                if self.is_menu_open { { self.menu(parts) } }
+            </div>
+        }
+    }
+
+    fn canvas_element(&self, link: &Scope<App>) -> Html {
+        let send = link.batch_callback(|gesture: Option<Gesture>| gesture.map(Msg::Gesture));
+        let canvas = self.canvas.node.clone();
+        let onpointerdown = send.reform(move |event: PointerEvent| {
+            if event.button() != PRIMARY_BUTTON || !event.is_primary() {
+                return None;
+            }
+            // A wall may leave the stage. Capturing only fails if the pointer is already up, and then there is no drag.
+            let _ = canvas.cast::<Element>()?.set_pointer_capture(event.pointer_id());
+            Some(Gesture::Press(part_of(&event)?, position_on(&canvas, &event)?))
+        });
+        let canvas = self.canvas.node.clone();
+        let onpointermove = send.reform(move |event: PointerEvent| {
+            let gesture = Gesture::Move(part_of(&event)?, position_on(&canvas, &event)?);
+            event.is_primary().then_some(gesture)
+        });
+        let on_release = send.reform(|_: PointerEvent| Some(Gesture::Release));
+        let onpointercancel = send.reform(|_: PointerEvent| Some(Gesture::Cancel));
+        let canvas = self.canvas.node.clone();
+        let onclick = send.reform(move |event: MouseEvent| {
+            let device = InputDevice::from_click(&event);
+            if device == InputDevice::Pointer {
+                // If the clicked part kept the focus, Space would press it again instead of pausing.
+                focus_on(&canvas.cast()?);
+            }
+            Some(Gesture::Activate(part_of(&event)?, device))
+        });
+        let onkeydown = send.reform(|event: KeyboardEvent| key_on_stage(&event));
+        let onfocusin = send.reform(|event: FocusEvent| part_of(&event).map(Gesture::Focus));
+        html! {
+            <div class="canvas" tabindex="-1" ref={self.canvas.node.clone()} {onclick} {onpointerdown} {onpointermove}
+                onpointerup={on_release.clone()} onpointerleave={on_release} {onpointercancel} {onkeydown} {onfocusin}>
+            </div>
+        }
+    }
+
+    /// Renders the buttons that put up and heal walls, and a hint about what the reader can do now.
+    fn tools(&self, parts: &Parts<'_>) -> Html {
+        let (label, hint) = match self.interaction.gestures.picked() {
+            Some([]) => ("Cancel", "Draw a line or a loop, or click each node to cut off."),
+            Some(_) => ("Cut them off", "Click more nodes, or cut these off."),
+            None if !parts.player.read(Player::is_playing) => ("Draw a wall", "Paused. Press Play or Next to go on."),
+            None => ("Draw a wall", "Drag a person to a server. Click anything for its menu."),
+        };
+        let link = parts.ctx.link();
+        let is_whole = parts.player.read(heal_all).is_none();
+        html! {
+            <div class="stage-tools">
+                <button data-testid="wall" onclick={link.callback(|_| Msg::Gesture(Gesture::TogglePicking))}>
+                    { label }
+                </button>
+                <button data-testid="heal" disabled={is_whole}
+                    onclick={link.callback(|_| Msg::Key(KeyAction::Heal))}>{ "Heal all" }</button>
+                <p>{ hint }</p>
+            </div>
+        }
+    }
+
+    fn menu(&self, parts: &Parts<'_>) -> Option<Html> {
+        let selected = self.selection();
+        let (width, height) = self.canvas.size()?;
+        let (center, half_width_px) = parts
+            .player
+            .guided(|run| Stage::new(&run.player, &run.stage_options(), width, height).place_of(selected))?;
+        let percent = Point {
+            x: 100.0 * center.x / width,
+            y: 100.0 * center.y / height,
+        };
+        let anchor = PopoverAnchor { percent, half_width_px };
+
+        let link = parts.ctx.link();
+        let show_in = |drawer, testid: &'static str, label: &'static str| {
+            let onclick = link.callback(move |_| Msg::Inspect(selected, drawer));
+            html! { <button class="quiet" data-testid={testid} {onclick}>{ label }</button> }
+        };
+        Some(html! {
+            <Popover player={parts.player.clone()} {selected} {anchor} send={link.callback(Msg::Command)}
+                on_select={link.callback(Msg::OpenMenu)}>
+                if parts.is_full_playground() && !matches!(selected, Selection::Link(..)) {
+                    { show_in(Drawer::Servers, "look-inside", "Look inside") }
+                    if let Selection::Message(_) = selected { { show_in(Drawer::Code, "show-code", "Show the code") } }
+                }
+            </Popover>
+        })
+    }
+}
