@@ -8,13 +8,18 @@ mod recordings;
 use std::time::Duration;
 
 use kvs_core::catalog;
-use kvs_draw::command::Command;
+use kvs_draw::command::{Command, Speed};
 use kvs_draw::markup;
 use kvs_draw::player::Player;
 use kvs_draw::stage::{Interaction, Stage, StageOptions};
+use kvs_lesson::library::Library;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::{Input, Links, Recording};
+use kvs_web::model::route::PageRoute;
+use kvs_web::model::start::Start;
+use kvs_web::model::zoo::PRESETS;
+use kvs_web::ui::app::{App, AppLocation, AppProps, PageVisit};
 use kvs_web::ui::painter::Painter;
 use wasm_bindgen_test::{wasm_bindgen_test, wasm_bindgen_test_configure};
 use web_sys::{Document, Element, MouseEvent};
@@ -121,25 +126,52 @@ fn click(place: &Element, selector: &str) {
     target.dispatch_event(&event).expect("it is dispatched");
 }
 
+/// Draws a loop around an element with a pointer.
+fn circle(place: &Element, selector: &str) {
+    let script = "const { left, top, right, bottom } = place.querySelector(selector).getBoundingClientRect();
+        const fire = (type, [clientX, clientY]) => place.querySelector('.canvas')
+            .dispatchEvent(new PointerEvent(type, { clientX, clientY, isPrimary: true, bubbles: true }));
+        fire('pointerdown', [left, top]);
+        for (const corner of [[right, top], [right, bottom], [left, bottom], [left, top]]) fire('pointermove', corner);
+        fire('pointerup', [left, top])";
+    js_sys::Function::new_with_args("place, selector", script)
+        .call2(place, place, &selector.into())
+        .expect("the script runs");
+}
+
 #[wasm_bindgen_test]
-async fn a_click_cuts_a_link_and_another_one_heals_it() {
-    let place = place();
-    let app = yew::Renderer::<kvs_web::ui::app::App>::with_root(place.clone()).render();
-    until(&place, "[data-link=Berlin-Tokyo][aria-pressed=false]", true).await;
-    assert!(
-        place
-            .query_selector("[data-testid=play]")
-            .expect("a selector")
-            .is_some()
-    );
+async fn a_drawn_wall_stops_a_write_until_it_heals_in_each_store_of_the_seeds() {
+    place().set_inner_html("<style>.canvas { width: 900px; height: 480px }</style>");
+    let library = Library::from(catalog::built_in()).with_plain_names();
+    for store in PRESETS
+        .into_iter()
+        .chain(["smr", "versioned", "primary-backup", "sharded-causal"])
+    {
+        let Ok(PageRoute::Run(start)) = PageRoute::parse(&format!("{store}?seed=1&at=3s&retries=50"), &library) else {
+            panic!("{store} is no run")
+        };
+        let start = Start {
+            speed: Speed::REAL_TIME,
+            ..Start::clone(&start)
+        };
+        let location = AppLocation::Page(PageVisit {
+            start: start.into(),
+            ..PageVisit::default()
+        });
+        let place = place();
+        let app = yew::Renderer::<App>::with_root_and_props(place.clone(), AppProps { location }).render();
+        until(&place, "[data-node=Alice]", true).await;
 
-    click(&place, "[data-link=Berlin-Tokyo]");
-    until(&place, "[data-link=Berlin-Tokyo].cut", true).await;
-    until(&place, ".link.cut:not([data-link=Berlin-Tokyo])", false).await;
+        circle(&place, "[data-node=Alice] > .reach");
+        until(&place, "[data-wall][aria-label*='apart from Alice.']", true).await;
+        click(&place, "[data-button='0']");
+        until(&place, ".request .cross", true).await;
+        until(&place, "[data-node=Alice] .waits", true).await;
 
-    click(&place, "[data-link=Berlin-Tokyo]");
-    until(&place, ".link.cut", false).await;
-
-    app.destroy();
-    until(&place, "[data-node]", false).await;
+        click(&place, "[data-wall]");
+        until(&place, ".wall", false).await;
+        until(&place, ".server[aria-label*='It stores x']", true).await;
+        app.destroy();
+        until(&place, "[data-node]", false).await;
+    }
 }

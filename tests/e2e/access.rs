@@ -122,7 +122,7 @@ fn axe_finds_nothing_serious_in_what_opens_and_in_the_dark() {
             assert_clean(&page, dialog);
             page.click(&format!("[data-testid=open-{dialog}]"));
         }
-        page.click("[data-menu='0']");
+        page.click(".server[data-id='0']");
         assert_clean(&page, "the menu of a server");
         page.click("[data-testid=isolate]");
         crate::crash(&page, 2);

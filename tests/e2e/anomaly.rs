@@ -37,7 +37,7 @@ fn read_stale(page: &Page) {
 fn smoke_an_allowed_stale_read_is_explained_on_request_and_can_be_replayed() {
     let page = read_empty(WIDE, "replicated?seed=1");
     page.script(OBSERVE_HEIGHT);
-    page.click("[data-link=Berlin-Tokyo]");
+    page.toggle_link("Berlin-Tokyo");
     read_stale(&page);
     page.click("[data-testid=why]");
     is_explained(&page);
@@ -88,7 +88,7 @@ fn smoke_an_allowed_stale_read_is_explained_on_request_and_can_be_replayed() {
 fn pausing_at_violations_can_be_turned_off() {
     const WEAK: &str = "replicated?seed=1&values=causal&wait-for-causes=off";
     let page = read_empty(NARROW, WEAK);
-    page.click("[data-link=Berlin-Tokyo]");
+    page.toggle_link("Berlin-Tokyo");
     read_stale(&page);
     is_explained(&page);
     let width = page.script("return document.documentElement.scrollWidth");
@@ -97,7 +97,7 @@ fn pausing_at_violations_can_be_turned_off() {
 
     // The setting is saved in the browser.
     page.open_empty(WEAK);
-    page.click("[data-link=Berlin-Tokyo]");
+    page.toggle_link("Berlin-Tokyo");
     read_stale(&page);
     page.until(
         "the answer is there",

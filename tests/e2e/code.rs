@@ -26,6 +26,8 @@ fn a_click_on_a_message_shows_its_line_and_a_rule_that_is_off_has_one() {
         return arrows.find((it) => it.textContent.startsWith('RequestVote'))
             ?.dispatchEvent(new MouseEvent('click', { bubbles: true }))";
     page.until("a request for a vote is clicked", click);
+    assert_eq!(page.script(is_fetched), false, "the code opens only when asked for");
+    page.click("[data-testid=open-code]");
     marks(&page, "Message::RequestVote");
     let fits = "const { top, bottom } = document.querySelector('.marked').getBoundingClientRect();
         return top > 0 && bottom < innerHeight && document.documentElement.scrollHeight <= innerHeight";

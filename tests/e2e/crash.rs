@@ -45,7 +45,7 @@ fn after_a_panic_a_link_opens_the_same_run() {
     let before = page.script(shown);
 
     page.script(INTERFERE);
-    page.click("[data-menu='1']");
+    page.click(".server[data-id='1']");
     page.until("the user is told", IS_TOLD);
     assert!(page.text("[data-testid=crash]").contains("has crashed"));
     let report = report(&page);
@@ -60,7 +60,7 @@ fn after_a_panic_a_link_opens_the_same_run() {
                   document.querySelector('[data-node]') !== null";
     page.until("the page is loaded again", is_new);
     assert_eq!((now_us(&page), page.script(shown)), (700_000, before));
-    page.click("[data-menu='1']");
+    page.click(".server[data-id='1']");
     page.until(
         "it works",
         "return document.querySelector('[data-testid=popover]') !== null",

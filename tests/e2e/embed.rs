@@ -154,7 +154,7 @@ fn a_still_picture_is_shown_until_the_program_replaces_it_in_place() {
     // The height of the element, and the middle of each node, relative to the element.
     let measures = "(() => {
         const box = it.getBoundingClientRect();
-        const nodes = [...it.shadowRoot.querySelectorAll('.node .body')].filter((body) => body.checkVisibility());
+        const nodes = [...it.shadowRoot.querySelectorAll('.server > .body, .person .body')].filter((body) => body.checkVisibility());
         return [box.height, ...nodes.flatMap((body) => {
             const { left, right, top, bottom } = body.getBoundingClientRect();
             return [(left + right) / 2 - box.left, (top + bottom) / 2 - box.top];

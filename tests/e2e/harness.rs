@@ -512,6 +512,12 @@ impl Page {
         self.session.post(&format!("{element}/click"), &json!({}));
     }
 
+    /// Cuts or heals a link in the zoo, where a click opens its menu.
+    pub(crate) fn toggle_link(&self, link: &str) {
+        self.click(&format!("[data-link={link}]"));
+        self.click(".popover .actions button");
+    }
+
     /// Returns the middle of an element in the window.
     pub(crate) fn middle(&self, selector: &str) -> [f64; 2] {
         self.shows(selector);

@@ -7,8 +7,8 @@ use crate::{answer, seek};
 #[ignore = "`scripts/test hydro` builds its page first"]
 fn a_write_reaches_only_the_servers_that_are_not_cut_off() {
     let page = read_empty(WIDE, "hydro?seed=1");
-    page.click("[data-link=Berlin-Lima]");
-    page.click("[data-link=Tokyo-Lima]");
+    page.toggle_link("Berlin-Lima");
+    page.toggle_link("Tokyo-Lima");
     page.fill("[data-testid=key]", "color");
     page.fill("[data-testid=value]", "red");
     page.click("[data-testid=put]");

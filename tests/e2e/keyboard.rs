@@ -25,23 +25,23 @@ fn has_focus(page: &Page, selector: &str) {
 #[test]
 fn the_focus_stays_in_the_panel_whose_button_vanishes_or_is_disabled() {
     let page = read_empty(WIDE, "replicated?seed=1");
-    enter(&page, "[data-menu='2']");
+    enter(&page, ".server[data-id='2']");
     has_focus(&page, "[data-testid=crash]");
     page.press(key::ESCAPE);
-    has_focus(&page, "[data-menu='2']");
+    has_focus(&page, ".server[data-id='2']");
     page.press(key::ENTER);
     has_focus(&page, "[data-testid=crash]");
     page.press(key::ENTER);
     page.shows("[data-node=Lima].down");
-    has_focus(&page, "[data-menu='2']");
+    has_focus(&page, ".server[data-id='2']");
 
     enter(&page, "[data-testid=undo]");
     has_focus(&page, ".transport");
     enter(&page, "[data-testid=put]");
-    enter(&page, "[data-testid=in-flight] .chip");
+    enter(&page, "[data-message]");
     has_focus(&page, ".popover button");
     page.press(key::ESCAPE);
-    has_focus(&page, "[data-testid=in-flight] .chip");
+    has_focus(&page, "[data-message]");
 
     enter(&page, "[data-testid=get-Tokyo]");
     page.resume_time();
@@ -75,7 +75,7 @@ fn a_task_is_done_and_a_question_is_answered_by_keys() {
     open_scene(&page, TASK);
     page.script("document.querySelector('[data-node=Berlin]').focus()");
     page.press(key::RIGHT);
-    has_focus(&page, "[aria-label*='arrow keys'] > [data-menu='0']");
+    has_focus(&page, "[aria-label*='arrow keys'] > [data-power='0']");
     assert_eq!(
         page.script("return document.querySelector('.stage-keys').checkVisibility()"),
         true
@@ -83,8 +83,8 @@ fn a_task_is_done_and_a_question_is_answered_by_keys() {
     page.press(key::LEFT);
     has_focus(&page, "[data-node=Berlin]");
     page.press(key::DOWN);
-    has_focus(&page, "[data-menu='0']");
-    page.press(key::ENTER);
+    has_focus(&page, "[data-power='0']");
+    enter(&page, "[data-node=Berlin]");
     enter(&page, "[data-testid=isolate]");
     enter(&page, "[data-button='0']");
     page.says("[data-node=Alice]", "2 is saved");

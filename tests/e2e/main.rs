@@ -89,9 +89,9 @@ fn open_run(page: &Page, text: &str) {
     page.stop_time();
 }
 
-/// Crashes a server by its menu. While the inspector is open, a click on the server only selects it.
+/// Crashes a server by its menu.
 fn crash(page: &Page, server: u32) {
-    page.click(&format!("[data-menu='{server}']"));
+    page.click(&format!(".server[data-id='{server}']"));
     page.click("[data-testid=crash]");
 }
 
@@ -115,8 +115,8 @@ fn answer(page: &Page) -> String {
 #[test]
 fn smoke_a_partition_causes_a_stale_read_and_replicas_agree_after_healing() {
     let page = read_empty(WIDE, "replicated?seed=1");
-    page.click("[data-link=Berlin-Tokyo]");
-    page.click("[data-link=Berlin-Lima]");
+    page.toggle_link("Berlin-Tokyo");
+    page.toggle_link("Berlin-Lima");
     page.until(
         "both links are cut",
         "return document.querySelectorAll('.link.cut').length === 2",
@@ -139,8 +139,8 @@ fn smoke_a_partition_causes_a_stale_read_and_replicas_agree_after_healing() {
         "false"
     );
 
-    page.click("[data-link=Berlin-Tokyo]");
-    page.click("[data-link=Berlin-Lima]");
+    page.toggle_link("Berlin-Tokyo");
+    page.toggle_link("Berlin-Lima");
     seek(&page, 20_000_000);
     assert_eq!(held(&page, "color", "Lima"), "red");
     assert_eq!(
@@ -239,7 +239,7 @@ fn a_message_in_flight_can_be_held_and_dropped() {
 }
 
 #[test]
-fn a_store_opens_alive_pausing_stops_time_and_an_action_starts_it() {
+fn a_store_opens_alive_and_a_pause_lasts_until_space_is_pressed() {
     let page = read(WIDE, "raft");
     page.shows(".node.leads[aria-label*='price = 11']");
     let passes = |us| format!("return Number(document.querySelector('[data-testid=now]').dataset.us) > {us}");
@@ -250,6 +250,9 @@ fn a_store_opens_alive_pausing_stops_time_and_an_action_starts_it() {
     assert_eq!(now_us(&page), then);
 
     page.click("[data-button='0']");
+    page.says(".stage-tools", "Paused");
+    assert_eq!(now_us(&page), then);
+    page.press(' ');
     page.until("time passes again", &passes(then));
     page.shows("[data-message]");
     let place = "document.querySelector('[data-message]')?.getAttribute('transform')";
@@ -268,6 +271,8 @@ fn smoke_the_page_can_be_operated_by_keyboard() {
     };
     let link = "document.querySelector('[data-link=Berlin-Tokyo]')";
     page.script(&format!("{link}.focus(); {}", press("Enter", link)));
+    page.shows("[data-testid=cut-link]:focus");
+    page.press(webdriver::key::ENTER);
     page.until(
         "the link is cut",
         "return document.querySelector('[data-link=Berlin-Tokyo]').getAttribute('aria-pressed') === 'true'",
@@ -289,7 +294,7 @@ fn smoke_the_page_can_be_operated_by_keyboard() {
         "return document.querySelector('[data-node=Tokyo]').classList.contains('up')",
     );
     let before = now_us(&page);
-    page.script(&press(".", "document.body"));
+    page.script(&press("PageDown", "document.body"));
     let now = "Number(document.querySelector('[data-testid=now]').dataset.us)";
     page.until("a step", &format!("return {now} > {before}"));
     page.script(&press("?", "document.body"));

@@ -132,7 +132,7 @@ window.reader = (() => {
     }
 
     async *choose(server, action) {
-      yield* this.click(`[data-menu="${this.find(`[data-node=${server}]`)?.dataset.id}"]`);
+      yield* this.click(`[data-node=${server}]`);
       yield* this.click(`[data-testid=${action}]`);
     }
 
@@ -159,16 +159,16 @@ window.reader = (() => {
         const sorted = (points) => points.toSorted((a, b) => height(a) - height(b));
         const [below, above] = [sorted(one).at(-1), sorted(other)[0]];
         const [gap, x, y] = [height(above) - height(below), (below[0] + above[0]) / 2, (below[1] + above[1]) / 2];
-        if (gap > best.gap) best = { gap, stroke: [-40, 0, 40].map((way) => [x - way * sin, y + way * cos]) };
+        if (gap > best.gap) best = { gap, stroke: [-50, 0, 50].map((way) => [x - way * sin, y + way * cos]) };
       }
       return best.stroke;
     }
 
-    /** Draws a partition of all servers, unless a link is cut: a stroke would heal it. Else clicks each link. */
+    /** Draws a partition of all servers. Else clicks each link. */
     async *cut(groups) {
       const servers = this.all(".node.server").map(({ dataset }) => dataset.node);
       const sides = groups.map((names) => names.filter((name) => servers.includes(name)));
-      if (groups.length === 2 && sides.flat().length === servers.length && !this.element.run.state().cuts.length) {
+      if (groups.length === 2 && sides.flat().length === servers.length) {
         const stroke = this.strokeBetween(sides.map((side, index) => (side.length ? side : groups[index])));
         if (stroke) {
           await watch(PAUSE_MS);
@@ -189,7 +189,7 @@ window.reader = (() => {
 
     async *heal() {
       const link = "[data-link][aria-pressed=true]";
-      if (this.find("[data-wall]")) return yield* this.click("[data-wall]");
+      while (this.find("[data-wall]")) yield* this.click("[data-wall]");
       for (const { dataset } of this.all(link)) yield* this.click(`[data-link=${dataset.link}]`);
     }
 
@@ -268,7 +268,7 @@ window.reader = (() => {
           return yield* rest.length ? this.clickLinks(groups, "true") : this.heal();
         case "crash":
         case "restart":
-          return yield* this.click(`[data-node=${rest[0]}]`);
+          return yield* this.click(`[data-power="${this.find(`[data-node=${rest[0]}]`).dataset.id}"]`);
         case "isolate":
           return yield* this.choose(rest[0], "isolate");
         case "pause":

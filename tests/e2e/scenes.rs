@@ -51,7 +51,7 @@ fn smoke_a_question_is_answered_and_its_run_is_taken_over() {
 
 /// Does the task of [`TASK`].
 fn solve(page: &Page) {
-    page.click("[data-menu='0']");
+    page.click(".server[data-id='0']");
     page.click("[data-testid=isolate]");
     page.click("[data-button='0']");
     page.says("[data-node=Alice]", "2 is saved");

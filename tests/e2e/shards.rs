@@ -32,7 +32,7 @@ fn a_joining_server_takes_over_about_a_quarter_of_the_keys() {
     assert_eq!(marked, moved);
 
     // The server leaves again, this time by a click in the picture.
-    page.click("[data-menu='3']");
+    page.click(".server[data-id='3']");
     assert_eq!(page.text("[data-testid=membership]"), "Leave");
     page.click("[data-testid=membership]");
     seek(&page, 20_000_000);

@@ -71,7 +71,7 @@ fn embed_gives_the_tag_of_the_zoo_and_a_picture_of_the_path() {
         r#"<kvs-zoo preset="primary-backup"></kvs-zoo>"#,
     );
     let svg = "const text = await blob.text();
-        return [name, text.includes('1. Alice sends put cart=milk'), text.includes('Where the time goes')]";
+        return [name, text.includes('1. Alice sends put cart=milk'), text.includes('class=\"hop')]";
     assert_eq!(saved(&page, "save-path", svg), json!(["request.svg", true, true]));
     page.click("[data-button='1']");
     page.says(

@@ -27,23 +27,44 @@ fn smoke_a_stroke_draws_a_partition_and_a_click_on_its_wall_heals_it() {
     page.drag(&across(&page, ["Berlin-Tokyo", "Tokyo-Lima"]));
     assert_eq!(
         cut_links(&page),
-        json!(["Berlin-Tokyo", "Tokyo-Lima"]),
-        "it replaces the first one"
+        json!(["Berlin-Tokyo", "Berlin-Lima", "Tokyo-Lima"]),
+        "walls add up"
     );
     page.click("[data-wall]");
-    assert_eq!(cut_links(&page), json!([]));
+    assert_eq!(cut_links(&page), json!(["Berlin-Tokyo", "Tokyo-Lima"]));
 }
 
 #[test]
-fn a_finger_draws_a_partition_sideways_and_scrolls_upwards() {
-    let page = read_empty(NARROW, "raft");
-    page.script("document.querySelector('.stage').scrollIntoView()");
-    page.swipe(&across(&page, ["Berlin-Lima", "Tokyo-Lima"]));
+fn a_link_is_cut_one_way_and_keys_put_up_a_wall() {
+    let page = read_empty(WIDE, "raft");
+    page.click("[data-link=Berlin-Tokyo]");
+    page.click("[data-testid=backward]");
+    page.shows("[aria-label*='cut from Tokyo to Berlin only']");
+
+    "hw3w".chars().for_each(|key| page.press(key));
     page.shows("[data-wall]");
-    let ([x, y], before) = (page.middle(".stage"), page.script("return scrollY"));
-    page.swipe(&[[x, y + 60.0], [x, y + 20.0], [x, y - 20.0], [x, y - 60.0]]);
-    page.until("the page scrolls", &format!("return scrollY > {before}"));
     assert_eq!(cut_links(&page), json!(["Berlin-Lima", "Tokyo-Lima"]));
+}
+
+#[test]
+fn a_finger_draws_in_any_direction_in_the_zoo_and_moves_a_person() {
+    let page = browse(NARROW);
+    page.visit("raft?at=1us");
+    page.swipe(&across(&page, ["Berlin-Tokyo", "Tokyo-Lima"]));
+    page.shows("[data-wall]");
+    page.swipe(&[page.middle("[data-node=Alice] .body"), page.middle("[data-node=Tokyo]")]);
+    page.shows("[data-link=Tokyo-Alice].up");
+}
+
+#[test]
+fn a_finger_scrolls_past_a_scene() {
+    let page = browse(NARROW);
+    open_scene(&page, "zoo raft\ntask \"Crash it.\"\ngoal Berlin down\ncrash Berlin");
+    page.script("document.body.style.height = '200vh'; scrollTo(0, 0)");
+    let [x, y] = page.middle(".stage");
+    page.swipe(&[[x, y + 60.0], [x, y + 20.0], [x, y - 20.0], [x, y - 60.0]]);
+    page.until("the page scrolls", "return scrollY > 0");
+    assert_eq!(cut_links(&page), json!([]));
 }
 
 #[test]
@@ -63,7 +84,7 @@ fn a_finger_draws_a_steep_partition_where_a_task_needs_one() {
 fn time_waits_while_a_menu_is_open() {
     let page = browse(WIDE);
     page.visit("raft");
-    page.click("[data-menu='0']");
+    page.click(".server[data-id='0']");
     page.shows("[data-testid=popover]");
     let then = now_us(&page);
     page.script("return new Promise((done) => setTimeout(done, 500))");

@@ -36,11 +36,10 @@ fn unsynced_data_is_shown_and_lost_in_a_power_cut() {
     figure_says(&page, " B (not synced)");
     page.says("[data-node=Berlin]", "not on disk yet");
 
-    page.click("[data-menu='0']");
-    assert_eq!(page.text("[data-testid=crash]"), "Cut power");
+    page.click(".server[data-id='0']");
     page.click("[data-testid=crash]");
     figure_says(&page, ". lost: ");
-    page.click("[data-menu='0']");
+    page.click(".server[data-id='0']");
     page.click("[data-testid=restart-node]");
     page.click("[data-testid=get]");
     seek(&page, 400_000);

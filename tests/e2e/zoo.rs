@@ -8,13 +8,13 @@ use crate::webdriver::key;
 #[test]
 fn on_a_phone_the_time_controls_are_at_the_bottom_and_below_the_stage_in_chromium() {
     let page = browse(LAPTOP);
-    page.resize(390, 844);
+    page.resize(390, 700);
     page.with_touch();
     for store in ["replicated", "sharded-raft", "primary-backup"] {
         page.visit(store);
         let look = "const box = (part) => document.querySelector(part).getBoundingClientRect();
             return [box('.stage').bottom <= box('.transport').top, Math.round(box('.transport').bottom)]";
-        assert_eq!(page.script(look), json!([true, 844]), "{store}");
+        assert_eq!(page.script(look), json!([true, 700]), "{store}");
     }
 }
 
@@ -45,7 +45,8 @@ fn a_client_in_the_picture_sends_a_request_and_the_run_plays() {
         let page = browse(screen);
         page.visit("replicated?seed=1&at=1us");
         page.click("[data-testid=show-figure]");
-        page.click("[data-node=Bob] .reach");
+        page.script("scrollTo(0, 0)");
+        page.drag(&[page.middle("[data-node=Bob] .reach")]);
         page.fill(".popover [data-testid=value]", "red");
         // `click` would scroll.
         let put = "scrollTo(0, 0);
@@ -129,11 +130,10 @@ fn smoke_a_put_is_followed_step_by_step() {
     let page = browse(LAPTOP);
     page.visit("sharded");
     page.click("[data-button='0']");
-    page.says(
-        "[data-testid=caption]",
-        "Step 1 of 4. Alice sends put cart=tea to Proxy.",
-    );
-    page.click("[data-testid=hops] li:nth-child(2) button");
+    page.says("[data-testid=caption]", "Step 1. Alice sends put cart=tea to Proxy.");
+    page.click("[data-testid=hops] button");
+    page.shows("[data-testid=play][aria-label^=Play]");
+    page.click("[data-testid=step]");
     page.says("[data-testid=caption]", "because cart hashes to its shard");
     page.shows("[data-testid=play][aria-label^=Play]");
     page.click("[data-testid=step]");
@@ -157,9 +157,9 @@ fn a_new_shard_gets_its_keys_by_name() {
 fn the_verdict_says_that_a_crash_has_ended_the_guarantee() {
     let page = browse(LAPTOP);
     page.visit("local");
-    page.click("[data-node=Berlin]");
+    page.click("[data-power]");
     page.says("[data-testid=breaches]", "A crash voided its only guarantee.");
-    page.says("[data-testid=caption]", "Click it twice");
+    page.says("[data-testid=caption]", "power button twice");
 }
 
 #[test]
@@ -176,4 +176,15 @@ fn a_run_in_which_nothing_moves_draws_few_frames() {
     page.until("two seconds have passed", "return window.hasPassed()");
     let frames = page.script("return window.frameCount").as_u64().expect("a number");
     assert!(frames < 25, "{frames} frames");
+}
+
+#[test]
+fn a_new_client_sends_a_put_with_the_enter_key() {
+    let page = browse(LAPTOP);
+    page.visit("replicated");
+    page.click("#clients button:nth-child(2)");
+    page.drag(&[page.middle("[data-node=Carol] .reach")]);
+    page.fill(".popover [data-testid=value]", "figs");
+    page.press(key::ENTER);
+    page.says("[data-testid=caption]", "Carol sends put cart=figs");
 }
