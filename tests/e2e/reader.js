@@ -164,11 +164,11 @@ window.reader = (() => {
       return best.stroke;
     }
 
-    /** Draws a partition of all servers. Else clicks each link. */
+    /** Draws a partition of all servers, unless it is a single link. Else clicks each link. */
     async *cut(groups) {
       const servers = this.all(".node.server").map(({ dataset }) => dataset.node);
       const sides = groups.map((names) => names.filter((name) => servers.includes(name)));
-      if (groups.length === 2 && sides.flat().length === servers.length) {
+      if (groups.length === 2 && groups.flat().length > 2 && sides.flat().length === servers.length) {
         const stroke = this.strokeBetween(sides.map((side, index) => (side.length ? side : groups[index])));
         if (stroke) {
           await watch(PAUSE_MS);

@@ -139,7 +139,7 @@ impl Process for Server {
 
     fn status(&self) -> ServerStatus<'_> {
         ServerStatus::default().with_fields(|| {
-            let places: Vec<String> = self.places.iter().map(|place| place.to_string()).collect();
+            let places: Vec<String> = self.places.iter().map(usize::to_string).collect();
             vec![Field::text("ring", Some(places.join(", ")))]
         })
     }
