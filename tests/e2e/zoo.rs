@@ -184,7 +184,8 @@ fn a_new_client_sends_a_put_with_the_enter_key() {
     page.visit("replicated");
     page.click("#clients button:nth-child(2)");
     page.drag(&[page.middle("[data-node=Carol] .reach")]);
-    page.fill(".popover [data-testid=value]", "figs");
+    page.click(".popover [data-testid=value]");
+    "figs".chars().for_each(|letter| page.press(letter));
     page.press(key::ENTER);
-    page.says("[data-testid=caption]", "Carol sends put cart=figs");
+    page.says("[data-node=Carol]", "cart=figs");
 }
