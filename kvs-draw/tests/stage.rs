@@ -140,7 +140,7 @@ fn the_wall_crosses_the_links_of_a_partition_and_no_others() {
                 let crossings = lines
                     .iter()
                     .flat_map(|line| line.windows(2))
-                    .filter(|it| cross(link, [it[0], it[1]]));
+                    .filter(|edge| cross(link, [edge[0], edge[1]]));
                 assert_eq!(
                     crossings.count() % 2 == 1,
                     (one < size) != (other < size),

@@ -43,7 +43,7 @@ pub(crate) fn find<'a>(stage: &'a Element, tag: &str, words: &str) -> Vec<Placed
     let has_words = |placed: &Placed<'_>| {
         words
             .split_whitespace()
-            .all(|word| placed.within.split(' ').any(|it| it == word))
+            .all(|word| placed.within.split(' ').any(|name| name == word))
     };
     all.retain(|placed| placed.element.tag == tag && has_words(placed));
     all

@@ -86,7 +86,10 @@ impl RunStats {
     /// Records that `server` leads after this step, if it does so in a new term.
     pub(super) fn record_leader(&mut self, step: u64, server: NodeId, world: &World) {
         let status = world.node(server).status();
-        let Some(term) = status.term.filter(|_| status.leads) else {
+        if !status.leads {
+            return;
+        }
+        let Some(term) = status.term else {
             return;
         };
         let is_known = |known: &NewLeader| known.step >= step || (known.server == server && known.term == term);

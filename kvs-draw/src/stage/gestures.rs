@@ -40,7 +40,7 @@ const NAMED_MAX: usize = 3;
 /// The words of a preview go above the pointer, where a finger doesn't cover them.
 const WORDS_OFFSET: Point = point(0.0, -40.0);
 
-/// What the reader wants.
+/// The action that a gesture asks for.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Intent {
     /// To apply these inputs as one action.
@@ -287,7 +287,7 @@ pub fn takes_requests(config: &ClusterConfig, node: NodeId) -> bool {
     is_behind_proxy || config.entry_points().any(|entry| entry == node)
 }
 
-/// What would happen if the reader let go now.
+/// The effect that a drag would have if the reader released it now.
 #[derive(Default)]
 pub(super) struct Preview {
     intent: Option<Intent>,

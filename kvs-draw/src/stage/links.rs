@@ -164,9 +164,14 @@ fn server_of(view: &ClusterView<'_>, person: NodeId) -> Option<NodeId> {
             _ => {}
         }
     }
-    // With shards, the next server depends on the key, which isn't known yet.
-    let routed = || client.router().server(0).filter(|_| view.config.sharding.is_none());
-    view.options.servers_of(person).next().or_else(routed)
+    if let Some(server) = view.options.servers_of(person).next() {
+        return Some(server);
+    }
+    if view.config.sharding.is_some() {
+        // The next server depends on the key, which isn't known yet.
+        return None;
+    }
+    client.router().server(0)
 }
 
 /// Whether two servers talk to each other regularly enough to get a link. `one` must have the lower ID.

@@ -60,7 +60,7 @@ pub const STYLES: [&str; 2] = [
 /// The room that a menu leaves free around the middle of a link, for a message.
 const MESSAGE_WIDTH: f64 = 120.0;
 
-/// What the reader is doing on the stage, and what the page wants her to look at.
+/// The reader's selection and gestures, and the parts that the page highlights.
 #[derive(Clone, Debug, Default)]
 pub struct Interaction {
     /// The part that the reader has selected.

@@ -44,12 +44,10 @@ pub fn step_labels(player: &Player, options: &StageOptions) -> Vec<String> {
 }
 
 pub(super) fn draw(frame: &Frame<'_>, flights: &[Flight<'_>], labels: &mut Labels) -> Vec<Element> {
-    let Some(followed) = frame
-        .view
-        .player
-        .followed()
-        .filter(|_| frame.interaction.anomaly.is_none())
-    else {
+    if frame.interaction.anomaly.is_some() {
+        return Vec::new();
+    }
+    let Some(followed) = frame.view.player.followed() else {
         return Vec::new();
     };
     let hue = frame.view.hue_of(followed.path.client);

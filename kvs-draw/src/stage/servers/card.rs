@@ -14,7 +14,7 @@ const GAP_EMS: f64 = 0.25;
 /// A row that would have to shrink to less than this share of the card's font size gets a shorter wording.
 const SHRINK_MIN: f64 = 0.75;
 
-/// What a section of a card is about. If not all sections fit, those that come first here stay.
+/// The topic of a card's section. A card without enough rows drops the last topics first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
 pub(super) enum Topic {
@@ -27,7 +27,7 @@ pub(super) enum Topic {
     Role,
     Activity,
     Clock,
-    /// What the server will do when its wait ends.
+    /// The goal of the server's wait, such as committing a slot.
     Goal,
 }
 

@@ -32,7 +32,11 @@ pub(super) struct Contents<'a> {
 impl<'a> Contents<'a> {
     pub(super) fn new(view: &'a ClusterView<'a>, id: NodeId) -> Self {
         let node: &Node = view.world.node(id);
-        let status = node.status().snapshot().filter(|_| view.world.is_up(id));
+        let status = if view.world.is_up(id) {
+            node.status().snapshot()
+        } else {
+            None
+        };
         Self { view, id, node, status }
     }
 

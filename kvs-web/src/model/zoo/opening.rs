@@ -177,21 +177,22 @@ impl Opening {
     pub fn stage_options(&self, player: &Player) -> StageOptions {
         let mut buttons = self.request_buttons(player);
         // A client whom the reader has added gets the first client's requests.
-        let added = player
-            .config()
-            .client_ids()
-            .filter(|_| player.config().clients <= CLIENTS_WITH_BUTTONS_MAX)
-            .skip(self.start.recording.config.clients as usize);
-        let first: Vec<RequestButton> = buttons
-            .iter()
-            .filter(|button| button.client == buttons[0].client)
-            .cloned()
-            .collect();
-        for client in added {
-            buttons.extend(first.iter().map(|button| RequestButton {
-                client,
-                ..button.clone()
-            }));
+        if player.config().clients <= CLIENTS_WITH_BUTTONS_MAX {
+            let added = player
+                .config()
+                .client_ids()
+                .skip(self.start.recording.config.clients as usize);
+            let first: Vec<RequestButton> = buttons
+                .iter()
+                .filter(|button| button.client == buttons[0].client)
+                .cloned()
+                .collect();
+            for client in added {
+                buttons.extend(first.iter().map(|button| RequestButton {
+                    client,
+                    ..button.clone()
+                }));
+            }
         }
 
         // If all buttons use the same key, the stage shows values without repeating that key.

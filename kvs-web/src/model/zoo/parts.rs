@@ -154,7 +154,7 @@ impl<'a> StoreType<'a> {
         choices
     }
 
-    /// Creates the menu entry for a number of replicas. Whoever asks for a larger Paxos expects larger quorums, too.
+    /// Creates the menu entry for a number of replicas. In Paxos, the entry also sets the number of acceptors.
     fn replica_choice(&self, replicas: u32) -> PartChoice {
         let name = replicas.to_string();
         let store = self.with_option("replicas", &name);

@@ -27,7 +27,7 @@ use crate::ui::panels::store_type::TypeBar;
 use crate::ui::panels::verdict::VerdictLine;
 use crate::ui::shared_player::SharedPlayer;
 
-/// What one render may read.
+/// A read-only view of the app's state, for one render.
 pub(super) struct Parts<'a> {
     pub(super) ctx: &'a Context<App>,
     pub(super) player: &'a SharedPlayer,

@@ -61,9 +61,10 @@ pub(super) fn select_text(event: FocusEvent) {
 
 /// Handles `keydown` in a group of fields. Enter presses the group's own button, or else the form's main button.
 pub(super) fn submit_on_enter(event: &KeyboardEvent) -> Option<()> {
-    let field = event
-        .target_dyn_into::<HtmlInputElement>()
-        .filter(|_| event.key() == "Enter")?;
+    if event.key() != "Enter" {
+        return None;
+    }
+    let field = event.target_dyn_into::<HtmlInputElement>()?;
     let find = |around, button| field.closest(around).ok()??.query_selector(button).ok()?;
     let button = find(".fields", "button").or_else(|| find(".operations", "button.primary"))?;
     event.prevent_default();
