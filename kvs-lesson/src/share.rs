@@ -200,15 +200,8 @@ impl LinkParts {
                 store_name.chars().take(QUOTED_STORE_MAX).collect(),
             ));
         };
-        // A link that consists of just the store's name uses the playground's preferred options. A link with parameters
-        // starts from the store's own defaults, and lists every option that differs from them.
-        let config = if query.is_empty() {
-            store.page_config()
-        } else {
-            store.config()
-        };
         let mut link = Self {
-            recording: Recording::new(config, DEFAULT_SEED),
+            recording: Recording::new(store.config(), DEFAULT_SEED),
             at: Time::ZERO,
             packed_inputs: None,
         };
@@ -394,7 +387,6 @@ mod tests {
     use kvs_process::model::{KVSOperation, Key, Value};
     use kvs_process::process::NodeId;
     use kvs_process::store::invariant::Sequence;
-    use kvs_process::store::{Store, StoreInfo};
     use kvs_sim::{Fate, Links, Pattern};
     use proptest::prelude::*;
 
@@ -535,25 +527,6 @@ mod tests {
                 .map_err(|error| error.to_string())
                 .expect_err(link);
             assert!(sentence.contains(words), "{sentence}");
-        }
-    }
-
-    #[test]
-    fn only_a_bare_name_adds_the_options_of_the_page() {
-        let info = StoreInfo {
-            page_options: &[("roles", "together")],
-            ..StoreInfo::named("compact")
-        };
-        let store = Store::new(info, catalog::built_in().get("paxos").config());
-        let catalog = Catalog::new([store.clone()]).expect("one name");
-        let servers = |link: &str| decode(link, &catalog).map(|(recording, _)| recording.config.servers);
-
-        assert_eq!(servers("compact"), Ok(3));
-        for config in [store.config(), store.page_config()] {
-            assert_eq!(
-                servers(&encode(&Recording::new(config.clone(), 1), Time::ZERO)),
-                Ok(config.servers)
-            );
         }
     }
 

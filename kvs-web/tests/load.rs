@@ -11,7 +11,7 @@ use kvs_web::model::work::load::load_curves;
 #[ignore = "slow: the second tier runs it"]
 fn each_store_has_a_limit_unless_its_clients_send_one_request_at_a_time() {
     for store in crate::library().catalog().stores() {
-        let found = capacity(&with_service_times(&store.page_config()));
+        let found = capacity(&with_service_times(&store.config()));
         assert_eq!(found.is_some(), store.name != "transactions", "{}", store.name);
     }
 }

@@ -92,6 +92,5 @@ fn the_example_the_preset_and_the_page_run_the_store_of_the_command() {
 
         assert_eq!(example, store.config(), "the example {name}");
         assert_eq!(preset, store.config(), "the preset {name}");
-        assert_eq!(store.page_config(), store.config(), "{name} in a comparison");
     }
 }

@@ -240,11 +240,11 @@ impl Composition {
     /// options.
     pub fn find_in(self, catalog: &Catalog) -> Option<ClusterConfig> {
         let stores = catalog.stores().iter().chain(catalog.unlisted());
-        let variants = stores.filter_map(|store| self.select_in(store.page_config()));
+        let variants = stores.filter_map(|store| self.select_in(store.config()));
         // Every sharded store has an option for the number of shards, so changing it doesn't count as a difference.
         variants.min_by_key(|variant| {
             variant
-                .changes_since(&variant.with_page_options())
+                .changes_since(&variant.store_defaults())
                 .filter(|(option, _)| option.name != "shards")
                 .count()
         })

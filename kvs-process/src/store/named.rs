@@ -53,8 +53,6 @@ pub struct StoreInfo {
     /// Whether to suggest this store as a fix. When another store shows an anomaly, the same run is tried on this
     /// store, to see if it avoids the anomaly.
     pub is_recommended: bool,
-    /// The `(name, value)` pairs of the options that the playground overrides when it opens the store.
-    pub page_options: &'static [(&'static str, &'static str)],
     /// The letter that server names start with, such as the `S` in `S1`.
     pub letter: char,
     /// Whether nodes are shown with [plain names](super::Names), such as Alice and Berlin.
@@ -81,7 +79,6 @@ impl StoreInfo {
             opening: "",
             is_default: false,
             is_recommended: false,
-            page_options: &[],
             letter: 'S',
             has_plain_names: false,
             figure: None,
@@ -124,16 +121,6 @@ impl Store {
             store: Some(self.clone()),
             ..self.definition.defaults.clone()
         }
-    }
-
-    /// Returns the default configuration with the playground's [overrides](StoreInfo::page_options) applied.
-    pub fn page_config(&self) -> ClusterConfig {
-        let mut config = self.config();
-        for (option, value) in self.page_options {
-            let result = config.set(option, value);
-            debug_assert_eq!(result, Ok(()));
-        }
-        config
     }
 
     /// Returns the default configuration with the given `(name, value)` pairs applied in order.
@@ -219,12 +206,5 @@ impl ClusterConfig {
     #[must_use]
     pub fn store_defaults(&self) -> Self {
         self.store.as_ref().map_or_else(|| self.clone(), Store::config)
-    }
-
-    /// Like [`store_defaults`](Self::store_defaults), but with the playground's [overrides](StoreInfo::page_options)
-    /// applied.
-    #[must_use]
-    pub fn with_page_options(&self) -> Self {
-        self.store.as_ref().map_or_else(|| self.clone(), Store::page_config)
     }
 }

@@ -254,7 +254,7 @@ fn open_store(attributes: &AttributeValues<'_>, read: ReadFile<'_>, library: &Li
         Some(name) => find_store(name, library.catalog())?,
         None => library.catalog().default_store(),
     };
-    let config = attributes.apply_options(store.page_config())?;
+    let config = attributes.apply_options(store.config())?;
     let recording = Recording::new(config, attributes.seed()?.unwrap_or(DEFAULT_SEED));
     Ok(Start::new(recording, Time::ZERO))
 }

@@ -71,7 +71,7 @@ fn looks_standard(word: &str) -> bool {
 #[test]
 fn every_store_has_plain_names_in_the_playground() {
     for store in catalog::built_in().stores() {
-        let names = Names::new(&store.with_plain_names().page_config());
+        let names = Names::new(&store.with_plain_names().config());
         let try_this = names.replace_standard(store.try_this);
         let mut words = names
             .iter()

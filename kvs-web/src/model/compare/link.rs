@@ -77,7 +77,7 @@ impl ComparisonLink {
         let mut stores: Vec<_> = DEFAULT_STORES
             .into_iter()
             .filter_map(|name| catalog.find(name))
-            .map(|store| store.page_config())
+            .map(|store| store.config())
             .collect();
         // A custom catalog may lack the default stores. In that case, compare its first two stores, or its only store
         // with itself.
@@ -87,7 +87,7 @@ impl ComparisonLink {
                 .iter()
                 .cycle()
                 .take(Self::STORES_MIN)
-                .map(Store::page_config)
+                .map(Store::config)
                 .collect();
         }
         Self {
@@ -127,7 +127,7 @@ impl ComparisonLink {
         }
         for store in &self.stores {
             add("store", store.name());
-            for (option, value) in store.changes_since(&store.with_page_options()) {
+            for (option, value) in store.changes_since(&store.store_defaults()) {
                 add(option.name, &value.to_string());
             }
         }
@@ -181,7 +181,7 @@ impl ComparisonLink {
                     let store = catalog
                         .find(&value)
                         .ok_or_else(|| ComparisonError::UnknownStore(shorten(&value)))?;
-                    link.stores.push(store.page_config());
+                    link.stores.push(store.config());
                     store_options.push(DistinctOptions::default());
                 }
                 option => {
@@ -246,7 +246,7 @@ pub(crate) fn title(config: &ClusterConfig, all: &[ClusterConfig]) -> String {
         .filter(|other| other.name() == config.name() && *other != config)
         .collect();
     let details = if others.is_empty() {
-        let changed: Vec<_> = config.changes_since(&config.with_page_options()).collect();
+        let changed: Vec<_> = config.changes_since(&config.store_defaults()).collect();
         list_options(&changed)
     } else {
         describe_differences(config, &others)

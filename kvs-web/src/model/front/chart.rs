@@ -47,7 +47,7 @@ mod tests {
         for store in kvs_core::catalog::built_in().stores() {
             let ChartCell { row, serves_both_sides } =
                 cell_of(store).unwrap_or_else(|| panic!("{} has no cell", store.name));
-            let sides = run_scenario(&store.page_config(), FaultScenario::Cut, 1).served;
+            let sides = run_scenario(&store.config(), FaultScenario::Cut, 1).served;
             let was_served = sides.iter().all(|side| side.per_mille() >= Some(900));
             assert_eq!(serves_both_sides, was_served, "{}: {sides:?}", store.name);
             assert_ne!(

@@ -28,7 +28,7 @@ const GROCERIES: [[&str; 4]; 2] = [["milk", "tea", "jam", "oats"], ["eggs", "ric
 pub fn preset_start(store: &Store, catalog: &Catalog) -> Start {
     let start = match Opening::new(store, catalog) {
         Some(opening) => opening.into_start(),
-        None => Start::new(Recording::new(store.page_config(), DEFAULT_SEED), Time::ZERO),
+        None => Start::new(Recording::new(store.config(), DEFAULT_SEED), Time::ZERO),
     };
     Start { is_zoo: true, ..start }
 }

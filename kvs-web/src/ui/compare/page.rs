@@ -103,7 +103,7 @@ impl Component for ComparisonPage {
                 let Some(store) = library().catalog().find(&name) else {
                     return false;
                 };
-                link.stores.push(store.page_config());
+                link.stores.push(store.config());
             }
             Msg::Remove(index) if index < link.stores.len() => {
                 link.stores.remove(index);

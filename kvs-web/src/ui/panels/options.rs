@@ -48,7 +48,7 @@ struct OptionGroup {
 pub fn Options(props: &OptionsProps) -> Html {
     let rejected = use_state(|| None::<RejectedOption>);
     let config = &props.config;
-    let defaults = config.with_page_options();
+    let defaults = config.store_defaults();
 
     let mut sections = Vec::new();
     for OptionGroup { title, rows } in grouped_rows(config, &defaults, &rejected, &props.send) {
