@@ -70,7 +70,7 @@ fn the_painter_changes_only_what_differs() {
     );
 
     let cut = Input::Cut(Links::pair(NodeId(0), NodeId(1)));
-    let _changes = player.apply(Command::Input(cut)).expect("a cut");
+    let _changes = player.apply(Command::input(cut)).expect("a cut");
     painter.paint(stage(&player)).expect("it is painted");
     assert_eq!(
         find("[data-link=R1-R2]")
@@ -83,7 +83,7 @@ fn the_painter_changes_only_what_differs() {
         "a node that has not changed is still the same element"
     );
 
-    let _changes = player.apply(Command::Input(Input::Crash(NodeId(0)))).expect("a crash");
+    let _changes = player.apply(Command::input(Input::Crash(NodeId(0)))).expect("a crash");
     painter.paint(stage(&player)).expect("it is painted");
     assert!(node.get_attribute("class").expect("a class").contains("down"));
 }

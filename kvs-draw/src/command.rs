@@ -7,9 +7,7 @@ use kvs_sim::{Input, Recording};
 /// A command to the player.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Command {
-    /// Apply an input to the world now. This discards the rest of the run; [`Command::Undo`] restores it.
-    Input(Input),
-    /// Apply several inputs as one action, which [`Command::Undo`] takes back as a whole.
+    /// Apply inputs to the world now, as one action. This discards the rest of the run; [`Command::Undo`] restores it.
     Inputs(Vec<Input>),
     /// Start playing.
     Play,
@@ -64,12 +62,17 @@ pub enum Command {
 }
 
 impl Command {
+    /// Returns the command that applies a single input.
+    pub fn input(input: Input) -> Self {
+        Self::Inputs(vec![input])
+    }
+
     /// Whether the command acts on the cluster, as opposed to controlling playback or switching between runs.
     pub fn is_action(&self) -> bool {
-        use Command::{Input, Inputs, Reconfigure, Reseed, Restart, SetOption};
+        use Command::{Inputs, Reconfigure, Reseed, Restart, SetOption};
         matches!(
             self,
-            Input(_) | Inputs(_) | Restart | Reseed(_) | SetOption { .. } | Reconfigure(_)
+            Inputs(_) | Restart | Reseed(_) | SetOption { .. } | Reconfigure(_)
         )
     }
 }

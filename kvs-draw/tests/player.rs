@@ -22,7 +22,7 @@ fn player(kind: usize) -> Player {
 
 fn put(client: u32, value: &str) -> Command {
     let op = KVSOperation::Put(Key::new("k").expect("short"), Value::new(value).expect("short"));
-    Command::Input(Input::Call {
+    Command::input(Input::Call {
         client: NodeId(client),
         call: Arc::new(Call { op, to: None }),
     })
@@ -105,7 +105,7 @@ fn undo_restores_the_old_branch_and_redo_the_new_one() {
     apply(&mut player, Command::Seek(Time::from_us(3_000_000)));
     let old = look(&player);
     apply(&mut player, Command::Seek(Time::from_us(40_000)));
-    apply(&mut player, Command::Input(Input::Crash(NodeId(0))));
+    apply(&mut player, Command::input(Input::Crash(NodeId(0))));
     assert_eq!(
         player.horizon(),
         Time::from_us(40_000),
@@ -132,9 +132,9 @@ fn a_rejected_command_changes_nothing_and_names_the_reason() {
         value: value.into(),
     };
     let refusals = [
-        (Command::Input(Input::Restart(NodeId(0))), "the server is already up"),
-        (Command::Input(Input::Crash(NodeId(99))), "there is no such node"),
-        (Command::Input(Input::Crash(NodeId(3))), "only a server can do that"),
+        (Command::input(Input::Restart(NodeId(0))), "the server is already up"),
+        (Command::input(Input::Crash(NodeId(99))), "there is no such node"),
+        (Command::input(Input::Crash(NodeId(3))), "only a server can do that"),
         (
             set("replicas", "none"),
             "`replicas` must be a number from 1 to 1000, not `none`",
@@ -181,11 +181,11 @@ fn command() -> impl Strategy<Value = Command> {
         1 => Just(Command::Undo),
         1 => Just(Command::Redo),
         1 => Just(Command::Restart),
-        1 => node.clone().prop_map(|node| Command::Input(Input::Crash(node))),
-        1 => node.clone().prop_map(|node| Command::Input(Input::Restart(node))),
-        1 => (node.clone(), node).prop_map(|(a, b)| Command::Input(Input::Cut(Links::pair(a, b)))),
-        1 => (0..60_u64).prop_map(|id| Command::Input(Input::Message { id: Sequence(id), fate: Fate::Hold })),
-        1 => Just(Command::Input(Input::Traffic(Some(traffic)))),
+        1 => node.clone().prop_map(|node| Command::input(Input::Crash(node))),
+        1 => node.clone().prop_map(|node| Command::input(Input::Restart(node))),
+        1 => (node.clone(), node).prop_map(|(a, b)| Command::input(Input::Cut(Links::pair(a, b)))),
+        1 => (0..60_u64).prop_map(|id| Command::input(Input::Message { id: Sequence(id), fate: Fate::Hold })),
+        1 => Just(Command::input(Input::Traffic(Some(traffic)))),
     ]
 }
 
@@ -210,7 +210,7 @@ fn the_ring_marks_keys_moved_by_the_current_shard_map() {
     let first = config.initial_shard_map();
     let mut player = Player::new(Recording::new(config, 7));
     let seconds = |seconds: u64| Command::Seek(Time::from_us(seconds * 1_000_000));
-    apply(&mut player, Command::Input(Input::Fill(40)));
+    apply(&mut player, Command::input(Input::Fill(40)));
     apply(&mut player, seconds(2));
     let before = Keyspace::new(&player).expect("there are shards");
     assert_eq!(
@@ -226,7 +226,7 @@ fn the_ring_marks_keys_moved_by_the_current_shard_map() {
     };
     let keys: Vec<Key> = before.keys.iter().map(|dot| dot.key.clone()).collect();
     let wanted = count_moved_keys(&first, &first.with_view(Arc::new(view)), &keys);
-    apply(&mut player, Command::Input(joins));
+    apply(&mut player, Command::input(joins));
     apply(&mut player, seconds(4));
     let after = Keyspace::new(&player).expect("there are shards");
     assert_eq!((after.epoch, after.keys.len(), after.moved), (2, 40, wanted));

@@ -216,7 +216,7 @@ fn heartbeats_are_faint_and_hurry_but_a_write_does_not() {
     assert!(watched_ms(&mut player) < 1_000);
     assert_eq!(texts(&drawn(&player, &StageOptions::default()), "message"), [""; 0]);
     let write = StageOptions::for_free_play(&player).buttons[0].input(&player);
-    let _changes = player.apply(Command::Input(write)).unwrap();
+    let _changes = player.apply(Command::input(write)).unwrap();
     assert!(!player.is_quiet());
     assert_eq!(
         texts(&drawn(&player, &StageOptions::default()), "message f-hue0"),

@@ -68,7 +68,7 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
             Input::Crash(first),
             Input::Restart(first),
         ] {
-            let _changes = player.apply(Command::Input(input)).unwrap();
+            let _changes = player.apply(Command::input(input)).unwrap();
             let _changes = player.apply(Command::Seek(player.now() + Span::from_secs(3))).unwrap();
             player.finish_seek();
         }

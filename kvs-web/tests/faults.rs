@@ -73,7 +73,7 @@ impl Reader {
             panic!("{text} does nothing")
         };
         for (_, input) in &recording.inputs()[self.0.player.inputs_done()..] {
-            self.apply(Command::Input(input.clone()));
+            self.apply(Command::input(input.clone()));
         }
     }
 
@@ -114,7 +114,7 @@ fn a_crash_a_partition_and_their_healing_are_told_in_each_store() {
     for (store, victim, side) in STORES {
         let mut reader = Reader::open(store);
         // Some openings end with a wall.
-        reader.apply(Command::Input(Input::HealAll));
+        reader.apply(Command::input(Input::HealAll));
         reader.wait();
         let victim = reader.with_leader(victim);
         for action in [

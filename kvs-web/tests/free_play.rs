@@ -165,7 +165,7 @@ fn the_message_of_the_current_step_can_be_dropped_after_it_has_arrived() {
     let id = lecturer.page.0.player.followed().unwrap().step().unwrap().id;
     lecturer
         .page
-        .apply(Command::Input(Input::Message { id, fate: Fate::Drop }));
+        .apply(Command::input(Input::Message { id, fate: Fate::Drop }));
     assert_eq!(texts(&lecturer.picture(), "Berlin values"), ["eggs"]);
 }
 
@@ -179,7 +179,7 @@ fn the_time_bar_marks_a_new_leader_only_once_it_leads() {
             .count()
     };
     let leader = page.0.player.names().node("Proposer1").unwrap();
-    page.apply(Command::Input(Input::Crash(leader)));
+    page.apply(Command::input(Input::Crash(leader)));
     assert_eq!([count(&page, "Proposer1 crashes"), count(&page, "leads")], [1, 1]);
 
     page.apply(Command::Seek(page.0.player.now() + Span::from_secs(5)));

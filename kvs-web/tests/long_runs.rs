@@ -33,7 +33,7 @@ fn traffic(player: &mut Player) {
         keys: 3,
         reads_percent: 50,
     };
-    apply(player, Command::Input(Input::Traffic(Some(traffic))));
+    apply(player, Command::input(Input::Traffic(Some(traffic))));
 }
 
 fn seconds(seconds: u64) -> Time {
@@ -135,7 +135,7 @@ fn a_long_seek_is_split_at_the_step_limit() {
 /// Cuts R1 off, puts x=1 there, and reads x from another replica.
 fn stale_read(player: &mut Player) {
     let ask = |op, server: u32| {
-        Command::Input(Input::Call {
+        Command::input(Input::Call {
             client: NodeId(3),
             call: Arc::new(Call {
                 op,
@@ -145,7 +145,7 @@ fn stale_read(player: &mut Player) {
     };
     let links = Links::Between(vec![vec![NodeId(0)], vec![NodeId(1), NodeId(2)]]);
     let x = || Key::new("x").expect("short");
-    apply(player, Command::Input(Input::Cut(links)));
+    apply(player, Command::input(Input::Cut(links)));
     apply(player, ask(KVSOperation::Put(x(), Value::new("1").expect("short")), 0));
     apply(player, ask(KVSOperation::Get(x()), 1));
 }
@@ -318,14 +318,14 @@ fn a_crash_that_destroys_the_only_copy_pauses_the_run() {
     let put = KVSOperation::Put(Key::new("x").expect("short"), Value::new("1").expect("short"));
     apply(
         &mut player,
-        Command::Input(Input::Call {
+        Command::input(Input::Call {
             client: NodeId(1),
             call: Arc::new(Call { op: put, to: None }),
         }),
     );
     apply(&mut player, Command::Seek(seconds(1)));
     let changes = player
-        .apply(Command::Input(Input::Crash(NodeId(0))))
+        .apply(Command::input(Input::Crash(NodeId(0))))
         .expect("it crashes");
     assert!(changes.violation);
     assert_eq!(

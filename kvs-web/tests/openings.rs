@@ -35,10 +35,10 @@ fn each_store_opens_with_a_caption_and_buttons_that_get_replies() {
             run.caption().is_some() && run.player.config().name() == store.name,
             "{store:?}"
         );
-        let _changes = run.apply(Command::Input(Input::HealAll)).unwrap();
+        let _changes = run.apply(Command::input(Input::HealAll)).unwrap();
         for button in run.stage_options().buttons {
             assert_eq!(button.call.to, None, "{store:?}: an option can remove this server");
-            let _changes = run.apply(Command::Input(button.input(&run.player))).unwrap();
+            let _changes = run.apply(Command::input(button.input(&run.player))).unwrap();
             let _changes = run.apply(Command::Seek(run.player.now() + Span::from_secs(3))).unwrap();
             run.player.finish_seek();
             assert!(
@@ -72,11 +72,11 @@ fn a_link_keeps_the_buttons_of_the_story_also_with_other_options() {
 fn a_caption_stays_until_the_reader_has_done_what_it_asks_for() {
     let mut run = open("local");
     for input in [Input::Crash(NodeId(0)), Input::Restart(NodeId(0))] {
-        let _changes = run.apply(Command::Input(input)).unwrap();
+        let _changes = run.apply(Command::input(input)).unwrap();
         assert!(run.headline().contains("power button twice"));
     }
     let _changes = run
-        .apply(Command::Input(run.stage_options().buttons[1].input(&run.player)))
+        .apply(Command::input(run.stage_options().buttons[1].input(&run.player)))
         .unwrap();
     assert_eq!(run.caption(), None);
 }

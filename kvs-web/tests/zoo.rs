@@ -89,7 +89,7 @@ impl Page {
 
     /// Applies an input, and lets five seconds pass, unless the run pauses.
     fn act(&mut self, input: Input) {
-        self.apply(Command::Input(input));
+        self.apply(Command::input(input));
         let _changes = self.0.player.advance_by(Span::from_secs(5), || true);
     }
 
@@ -106,7 +106,7 @@ impl Page {
     /// Presses a button, and watches its request as a reader does. Returns each line that is shown above the stage.
     fn follow(&mut self, index: usize) -> Vec<String> {
         let input = self.0.stage_options().buttons[index].input(&self.0.player);
-        self.apply(Command::Input(input));
+        self.apply(Command::input(input));
         let mut lines = vec![self.0.headline()];
         while self.0.player.followed().unwrap().step().is_some() {
             assert!(self.0.player.is_playing(), "{lines:?}");
@@ -504,7 +504,7 @@ fn a_crash_on_the_way_changes_the_rest_of_the_path() {
     let mut page = Page::open("primary-backup");
     let before = page.0.player.followed().unwrap().path.clone();
     // The zoo would follow the crash from here on. Scenes and the Workshop stay with the request, as the player does.
-    let crash = Command::Input(Input::Crash(before.steps[0].to));
+    let crash = Command::input(Input::Crash(before.steps[0].to));
     let _changes = page.0.player.apply(crash).unwrap();
     let after = page.0.player.followed().unwrap().path;
     assert!(after.steps[0].loss.is_some() && after.steps.iter().any(|step| step.has_timer));
@@ -592,7 +592,7 @@ fn paxos_in_three_shards_has_nine_servers() {
 fn a_run_without_messages_rests() {
     let mut page = Page::open("local");
     assert!(page.0.idle_ms().is_some_and(|ms| ms > 1_000.0));
-    page.apply(Command::Input(
+    page.apply(Command::input(
         page.0.stage_options().buttons[ALICE_PUTS].input(&page.0.player),
     ));
     assert_eq!(page.0.idle_ms(), None);
@@ -645,7 +645,7 @@ fn rumors_go_cold_and_values_stay() {
 #[test]
 fn no_value_reaches_a_replica_without_words_on_its_message() {
     let mut page = Page::open("zoo");
-    page.apply(Command::Input(Input::HealAll));
+    page.apply(Command::input(Input::HealAll));
     let values = |page: &Page| -> Vec<Vec<String>> {
         let world = page.0.player.world();
         world

@@ -151,12 +151,7 @@ impl Player {
         // new violation.
         let clears_violation_stop = !matches!(
             command,
-            Command::Pause
-                | Command::SetSpeed(_)
-                | Command::Input(_)
-                | Command::Inputs(_)
-                | Command::Skip
-                | Command::StepForward
+            Command::Pause | Command::SetSpeed(_) | Command::Inputs(_) | Command::Skip | Command::StepForward
         );
         let changes = self.dispatch(command)?;
         if clears_violation_stop {
@@ -167,7 +162,6 @@ impl Player {
 
     fn dispatch(&mut self, command: Command) -> Result<Changes, CommandError> {
         let changes = match command {
-            Command::Input(input) => self.apply_inputs(vec![input])?,
             Command::Inputs(inputs) => self.apply_inputs(inputs)?,
             Command::Skip => self.skip(),
             Command::StepForward => self.step_forward(),

@@ -74,7 +74,7 @@ impl SimulatedReader {
     /// Interacts with the picture of the cluster, for example to crash a server or cut a link.
     pub fn act(&mut self, input: Input) -> Result<(), CommandError> {
         self.playthrough
-            .apply(Command::Input(input), &mut self.player)
+            .apply(Command::input(input), &mut self.player)
             .map(drop)
     }
 

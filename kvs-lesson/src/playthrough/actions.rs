@@ -103,9 +103,7 @@ impl Playthrough {
                 let changes = player.apply(command)?;
                 Ok(changes.and(self.check_task(player)))
             }
-            Command::Input(_) | Command::Inputs(_) | Command::Continue(..) | Command::SetOption { .. }
-                if !self.is_locked() =>
-            {
+            Command::Inputs(_) | Command::Continue(..) | Command::SetOption { .. } if !self.is_locked() => {
                 let changes = player.apply(command)?;
                 self.record_action(changes);
                 Ok(changes.and(player.apply(Command::Play)?))

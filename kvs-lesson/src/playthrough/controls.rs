@@ -99,8 +99,8 @@ impl Playthrough {
 /// Returns the command that executes `statements`, starting at the player's current time.
 fn to_command(statements: &[Statement], player: &Player) -> Result<Command, CommandError> {
     match statements {
-        [Statement::Act(input)] => Ok(Command::Input(input.clone())),
-        [Statement::Call { client, call, .. }] => Ok(Command::Input(Input::Call {
+        [Statement::Act(input)] => Ok(Command::input(input.clone())),
+        [Statement::Call { client, call, .. }] => Ok(Command::input(Input::Call {
             client: *client,
             call: call.clone(),
         })),

@@ -239,7 +239,7 @@ mod tests {
         let show = |player: &Player| tree("R1", &**player.world().node(NodeId(0)), &names);
         let before = show(&player);
         assert_eq!(change(&before, Some(&show(&player))), FieldChange::Same);
-        let _changes = player.apply(Command::Input(call)).expect("a client is there");
+        let _changes = player.apply(Command::input(call)).expect("a client is there");
         let _changes = player.apply(Command::Seek(Time::from_us(200_000))).expect("a seek");
         let after = show(&player);
         assert_eq!(change(&after, Some(&before)), FieldChange::Changed);

@@ -164,7 +164,7 @@ impl LiveStage {
             LiveAction::Restart => *self = Self::new(tester),
             LiveAction::TogglePlay => self.apply(Command::TogglePlay),
             LiveAction::Stage(StagePart::Message(id)) => {
-                self.resume_and_apply(Command::Input(Input::Message {
+                self.resume_and_apply(Command::input(Input::Message {
                     id: *id,
                     fate: Fate::Drop,
                 }));

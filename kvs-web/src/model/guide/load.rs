@@ -131,7 +131,7 @@ impl GuidedPlayer {
         };
         let client_buttons = buttons.iter().filter(|button| button.client == first.client);
         for button in client_buttons.take(presses) {
-            let _changes = self.player.apply(Command::Input(button.input(&self.player)))?;
+            let _changes = self.player.apply(Command::input(button.input(&self.player)))?;
         }
 
         // The reader didn't send this request, so don't show it message by message.

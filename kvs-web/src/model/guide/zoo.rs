@@ -63,7 +63,7 @@ impl GuidedPlayer {
             .into_values()
             .find(|servers| servers.contains(&server));
         let join = self.player.sim().membership_change(&shard.unwrap_or_default(), true)?;
-        self.apply(Command::Input(join))
+        self.apply(Command::input(join))
     }
 
     /// Plays the schedule statements in `text`, starting at the current moment. If the last one is a request, that

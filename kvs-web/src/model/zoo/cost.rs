@@ -72,7 +72,7 @@ impl RequestCost {
                 to: None,
             };
             let _changes = player
-                .apply(Command::Input(Input::Call {
+                .apply(Command::input(Input::Call {
                     client,
                     call: call.into(),
                 }))

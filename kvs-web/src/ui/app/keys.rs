@@ -101,7 +101,7 @@ pub(super) fn command_for(action: KeyAction, player: &Player, selection: Selecti
         KeyAction::ToHorizon => Some(Command::Seek(player.horizon())),
         KeyAction::Faster => Some(Command::SetSpeed(player.speed().faster())),
         KeyAction::Slower => Some(Command::SetSpeed(player.speed().slower())),
-        KeyAction::Crash => Some(Command::Input(popover::toggle_crash(player, server?))),
+        KeyAction::Crash => Some(Command::input(popover::toggle_crash(player, server?))),
         KeyAction::Isolate if player.config().servers > 1 => {
             Some(Command::Inputs(popover::toggle_isolation(player, server?)))
         }

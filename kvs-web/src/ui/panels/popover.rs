@@ -257,7 +257,7 @@ fn timer_buttons(player: &Player, node: NodeId, send: &Callback<Command>) -> Vec
                 node,
                 timer: name.as_ref().into(),
             };
-            let onclick = send.reform(move |_: MouseEvent| Command::Input(fire.clone()));
+            let onclick = send.reform(move |_: MouseEvent| Command::input(fire.clone()));
             let label = timer.label();
             let text = if label.is_action {
                 format!("{} {label} now", player.names().name(node))

@@ -41,7 +41,7 @@ pub fn shards(player: &SharedPlayer, send: &Callback<Command>) -> Html {
 /// that, the command starts the puts without skipping ahead.
 fn fill_command(player: &Player) -> Command {
     statements::parse_command(player, &format!("fill {FILL_KEYS}; settle"))
-        .unwrap_or(Command::Input(Input::Fill(FILL_KEYS)))
+        .unwrap_or(Command::input(Input::Fill(FILL_KEYS)))
 }
 
 /// Renders a button for each spare shard that can join the cluster now.
@@ -51,7 +51,7 @@ fn join_buttons(player: &Player, send: &Callback<Command>) -> Vec<Html> {
         let Ok(join) = player.sim().membership_change(nodes, true) else {
             continue;
         };
-        let onclick = send.reform(move |_: MouseEvent| Command::Input(join.clone()));
+        let onclick = send.reform(move |_: MouseEvent| Command::input(join.clone()));
         let label = player.names().replace_standard(&format!("{name} joins"));
         buttons.push(html! { <button data-testid={format!("join-{name}")} {onclick}>{ label }</button> });
     }

@@ -19,7 +19,7 @@ pub(super) fn loss_sliders(player: &SharedPlayer, send: &Callback<Command>) -> H
     let Some(current) = player.read(|player| player.sim().packet_loss()) else {
         return html! {};
     };
-    let set_loss = send.reform(|loss| Command::Input(Input::PacketLoss(loss)));
+    let set_loss = send.reform(|loss| Command::input(Input::PacketLoss(loss)));
     let set_requests = set_loss.reform(move |requests| PacketLoss { requests, ..current });
     let set_replies = set_loss.reform(move |replies| PacketLoss { replies, ..current });
     html! {

@@ -121,7 +121,7 @@ fn server_select(player: &Player, props: &ClientRequestsProps) -> Html {
         .send
         .reform(move |event: Event| match field_value(&event).parse() {
             Ok(server) => Command::Inputs(shared.read(|player| Cuts::new(player).move_client(client, NodeId(server)))),
-            Err(_) => Command::Input(Input::Connect { client, server: None }),
+            Err(_) => Command::input(Input::Connect { client, server: None }),
         });
     html! {
         <label>{ "Talks to" }
@@ -137,7 +137,7 @@ fn server_select(player: &Player, props: &ClientRequestsProps) -> Html {
 
 fn traffic_switch(player: &Player, send: &Callback<Command>) -> Html {
     let is_on = is_traffic_on(player);
-    let toggled = Command::Input(Input::Traffic((!is_on).then_some(TRAFFIC)));
+    let toggled = Command::input(Input::Traffic((!is_on).then_some(TRAFFIC)));
     let onclick = send.reform(move |_: MouseEvent| toggled.clone());
     html! {
         <button class="switch" role="switch" aria-checked={is_on.to_string()} data-testid="traffic" {onclick}

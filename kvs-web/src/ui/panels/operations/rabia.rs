@@ -200,7 +200,7 @@ fn subscription_row(player: &Player, client: NodeId, subscription: &Subscription
 fn send_watch(send: &Callback<Command>, client: NodeId, watch: Watch) -> Callback<MouseEvent> {
     let watch = Arc::new(watch);
     send.reform(move |_| {
-        Command::Input(Input::Watch {
+        Command::input(Input::Watch {
             client,
             watch: watch.clone(),
         })

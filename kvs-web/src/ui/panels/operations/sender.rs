@@ -31,7 +31,7 @@ impl RequestSender {
         let client = self.client;
         self.send.reform(move |_| {
             let call = Arc::new(Call { op: op.clone(), to });
-            Command::Input(Input::Call { client, call })
+            Command::input(Input::Call { client, call })
         })
     }
 }
