@@ -26,8 +26,8 @@ pub(crate) use self::obstacle::{Absence, Obstacle, Shortfall};
 pub(crate) use self::recorder::Recorder;
 pub use self::server::contents;
 pub(crate) use self::server::{Change, HELD_BACK, Item, LogChange, LogVerb, ServerState};
-use crate::Input;
 use crate::world::Moment;
+use crate::{Fate, Input};
 
 /// Everything that happens in a stretch of a run.
 #[derive(Default)]
@@ -238,6 +238,17 @@ impl EventLog {
             shows_trigger: true,
             shows_losses: true,
         }
+    }
+
+    /// Iterates over all copies of the last message that the user has duplicated, including the first.
+    pub(crate) fn duplicates(&self) -> impl Iterator<Item = &Transmission> {
+        let original = self.steps.iter().rev().find_map(|step| match step.trigger {
+            Trigger::Input(Input::Message { fate, .. }, Some(message)) if fate == Fate::Duplicate => {
+                Some(self.messages[message].original)
+            }
+            _ => None,
+        });
+        self.messages.iter().filter(move |sent| Some(sent.original) == original)
     }
 
     /// Iterates backward over the chain of [reactions](Step::reacts_to) that ends with the step `last`.

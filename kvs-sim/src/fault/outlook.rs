@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::ShardMap;
+use kvs_process::status::Wait;
 use kvs_process::store::{Node, Role};
 use kvs_process::time::Span;
 
@@ -100,7 +101,9 @@ pub(super) fn conclude(
             ));
             reasons.push(failover);
         }
-        Some(service) if is_stuck => reasons.push(reason_of_first_wait(service, world).unwrap_or(failover)),
+        Some(service) if is_stuck => {
+            reasons.push(waits_of(service, world).first().map_or(failover, |wait| wait.reason))
+        }
         None if is_stuck => reasons.push(failover),
         _ => {}
     }
@@ -108,11 +111,11 @@ pub(super) fn conclude(
     (text.finish(), reasons.join(" ").trim().into())
 }
 
-fn reason_of_first_wait(id: NodeId, world: &World) -> Option<&'static str> {
-    let Node::Server(server) = &**world.node(id) else {
-        return None;
-    };
-    Some(server.waits(id).first()?.reason)
+fn waits_of(id: NodeId, world: &World) -> Vec<Wait> {
+    match &**world.node(id) {
+        Node::Server(server) => server.waits(id),
+        _ => Vec::new(),
+    }
 }
 
 /// Returns a clause such as "can read and write `pin`, and can read but not write `cart`".
@@ -238,6 +241,15 @@ impl Trials<'_> {
         }
     }
 
+    /// If a server already waits in the same way for a real request, names the goal of that wait, which is on the
+    /// screen, instead of the trial's.
+    fn prefer_real_goal(&self, shortfall: &mut Shortfall) {
+        let waits = waits_of(shortfall.server, self.replay.sim().world());
+        if let Some(real) = waits.into_iter().find(|wait| wait.reason == shortfall.wait.reason) {
+            shortfall.wait.goal = real.goal;
+        }
+    }
+
     fn explain_obstacle(&self, obstacle: &Obstacle, narrator: &Narrator<'_>) -> (String, &'static str) {
         let mut text = waits::obstacle(obstacle, narrator);
         let Obstacle::Unreachable { to: server, .. } = *obstacle else {
@@ -275,7 +287,10 @@ impl Trials<'_> {
     /// Returns a few sentences about the outcomes, and the store's reason.
     fn explain(&self, narrator: &Narrator<'_>) -> (String, &'static str) {
         let trade_off = self.trade_off.unwrap_or_default();
-        if let Some(obstacle) = Obstacle::weightiest(&self.obstacles) {
+        if let Some(mut obstacle) = Obstacle::weightiest(&self.obstacles) {
+            if let Obstacle::Wait(shortfall) = &mut obstacle {
+                self.prefer_real_goal(shortfall);
+            }
             return self.explain_obstacle(&obstacle, narrator);
         }
         if let Some(quorum) = &self.quorum {

@@ -170,7 +170,7 @@ fn log_clause(change: &LogChange, just_named: &[LogEntry], names: &Names) -> Str
         (LogVerb::Store, [entry]) if change.has_slots => match change.term {
             // These are the words of the papers on Paxos and Rabia, and on Raft.
             Some(Term::Ballot(_)) | None => format!("stores {entries} in slot {}", entry.index),
-            Some(_) => format!("stores {entries} as entry {}", entry.index),
+            Some(_) => format!("appends {entries} as entry {}", entry.index),
         },
         (LogVerb::Store, _) => format!("stores {entries}"),
         (LogVerb::Commit, _) => format!("commits {entries}"),

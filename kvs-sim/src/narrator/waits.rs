@@ -84,6 +84,12 @@ pub(crate) fn need(wait: &Wait, server: NodeId, narrator: &Narrator<'_>) -> Stri
     )
 }
 
+/// States a wait that is over: "To commit slot 3, Proposer1 needed 2 of 3 acceptors."
+pub(crate) fn needed(wait: &Wait, server: NodeId, narrator: &Narrator<'_>) -> String {
+    let awaited = awaited(wait, server, narrator);
+    format!("To {}, {} needed {awaited}.", wait.goal, narrator.name(server))
+}
+
 /// Says what a wait is for: "2 of 3 acceptors".
 pub(crate) fn awaited(wait: &Wait, server: NodeId, narrator: &Narrator<'_>) -> String {
     match (&wait.need, &wait.among[..]) {

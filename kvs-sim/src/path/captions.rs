@@ -37,6 +37,9 @@ impl Caption<'_> {
             self.add_delay(delay, &mut text);
         }
         self.add_sending(&mut text);
+        if self.graph.log.duplicates().any(|copy| copy.id == self.step.id) {
+            text.sentence("The network delivers it twice.".into());
+        }
         text
     }
 

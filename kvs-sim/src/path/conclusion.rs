@@ -9,8 +9,8 @@ use kvs_process::time::Span;
 use super::graph::{CallEnd, CausalGraph};
 use super::recorder::SPREAD_WAIT_MAX;
 use super::{PathEnd, PathStep, RequestPath, Urgency};
-use crate::events::Absence;
-use crate::narrator::{Narrator, messages, waits};
+use crate::events::{Absence, Lateness, Transmission};
+use crate::narrator::{Narrator, Paragraph, messages, waits};
 use crate::words::{counted, list, span};
 
 /// Fills in the `conclusion` and the `reason` of a path.
@@ -52,16 +52,27 @@ pub(super) fn conclude(path: &mut RequestPath, graph: &CausalGraph<'_>, narrator
     });
 
     if let Some((server, wait)) = graph.main_wait().or_else(|| graph.hidden_write()) {
-        let awaited = waits::awaited(wait, server, narrator);
-        text.sentence(format!("To {}, {} needed {awaited}.", wait.goal, narrator.name(server)));
+        text.sentence(waits::needed(wait, server, narrator));
         path.reason = wait.reason.into();
     } else if matches!(&end.outcome, Outcome::Ok(response) if response.is_confirmation()) {
         path.reason = graph.trade_off().unwrap_or_default().into();
     }
+    add_second_copy(graph, narrator, &mut text);
     if let Some(sentence) = replication(end, graph, narrator) {
         text.sentence(sentence);
     }
     path.conclusion = text.finish();
+}
+
+/// Says what the receiver does with the second copy of the last message that the user has duplicated.
+fn add_second_copy(graph: &CausalGraph<'_>, narrator: &Narrator<'_>, text: &mut Paragraph<'_>) {
+    let mut copies = graph.log.duplicates();
+    let second = copies.find(|copy| matches!(copy.lateness, Some(Lateness::Duplicate)));
+    if let Some(index) = second.and_then(Transmission::handled_in) {
+        let step = &graph.log.steps[index];
+        narrator.add_trigger(step, text);
+        narrator.add_decisions(step, &step.changes, text);
+    }
 }
 
 /// Says which replicas never get the write, or how long after the reply the last replica gets it.

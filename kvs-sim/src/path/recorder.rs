@@ -8,7 +8,7 @@ use kvs_process::time::{Span, Time};
 
 use super::graph::{CallEnd, CausalGraph};
 use super::progress::ProgressTracker;
-use crate::events::{ClientReport, EventLog, Obstacle, Recorder, Step, Trigger};
+use crate::events::{ClientReport, EventLog, MessageOutcome, Obstacle, Recorder, Step, Trigger};
 use crate::world::World;
 use crate::{Input, Recording, Replay};
 
@@ -50,7 +50,7 @@ pub(crate) fn record(mut replay: Replay, recording: &Recording, spread_wait: Spa
 
     let mut recorder = Recorder::new(replay, recording);
     for _ in 0..EVENTS_MAX {
-        let Some(deadline) = deadline(&graph, spread_wait) else {
+        let Some(deadline) = deadline(&graph, &recorder.log, spread_wait) else {
             break;
         };
         if !recorder.has_step_by(deadline) {
@@ -77,10 +77,11 @@ pub(crate) fn record(mut replay: Replay, recording: &Recording, spread_wait: Spa
 }
 
 /// Returns the time up to which the run should be simulated, or `None` if there is nothing left to wait for.
-fn deadline(graph: &CausalGraph<'_>, spread_wait: Span) -> Option<Time> {
+fn deadline(graph: &CausalGraph<'_>, log: &EventLog, spread_wait: Span) -> Option<Time> {
+    let has_copy_in_flight = || log.duplicates().any(|copy| copy.outcome == MessageOutcome::Outstanding);
     match &graph.end {
         None => Some(graph.called + REPLY_WAIT_MAX),
-        Some(end) if graph.tracker.is_spreading() => Some(end.at + spread_wait),
+        Some(end) if graph.tracker.is_spreading() || has_copy_in_flight() => Some(end.at + spread_wait),
         Some(_) => None,
     }
 }
