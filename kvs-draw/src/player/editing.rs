@@ -115,14 +115,8 @@ impl Player {
     fn apply_input(&mut self, input: Input) -> Result<Changes, CommandError> {
         let index = self.inputs_done();
 
-        let is_call = matches!(input, Input::Call { .. });
         self.timeline.apply_input(input)?;
-
-        if is_call && self.settings.follows_requests {
-            self.follow(index);
-        } else {
-            self.update_followed_path(index);
-        }
+        self.follow_new_input(index);
 
         // The later inputs have been discarded, so forget the violations that the reader dismissed in that part of the
         // run.

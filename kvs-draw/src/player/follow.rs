@@ -5,6 +5,7 @@
 //! recomputed whenever the recording changes. Which step is shown depends only on the current time, so it stays correct
 //! after any seek.
 
+use kvs_process::client::ClientNode;
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Sequence;
@@ -132,6 +133,7 @@ impl Player {
         self.settings.follows_requests = follows;
         if !follows {
             self.following = None;
+            self.queued_calls.clear();
         }
     }
 
@@ -223,8 +225,66 @@ impl Player {
         self.following = None;
     }
 
+    /// Follows the input that has just been applied, if it is a call. A call that has to wait for an earlier one of its
+    /// client doesn't take over yet, because that would skip whatever the client is waiting for.
+    pub(super) fn follow_new_input(&mut self, input: usize) {
+        self.update_followed_path(input);
+        let Some(client) = self.caller(input).filter(|_| self.settings.follows_requests) else {
+            return;
+        };
+        if self.waiting_calls(client) > 0 {
+            self.queued_calls.push(input);
+        } else {
+            self.queued_calls.clear();
+            self.follow(input);
+        }
+    }
+
+    /// Whether the input with this index is a call that will be followed once its client begins it.
+    pub fn is_queued(&self, input: usize) -> bool {
+        self.queued_calls.contains(&input)
+    }
+
+    /// Follows the oldest queued call, if its client has begun it. Call this before moving on, so that the reader has
+    /// seen the reply to the previous call.
+    pub fn follow_queued_call(&mut self) {
+        let plays_one_step = self
+            .following
+            .as_ref()
+            .is_some_and(|following| following.chosen_step.is_some());
+        if plays_one_step && self.is_playing {
+            return;
+        }
+        let Some(&oldest) = self.queued_calls.first().filter(|input| **input < self.inputs_done()) else {
+            return;
+        };
+        let Some(client) = self.caller(oldest) else { return };
+
+        let is_of_client = |input: &&usize| **input < self.inputs_done() && self.caller(**input) == Some(client);
+        let queued = self.queued_calls.iter().filter(is_of_client).count();
+        if self.waiting_calls(client) < queued {
+            self.queued_calls.remove(0);
+            self.follow(oldest);
+        }
+    }
+
+    fn caller(&self, input: usize) -> Option<NodeId> {
+        match self.recording().inputs().get(input)? {
+            (_, Input::Call { client, .. }) => Some(*client),
+            _ => None,
+        }
+    }
+
+    /// Returns how many calls of a client wait for its current one to end.
+    pub(crate) fn waiting_calls(&self, client: NodeId) -> usize {
+        self.world()
+            .node(client)
+            .as_client()
+            .map_or(0, ClientNode::waiting_count)
+    }
+
     /// Starts following the request whose call is the input with this index.
-    pub(super) fn follow(&mut self, input: usize) {
+    fn follow(&mut self, input: usize) {
         let replay = self.timeline.replay_before_input(input);
         let path = replay.and_then(|replay| RequestPath::find(replay, self.recording()));
         self.following = path.map(|path| FollowState {
@@ -238,6 +298,7 @@ impl Player {
     /// Recomputes the followed request's chain of messages after the recording has changed. `first_changed` is the
     /// index of the first input that differs.
     pub(super) fn update_followed_path(&mut self, first_changed: usize) {
+        self.queued_calls.retain(|input| *input < first_changed);
         let Some(FollowState { input, .. }) = self.following.take() else {
             return;
         };

@@ -88,6 +88,8 @@ pub struct Player {
     last_claim_check: RefCell<Option<ClaimCheck>>,
     /// The request that is played one message at a time, if any.
     following: Option<FollowState>,
+    /// The calls that will be followed once their busy clients begin them, as indices of inputs, oldest first.
+    queued_calls: Vec<usize>,
     /// Caches, for each message in flight, whether delivering it would change its receiver. Playback speeds up for
     /// periodic messages that would change nothing.
     previews: RefCell<DeliveryPreviews>,
@@ -123,6 +125,7 @@ impl Player {
             dismissed: Vec::new(),
             last_claim_check: RefCell::default(),
             following: None,
+            queued_calls: Vec::new(),
             previews: RefCell::default(),
         }
     }

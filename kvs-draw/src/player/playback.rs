@@ -135,6 +135,7 @@ impl Player {
             return Changes::default();
         }
 
+        self.follow_queued_call();
         let pause_at = if self.pauses_on_path() {
             self.end_of_path_playback()
         } else {

@@ -111,7 +111,10 @@ impl Speaker<'_> {
             other => self.view.request_words(other),
         };
         let Some(ended) = operation.ended.as_ref().filter(|ended| ended.at <= now) else {
-            return Some(Speech::waiting(format!("{request} waits…")));
+            return Some(Speech::waiting(match self.view.player.waiting_calls(self.client) {
+                0 => format!("{request} waits…"),
+                queued => format!("{request} waits… (+{queued} queued)"),
+            }));
         };
 
         let speech = match &ended.outcome {
@@ -140,7 +143,6 @@ impl Speaker<'_> {
     /// person's earlier operations, latest first.
     fn describe_response<'o>(
         &self,
-
         operation: &Operation,
         request: &str,
         response: &KVSResponse,

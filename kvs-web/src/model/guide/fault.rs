@@ -93,9 +93,12 @@ impl FollowedFault {
 /// one instant, returns the first.
 fn latest_fault(player: &Player) -> Option<usize> {
     let inputs = &player.recording().inputs()[..player.inputs_done()];
-    let is_action =
-        |input: &Input| FaultStory::begins_with(input) || matches!(input, Input::Call { .. } | Input::View { .. });
-    let last = inputs.iter().rposition(|(_, input)| is_action(input))?;
+    let is_action = |index: &usize| match &inputs[*index].1 {
+        Input::Call { .. } => !player.is_queued(*index),
+        Input::View { .. } => true,
+        input => FaultStory::begins_with(input),
+    };
+    let last = (0..inputs.len()).rfind(is_action)?;
 
     let time = inputs[last].0.time;
     let is_simultaneous_fault =

@@ -177,6 +177,10 @@ impl GuidedPlayer {
     }
 
     fn apply_in_free_play(&mut self, command: Command) -> Result<Changes, CommandError> {
+        if command == Command::StepForward {
+            self.player.follow_queued_call();
+            self.update_fault();
+        }
         if let Some(time) = self.along_fault(&command) {
             return self.apply_all([Command::Pause, Command::Seek(time)]);
         }
@@ -196,6 +200,11 @@ impl GuidedPlayer {
 
         let mut changes = match command {
             Command::Reconfigure(store) => self.switch_store(*store)?,
+            Command::SetOption { name, value } => {
+                let mut store = old_config.clone();
+                store.set(name, &value)?;
+                self.switch_store(store)?
+            }
             command => self.player.apply(command)?,
         };
 

@@ -23,7 +23,7 @@ impl GuidedPlayer {
     pub(super) fn switch_store(&mut self, mut config: ClusterConfig) -> Result<Changes, CommandError> {
         let old = self.player.config();
         let is_same_kind = old.name() == config.name() && old.workload() == config.workload();
-        if is_same_kind && old.servers == config.servers {
+        if is_same_kind && old.servers == config.servers && old.clients == config.clients {
             // With the same nodes and requests, the player can repeat the run message by message.
             return self.player.apply(Command::Reconfigure(Box::new(config)));
         }
