@@ -1,6 +1,7 @@
 //! The moments of a run that the time bar marks: requests, faults, repairs and new leaders.
 
 use kvs_process::time::Time;
+use kvs_sim::world::Moment;
 use kvs_sim::{Fate, Input};
 
 use super::Player;
@@ -35,18 +36,14 @@ impl Milestone {
 /// from the newest to the oldest.
 pub fn milestones(player: &Player) -> Vec<Milestone> {
     let mut milestones = Vec::new();
-    let reached = player
-        .recording()
-        .inputs()
-        .iter()
-        .rev()
-        .filter(|(at, _)| at.time <= player.horizon());
-    for (at, input) in reached.take(MILESTONES_MAX) {
+    let inputs = player.recording().inputs();
+    let reached = inputs.partition_point(|(at, _)| at.time <= player.horizon());
+    for index in (0..reached).rev().take(MILESTONES_MAX) {
+        let (at, input) = &inputs[index];
+        if only_keeps_walls_up(&inputs[..=index]) {
+            continue;
+        }
         if let Some((words, hue)) = describe(player, input) {
-            // What follows a repair or a move at once only keeps the remaining walls up.
-            if matches!(input, Input::Heal(_) | Input::Connect { .. }) {
-                milestones.retain(|later: &Milestone| later.time != at.time);
-            }
             milestones.push(Milestone {
                 time: at.time,
                 words,
@@ -62,6 +59,19 @@ pub fn milestones(player: &Player) -> Vec<Milestone> {
         });
     }
     milestones
+}
+
+/// Whether the last of these inputs is part of a repair or a move, which take walls down and put some of them up again.
+fn only_keeps_walls_up(inputs: &[(Moment, Input)]) -> bool {
+    let [earlier @ .., (at, last)] = inputs else {
+        return false;
+    };
+    let mut simultaneous = earlier.iter().rev().take_while(|(other, _)| other == at);
+    let cause = simultaneous.find(|(_, input)| !matches!(input, Input::Cut(_)));
+    matches!(
+        (cause, last),
+        (Some((_, Input::Heal(_))), Input::Cut(_)) | (Some((_, Input::Connect { .. })), Input::Heal(_))
+    )
 }
 
 fn describe(player: &Player, input: &Input) -> Option<(String, Hue)> {
