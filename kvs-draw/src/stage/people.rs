@@ -4,7 +4,7 @@ use kvs_process::model::KVSOperation;
 
 use super::frame::Frame;
 use super::layout::Seat;
-use super::shapes::{FittedText, TabStop, button, group, hit_rect, path, polyline, rect};
+use super::shapes::{FittedText, TabStop, button, group, hit_rect, path, polyline, rect, sign};
 use super::speech::{Speaker, Speech};
 use super::style::{Class, Styled};
 use crate::geometry::{Area, Point};
@@ -12,6 +12,8 @@ use crate::markup::{Element, element};
 
 /// A head and shoulders around the origin.
 const ICON_PATH: &str = "M0-24a11 11 0 1 0 .01 0ZM-20 22a20 21 0 0 1 40 0Z";
+/// An arrow that points right.
+const GONE_PATH: &str = "M-11 0H11M4-7L11 0 4 7";
 const ICON_HEIGHT: f64 = 48.0;
 const NAME_HEIGHT: f64 = 16.0;
 const FONT_SIZE: f64 = 14.0;
@@ -43,15 +45,13 @@ fn draw_person(frame: &Frame<'_>, seat: &Seat) -> Element {
         .node(seat.client, figure.middle(), label)
         .class(Class::Person)
         .hue(view.hue_of(seat.client))
-        .children(draw_figure(relative(figure), name));
+        .children(draw_figure(relative(figure), name, None));
 
     if figure != seat.figure {
-        // The person has gone to a server. Her outline says whose bubble and buttons these are.
-        person = person.child(
-            element("g")
-                .class(Class::Away)
-                .children(draw_figure(relative(seat.figure), name)),
-        );
+        // The person has gone to a server. Her name stays with her bubble and her buttons, and an arrow points to her.
+        let direction = seat.figure.middle().direction_to(figure.middle());
+        let signpost = draw_figure(relative(seat.figure), name, Some(direction));
+        person = person.child(element("g").class(Class::Away).children(signpost));
     }
     if let Some(speech) = speech
         && seat.speech.width() >= BUBBLE_WIDTH_MIN
@@ -65,7 +65,8 @@ fn draw_person(frame: &Frame<'_>, seat: &Seat) -> Element {
     person
 }
 
-fn draw_figure(area: Area, name: &str) -> Vec<Element> {
+/// Draws a name below a person's icon, or below an arrow if she has `gone` in some direction.
+fn draw_figure(area: Area, name: &str, gone: Option<Point>) -> Vec<Element> {
     let above = Area {
         bottom: area.bottom - NAME_HEIGHT,
         ..area
@@ -75,9 +76,13 @@ fn draw_figure(area: Area, name: &str) -> Vec<Element> {
         ..area
     };
     let name = FittedText::new(name, below.widened(PADDING, PADDING), FONT_SIZE).draw(below.middle());
+    let symbol = match gone {
+        Some(direction) => sign(Class::Sign, GONE_PATH, above.middle(), direction),
+        None => icon(above.middle(), above.height() / ICON_HEIGHT),
+    };
     vec![
         hit_rect(area, PADDING),
-        icon(above.middle(), above.height() / ICON_HEIGHT),
+        symbol,
         element("g").class(Class::Name).children(name),
     ]
 }

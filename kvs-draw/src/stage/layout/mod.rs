@@ -24,7 +24,7 @@ use crate::geometry::{Area, Curve, Point, point};
 /// The stage is never laid out smaller than this in either direction.
 const SIZE_MIN: f64 = 240.0;
 /// On a stage that is larger than this, everything grows.
-const UNZOOMED_SIZE_MAX: Point = point(980.0, 500.0);
+const UNZOOMED_SIZE_MAX: Point = point(1020.0, 440.0);
 /// The room between the people and the edge of the stage.
 const MARGIN: f64 = 6.0;
 /// The room around the servers, for their crowns and buttons, and for a finger that draws a wall.
@@ -144,7 +144,11 @@ impl Layout {
         }
         let start = self.area_of(from)?;
         let end = self.area_of(to)?;
-        (from != to).then(|| route::between(start, end, &self.obstacles(), self.whole))
+        let mut obstacles = self.obstacles();
+        if let Some(seat) = self.seats.iter().find(|seat| seat.client == to) {
+            obstacles.extend(&seat.buttons);
+        }
+        (from != to).then(|| route::between(start, end, &obstacles, self.whole))
     }
 
     /// Returns the line along which messages travel from one node to another.
