@@ -194,3 +194,99 @@ fn a_step_after_a_rewind_is_told() {
     let told = lecturer.page.0.headline();
     assert!(told.contains("Berlin") && told.contains("Alice"), "{told}");
 }
+
+#[test]
+fn the_time_bar_marks_a_request_that_follows_a_move_during_a_pause() {
+    let mut lecturer = Lecturer::new("replicated", SIZES[1]);
+    lecturer.page.apply(Command::Seek(Time::ZERO + Span::from_secs(10)));
+    let picture = lecturer.picture();
+    let alice = lecturer.page.0.player.names().node("Alice").unwrap();
+
+    lecturer.drag(
+        StagePart::Node(alice),
+        &["Alice", "Tokyo"].map(|name| center(&picture, name)),
+    );
+    lecturer.click(StagePart::Button(0));
+
+    let marks = milestones(&lecturer.page.0.player);
+    let newest: Vec<&str> = marks.iter().take(3).map(|mark| mark.words.as_str()).collect();
+    assert_eq!(newest, ["Alice writes", "Alice moves", "Bob writes"]);
+}
+
+#[test]
+fn a_second_request_of_a_waiting_client_is_told_after_the_failover() {
+    let mut lecturer = Lecturer::new("raft", SIZES[1]);
+    let player = &lecturer.page.0.player;
+    let leads = |server: &NodeId| player.world().node(*server).status().leads;
+    let leader = player.config().server_ids().find(leads).unwrap();
+    lecturer.click(StagePart::Button(0));
+    lecturer.click(StagePart::Power(leader));
+    lecturer.click(StagePart::Button(1));
+
+    let mut told = Vec::new();
+    for _ in 0..20 {
+        lecturer.next();
+        told.push(lecturer.page.0.headline());
+    }
+
+    let position = |words: &str| told.iter().position(|line| line.contains(words)).expect(words);
+    assert!(position("becomes the leader") < position("is answered"), "{told:#?}");
+    assert!(position("is answered") < position("sends `get"), "{told:#?}");
+}
+
+#[test]
+fn a_client_who_is_added_later_is_on_one_side_of_the_wall() {
+    let mut page = Page::open("replicated");
+
+    page.apply(Command::SetOption {
+        name: "clients",
+        value: "3".into(),
+    });
+
+    let player = &page.0.player;
+    let [carol, lima, tokyo] = ["Carol", "Lima", "Tokyo"].map(|name| player.names().node(name).unwrap());
+    assert!(player.world().is_cut(carol, tokyo));
+    assert!(!player.world().is_cut(carol, lima));
+}
+
+#[test]
+fn a_duplicated_request_is_told_with_what_its_server_makes_of_the_copy() {
+    let mut lecturer = Lecturer::new("local", SIZES[1]);
+    lecturer.click(StagePart::Button(0));
+    lecturer.next();
+    let id = lecturer.page.0.player.followed().unwrap().step().unwrap().id;
+
+    let fate = Fate::Duplicate;
+    lecturer.page.apply(Command::input(Input::Message { id, fate }));
+
+    let step = lecturer.page.0.headline();
+    assert!(step.contains("delivers it twice"), "{step}");
+    let conclusion = &lecturer.page.0.player.followed().unwrap().path.conclusion;
+    assert!(
+        conclusion.contains("gets another copy of `put cart=tea`"),
+        "{conclusion}"
+    );
+    assert!(conclusion.contains("saved reply"), "{conclusion}");
+}
+
+#[test]
+fn a_stall_is_told_with_the_slot_that_the_leader_is_waiting_for() {
+    let mut lecturer = Lecturer::new("linearizable", SIZES[1]);
+    for name in ["Acceptor1", "Acceptor2"] {
+        let acceptor = lecturer.page.0.player.names().node(name).unwrap();
+        lecturer.click(StagePart::Power(acceptor));
+    }
+
+    // Alice's put, with which the store opens, is the first after Bob's in slot 1.
+    let conclusion = &lecturer.page.0.fault.as_ref().unwrap().story.conclusion;
+    assert!(conclusion.contains("To commit slot 2,"), "{conclusion}");
+}
+
+#[test]
+fn values_get_their_key_once_there_is_a_second_key() {
+    let lecturer = Lecturer::new("sharded", SIZES[1]);
+
+    let values = texts(&lecturer.picture(), "Lima values");
+
+    assert!(values.contains(&"cart=eggs".into()), "{values:?}");
+}

@@ -51,7 +51,6 @@ impl GuidedPlayer {
     /// Replaces the current run with `start`. A run without a scene gets the menus for composing a store, and is judged
     /// only by the guarantees that its store claims.
     pub fn open(&mut self, start: &Start) -> Result<Changes, CommandError> {
-        let old_config = self.player.config().clone();
         self.configure(start);
         let is_free_play = self.playthrough.is_none();
         self.is_zoo = is_free_play;
@@ -69,7 +68,7 @@ impl GuidedPlayer {
         ];
         let play = (start.autoplay && !self.reduces_motion).then_some(Command::Play);
         let mut changes = self.begin(commands.into_iter().chain(play))?;
-        self.compare_with(&old_config);
+        self.previous_store = None;
         self.follow_pending_request(start.at);
 
         let is_empty = start.at == Time::ZERO && self.player.recording().inputs().is_empty();

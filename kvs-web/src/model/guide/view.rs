@@ -35,6 +35,9 @@ impl GuidedPlayer {
         if let Some(headline) = self.describe_last_action() {
             return headline;
         }
+        if let Some(moved) = moved_keys(&self.player) {
+            return moved;
+        }
 
         let lost_write = self
             .previous_store
@@ -43,7 +46,7 @@ impl GuidedPlayer {
         if let Some(lost_write) = lost_write {
             return lost_write;
         }
-        let state = moved_keys(&self.player).or_else(|| agreement(&self.player));
+        let state = agreement(&self.player);
         if let Some(fault) = self.fault.as_ref().filter(|fault| !fault.story.conclusion.is_empty()) {
             let conclusion = &fault.story.conclusion;
             // A reader who is halfway through the opening's task still needs its instruction, which begins in bold.

@@ -8,6 +8,7 @@ use kvs_draw::player::Player;
 use kvs_process::data::sort_by_key;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
+use kvs_process::random::Probability;
 use kvs_process::store::{Catalog, ClusterConfig};
 use kvs_process::time::Span;
 use kvs_sim::path::{RequestPath, Urgency};
@@ -62,7 +63,9 @@ impl RequestCost {
         let default_client = default_store.client_ids().next()?;
         let client = config.client_ids().next()?;
 
-        let mut player = Player::new(Recording::new(config.clone(), DEFAULT_SEED));
+        let mut calm = config.clone();
+        calm.links.loss = Probability::NEVER;
+        let mut player = Player::new(Recording::new(calm, DEFAULT_SEED));
         // Measure the second request, because the first may include the client's search for the leader.
         for op in [put("milk"), measured] {
             let _changes = player.apply(Command::Seek(player.now() + PAUSE)).ok()?;

@@ -176,12 +176,10 @@ impl Opening {
     /// Returns the options of the stage, with the request buttons translated for the player's current store.
     pub fn stage_options(&self, player: &Player) -> StageOptions {
         let mut buttons = self.request_buttons(player);
-        // A client whom the reader has added gets the first client's requests.
+        // A client without buttons, such as one whom the reader has added, gets the first client's requests.
         if player.config().clients <= CLIENTS_WITH_BUTTONS_MAX {
-            let added = player
-                .config()
-                .client_ids()
-                .skip(self.start.recording.config.clients as usize);
+            let mut added: Vec<NodeId> = player.config().client_ids().collect();
+            added.retain(|client| buttons.iter().all(|button| button.client != *client));
             let first: Vec<RequestButton> = buttons
                 .iter()
                 .filter(|button| button.client == buttons[0].client)
@@ -195,8 +193,9 @@ impl Opening {
             }
         }
 
-        // If all buttons use the same key, the stage shows values without repeating that key.
+        // If all buttons and writes use the same key, the stage shows values without repeating that key.
         let mut keys: Vec<_> = buttons.iter().map(|button| button.call.op.key()).collect();
+        keys.extend(writes(player.recording()).filter_map(|(_, op)| op.key()).map(Some));
         keys.dedup();
         let key = match &keys[..] {
             // Requests without a key go to a single object, such as a counter.

@@ -27,6 +27,9 @@ use crate::ui::panels::store_type::TypeBar;
 use crate::ui::panels::verdict::VerdictLine;
 use crate::ui::shared_player::SharedPlayer;
 
+/// A caption with more bytes than this gets smaller type, so that it fits above the stage on a phone.
+const SHORT_CAPTION_MAX: usize = 180;
+
 /// A read-only view of the app's state, for one render.
 pub(super) struct Parts<'a> {
     pub(super) ctx: &'a Context<App>,
@@ -83,7 +86,7 @@ impl Parts<'_> {
                 .link()
                 .callback(|_: MouseEvent| Msg::Command(Command::RestoreReplaced));
             html! {
-                <div class="note">
+                <div class={classes!("note", (text.len() > SHORT_CAPTION_MAX).then_some("long"))}>
                     <p data-testid="caption">{ rich_text(&text) }</p>
                     if self.player.guided(|run| run.example().is_some()) {
                         <button data-testid="leave-example" {onclick}>{ "Back to your run" }</button>

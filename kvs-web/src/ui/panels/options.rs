@@ -9,6 +9,7 @@ use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::ClusterConfig;
 use yew::prelude::*;
 
+use super::emphasis::rich_text;
 use super::{field_value, open_list};
 
 #[derive(Properties)]
@@ -140,7 +141,7 @@ fn row(
             <label for={id.clone()}>{ option.label }{ if is_changed { " •" } else { "" } }</label>
             { control(option, value, id, help_id.clone(), change) }
             <small id={help_id}>{ option.help }</small>
-            if let Some(error) = error { <p class="trouble" role="alert">{ &error.message }</p> }
+            if let Some(error) = error { <p class="trouble" role="alert">{ rich_text(&error.message) }</p> }
         </div>
     }
 }

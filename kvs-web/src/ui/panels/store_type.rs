@@ -5,6 +5,7 @@
 
 use kvs_draw::command::Command;
 use kvs_process::data::sort_by_key;
+use kvs_process::options::OptionValue;
 use kvs_process::store::{ClusterConfig, Store};
 use kvs_sim::words::counted;
 use yew::prelude::*;
@@ -15,7 +16,8 @@ use crate::model::zoo::PRESETS;
 use crate::model::zoo::parts::{PartChoice, StoreType, TypeSlot};
 use crate::ui::library;
 
-const CLIENT_COUNTS: [u32; 3] = [2, 3, 4];
+const CLIENT_COUNTS: &[&str] = &["2", "3", "4"];
+const LOSSES: &[&str] = &["0%", "10%", "30%", "50%"];
 
 #[derive(Properties)]
 pub struct TypeBarProps {
@@ -43,11 +45,11 @@ pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
         let onclick = copy.reform(move |_: MouseEvent| (program.clone(), "Copied."));
         html! { <>
             { signature(&store_type, send) }
-            { client_menu(config, send) }
+            { setting_menus(config, send) }
             <div class="copy">{ copy_status }<button data-testid="copy-rust" {onclick}>{ "Copy as Rust" }</button></div>
         </> }
     } else {
-        html! { <><p>{ config.introduction().summary }</p>{ client_menu(config, send) }</> }
+        html! { <><p>{ config.introduction().summary }</p>{ setting_menus(config, send) }</> }
     };
     html! { <>{ store_menu(config, on_open.as_ref()) }<div class="type-bar">{ contents }</div></> }
 }
@@ -79,20 +81,25 @@ fn store_menu(config: &ClusterConfig, on_open: Option<&Callback<&'static str>>) 
     }
 }
 
-fn client_menu(config: &ClusterConfig, send: &Callback<Command>) -> Html {
-    let choices = CLIENT_COUNTS.map(|count| {
-        let onclick = send.reform(move |_| Command::SetOption {
-            name: "clients",
-            value: count.to_string(),
+/// Renders the menus for the number of clients, and for the share of messages that the links lose.
+fn setting_menus(config: &ClusterConfig, send: &Callback<Command>) -> Html {
+    let option_menu = |name: &'static str, label: String, values: &[&'static str]| {
+        let current = config.option(name).map(|value| value.to_string());
+        let choices = values.iter().map(|&value| {
+            let is_chosen = current.as_deref() == Some(value);
+            let onclick = send.reform(move |_| Command::SetOption {
+                name,
+                value: value.into(),
+            });
+            html! { <button aria-pressed={is_chosen.to_string()} {onclick}>{ value }</button> }
         });
-        html! { <button aria-pressed={(count == config.clients).to_string()} {onclick}>{ count }</button> }
-    });
-    menu(
-        "clients",
-        "quiet opens",
-        counted(config.clients as usize, "client").into(),
-        choices.into_iter().collect(),
-    )
+        menu(name, "quiet opens", label.into(), choices.collect())
+    };
+    let loss = OptionValue::Percent(config.links.loss);
+    html! { <>
+        { option_menu("clients", counted(config.clients as usize, "client"), CLIENT_COUNTS) }
+        { option_menu("loss", format!("{loss} message loss"), LOSSES) }
+    </> }
 }
 
 fn store_link(store: &Store, is_current: bool, on_open: Option<&Callback<&'static str>>) -> Html {
