@@ -44,6 +44,9 @@ fn a_link_is_cut_one_way_and_keys_put_up_a_wall() {
     "hw3w".chars().for_each(|key| page.press(key));
     page.shows("[data-wall]");
     assert_eq!(cut_links(&page), json!(["Berlin-Lima", "Tokyo-Lima"]));
+
+    page.press_with_control('z');
+    assert_eq!(cut_links(&page), json!([]), "Ctrl+Z takes the wall back");
 }
 
 #[test]

@@ -83,8 +83,8 @@ pub const BINDINGS: &[Binding] = &[
     Binding::new("End", "to the end of the run", &[("End", KeyAction::ToHorizon)]),
     Binding::new("+", "faster", &[("+", KeyAction::Faster), ("=", KeyAction::Faster)]),
     Binding::new("-", "slower", &[("-", KeyAction::Slower)]),
-    Binding::new("u", "undo your last action", &[("u", KeyAction::Undo)]),
-    Binding::new("r", "redo it", &[("r", KeyAction::Redo)]),
+    Binding::new("u, Ctrl+Z", "undo your last action", &[("u", KeyAction::Undo)]),
+    Binding::new("r, Ctrl+Y", "redo it", &[("r", KeyAction::Redo)]),
     // `lookup` parses the digits, so they need no entries here.
     Binding::new("1 to 9", "select a server", &[]),
     Binding::new("c", "crash or restart the selected server", &[("c", KeyAction::Crash)]),
@@ -120,6 +120,15 @@ pub fn lookup(key: &str) -> Option<KeyAction> {
         .flat_map(|binding| binding.actions)
         .find(|(name, _)| *name == key)
         .map(|(_, action)| *action)
+}
+
+/// Like [`lookup`], for a key that is pressed with Control or Command. All other such keys belong to the browser.
+pub fn lookup_with_control(key: &str, has_shift: bool) -> Option<KeyAction> {
+    match key {
+        "z" | "Z" if !has_shift => Some(KeyAction::Undo),
+        "z" | "Z" | "y" => Some(KeyAction::Redo),
+        _ => None,
+    }
 }
 
 impl KeyAction {

@@ -17,6 +17,8 @@ use crate::ui::document;
 use crate::ui::gesture::{InputDevice, is_inside};
 use crate::ui::panels::popover;
 
+const TEXT_FIELDS: &str = "input:not([type=range]), textarea";
+
 pub(super) fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> Vec<EventListener> {
     let focused_by = Rc::new(Cell::new(InputDevice::Key));
     let on_pointer = EventListener::new(target, "pointerdown", {
@@ -34,8 +36,7 @@ pub(super) fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> 
         if event.key() == "Tab" {
             focused_by.set(InputDevice::Key);
         }
-        if may_be_shortcut(event, focused_by.get())
-            && let Some(action) = keymap::lookup(&event.key())
+        if let Some(action) = shortcut(event, focused_by.get())
             && link.get_component().is_some_and(|app| applies(action, &app))
         {
             event.prevent_default();
@@ -46,11 +47,21 @@ pub(super) fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> 
     vec![on_pointer, on_key]
 }
 
-/// Whether a key press may act as a shortcut, because neither the browser nor the focused control needs it.
-fn may_be_shortcut(event: &KeyboardEvent, focused_by: InputDevice) -> bool {
-    if event.ctrl_key() || event.meta_key() || event.alt_key() || event.default_prevented() {
-        return false;
+/// Returns the action of a key press, unless the browser or the focused control needs it.
+fn shortcut(event: &KeyboardEvent, focused_by: InputDevice) -> Option<KeyAction> {
+    if event.alt_key() || event.default_prevented() {
+        return None;
     }
+    if event.ctrl_key() || event.meta_key() {
+        let is_editing = event
+            .target_dyn_into()
+            .is_some_and(|target| is_inside(&target, TEXT_FIELDS));
+        return keymap::lookup_with_control(&event.key(), event.shift_key()).filter(|_| !is_editing);
+    }
+    keymap::lookup(&event.key()).filter(|_| is_left_by_focused_control(event, focused_by))
+}
+
+fn is_left_by_focused_control(event: &KeyboardEvent, focused_by: InputDevice) -> bool {
     let Some(target) = event.target_dyn_into::<Element>() else {
         return true;
     };
@@ -59,7 +70,7 @@ fn may_be_shortcut(event: &KeyboardEvent, focused_by: InputDevice) -> bool {
     let needed_by = match focused_by {
         _ if key == "Escape" => return true,
         // A control keeps the focus after a click, but the user isn't thinking of it anymore.
-        InputDevice::Pointer => "input:not([type=range]), textarea",
+        InputDevice::Pointer => TEXT_FIELDS,
         InputDevice::Key if key == " " => "input, textarea, select, button, summary, [role=button]",
         // A letter on a link or a button was probably typed by mistake, and `c`, for example, crashes a server.
         InputDevice::Key if key.len() == 1 && key.starts_with(char::is_alphabetic) => {

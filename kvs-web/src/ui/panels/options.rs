@@ -167,7 +167,7 @@ fn control(option: &OptionSpec, value: OptionValue, id: String, help_id: String,
         },
         (OptionKind::Count { min, max }, value) => html! {
             <input {id} type="number" min={min.to_string()} max={max.to_string()} value={value.to_string()}
-                aria-describedby={help_id} {onchange} />
+                aria-describedby={help_id} {onchange} onwheel={keep_number} />
         },
         (OptionKind::Percent, value) => {
             // Let the user omit the percent sign.
@@ -187,5 +187,13 @@ fn control(option: &OptionSpec, value: OptionValue, id: String, help_id: String,
         (_, value) => html! {
             <input {id} type="text" value={value.to_string()} aria-describedby={help_id} {onchange} />
         },
+    }
+}
+
+/// Takes the focus from a number field, where the wheel would change the number instead of scrolling.
+fn keep_number(event: WheelEvent) {
+    if let Some(field) = event.target_dyn_into::<web_sys::HtmlElement>() {
+        // This only fails for an element that is not in the document.
+        let _ = field.blur();
     }
 }
