@@ -3,20 +3,17 @@
 
 use std::collections::BTreeSet;
 
-use kvs_check::Verdict;
-use kvs_process::model::{KVSOperation, Outcome};
+use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{ClusterConfig, Guarantee, Names};
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::{Span, Time};
-use kvs_sim::explore::{FaultScenario, Measure, Measurements, PeriodFault, ScenarioInputs};
+use kvs_sim::explore::{FaultScenario, Measurements, ScenarioInputs};
 use kvs_sim::world::Observer;
 use kvs_sim::{History, Input, Recording, Replay, Trace, TraceEvent, first_difference};
 use proptest::prelude::*;
 
 use crate::support::{catalog, parse_schedule};
-
-const EVERY: Span = Span::from_ms(500);
 
 fn config(name: &str) -> ClusterConfig {
     catalog().find(name).expect("a store").config()
@@ -80,7 +77,7 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
         );
         for store in catalog().stores() {
             let recording = run.recording(&store.config());
-            assert_eq!(asked(&recording), expected, "{} under {}", store.name, scenario.name());
+            assert_eq!(asked(&recording), expected, "{} under {}", store.name, scenario.title());
             let mut history = History::default();
             replay_until(&recording, horizon() + Span::from_secs(600), &mut history);
             // In the end, every request has started, in the order of its client's requests.
@@ -89,7 +86,7 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
                 expected.len(),
                 "{} under {}",
                 store.name,
-                scenario.name()
+                scenario.title()
             );
         }
     }
@@ -97,9 +94,8 @@ fn all_stores_get_the_same_requests_at_the_same_times() {
 
 #[test]
 fn every_fault_can_be_applied_and_ends() {
-    for seed in 0..6 {
-        let run = ScenarioInputs::new(FaultScenario::All, seed);
-        assert!(run.periods().len() > 2 && run.periods().iter().all(|period| period.from < period.until));
+    for (seed, scenario) in (0..).zip(FaultScenario::ALL) {
+        let run = ScenarioInputs::new(scenario, seed);
         for store in catalog().stores() {
             let recording = run.recording(&store.config());
             assert_eq!(
@@ -123,11 +119,15 @@ fn every_fault_can_be_applied_and_ends() {
 
 #[test]
 fn partition_isolates_a_site_with_its_servers_and_client() {
-    let run = (0..20)
-        .map(|seed| ScenarioInputs::new(FaultScenario::Cut, seed))
-        .find(|run| run.periods().iter().any(|period| period.fault == PeriodFault::Cut(1)));
-    let run = run.expect("some seed cuts the second site off");
-    let period = run.periods()[0];
+    let cuts_off_second_site = |run: &ScenarioInputs| {
+        let recording = run.recording(&config("replicated"));
+        let replay = replay_until(&recording, ScenarioInputs::FAULTS_FROM, &mut ());
+        !replay.sim().world().is_cut(NodeId(0), NodeId(2))
+    };
+    let mut runs = (0..20).map(|seed| ScenarioInputs::new(FaultScenario::Cut, seed));
+    let run = runs
+        .find(cuts_off_second_site)
+        .expect("some seed cuts the second site off");
     for (name, apart, together) in [
         (
             "replicated",
@@ -153,7 +153,7 @@ fn partition_isolates_a_site_with_its_servers_and_client() {
         let recording = run.recording(&config(name));
         let names = Names::new(&recording.config);
         let node = |name: &str| names.node(name).unwrap_or_else(|| panic!("{name} is there"));
-        let replay = replay_until(&recording, period.from + Span::from_ms(1), &mut ());
+        let replay = replay_until(&recording, ScenarioInputs::FAULTS_FROM + Span::from_ms(1), &mut ());
         let is_cut = |(from, to): &(&str, &str)| replay.sim().world().is_cut(node(from), node(to));
         assert!(apart.iter().all(is_cut), "{name}");
         assert!(!together.iter().any(is_cut), "{name}");
@@ -161,23 +161,11 @@ fn partition_isolates_a_site_with_its_servers_and_client() {
 }
 
 #[test]
-fn one_of_two_data_centers_takes_the_majority_along() {
-    let run = ScenarioInputs::new(FaultScenario::DataCenterDown, 1);
-    let recording = run.recording(&config("raft"));
-    let replay = replay_until(&recording, run.periods()[0].from + Span::from_ms(1), &mut ());
-    let is_up = |server| replay.sim().world().is_up(server);
-    assert_eq!(
-        recording.config.server_ids().map(is_up).collect::<Vec<_>>(),
-        [false, true, false]
-    );
-}
-
-#[test]
 fn crash_at_a_site_without_servers_hits_another_server() {
     for seed in 0..6 {
         let run = ScenarioInputs::new(FaultScenario::OneDown, seed);
         let recording = run.recording(&config("local"));
-        let replay = replay_until(&recording, run.periods()[0].from + Span::from_ms(1), &mut ());
+        let replay = replay_until(&recording, ScenarioInputs::FAULTS_FROM + Span::from_ms(1), &mut ());
         assert!(!replay.sim().world().is_up(NodeId(0)), "seed {seed}");
     }
 }
@@ -193,8 +181,8 @@ proptest! {
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));
         prop_assert_eq!(recording.config.clients, ScenarioInputs::CLIENTS);
         let end = Time::ZERO + Span::from_secs(5);
-        let figures = Measurements::from_recording(&recording, end, EVERY);
-        prop_assert_eq!(&figures, &Measurements::from_recording(&recording, end, EVERY));
+        let figures = Measurements::from_recording(&recording, end);
+        prop_assert_eq!(&figures, &Measurements::from_recording(&recording, end));
         let inputs = recording.inputs().iter();
         let asked = inputs.filter(|(at, input)| at.time <= end && matches!(input, Input::Call { .. }));
         prop_assert_eq!(figures.requested, asked.count() as u64);
@@ -202,77 +190,17 @@ proptest! {
 }
 
 #[test]
-fn scenarios_are_found_by_name() {
-    for scenario in FaultScenario::ALL {
-        assert_eq!(FaultScenario::from_name(scenario.name()), Some(scenario));
-    }
-    assert_eq!(FaultScenario::from_name("hail"), None);
-}
-
-#[test]
-fn without_faults_all_requests_succeed_and_no_read_is_stale() {
-    for name in [
-        "local",
-        "sharded",
-        "raft",
-        "linearizable",
-        "smr",
-        "primary-backup",
-        "abd",
-        "versioned",
-    ] {
-        let recording = ScenarioInputs::new(FaultScenario::Calm, 3).recording(&config(name));
-        let figures = Measurements::from_recording(&recording, horizon(), EVERY);
-        let refused = if name == "versioned" { figures.failed } else { 0 };
-        assert_eq!(
-            (figures.answered + refused, figures.unknown, figures.open()),
-            (figures.requested, 0, 0),
-            "{name}"
-        );
-        assert_eq!((figures.stale, figures.staleness), (0, Span::ZERO), "{name}");
-        let verdict = |guarantee| {
-            figures
-                .judgments
-                .iter()
-                .find(|judgment| judgment.guarantee == guarantee)
-        };
-        let linearizable = verdict(Guarantee::Linearizability).expect("it is judged");
-        assert_eq!(linearizable.verdict, Verdict::Holds, "{name}");
-        let available = figures.series(Measure::Availability).iter().flatten();
-        assert!(name == "versioned" || available.clone().count() > 20, "{name}");
-        assert!(
-            name == "versioned" || available.clone().all(|point| point.value == 100),
-            "{name}"
-        );
-        let states = figures.series(Measure::Convergence).last().copied().flatten();
-        assert_eq!(states.map(|point| point.value), Some(1), "{name}");
-    }
-}
-
-#[test]
-fn in_a_partition_raft_is_unavailable_and_gossip_is_stale() {
+fn in_a_partition_raft_replies_later_than_gossip() {
     let run = ScenarioInputs::new(FaultScenario::Cut, 1);
-    let figures = |name: &str| Measurements::from_recording(&run.recording(&config(name)), horizon(), EVERY);
-    let (gossip, raft) = (figures("replicated"), figures("raft"));
-    let worst =
-        |figures: &Measurements, measure| figures.series(measure).iter().flatten().map(|point| point.value).min();
-    assert_eq!(worst(&gossip, Measure::Availability), Some(100));
-    assert!(worst(&raft, Measure::Availability) < Some(100));
-    assert!(gossip.stale > 0 && gossip.staleness > Span::from_secs(1));
-    assert_eq!(raft.stale, 0);
-    let most = gossip
-        .series(Measure::Convergence)
-        .iter()
-        .flatten()
-        .map(|point| point.value)
-        .max();
-    assert!(most >= Some(2));
-    assert!(gossip.latency.expect("answers").p99 < raft.latency.expect("answers").p99);
-    assert!(
-        gossip
-            .latency
-            .is_some_and(|took| took.p50 <= took.p95 && took.p95 <= took.p99)
-    );
+    let latency = |name: &str| {
+        let figures = Measurements::from_recording(&run.recording(&config(name)), horizon());
+        figures.latency.expect("some requests are answered")
+    };
+
+    let [gossip, raft] = ["replicated", "raft"].map(latency);
+
+    assert!(gossip.p99 < raft.p99);
+    assert!([gossip.p50, gossip.p95, gossip.p99].is_sorted());
 }
 
 /// Counts the sent messages independently.
@@ -288,21 +216,12 @@ impl Observer for Sent {
 }
 
 #[test]
-fn outcomes_and_messages_are_counted() {
+fn requests_and_messages_are_counted() {
     let (recording, end) = run_schedule("zoo local\nput k=a\nrun 1s\ncrash S1\nput k=b\nget k\nrun 60s\n");
-    let figures = Measurements::from_recording(&recording, end, EVERY);
+    let figures = Measurements::from_recording(&recording, end);
     let (mut sent, mut history) = (Sent::default(), History::default());
     replay_until(&recording, end, &mut (&mut sent, &mut history));
-    assert_eq!(
-        (
-            figures.requested,
-            figures.answered,
-            figures.failed,
-            figures.unknown,
-            figures.open()
-        ),
-        (3, 1, 1, 1, 0)
-    );
+    assert_eq!(figures.requested, 3);
     assert_eq!(figures.messages, sent.0);
     assert_eq!(figures.messages_per_ten_operations(), Some(sent.0 * 10 / 3));
     let first = &history.operations()[0];
@@ -311,13 +230,6 @@ fn outcomes_and_messages_are_counted() {
         figures.latency.map(|latency| (Some(latency.p50), Some(latency.p99))),
         Some((took, took))
     );
-    assert!(matches!(
-        history.operations()[1].ended.as_ref().map(|ended| &ended.outcome),
-        Some(Outcome::Maybe)
-    ));
-    // The put after the crash was requested at the end of the first second.
-    let missed = figures.series(Measure::Availability)[2].expect("a request started then");
-    assert_eq!((missed.value, missed.at), (0, Time::from_us(1_000_000)));
 }
 
 #[test]
@@ -327,42 +239,8 @@ fn latency_includes_waiting_for_a_busy_client() {
     let mut history = History::default();
     replay_until(&recording, end, &mut history);
     let last = history.operations()[2].ended.as_ref().expect("it is answered").at;
-    let figures = Measurements::from_recording(&recording, end, EVERY);
+    let figures = Measurements::from_recording(&recording, end);
     assert_eq!(figures.latency.map(|latency| latency.p99), Some(last.since(Time::ZERO)));
-}
-
-#[test]
-fn staleness_counts_from_the_acknowledged_overwrite() {
-    let (recording, end) = run_schedule(
-        "zoo replicated replicas=3\nput k=old -> R1\nsettle\ncut R1 | R2 R3\nput k=new -> R1\nrun 2s\nget k -> R3\nrun \
-         1s\n",
-    );
-    let mut history = History::default();
-    replay_until(&recording, end, &mut history);
-    let (put, get) = (&history.operations()[1], &history.operations()[2]);
-    let acknowledged = put.ended.as_ref().expect("it is acknowledged").at;
-    let figures = Measurements::from_recording(&recording, end, EVERY);
-    assert_eq!((figures.reads, figures.stale), (1, 1));
-    assert_eq!(figures.staleness, get.called.since(acknowledged));
-    let point = figures
-        .series(Measure::Staleness)
-        .iter()
-        .flatten()
-        .next_back()
-        .expect("there is one read");
-    assert_eq!(point.value, figures.staleness.as_us());
-    assert_eq!(Some(point.at), get.ended.as_ref().map(|ended| ended.at));
-}
-
-#[test]
-fn concurrent_values_are_not_stale() {
-    // The two puts are concurrent, so neither replaces the other, and both reads are fresh.
-    let (recording, end) = run_schedule(
-        "zoo replicated replicas=3\ncut R1 | R2 R3\nC1: put k=one -> R1\nC2: put k=two -> R3\nrun 1s\nC1: get k -> R1\n\
-         C2: get k -> R3\nrun 1s\n",
-    );
-    let figures = Measurements::from_recording(&recording, end, EVERY);
-    assert_eq!((figures.reads, figures.stale), (2, 0));
 }
 
 fn traces(one: &Recording, other: &Recording, until: Time) -> [Trace; 2] {

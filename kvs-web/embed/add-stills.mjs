@@ -140,7 +140,7 @@ function withPictures(page, tag) {
         `<img ${extraAttributes}src="${addressOf(file)}" alt="${label}" width="${WIDTH}" height="${height}">`,
     );
 
-  const isScene = "schedule" in options && !("at" in options || "run" in options);
+  const isScene = "schedule" in options && !("at" in options || "run" in options || "versus" in options);
   if (!isScene) return [tag, ...images("")].join("");
   const opening = `${tag.slice(0, -1)} data-first-pictures="${first.map(addressOf).join(" ")}">`;
   return [opening, "<noscript>", ...images(""), "</noscript>", ...images("hidden ")].join("");

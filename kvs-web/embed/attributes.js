@@ -8,6 +8,7 @@ const RUN_ATTRIBUTES = [
   "seed",
   "schedule",
   "run",
+  "versus",
   "at",
   "speed",
   "autoplay",
@@ -17,7 +18,7 @@ const RUN_ATTRIBUTES = [
   "files",
 ];
 /** The attributes that still apply if `run` is set. The link in `run` overrides the rest. */
-const LINK_ATTRIBUTES = ["preset", "run", "at", "speed", "autoplay", "figure", "code"];
+const LINK_ATTRIBUTES = ["preset", "run", "versus", "at", "speed", "autoplay", "figure", "code"];
 const BOOLEAN_ATTRIBUTES = ["autoplay", "code"];
 /** All attributes of the element. Each has a property of the same name. */
 export const ATTRIBUTES = [...RUN_ATTRIBUTES, "theme", "controls"];
@@ -32,11 +33,11 @@ export function runAttributes(element) {
   return Object.fromEntries(names.map((name) => [name, element.getAttribute(name)]));
 }
 
-/** Returns whether an element shows a scene: it has a schedule, and doesn't pick a single moment with `at`. */
+/** Returns whether an element shows a scene: it has a schedule, but neither `at` nor a second store. */
 export function isScene(element) {
-  const { schedule, src, at } = runAttributes(element);
+  const { schedule, src, at, versus } = runAttributes(element);
   const hasSchedule = schedule !== undefined || Boolean(src);
-  return hasSchedule && at === undefined;
+  return hasSchedule && at === undefined && versus === undefined;
 }
 
 /** Defines a property that reads and writes the attribute of the same name. */

@@ -18,6 +18,8 @@ export class KvsZoo extends HTMLElement {
   /** Shows the whole zoo with its type bar, and opens it with the story of this store. */
   preset: string | null;
   store: string | null;
+  /** A second store to show beside the first, with its options: "raft replicas=5". */
+  versus: string | null;
   options: string | null;
   seed: string | number | bigint | null;
   schedule: string | null;

@@ -5,7 +5,7 @@ use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::explore::load_curve::{capacity, with_service_times};
 use kvs_web::model::work::WorkerReport;
-use kvs_web::model::work::load::load_curves;
+use kvs_web::model::work::load::load_curve;
 
 #[test]
 #[ignore = "slow: the second tier runs it"]
@@ -19,16 +19,10 @@ fn each_store_has_a_limit_unless_its_clients_send_one_request_at_a_time() {
 #[test]
 fn load_curve_rises_until_the_server_is_overloaded() {
     let local = crate::library().catalog().find("local").expect("a store").config();
-    let mut reports = Vec::new();
-    load_curves(
-        &[share::encode(&Recording::new(local, 1), Time::ZERO)],
-        crate::library().catalog(),
-        &mut |report| {
-            reports.push(report);
-        },
-    );
-    let [WorkerReport::Load(curve)] = &reports[..] else {
-        panic!("{reports:?}")
+    let link = share::encode(&Recording::new(local, 1), Time::ZERO);
+    let report = load_curve(&link, crate::library().catalog());
+    let WorkerReport::Load(curve) = &report else {
+        panic!("{report:?}")
     };
     assert_eq!((curve.limit, &*curve.limited_by), (200, "the server"));
     let (first, last) = (&curve.points[0], &curve.points[curve.points.len() - 1]);

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use kvs_lesson::library::Library;
 use kvs_process::store::Store;
-use kvs_sim::explore::survey::{SURVEYED_SCENARIOS, ScenarioRun, ServedTime, measure_cost, worst_run};
+use kvs_sim::explore::survey::{ScenarioRun, ServedTime, measure_cost, worst_run};
 use kvs_sim::explore::{FaultScenario, Measurements};
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ const LEGEND: &str = "\
 consistency: the strongest level that clients saw; with ?, the check of a stronger one was undecided
 served: the share of time in which clients got replies; in a partition, minority side | majority side
 durable: whether every acknowledged write was kept
-messages: per operation, including heartbeats; messages and latency come from the playground's comparison run";
+messages: per operation, including heartbeats; messages and latency come from a run with fixed requests";
 
 /// Compare stores under the same faults: consistency, availability and cost
 #[derive(clap::Args)]
@@ -67,7 +67,7 @@ impl Arguments {
 fn survey(store: &Store, seeds: &Range<u64>) -> Vec<SurveyRow> {
     let config = store.config();
     let mut rows = Vec::new();
-    for scenario in SURVEYED_SCENARIOS {
+    for scenario in FaultScenario::ALL {
         if let Some(run) = worst_run(&config, scenario, seeds.clone()) {
             rows.push(SurveyRow {
                 scenario,

@@ -43,7 +43,7 @@ impl Changes {
         ..Self::TIME
     };
     /// The whole run was replaced.
-    pub(super) const RUN: Self = Self {
+    pub const RUN: Self = Self {
         playback: true,
         run: true,
         ..Self::BRANCH

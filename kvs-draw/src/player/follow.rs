@@ -12,10 +12,10 @@ use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 use kvs_sim::fault::FaultStory;
-use kvs_sim::path::{PathEnd, PathStep, RequestPath};
+use kvs_sim::path::{PathEnd, PathStep, RequestPath, RequestSummary};
 
 use super::timeline::SeekTarget;
-use super::{Changes, LOSS_SHOWN, Player};
+use super::{Changes, LOSS_SHOWN, Player, ReadingTime};
 use crate::command::Speed;
 
 // Each message of a followed request is played in three phases: the sender waits, its disk syncs, and the message
@@ -40,21 +40,8 @@ pub(super) struct FollowState {
     /// The index of the step that the reader has chosen to play on its own, if any. The run pauses at the end of that
     /// step.
     chosen_step: Option<usize>,
-    /// How long playback has been waiting at the end of a step for its caption to be read, in real milliseconds.
-    reading_ms: f64,
-}
-
-impl FollowState {
-    /// Adds `elapsed_ms` to the time that the reader has had for a caption, and returns how far the run should advance:
-    /// not at all until [`READING_MS`] have passed, and then just enough to enter the next step.
-    fn wait_for_reader(&mut self, elapsed_ms: f64) -> Span {
-        self.reading_ms += elapsed_ms;
-        if self.reading_ms < READING_MS {
-            return Span::ZERO;
-        }
-        self.reading_ms = 0.0;
-        TICK
-    }
+    /// How long playback has been waiting at the end of a step for its caption to be read.
+    reading: ReadingTime,
 }
 
 /// The request that the player follows, as of the current moment.
@@ -94,6 +81,13 @@ impl<'a> FollowedRequest<'a> {
         } else {
             self.steps_done()
         }
+    }
+
+    /// Iterates over the instants at which each step is complete, followed by the one at which the conclusion begins.
+    pub fn stops(self) -> impl Iterator<Item = Time> {
+        let steps = self.path.steps.len();
+        let ends = (0..steps).map(move |index| end_of(self.path, index));
+        ends.chain([beginning_of(self.path, steps)])
     }
 
     /// Returns the number of steps that have been played to their end.
@@ -137,6 +131,12 @@ impl Player {
         }
     }
 
+    /// Sets whether slow motion pauses after the last message of a followed request that gets no reply. By default, it
+    /// does.
+    pub fn set_pauses_when_stuck(&mut self, pauses: bool) {
+        self.settings.pauses_when_stuck = pauses;
+    }
+
     /// Whether the player plays each new request one message at a time.
     pub fn follows_requests(&self) -> bool {
         self.settings.follows_requests
@@ -175,6 +175,11 @@ impl Player {
             self.follow(last_call?);
         }
         self.following.as_ref().map(|following| &following.path)
+    }
+
+    /// Finds out how the call that is the input with this index ends. Returns `None` if that input is no call.
+    pub fn request_summary(&self, input: usize) -> Option<RequestSummary> {
+        RequestSummary::find(self.timeline.replay_before_input(input)?, self.recording())
     }
 
     /// Finds out what follows the fault that is the input with this index. Returns `None` if that input is no fault.
@@ -291,7 +296,7 @@ impl Player {
             input,
             path,
             chosen_step: None,
-            reading_ms: 0.0,
+            reading: ReadingTime::default(),
         });
     }
 
@@ -310,7 +315,7 @@ impl Player {
 
         // Stop following a request that is already answered and fully played, because the reader has moved on to
         // something else.
-        let now = self.destination().unwrap_or(self.now());
+        let now = self.instant();
         if let Some(FollowState { path, .. }) = &self.following
             && is_answered(path)
             && beginning_of(path, path.steps.len()) <= now
@@ -330,7 +335,7 @@ impl Player {
         };
         let position = position.min(following.path.steps.len());
         following.chosen_step = (position < following.path.steps.len()).then_some(position);
-        following.reading_ms = 0.0;
+        following.reading = ReadingTime::default();
         self.is_playing = following.chosen_step.is_some();
 
         let beginning = beginning_of(&following.path, position);
@@ -363,7 +368,7 @@ impl Player {
         let Some(following) = &self.following else { return false };
         // If the followed request never gets a reply, pause after its last message, so that the reader can intervene,
         // for example by healing a link.
-        let gets_stuck = !is_answered(&following.path);
+        let gets_stuck = self.settings.pauses_when_stuck && !is_answered(&following.path);
         following.chosen_step.is_some() || (gets_stuck && self.speed() < Speed::REAL_TIME)
     }
 
@@ -383,10 +388,13 @@ impl Player {
         let scaled_ms = simulated_ms / Speed::default().factor();
 
         let end = end_of(followed.path, followed.step_index);
-        match advance_within_step(step, end, self.now(), scaled_ms) {
-            Some(span) => Some(span),
-            None => Some(self.following.as_mut()?.wait_for_reader(scaled_ms)),
+        let now = self.now();
+        if let Some(span) = advance_within_step(step, end, now, scaled_ms) {
+            return Some(span);
         }
+        // Rest while the caption is read, and then go just far enough to enter the next step.
+        let is_read = self.following.as_mut()?.reading.add(now, scaled_ms) >= READING_MS;
+        Some(if is_read { TICK } else { Span::ZERO })
     }
 }
 

@@ -21,17 +21,6 @@ pub struct Milestone {
     pub hue: Hue,
 }
 
-impl Milestone {
-    /// Marks the moment at which a guarantee breaks.
-    pub fn failure(time: Time) -> Self {
-        Self {
-            time,
-            words: "failure".into(),
-            hue: BAD_HUE,
-        }
-    }
-}
-
 /// Returns the milestones that the player has reached at some point: first the inputs, and then the leaders, each
 /// from the newest to the oldest.
 pub fn milestones(player: &Player) -> Vec<Milestone> {

@@ -24,6 +24,7 @@ mod follow;
 mod keyframes;
 mod milestones;
 mod playback;
+mod reading;
 mod recent_writes;
 mod replay_state;
 mod routed_message;
@@ -53,6 +54,7 @@ use self::editing::{RecordingTail, ReplacedRun, UndoStacks};
 use self::follow::FollowState;
 pub use self::follow::FollowedRequest;
 pub use self::milestones::{Milestone, milestones};
+pub use self::reading::ReadingTime;
 pub(crate) use self::recent_writes::{ClientWrite, RecentWrites, is_open_traffic};
 pub(crate) use self::routed_message::{LOSS_SHOWN, LostMessage, RoutedMessage, recent_losses};
 use self::routine::DeliveryPreviews;
@@ -103,6 +105,7 @@ struct PlayerSettings {
     pauses_at_violations: bool,
     criterion: Criterion,
     follows_requests: bool,
+    pauses_when_stuck: bool,
 }
 
 impl Player {
@@ -117,6 +120,7 @@ impl Player {
                 pauses_at_violations: false,
                 criterion: Criterion::SingleCopy,
                 follows_requests: false,
+                pauses_when_stuck: true,
             },
             is_playing: false,
             branches: UndoStacks::default(),
@@ -134,6 +138,18 @@ impl Player {
     pub fn at(recording: Recording, time: Time) -> Self {
         let mut player = Self::new(recording);
         player.seek(SeekTarget::Time(time));
+        player
+    }
+
+    /// Opens another run at this player's instant, with this player's settings. It plays if this one does.
+    #[must_use]
+    pub fn beside(&self, recording: Recording) -> Self {
+        let mut player = Self {
+            settings: self.settings,
+            is_playing: self.is_playing,
+            ..Self::new(recording)
+        };
+        player.seek(SeekTarget::Time(self.instant()));
         player
     }
 

@@ -58,6 +58,11 @@ impl Player {
         }
     }
 
+    /// The time at which the player is, or will be once its seek has finished.
+    pub fn instant(&self) -> Time {
+        self.destination().unwrap_or(self.now())
+    }
+
     /// Whether no client is waiting for a reply, and all messages in flight are routine, such as heartbeats.
     pub fn is_quiet(&self) -> bool {
         let is_idle = |client: NodeId| self.world().node(client).as_client().is_none_or(ClientNode::is_idle);

@@ -32,7 +32,10 @@ impl<'a> Frame<'a> {
             layout: &stage.layout,
             interaction,
             walls: Walls::new(stage, interaction.gestures.sketches()),
-            preview: interaction.gestures.preview(stage),
+            preview: match &interaction.mirrored {
+                Some(inputs) => Preview::mirroring(stage, inputs),
+                None => interaction.gestures.preview(stage),
+            },
         }
     }
 

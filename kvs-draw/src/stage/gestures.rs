@@ -20,7 +20,7 @@ use super::servers::Clock;
 use super::shapes::{path, polyline};
 use super::style::{Class, Styled};
 use super::token::Token;
-use super::walls::{Cuts, Sketch, Stroke, nodes_in, partition};
+use super::walls::{Cuts, Region, Sketch, Stroke, nodes_in, partition, regions_of_wall};
 use super::{Stage, StagePart, links, people};
 use crate::Selection;
 use crate::colors::MUTED_HUE;
@@ -137,6 +137,15 @@ impl Gestures {
         Some(Intent::Apply(vec![Input::Cut(cut)]))
     }
 
+    /// Returns the inputs that the gesture in progress would apply if the reader finished it now.
+    pub fn pending_inputs(&self, stage: &Stage<'_>) -> Option<Vec<Input>> {
+        match (self.preview(stage).intent, &self.picked) {
+            (Some(Intent::Apply(inputs)), _) => Some(inputs),
+            (_, Some(picked)) => Some(vec![Input::Cut(partition(&stage.view, picked)?)]),
+            _ => None,
+        }
+    }
+
     /// Whether the reader is in the middle of a gesture.
     pub fn is_active(&self) -> bool {
         self.drag.is_some() || self.picked.is_some()
@@ -227,8 +236,7 @@ impl Drag {
                 preview.intent = Some(Intent::Apply(vec![Input::Connect { client, server: None }]));
             }
             Some(server) if takes_requests(view.config, server) => {
-                preview.nodes = vec![server];
-                preview.words = format!("{name} moves to {}", view.name(server));
+                preview.show_move(stage, client, server);
                 preview.intent = Some(Intent::Apply(Cuts::new(view.player).move_client(client, server)));
             }
             Some(node) if node != client => {
@@ -254,12 +262,7 @@ impl Drag {
         let Some(sketch) = Sketch::new(stage, region) else {
             return preview.refuse("A wall needs someone on each side.".into());
         };
-        preview.shapes.push(sketch.region.draw(Class::Wall));
-        preview.nodes = nodes_in(stage, &sketch.region);
-        preview.words = match preview.nodes.len() {
-            ..=NAMED_MAX => format!("Cuts off {}", view.list(&preview.nodes)),
-            count => format!("Cuts off {count} nodes"),
-        };
+        preview.show_wall(stage, std::slice::from_ref(&sketch.region));
         preview.intent = Some(Intent::Apply(vec![Input::Cut(sketch.cut.clone())]));
         preview.sketch = Some(sketch);
     }
@@ -300,6 +303,43 @@ pub(super) struct Preview {
 }
 
 impl Preview {
+    /// Shows the effect of the inputs that a gesture on another stage would bring about on this one.
+    pub(super) fn mirroring(stage: &Stage<'_>, inputs: &[Input]) -> Self {
+        let mut preview = Self::default();
+        match inputs {
+            [] => preview.words = "No effect here".into(),
+            [Input::Connect { client, server }, ..] => match server {
+                Some(server) => preview.show_move(stage, *client, *server),
+                None => preview.nodes = vec![*client],
+            },
+            [.., Input::Cut(cut)] => match regions_of_wall(stage, cut) {
+                Some(regions) => preview.show_wall(stage, &regions),
+                None => preview.nodes = cut.directions().into_iter().map(|(from, _)| from).collect(),
+            },
+            _ => {}
+        }
+
+        let first_area = preview.nodes.first().and_then(|node| stage.layout.area_of(*node));
+        preview.pointer = first_area.unwrap_or(stage.layout.whole).middle();
+        preview
+    }
+
+    fn show_wall(&mut self, stage: &Stage<'_>, regions: &[Region]) {
+        for region in regions {
+            self.shapes.push(region.draw(Class::Wall));
+            self.nodes.extend(nodes_in(stage, region));
+        }
+        self.words = match self.nodes.len() {
+            ..=NAMED_MAX => format!("Cuts off {}", stage.view.list(&self.nodes)),
+            count => format!("Cuts off {count} nodes"),
+        };
+    }
+
+    fn show_move(&mut self, stage: &Stage<'_>, client: NodeId, server: NodeId) {
+        self.nodes = vec![server];
+        self.words = format!("{} moves to {}", stage.view.name(client), stage.view.name(server));
+    }
+
     fn refuse(&mut self, reason: String) {
         self.words.clone_from(&reason);
         self.intent = Some(Intent::Impossible(reason));

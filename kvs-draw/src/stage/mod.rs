@@ -50,6 +50,7 @@ use crate::markup::Element;
 use crate::player::Player;
 use crate::player::statements::Highlight;
 use kvs_process::process::NodeId;
+use kvs_sim::Input;
 
 /// The style sheets for exported pictures, without CSS variables. `tests/scripts/styles.test.mjs` generates them.
 pub const STYLES: [&str; 2] = [
@@ -73,6 +74,8 @@ pub struct Interaction {
     pub link_tab_stop: Option<(NodeId, NodeId)>,
     /// The gesture in progress, and the walls that the reader has drawn.
     pub gestures: Gestures,
+    /// In a comparison: the inputs that this run would get from the gesture in progress on the other stage.
+    pub mirrored: Option<Vec<Input>>,
     /// The messages to highlight because they explain an anomaly. While this is set, everything else is dimmed.
     pub anomaly: Option<AnomalyHighlight>,
 }

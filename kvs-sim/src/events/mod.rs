@@ -22,7 +22,7 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::time::Time;
 
-pub(crate) use self::obstacle::{Absence, Obstacle, Shortfall};
+pub(crate) use self::obstacle::{Absence, Obstacle, Shortfall, waits_of};
 pub(crate) use self::recorder::Recorder;
 pub use self::server::contents;
 pub(crate) use self::server::{Change, HELD_BACK, Item, LogChange, LogVerb, ServerState};

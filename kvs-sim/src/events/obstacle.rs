@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
 use kvs_process::status::{Blocked, Need, ServerRole, Wait};
+use kvs_process::store::Node;
 
 use super::{EventLog, MessageOutcome, ServerState, Transmission};
 use crate::world::{MessageStatus, World};
@@ -132,6 +133,14 @@ impl Obstacle {
             Self::Wait(shortfall) => shortfall.wait.reason,
             Self::Unreachable { .. } => "",
         }
+    }
+}
+
+/// Returns the waits that a node states. A client states none.
+pub(crate) fn waits_of(id: NodeId, world: &World) -> Vec<Wait> {
+    match &**world.node(id) {
+        Node::Server(server) => server.waits(id),
+        _ => Vec::new(),
     }
 }
 

@@ -17,9 +17,9 @@ use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 
 pub use super::{FaultScenario, ServedTime};
-use super::{Measurements, ScenarioInputs};
+use super::{Measurements, ScenarioInputs, served};
 use crate::check::{CheckedRun, Judge, Judgment, settling_time};
-use crate::{Input, Recording};
+use crate::{Input, Recording, Runner};
 
 /// When clients stop reading. Between the end of the faults and this time, they send only reads.
 const READ_UNTIL: Time = Time::from_us(11_000_000);
@@ -30,37 +30,6 @@ const CHECK_BUDGET: Budget = Budget {
     steps: 2_000_000,
     ..Budget::LIVE
 };
-
-/// The fault scenarios that stores are compared under.
-pub const SURVEYED_SCENARIOS: [FaultScenario; 6] = [
-    FaultScenario::Calm,
-    FaultScenario::Lossy,
-    FaultScenario::Slow,
-    FaultScenario::Cut,
-    FaultScenario::OneDown,
-    FaultScenario::MostDown,
-];
-
-/// Describes in one sentence what happens in a scenario.
-pub fn describe_scenario(scenario: FaultScenario) -> &'static str {
-    match scenario {
-        FaultScenario::Calm => "No faults.",
-        FaultScenario::Lossy => "For five seconds, 15% of all messages are lost, and 5% arrive twice.",
-        FaultScenario::Slow => {
-            "For five seconds, the servers at one of three sites take 100 ms longer per message. That overloads a \
-             busy server."
-        }
-        FaultScenario::Cut => {
-            "For five seconds, one of three sites is cut off: a third of the servers, and one client."
-        }
-        FaultScenario::OneDown => "The servers at one of three sites crash and restart five seconds later.",
-        FaultScenario::MostDown => "The servers at two of three sites crash and restart five seconds later.",
-        FaultScenario::DataCenterDown => {
-            "The servers at one of two sites (at least half of the cluster) crash and restart five seconds later."
-        }
-        FaultScenario::All => "Sites are cut off, crash or pause, and messages get lost.",
-    }
-}
 
 /// The consistency level that clients observed. Stronger levels compare as greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -201,8 +170,9 @@ pub fn worst_run(
 /// Runs a store under a fault scenario, and checks which guarantees it has kept.
 pub fn run_scenario(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> ScenarioRun {
     let recording = ScenarioInputs::new(scenario, seed).recording_with(config, traffic());
-    let (measurements, mut runner) =
-        Measurements::with_runner(recording.clone(), ScenarioInputs::FAULTS_UNTIL, ScenarioInputs::LENGTH);
+    let mut runner = Runner::new(recording.clone(), &mut ());
+    runner.advance_to(ScenarioInputs::FAULTS_UNTIL, &mut ());
+    let served = served(&recording, runner.history(), ScenarioInputs::FAULTS_UNTIL);
     runner.advance_to(READ_UNTIL + DRAIN_TIME + settling_time(config), &mut ());
     let judgments = Judge::new(runner.config()).judge(&CheckedRun::so_far(&runner), CHECK_BUDGET);
 
@@ -216,15 +186,15 @@ pub fn run_scenario(config: &ClusterConfig, scenario: FaultScenario, seed: u64) 
         recording,
         level,
         is_sure,
-        served: measurements.served,
+        served,
         durable: is_durable(&judgments),
     }
 }
 
-/// Measures a store with the fixed requests of [`ScenarioInputs`], which the playground's comparison also uses.
+/// Measures a store with the fixed requests of [`ScenarioInputs`].
 pub fn measure_cost(config: &ClusterConfig, scenario: FaultScenario, seed: u64) -> Measurements {
     let recording = ScenarioInputs::new(scenario, seed).recording(config);
-    Measurements::from_recording(&recording, Time::ZERO + ScenarioInputs::LENGTH, ScenarioInputs::LENGTH)
+    Measurements::from_recording(&recording, Time::ZERO + ScenarioInputs::LENGTH)
 }
 
 /// Returns the clients' workload: random reads and writes until the faults end, then only reads until [`READ_UNTIL`].

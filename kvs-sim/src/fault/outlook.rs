@@ -6,15 +6,13 @@ use alloc::vec::Vec;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::ShardMap;
-use kvs_process::status::Wait;
-use kvs_process::store::{Node, Role};
+use kvs_process::store::Role;
 use kvs_process::time::Span;
 
-use crate::events::{Absence, Obstacle, Shortfall};
+use crate::events::{Absence, Obstacle, Shortfall, waits_of};
 use crate::narrator::{Narrator, waits};
 use crate::path::{self, CausalGraph};
 use crate::words::list;
-use crate::world::World;
 use crate::{Input, Recording, Replay};
 
 /// The most clients whose requests are tried.
@@ -109,13 +107,6 @@ pub(super) fn conclude(
     }
     reasons.dedup();
     (text.finish(), reasons.join(" ").trim().into())
-}
-
-fn waits_of(id: NodeId, world: &World) -> Vec<Wait> {
-    match &**world.node(id) {
-        Node::Server(server) => server.waits(id),
-        _ => Vec::new(),
-    }
 }
 
 /// Returns a clause such as "can read and write `pin`, and can read but not write `cart`".

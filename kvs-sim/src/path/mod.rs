@@ -19,6 +19,7 @@ mod conclusion;
 mod graph;
 mod progress;
 mod recorder;
+mod summary;
 mod walk;
 
 use alloc::string::String;
@@ -36,6 +37,7 @@ use self::captions::Caption;
 use self::graph::CallEnd;
 pub(crate) use self::graph::CausalGraph;
 pub(crate) use self::recorder::record;
+pub use self::summary::RequestSummary;
 use self::walk::{Leg, LegPurpose};
 use crate::events::{MessageOutcome, Trigger};
 use crate::narrator::{Narrator, Quoting};

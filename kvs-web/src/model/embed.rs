@@ -2,7 +2,8 @@
 //!
 //! The run comes from one of four attributes, in this order of precedence: `run` (a shared link), `preset` (a store
 //! with its prepared opening), `schedule` (a scene), or `store` (a new cluster). With `schedule` or `store`, the
-//! attributes `options` and `seed` can modify the run. All other attributes say how the run is presented.
+//! attributes `options` and `seed` can modify the run, and `versus` puts a second store beside it. All other attributes
+//! say how the run is presented.
 
 use kvs_draw::command::Speed;
 use kvs_lesson::author::{self, Mistake, ReadFile};
@@ -15,12 +16,13 @@ use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{ParseError, Schedule};
 
+use super::compare;
 use super::start::{DEFAULT_SEED, Start};
-use super::zoo::opening::preset_start;
+use super::zoo::opening::{Opening, preset_start};
 
 /// The known attributes.
-pub const ATTRIBUTES: [&str; 11] = [
-    "preset", "store", "options", "seed", "schedule", "run", "at", "speed", "autoplay", "figure", "code",
+pub const ATTRIBUTES: [&str; 12] = [
+    "preset", "store", "options", "seed", "schedule", "run", "versus", "at", "speed", "autoplay", "figure", "code",
 ];
 
 /// An error message quotes at most this many characters of an invalid value.
@@ -138,6 +140,18 @@ impl Start {
         } else {
             open_store(&attributes, read, library)?
         };
+        if let Some(text) = attributes.get("versus") {
+            if start.scene.is_some() {
+                return Err(EmbedError::invalid_value(
+                    "run",
+                    "a run without captions if there is `versus`",
+                    "schedule/…",
+                ));
+            }
+            let store = second_store(text, &start.recording.config, library.catalog())?;
+            let second = compare::second_run(&start.recording, store)?;
+            start = start.versus(second);
+        }
         attributes.apply_presentation(&mut start)?;
         Ok(start)
     }
@@ -211,7 +225,7 @@ impl<'a> AttributeValues<'a> {
             Some(name) => Some(Figure::named(name).ok_or_else(|| EmbedError::Figure(shorten(name)))?),
         };
         start.autoplay |= self.flag("autoplay")?;
-        start.is_zoo = self.has("preset") && start.scene.is_none();
+        start.is_zoo = (self.has("preset") && start.scene.is_none()) || start.second.is_some();
         start.shows_code = self.flag("code")?;
         Ok(())
     }
@@ -225,6 +239,7 @@ fn open_link(link: &str, library: &Library) -> Result<Start, EmbedError> {
             let text = author::link(&share::decode_schedule(encoded)?, &author::no_files, library)?;
             open_schedule(&text, &AttributeValues::default(), library)
         }
+        None if compare::is_comparison(fragment) => Ok(compare::parse_link(fragment, library.catalog())?),
         None => Ok(Start::from_link(fragment, library.catalog())?),
     }
 }
@@ -259,7 +274,7 @@ fn open_store(attributes: &AttributeValues<'_>, read: ReadFile<'_>, library: &Li
     Ok(Start::new(recording, Time::ZERO))
 }
 
-/// Runs a schedule, and makes it a scene.
+/// Runs a schedule, and makes it a scene, or the opening of a comparison.
 fn open_schedule(text: &str, attributes: &AttributeValues<'_>, library: &Library) -> Result<Start, EmbedError> {
     // The store is parsed first, because `options` may add nodes that later statements refer to.
     let config = Schedule::parse(&up_to_store_line(text), library.catalog())?.config;
@@ -275,6 +290,11 @@ fn open_schedule(text: &str, attributes: &AttributeValues<'_>, library: &Library
         }
     }
 
+    if attributes.has("versus") {
+        return Ok(Opening::from_schedule(schedule)
+            .map_err(EmbedError::Failed)?
+            .into_own_start());
+    }
     let scene = Scene::new(&schedule, library).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
     author::check_on_open(&schedule, &scene, text)?;
     Ok(Start::from_scene(scene.into()))
@@ -324,6 +344,15 @@ fn up_to_store_line(text: &str) -> String {
     let names_store = |line: &&str| line.trim_start_matches(BYTE_ORDER_MARK).split_whitespace().next() == Some("zoo");
     let end = lines.iter().position(names_store).map_or(0, |index| index + 1);
     lines[..end].join("\n")
+}
+
+/// Parses the second store of a comparison, such as `raft replicas=5`. Options without a store change the `first` one.
+pub(super) fn second_store(text: &str, first: &ClusterConfig, catalog: &Catalog) -> Result<ClusterConfig, EmbedError> {
+    let (name, options) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
+    if name.contains('=') {
+        return with_options(first.clone(), text);
+    }
+    with_options(find_store(name, catalog)?.config(), options)
 }
 
 fn find_store(name: &str, catalog: &Catalog) -> Result<Store, EmbedError> {
@@ -491,6 +520,8 @@ C2: get x -> R3 expect none";
                 &[("figure", "pie")],
                 "there is no figure `pie`; there are network, time,",
             ),
+            (&[("versus", "elephant replicas=3")], "there is no store `elephant`"),
+            (&[("versus", "raft replicas=many")], "replicas"),
             (&[("seed", "many")], "`seed` must be a whole number, not `many`"),
             (&[("options", "replicas")], "`options` must be"),
             (&[("options", "replicas=many")], "replicas"),

@@ -4,7 +4,8 @@
 //!
 //! - [`route`] and [`embed`] parse URLs and the attributes of `<kvs-zoo>` into the [`start`] of a run.
 //! - [`guide`] has the run that all panels share, with the reader's progress through its scene.
-//! - [`front`], [`zoo`] and [`compare`] back the front page, the page for composing a store, and the comparison.
+//! - [`compare`] has the one or two runs that a page shows, and repeats in one what the reader does in the other.
+//! - [`front`] and [`zoo`] back the front page and the page for composing a store.
 //! - [`work`] has the jobs that run in web workers: checking guarantees, explaining anomalies, and measuring load.
 //! - Most other modules compute the contents of one panel, such as [`inspect`] or [`transcript`].
 //!

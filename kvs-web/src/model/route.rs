@@ -5,7 +5,7 @@
 //! | empty | the front page |
 //! | `zoo` | the default store, with its [`Opening`] |
 //! | `schedule/…` | a scene, as encoded by [`share::encode_schedule`] |
-//! | `compare`, `compare?store=raft&…` | several stores side by side, as encoded by [`ComparisonLink`] |
+//! | `compare`, `replicated/vs/raft` | two stores side by side, as described in [`compare`] |
 //! | `workshop`, `workshop/raft` | the Workshop, with [that file](kvs_lesson::workshop::SavedFiles::open) |
 //! | `search/raft` | a store with its options and the search for a counterexample |
 //! | `replicated` | a store, with its [`Opening`] |
@@ -18,10 +18,9 @@ use std::rc::Rc;
 use kvs_lesson::library::Library;
 use kvs_lesson::share::{self, ShareError};
 
-use crate::model::compare::{ComparisonError, ComparisonLink};
-use crate::model::front;
 use crate::model::start::Start;
 use crate::model::zoo::opening::Opening;
+use crate::model::{compare, front};
 
 /// A page of the playground.
 #[derive(Clone, Debug, PartialEq)]
@@ -30,10 +29,8 @@ pub enum PageRoute {
     Front,
     /// The Workshop, with the part of the address after `workshop/`.
     Workshop(String),
-    /// A run of a store, or a scene.
+    /// A run of a store, a comparison of two, or a scene.
     Run(Rc<Start>),
-    /// Several stores under the same faults, side by side.
-    Comparison(Rc<ComparisonLink>),
 }
 
 /// Why an address can't be shown.
@@ -45,9 +42,6 @@ pub enum RouteError {
     /// The schedule in the link can't be run.
     #[error("This scene can't be shown: {0}. Here is a new run instead.")]
     Scene(String),
-    /// The link to a comparison is invalid.
-    #[error(transparent)]
-    Comparison(#[from] ComparisonError),
 }
 
 impl PageRoute {
@@ -65,12 +59,6 @@ impl PageRoute {
         if let ("workshop", file) = fragment.split_once('/').unwrap_or((fragment, "")) {
             return Ok(Self::Workshop(file.into()));
         }
-        if ComparisonLink::is_comparison(fragment) {
-            return Ok(Self::Comparison(Rc::new(ComparisonLink::decode(
-                fragment,
-                library.catalog(),
-            )?)));
-        }
 
         let fragment = if fragment == "zoo" {
             library.catalog().default_store().name
@@ -83,6 +71,7 @@ impl PageRoute {
     /// Parses a fragment that names a scene, a store or a run.
     fn parse_start(fragment: &str, library: &Library) -> Result<Start, RouteError> {
         match fragment.split_once('/') {
+            _ if compare::is_comparison(fragment) => Ok(compare::parse_link(fragment, library.catalog())?),
             Some(("schedule", encoded)) => {
                 let text = share::decode_schedule(encoded)?;
                 Start::parse([("schedule", text.as_str())], library)
@@ -101,15 +90,8 @@ impl PageRoute {
         }
     }
 
-    /// The page shown instead of an invalid address.
-    pub fn fallback(error: &RouteError, library: &Library) -> Self {
-        match error {
-            RouteError::Comparison(_) => Self::Comparison(Rc::new(ComparisonLink::with_defaults(library.catalog()))),
-            RouteError::Run(_) | RouteError::Scene(_) => Self::default_run(library),
-        }
-    }
-
-    fn default_run(library: &Library) -> Self {
+    /// Returns a new run of the default store, which is also shown instead of an invalid address.
+    pub fn default_run(library: &Library) -> Self {
         Self::Run(Rc::new(Start::with_default_store(library.catalog())))
     }
 }
@@ -178,20 +160,13 @@ mod tests {
     }
 
     #[test]
-    fn an_invalid_comparison_falls_back_to_the_default_one() {
-        let expected = PageRoute::Comparison(Rc::new(ComparisonLink::with_defaults(test_library().catalog())));
-        assert_eq!(PageRoute::parse("compare", test_library()).as_ref(), Ok(&expected));
-        let error = PageRoute::parse("compare?scenario=hail", test_library()).expect_err("there is no such scenario");
-        assert!(error.to_string().contains("(hail)"), "{error}");
-        assert_eq!(PageRoute::fallback(&error, test_library()), expected);
-    }
-
-    #[test]
     fn invalid_addresses_are_rejected_with_a_clear_error() {
         for (fragment, words) in [
             ("elephant", "names an unknown store (elephant)"),
             ("replicated?run=AAAA", "This link is damaged"),
             ("schedule/", "This link is damaged"),
+            ("compare/hail", "The part `compare` of this link is invalid"),
+            ("raft/vs/elephant", "names an unknown store (elephant)"),
             ("?", "names an unknown store"),
         ] {
             let sentence = PageRoute::parse(fragment, test_library())
@@ -206,6 +181,7 @@ mod tests {
         fn arbitrary_fragments_do_not_panic(text in "\\PC{0,80}") {
             let _parsed = PageRoute::parse(&text, test_library());
             let _parsed = PageRoute::parse(&format!("schedule/{text}"), test_library());
+            let _parsed = PageRoute::parse(&format!("local/vs/{text}"), test_library());
         }
     }
 }

@@ -12,6 +12,8 @@ use kvs_process::store::{Catalog, Figure};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 
+use super::zoo::opening::Opening;
+
 /// The suffix that makes a link play its run from the beginning.
 pub const REPLAY: &str = "&replay";
 
@@ -23,6 +25,10 @@ pub(super) const DEFAULT_SEED: u64 = 1;
 pub struct Start {
     /// The run.
     pub recording: Recording,
+    /// The run that it is compared with, if any.
+    pub second: Option<Recording>,
+    /// The opening that supplies the buttons and the first caption, unless that is the opening of a store.
+    pub opening: Option<Rc<Opening>>,
     /// The instant shown first.
     pub at: Time,
     /// How many steps to go back after executing everything that happens at the instant `at`. This lets a run open
@@ -50,6 +56,8 @@ impl Start {
     pub(super) fn new(recording: Recording, at: Time) -> Self {
         Self {
             recording,
+            second: None,
+            opening: None,
             at,
             steps_back: 0,
             scene: None,
@@ -60,6 +68,16 @@ impl Start {
             shows_code: false,
             opens_search: false,
             is_zoo: false,
+        }
+    }
+
+    /// Puts a second run beside this one.
+    pub(super) fn versus(self, second: Recording) -> Self {
+        Self {
+            second: Some(second),
+            figure: None,
+            is_zoo: true,
+            ..self
         }
     }
 

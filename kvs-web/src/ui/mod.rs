@@ -13,7 +13,6 @@
 mod address;
 pub mod app;
 mod canvas;
-pub mod compare;
 pub mod element;
 pub mod fetch;
 pub mod focus;

@@ -8,7 +8,6 @@ use yew::prelude::*;
 use crate::model::route::PageRoute;
 use crate::ui::address::{current_fragment, mark_visited, set_title};
 use crate::ui::app::{App, AppLocation, PageVisit};
-use crate::ui::compare::page::ComparisonPage;
 use crate::ui::focus::FocusKeeper;
 use crate::ui::front::Front;
 use crate::ui::panels::workshop::Workshop;
@@ -49,7 +48,7 @@ fn Page(navigation: &Navigation) -> Html {
         match PageRoute::parse(&navigation.fragment, library()) {
             Ok(route) => (Rc::new(route), None),
             Err(error) => (
-                Rc::new(PageRoute::fallback(&error, library())),
+                Rc::new(PageRoute::default_run(library())),
                 Some(AttrValue::from(error.to_string())),
             ),
         }
@@ -58,7 +57,6 @@ fn Page(navigation: &Navigation) -> Html {
 
     use_effect_with(route.clone(), |route| match &**route {
         PageRoute::Front => set_title("Break a key-value store"),
-        PageRoute::Comparison(_) => set_title("Side by side"),
         PageRoute::Workshop(_) => set_title("Workshop"),
         // The app sets the title itself, since it depends on the store.
         PageRoute::Run(_) => {}
@@ -68,7 +66,6 @@ fn Page(navigation: &Navigation) -> Html {
     match &**route {
         PageRoute::Front => html! { <Front /> },
         PageRoute::Workshop(file) => html! { <Workshop {number} file={file.clone()} /> },
-        PageRoute::Comparison(link) => html! { <ComparisonPage {number} link={link.clone()} error={error.clone()} /> },
         PageRoute::Run(start) => {
             let visit = PageVisit {
                 number,

@@ -177,6 +177,11 @@ fn tiers(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
     if !is_chain(config) && !config.has_role(Role::Proxy) {
         tiers[STORAGE] = by_site(config, &tiers[STORAGE]);
     }
+    if config.has_role(Role::Proxy) && config.has_role(Role::Acceptor) {
+        for tier in &mut tiers {
+            *tier = by_site(config, tier);
+        }
+    }
     tiers.retain(|tier| !tier.is_empty());
     tiers
 }

@@ -36,6 +36,11 @@ impl<'a> Cuts<'a> {
         Self { player, standing }
     }
 
+    /// Iterates over the links of each cut.
+    pub fn iter(&self) -> impl Iterator<Item = &'a Links> {
+        self.standing.iter().copied()
+    }
+
     /// Returns the inputs that take back the cut with this index, and leave the others in effect.
     pub(crate) fn heal(&self, index: usize) -> Vec<Input> {
         let Some(&healed) = self.standing.get(index) else {

@@ -91,20 +91,14 @@ pub(super) struct Walls {
 
 impl Walls {
     pub(super) fn new(stage: &Stage<'_>, sketches: &[Sketch]) -> Self {
-        let servers = &stage.view.servers;
         let mut walls = Vec::new();
         for (index, cut) in Cuts::new(stage.view.player).standing.into_iter().enumerate() {
-            // If a server is on neither side, messages can go around, so a wall would promise too much.
-            let nodes = sides_of(cut).concat();
-            let is_wall =
-                servers.iter().all(|server| nodes.contains(server)) && (is_partition(cut) || servers.len() == 2);
-
             let regions = match sketches
                 .iter()
                 .find(|sketch| sketch.cut == *cut && sketch.still_fits(stage))
             {
                 Some(sketch) => vec![sketch.region.clone()],
-                None if is_wall => regions_of(stage, sides_of(cut)),
+                None if let Some(regions) = regions_of_wall(stage, cut) => regions,
                 None => continue,
             };
             walls.push(Wall {
@@ -189,6 +183,15 @@ impl Walls {
             .into_iter()
             .find_map(|reach| places.iter().find_map(|at| labels.place(area(at), reach)))
     }
+}
+
+/// Returns what a wall for this cut encloses, or `None` if the cut isn't drawn as a wall.
+pub(super) fn regions_of_wall(stage: &Stage<'_>, cut: &Links) -> Option<Vec<Region>> {
+    // If a server is on neither side, messages can go around, so a wall would promise too much.
+    let servers = &stage.view.servers;
+    let nodes = sides_of(cut).concat();
+    let is_wall = servers.iter().all(|server| nodes.contains(server)) && (is_partition(cut) || servers.len() == 2);
+    is_wall.then(|| regions_of(stage, sides_of(cut)))
 }
 
 /// Returns regions that enclose each side of a partition but the largest.

@@ -1,12 +1,342 @@
-//! Compares several runs that share one clock: stores under the same fault scenario, or a run and its fix.
+//! Compares two stores: both get the same requests and faults, and share one clock.
 //!
-//! A [`Comparison`] plays any list of recordings side by side, each in a [`Lane`]. [`summary`] and [`chart`] present
-//! the measurements of these runs. A [`ComparisonLink`] names the stores and the fault scenario in a URL.
+//! [`Runs`] is what a page shows, which is one run or two. Each has its own [`GuidedPlayer`], so it is drawn and told
+//! like a run that is alone. Each also has its own recording, because an action may have no counterpart in the other
+//! store.
+//!
+//! - `mirror` repeats an action in the other store, and `clock` keeps both at the same instant.
+//! - `table` pairs the requests of both runs, and `difference` says in one sentence how the stores differ.
+//! - `link` has the addresses of comparisons, and [`openings`] the prepared ones.
 
-pub mod chart;
-pub mod lanes;
-pub mod link;
-pub mod summary;
+mod clock;
+mod difference;
+mod link;
+mod mirror;
+pub mod openings;
+mod table;
+mod titles;
 
-pub use lanes::{Comparison, Lane};
-pub use link::{ComparisonError, ComparisonLink};
+use kvs_draw::command::Command;
+use kvs_draw::player::{Changes, CommandError};
+use kvs_lesson::share;
+use kvs_process::store::ClusterConfig;
+use kvs_sim::words::counted;
+use kvs_sim::{Input, Recording};
+
+pub(crate) use self::link::{is_comparison, parse_link, second_run};
+use self::table::RequestTable;
+pub use self::table::{Reply, RequestRow};
+use super::anomaly::RunWithFix;
+use super::guide::{GuideEvent, GuidedPlayer};
+use super::start::Start;
+use super::zoo::translate::{count_omissions, translate_run};
+
+/// One of the stores that a page shows. A store that is alone is the first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Side {
+    /// On the left, or on top.
+    #[default]
+    First,
+    /// On the right, or below.
+    Second,
+}
+
+impl Side {
+    /// Both sides, in order.
+    pub const BOTH: [Self; 2] = [Self::First, Self::Second];
+
+    /// Returns the opposite side.
+    #[must_use]
+    pub fn other(self) -> Self {
+        match self {
+            Self::First => Self::Second,
+            Self::Second => Self::First,
+        }
+    }
+}
+
+/// A change in which stores are compared.
+pub enum ComparisonEvent {
+    /// Puts this store beside the first one, and repeats the run so far in it.
+    Add(Box<ClusterConfig>),
+    /// Puts the run that prevents an anomaly beside the one that has it.
+    AddFix(RunWithFix),
+    /// Closes a side. The other store goes on alone.
+    Close(Side),
+}
+
+/// The run that a page shows, or the two runs that it compares.
+pub struct Runs {
+    first: GuidedPlayer,
+    comparison: Option<Comparison>,
+}
+
+/// What a comparison adds to the first run.
+struct Comparison {
+    second: GuidedPlayer,
+    table: RequestTable,
+    /// Whether the comparison has opened with a story that was written for these two stores.
+    is_prepared: bool,
+    /// The sentence with which the comparison has opened. The reader's first action replaces it.
+    introduction: Option<String>,
+    /// Says that the latest action has had no counterpart, until the page has shown that.
+    remark: Option<String>,
+}
+
+impl Runs {
+    /// Shows one run.
+    pub fn new(first: GuidedPlayer) -> Self {
+        Self {
+            first,
+            comparison: None,
+        }
+    }
+
+    /// Whether there are two runs.
+    pub fn is_comparison(&self) -> bool {
+        self.comparison.is_some()
+    }
+
+    /// Whether there is a comparison that has opened with a story of its own.
+    pub fn is_prepared(&self) -> bool {
+        self.comparison
+            .as_ref()
+            .is_some_and(|comparison| comparison.is_prepared)
+    }
+
+    /// Returns the run on a side. A run that is alone is on both.
+    pub fn side(&self, side: Side) -> &GuidedPlayer {
+        match (side, &self.comparison) {
+            (Side::Second, Some(comparison)) => &comparison.second,
+            _ => &self.first,
+        }
+    }
+
+    /// Like [`side`](Self::side), for changes that affect neither the inputs nor the clock.
+    pub fn side_mut(&mut self, side: Side) -> &mut GuidedPlayer {
+        match (side, &mut self.comparison) {
+            (Side::Second, Some(comparison)) => &mut comparison.second,
+            _ => &mut self.first,
+        }
+    }
+
+    /// Returns the run on a side and the one on the other, if there are two.
+    fn pair(&mut self, side: Side) -> Option<[&mut GuidedPlayer; 2]> {
+        let second = &mut self.comparison.as_mut()?.second;
+        Some(match side {
+            Side::First => [&mut self.first, second],
+            Side::Second => [second, &mut self.first],
+        })
+    }
+
+    /// Replaces everything with the run of `start`, and with its second run if it has one.
+    pub fn open(&mut self, start: &Start) -> Result<Changes, CommandError> {
+        self.comparison = None;
+        self.first.set_compared(start.second.is_some());
+        let changes = self.first.open(start)?;
+        let Some(second) = &start.second else {
+            return Ok(changes);
+        };
+
+        // An empty run has just been given its first write.
+        let second = if second.inputs().is_empty() {
+            translate_run(self.first.player.recording(), &second.config)
+        } else {
+            second.clone()
+        };
+        let introduction = start.opening.as_ref().and_then(|_| self.first.caption());
+        let comparison = self.compare_with(second);
+        comparison.is_prepared = start.opening.is_some();
+        comparison.introduction = introduction.filter(|caption| !caption.is_empty());
+        Ok(changes)
+    }
+
+    /// Starts or ends a comparison.
+    pub fn change_comparison(&mut self, event: ComparisonEvent) -> Result<Changes, CommandError> {
+        match event {
+            ComparisonEvent::Add(store) => {
+                let run = self.first.player.recording();
+                let second = second_run(run, *store)?;
+                let [_, title] = titles::titles([&run.config, &second.config], self.first.catalog());
+                let omitted = count_omissions(run, &second.config);
+                let remark = format!(
+                    "{title} has no counterpart for {} of this run.",
+                    counted(omitted, "action")
+                );
+                self.compare_with(second).remark = (omitted > 0).then_some(remark);
+            }
+            ComparisonEvent::AddFix(fix) => {
+                let (second, _) = share::decode(&fix.run, self.first.catalog())
+                    .map_err(|error| CommandError::Statements(error.to_string()))?;
+                let _changes = self.first.apply(Command::Seek(self.first.player.now().max(fix.at)))?;
+                self.compare_with(second).introduction = Some(format!("**{}.** {}", fix.title, fix.outcome));
+            }
+            ComparisonEvent::Close(side) => self.close(side),
+        }
+        Ok(Changes::RUN)
+    }
+
+    /// Closes a side, if there are two.
+    pub fn close(&mut self, side: Side) {
+        let Some(comparison) = self.comparison.take() else {
+            return;
+        };
+        if side == Side::First {
+            self.first = comparison.second;
+        }
+        self.first.set_compared(false);
+    }
+
+    fn compare_with(&mut self, second: Recording) -> &mut Comparison {
+        self.first.set_compared(true);
+        self.comparison.insert(Comparison {
+            second: self.first.beside(second),
+            table: RequestTable::default(),
+            is_prepared: false,
+            introduction: None,
+            remark: None,
+        })
+    }
+
+    /// Executes a command that the reader has given on one side. In a comparison, it also affects the other side.
+    pub fn apply(&mut self, side: Side, command: Command) -> Result<Changes, CommandError> {
+        // Commands about time and the undo history belong to no side, and the first run has the longer history.
+        let side = if command.is_action() { side } else { Side::First };
+        let titles = self.titles();
+        let Some([acting, other]) = self.pair(side) else {
+            return self.first.apply(command);
+        };
+
+        let mut remark = None;
+        let changes = match command {
+            Command::Inputs(inputs) => {
+                let counterparts = mirror::counterparts(&inputs, &acting.player, &other.player);
+                if let Some(reason) = mirror::why_missing(&inputs, &acting.player, &other.player) {
+                    let [title, other_title] = [side, side.other()].map(|side| &titles[side as usize]);
+                    remark = Some(format!("This only affects {title}, because {other_title} {reason}."));
+                }
+                mirror::apply_inputs(inputs, counterparts, acting, other)?
+            }
+            Command::Reconfigure(store) => mirror::replace_store(*store, acting, other)?,
+            Command::SetOption { name, value } => {
+                let mut store = acting.player.config().clone();
+                store.set(name, &value)?;
+                mirror::replace_store(store, acting, other)?
+            }
+            Command::StepForward => clock::step_forward([acting, other])?,
+            Command::StepBack => clock::step_back([acting, other])?,
+            command => mirror::apply_command(command, acting, other)?,
+        };
+        clock::align(acting, other)?;
+
+        if let Some(comparison) = self.comparison.as_mut().filter(|_| changes.recording) {
+            comparison.introduction = None;
+            comparison.remark = remark;
+        }
+        Ok(changes)
+    }
+
+    /// Executes a command that a script has given. Unlike with [`apply`](Self::apply), a pause only lasts until the
+    /// reader's next action, and an action in a run that is alone doesn't start the clock.
+    pub fn apply_directly(&mut self, command: Command) -> Result<Changes, CommandError> {
+        let Some([first, second]) = self.pair(Side::First) else {
+            return self.first.player.apply(command);
+        };
+        if command != Command::Pause {
+            return self.apply(Side::First, command);
+        }
+        Ok(first
+            .player
+            .apply(Command::Pause)?
+            .and(second.player.apply(Command::Pause)?))
+    }
+
+    /// Handles a user's action or a worker's report on one side.
+    pub fn handle_event(&mut self, side: Side, event: GuideEvent) -> Result<Changes, CommandError> {
+        match event {
+            GuideEvent::OpenStore(name) if self.is_comparison() => {
+                let Some(store) = self.first.catalog().find(name) else {
+                    return Ok(Changes::default());
+                };
+                let store = link::adapted(store.config(), self.side(side.other()).player.config())?;
+                self.apply(side, Command::Reconfigure(Box::new(store)))
+            }
+            event => self.side_mut(side).handle_event(event),
+        }
+    }
+
+    /// Advances the runs by one frame, like [`GuidedPlayer::advance`].
+    pub fn advance(&mut self, elapsed_ms: f64, has_time: impl FnMut() -> bool) -> Result<Changes, CommandError> {
+        match self.pair(Side::First) {
+            Some([first, second]) => clock::advance(first, second, elapsed_ms, has_time),
+            None => self.first.advance(elapsed_ms, has_time),
+        }
+    }
+
+    /// Finishes the seeks of both runs, however long that takes.
+    pub fn finish_seek(&mut self) {
+        for side in Side::BOTH {
+            self.side_mut(side).player.finish_seek();
+        }
+    }
+
+    /// Whether a run needs another frame.
+    pub fn is_moving(&self) -> bool {
+        self.first.player.is_playing() || Side::BOTH.iter().any(|side| self.side(*side).player.is_seeking())
+    }
+
+    /// Returns how long all pictures will stay still, like [`GuidedPlayer::idle_ms`].
+    pub fn idle_ms(&mut self) -> Option<f64> {
+        match self.pair(Side::First) {
+            Some([first, second]) => Some(first.idle_ms()?.min(second.idle_ms()?)),
+            None => self.first.idle_ms(),
+        }
+    }
+
+    /// Returns the inputs that the other side would get if the reader gave these on `side`.
+    pub fn counterparts(&self, side: Side, inputs: &[Input]) -> Vec<Input> {
+        mirror::counterparts(inputs, &self.side(side).player, &self.side(side.other()).player)
+    }
+
+    /// Returns a sentence if the latest action has had no counterpart. It is only returned once.
+    pub fn take_remark(&mut self) -> Option<String> {
+        self.comparison.as_mut()?.remark.take()
+    }
+
+    /// Returns a short name for each side that tells it from the other, such as `Raft`, or `5 replicas`.
+    pub fn titles(&self) -> [String; 2] {
+        titles::titles(
+            Side::BOTH.map(|side| self.side(side).player.config()),
+            self.first.catalog(),
+        )
+    }
+
+    /// Returns the latest requests with the replies that they have had so far, oldest first.
+    pub fn requests(&mut self) -> Vec<RequestRow> {
+        match &mut self.comparison {
+            Some(Comparison { second, table, .. }) => table.latest([&self.first.player, &second.player]),
+            None => Vec::new(),
+        }
+    }
+
+    /// Returns the line above a comparison, as Markdown: where the stores differ, and why.
+    pub fn difference(&mut self) -> String {
+        if let Some(introduction) = self
+            .comparison
+            .as_ref()
+            .and_then(|comparison| comparison.introduction.clone())
+        {
+            return introduction;
+        }
+        let rows = self.requests();
+        difference::describe(&rows, Side::BOTH.map(|side| &self.side(side).player), &self.titles())
+    }
+
+    /// Returns the URL fragment, without `#`, that opens the runs at their current moment.
+    pub fn link(&self) -> String {
+        match &self.comparison {
+            Some(comparison) => link::join(&self.first.link(), comparison.second.player.recording()),
+            None => self.first.link(),
+        }
+    }
+}

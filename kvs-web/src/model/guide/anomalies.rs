@@ -20,10 +20,14 @@ impl GuidedPlayer {
         self.update_explanation();
     }
 
-    /// Tells the player whether to stop at anomalies. A scene never stops at them.
+    /// Tells the player whether to stop at anomalies.
     pub(super) fn sync_stop_setting(&mut self) {
-        self.player
-            .set_pauses_at_violations(self.stops_at_anomalies && self.playthrough.is_none());
+        self.player.set_pauses_at_violations(self.may_stop());
+    }
+
+    /// Whether the run stops at anomalies. Scenes and comparisons never do.
+    fn may_stop(&self) -> bool {
+        self.stops_at_anomalies && self.playthrough.is_none() && !self.is_compared
     }
 
     /// Explains the anomaly at which the run has stopped, and drops the explanation when the run continues.
@@ -33,7 +37,7 @@ impl GuidedPlayer {
             self.is_seeking_start = false;
             self.sync_stop_setting();
             // A link that was shared at an anomaly should open paused at that anomaly.
-            if self.stops_at_anomalies && self.playthrough.is_none() {
+            if self.may_stop() {
                 self.player.pause_at_anomaly();
             }
         }

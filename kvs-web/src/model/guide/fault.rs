@@ -4,7 +4,7 @@
 //! after a seek, an undo, or a switch to another store.
 
 use kvs_draw::command::Speed;
-use kvs_draw::player::Player;
+use kvs_draw::player::{Player, ReadingTime};
 use kvs_process::time::{Span, Time};
 use kvs_sim::fault::FaultStory;
 use kvs_sim::{Input, Recording};
@@ -24,8 +24,8 @@ pub struct FollowedFault {
     recording: Recording,
     /// The index of the fault among the run's inputs.
     input: usize,
-    /// How long playback has been waiting at the current step, in real milliseconds.
-    reading_ms: f64,
+    /// How long playback has been waiting at the current step.
+    reading: ReadingTime,
 }
 
 impl FollowedFault {
@@ -43,7 +43,7 @@ impl FollowedFault {
             story: player.fault_story(input)?,
             recording: player.recording().clone(),
             input,
-            reading_ms: 0.0,
+            reading: ReadingTime::default(),
         })
     }
 
@@ -79,12 +79,12 @@ impl FollowedFault {
             return span;
         }
 
-        self.reading_ms += elapsed_ms * player.speed().factor() / Speed::default().factor();
-        let is_read = self.reading_ms >= step.sentence.split(' ').count().max(WORDS_MIN) as f64 * READING_MS_PER_WORD;
+        let scaled_ms = elapsed_ms * player.speed().factor() / Speed::default().factor();
+        let is_read = self.reading.add(now, scaled_ms)
+            >= step.sentence.split(' ').count().max(WORDS_MIN) as f64 * READING_MS_PER_WORD;
         if now == step.at && !is_read {
             return Span::ZERO;
         }
-        self.reading_ms = 0.0;
         span.min(self.time_of(position + 1).since(now))
     }
 }

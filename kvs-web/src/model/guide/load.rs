@@ -4,6 +4,8 @@
 //! [`begin`](GuidedPlayer::begin) takes the player to the first moment to show. [`open`](GuidedPlayer::open) does both.
 //! For an embedded scene, the two are called separately, because the scene doesn't begin until it is mounted in a page.
 
+use std::rc::Rc;
+
 use kvs_draw::command::Command;
 use kvs_draw::player::{Changes, CommandError, Criterion, Player};
 use kvs_draw::stage::StageOptions;
@@ -31,10 +33,10 @@ impl GuidedPlayer {
     /// Takes over the scene and the display settings of `start`, without loading its recording.
     pub fn configure(&mut self, start: &Start) {
         self.playthrough = start.scene.clone().map(Playthrough::new);
-        self.opening = if self.playthrough.is_none() {
-            Opening::recognize(&start.recording, &self.catalog)
-        } else {
-            None
+        self.opening = match (&start.opening, &start.scene) {
+            (Some(opening), _) => Some(opening.clone()),
+            (None, None) => Opening::recognize(&start.recording, &self.catalog).map(Rc::new),
+            (None, Some(_)) => None,
         };
         self.is_zoo = false;
         self.fault = None;
@@ -93,7 +95,7 @@ impl GuidedPlayer {
     }
 
     /// Shows the last request message by message, but only if its client is still waiting at the instant `at`.
-    fn follow_pending_request(&mut self, at: Time) {
+    pub(super) fn follow_pending_request(&mut self, at: Time) {
         let path = self.player.follow_last_call(at);
         let is_pending = path.is_some_and(|path| match path.ending {
             PathEnd::Reply(end) | PathEnd::Timeout(end) => at < end,

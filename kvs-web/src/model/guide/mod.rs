@@ -22,8 +22,8 @@ use kvs_draw::player::{Changes, CommandError, Player};
 use kvs_lesson::playthrough::{PassageState, Playthrough, SceneAction};
 use kvs_lesson::work::{FoundRun, JobReport};
 use kvs_process::store::{Catalog, Figure};
-use kvs_process::time::Time;
-use kvs_sim::Input;
+use kvs_process::time::{Span, Time};
+use kvs_sim::{Input, Recording};
 
 pub use self::fault::FollowedFault;
 use super::anomaly::AnomalyExplanation;
@@ -67,8 +67,10 @@ pub struct GuidedPlayer {
     pub playthrough: Option<Playthrough>,
     /// Whether the run is shown with the menus for choosing and composing a store.
     pub is_zoo: bool,
+    /// Whether the run is one side of a comparison, where it must not pause by itself.
+    is_compared: bool,
     /// The prepared opening that this run began with, which provides its caption and buttons.
-    opening: Option<Opening>,
+    opening: Option<Rc<Opening>>,
     /// The last example of a violation that the "Show me" button played. It stays here even after the reader changes or
     /// leaves that run, so use [`Self::example()`] to get it only while it is current.
     example: Option<Example>,
@@ -109,6 +111,7 @@ impl GuidedPlayer {
             player,
             playthrough: None,
             is_zoo: false,
+            is_compared: false,
             opening: None,
             example: None,
             previous_store: None,
@@ -125,6 +128,47 @@ impl GuidedPlayer {
             is_paused_by_reader: false,
             is_stepping: false,
         }
+    }
+
+    /// The stores that the reader can change to.
+    pub(crate) fn catalog(&self) -> &Catalog {
+        &self.catalog
+    }
+
+    /// Makes the run one side of a comparison, or lets it go on alone.
+    pub(crate) fn set_compared(&mut self, is_compared: bool) {
+        self.is_compared = is_compared;
+        self.previous_store = None;
+        self.example = None;
+        self.explanation = None;
+        self.player.set_pauses_when_stuck(!is_compared);
+        self.sync_stop_setting();
+    }
+
+    /// Opens the other side of a comparison: another run at the same instant, with the same buttons and settings.
+    pub(crate) fn beside(&self, recording: Recording) -> Self {
+        let mut other = Self {
+            is_zoo: self.is_zoo,
+            is_compared: true,
+            opening: self.opening.clone(),
+            hidden: self.hidden.clone(),
+            reduces_motion: self.reduces_motion,
+            wants_to_follow_requests: self.wants_to_follow_requests,
+            stops_at_anomalies: self.stops_at_anomalies,
+            is_paused_by_reader: self.is_paused_by_reader,
+            ..Self::new(self.player.beside(recording), &self.catalog)
+        };
+        other.follow_pending_request(self.player.instant());
+        other
+    }
+
+    /// Replaces the run by one of another store, and goes on from the same instant. Can be undone.
+    pub(crate) fn replace_run(&mut self, recording: Recording) -> Result<Changes, CommandError> {
+        let now = self.player.instant();
+        let changes = self.player.apply(Command::Open(Box::new(recording), now))?;
+        self.follow_pending_request(now);
+        self.update_fault();
+        Ok(changes.and(self.player.apply(self.resume_command())?))
     }
 
     /// Returns how long the picture will stay still while the run plays, in milliseconds of real time. `None` if
@@ -178,8 +222,7 @@ impl GuidedPlayer {
 
     fn apply_in_free_play(&mut self, command: Command) -> Result<Changes, CommandError> {
         if command == Command::StepForward {
-            self.player.follow_queued_call();
-            self.update_fault();
+            self.follow_queued_call();
         }
         if let Some(time) = self.along_fault(&command) {
             return self.apply_all([Command::Pause, Command::Seek(time)]);
@@ -210,7 +253,7 @@ impl GuidedPlayer {
 
         // If the reader has changed the store or its options, show what difference that makes. Returning from an
         // example to the reader's own run can change the options, too, but that doesn't count.
-        if old_config != *self.player.config() && (switches_store || !was_example) {
+        if old_config != *self.player.config() && (switches_store || !was_example) && !self.is_compared {
             self.compare_with(&old_config);
             if was_following {
                 changes = changes.and(self.show_last_path()?);
@@ -230,9 +273,25 @@ impl GuidedPlayer {
         Ok(changes)
     }
 
+    /// Goes on to the story of a request that has waited for an earlier one, if it has begun.
+    pub(crate) fn follow_queued_call(&mut self) {
+        self.player.follow_queued_call();
+        self.update_fault();
+    }
+
+    /// Returns the instants at which the steps of the current story are complete.
+    pub(crate) fn stops(&self) -> Vec<Time> {
+        match (&self.fault, self.player.followed()) {
+            (Some(fault), _) => (0..=fault.story.steps.len()).map(|step| fault.time_of(step)).collect(),
+            (None, Some(followed)) => followed.stops().collect(),
+            (None, None) => Vec::new(),
+        }
+    }
+
     fn update_fault(&mut self) {
         let previous = self.fault.take();
-        if !self.is_zoo || self.is_opening() || self.example().is_some() || self.player.is_seeking() {
+        let tells_faults = self.is_zoo || self.is_compared;
+        if !tells_faults || self.is_opening() || self.example().is_some() || self.player.is_seeking() {
             return;
         }
         self.fault = FollowedFault::current(&self.player, previous);
@@ -300,7 +359,7 @@ impl GuidedPlayer {
         }
     }
 
-    fn apply_all(&mut self, commands: impl IntoIterator<Item = Command>) -> Result<Changes, CommandError> {
+    pub(crate) fn apply_all(&mut self, commands: impl IntoIterator<Item = Command>) -> Result<Changes, CommandError> {
         let mut changes = Changes::default();
         for command in commands {
             changes = changes.and(self.apply(command)?);
@@ -315,12 +374,22 @@ impl GuidedPlayer {
             return playthrough.advance(elapsed_ms, self.reduces_motion, &mut self.player, &mut has_time);
         }
 
-        let mut span = self.player.simulated_time(elapsed_ms);
-        let shows_fault = self.wants_to_follow_requests && self.fault_caption().is_some();
-        if shows_fault && let Some(fault) = &mut self.fault {
-            span = fault.pace(span, elapsed_ms, &self.player);
-        }
+        let span = self.pace(elapsed_ms);
+        self.advance_by(span, has_time)
+    }
 
+    /// Returns how much simulated time a frame of `elapsed_ms` should cover in free play. Call this once per frame.
+    pub(crate) fn pace(&mut self, elapsed_ms: f64) -> Span {
+        let span = self.player.simulated_time(elapsed_ms);
+        let shows_fault = self.wants_to_follow_requests && self.fault_caption().is_some();
+        match &mut self.fault {
+            Some(fault) if shows_fault => fault.pace(span, elapsed_ms, &self.player),
+            _ => span,
+        }
+    }
+
+    /// Advances free play by a span of simulated time, or continues its seek.
+    pub(crate) fn advance_by(&mut self, span: Span, has_time: impl FnMut() -> bool) -> Result<Changes, CommandError> {
         // If an example of a violation is playing, pause at the instant at which the guarantee breaks.
         let now = self.player.now();
         let end = self.example().map(|example| example.end).filter(|end| now < *end);

@@ -52,12 +52,17 @@ impl GuidedPlayer {
             // A reader who is halfway through the opening's task still needs its instruction, which begins in bold.
             let instruction = self
                 .caption()
+                .filter(|_| !self.is_compared)
                 .and_then(|caption| Some(caption[caption.find("**")?..].to_owned()));
             return instruction
                 .or(state)
                 .map_or_else(|| conclusion.clone(), |more| format!("{conclusion} {more}"));
         }
         let state = abandoned_request(&self.player).or(state);
+        if self.is_compared {
+            // The hints would appear twice.
+            return state.unwrap_or_default();
+        }
         if self.player.world().cuts().next().is_some() {
             return state.unwrap_or_default() + " " + HOW_TO_HEAL;
         }
@@ -73,7 +78,7 @@ impl GuidedPlayer {
         if self.is_stepping && !self.player.is_playing() && self.fault_caption().is_none() {
             return Some(newest_first(&self.player, Filter::All).next()?.text);
         }
-        if let Some(caption) = self.caption().filter(|_| self.fault.is_none()) {
+        if let Some(caption) = self.caption().filter(|_| self.fault.is_none() && !self.is_compared) {
             return Some(caption);
         }
         if let Some(previous) = &mut self.previous_store
@@ -151,7 +156,7 @@ impl GuidedPlayer {
         };
         StageOptions {
             hidden: self.hidden.clone(),
-            has_link_menus: self.is_zoo,
+            has_link_menus: self.is_zoo || self.is_compared,
             ..options
         }
     }
@@ -196,7 +201,7 @@ impl GuidedPlayer {
     }
 
     /// Returns the recording without the inputs that are still to come.
-    fn recording_so_far(&self) -> Recording {
+    pub(crate) fn recording_so_far(&self) -> Recording {
         let mut recording = self.player.recording().clone();
         recording.swap_tail(self.player.inputs_done(), Vec::new());
         recording

@@ -3,6 +3,8 @@
 //! There, the reader can switch to another store, play an *experiment* (a few statements that the store's [`Opening`]
 //! offers as a button), or watch an [`Example`] (a separate run that violates a guarantee).
 
+use std::rc::Rc;
+
 use kvs_core::catalog::parts::Composition;
 use kvs_draw::command::Command;
 use kvs_draw::keyspace::spare_servers;
@@ -37,7 +39,9 @@ impl GuidedPlayer {
 
         let run = translate_run(self.player.recording(), &config);
         // If the translated run matches no opening, keep the old opening's buttons.
-        self.opening = Opening::recognize(&run, &self.catalog).or(self.opening.take());
+        self.opening = Opening::recognize(&run, &self.catalog)
+            .map(Rc::new)
+            .or(self.opening.take());
         self.player.apply(Command::Open(Box::new(run), self.player.now()))
     }
 

@@ -20,8 +20,6 @@ pub const LIMIT_HELP: &str = "The highest request rate that the servers can hand
 /// The load curve of a store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoadCurve {
-    /// The index of the store in the job.
-    pub store: u32,
     /// The highest rate that the store's servers can handle, in requests per second.
     pub limit: u32,
     /// The bottleneck: the servers that are always busy when the rate reaches `limit`, such as `the leader`.
@@ -74,26 +72,22 @@ impl CurvePoint {
     }
 }
 
-/// Measures a load curve for each of `stores`, which are encoded as links. Reports each curve as soon as it is
-/// complete.
-pub fn load_curves(stores: &[String], catalog: &Catalog, report: &mut impl FnMut(WorkerReport)) {
-    for (index, link) in (0..).zip(stores) {
-        let config = match share::decode(link, catalog) {
-            Ok((recording, _)) => with_service_times(&recording.config),
-            Err(error) => return report(WorkerReport::Refused(error.to_string())),
-        };
-        let Some(Capacity { rate, bottleneck }) = capacity(&config) else {
-            return report(WorkerReport::Refused(
-                "clients of this store send one request at a time, so they can't overload it".into(),
-            ));
-        };
+/// Measures the load curve of the store that `link` names.
+pub fn load_curve(link: &str, catalog: &Catalog) -> WorkerReport {
+    let config = match share::decode(link, catalog) {
+        Ok((recording, _)) => with_service_times(&recording.config),
+        Err(error) => return WorkerReport::Refused(error.to_string()),
+    };
+    let Some(Capacity { rate, bottleneck }) = capacity(&config) else {
+        return WorkerReport::Refused(
+            "clients of this store send one request at a time, so they can't overload it".into(),
+        );
+    };
 
-        let points = CURVE_PERCENTS.map(|percent| measure(&config, (rate * percent / 100).max(1)).into());
-        report(WorkerReport::Load(LoadCurve {
-            store: index,
-            limit: rate,
-            limited_by: bottleneck,
-            points: points.into(),
-        }));
-    }
+    let points = CURVE_PERCENTS.map(|percent| measure(&config, (rate * percent / 100).max(1)).into());
+    WorkerReport::Load(LoadCurve {
+        limit: rate,
+        limited_by: bottleneck,
+        points: points.into(),
+    })
 }

@@ -30,8 +30,8 @@ pub enum WorkerJob {
     Check(CheckJob),
     /// Explain an anomaly of a run.
     Explain(ExplainJob),
-    /// Measure a load curve for each store. A store is given as a link to one of its runs.
-    Load(Vec<String>),
+    /// Measure the load curve of a store, which is given as a link to one of its runs.
+    Load(String),
 }
 
 impl WorkerJob {
@@ -44,7 +44,7 @@ impl WorkerJob {
     ) {
         match self {
             Self::Lesson(job) => job.execute(library, &mut |update| report(WorkerReport::Lesson(update))),
-            Self::Load(stores) => load::load_curves(&stores, library.catalog(), report),
+            Self::Load(link) => report(load::load_curve(&link, library.catalog())),
             Self::Check(job) => report(IncrementalChecker::check(checker, &job, library.catalog())),
             Self::Explain(job) => report(job.execute(library.catalog())),
         }

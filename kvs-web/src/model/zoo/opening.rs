@@ -12,7 +12,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, Names, Store};
 use kvs_process::time::Time;
 use kvs_sim::check::play_within;
-use kvs_sim::schedule::{RunLimits, SceneHeader, Schedule, Statement};
+use kvs_sim::schedule::{Line, RunLimits, SceneHeader, Schedule, Statement};
 use kvs_sim::{Input, Recording};
 
 use super::translate::translate_request;
@@ -34,6 +34,7 @@ pub fn preset_start(store: &Store, catalog: &Catalog) -> Start {
 }
 
 /// A store's opening, played up to the point where the reader takes over.
+#[derive(Debug, PartialEq)]
 pub struct Opening {
     start: Start,
     header: SceneHeader,
@@ -55,11 +56,20 @@ pub struct ExperimentButton {
 impl Opening {
     /// Plays a store's opening up to its first caption. `None` if the store has no opening, or if the opening fails.
     pub fn new(store: &Store, catalog: &Catalog) -> Option<Self> {
-        let mut schedule = Schedule::parse(store.opening, catalog).ok()?;
+        let schedule = Schedule::parse(store.opening, catalog).ok()?;
+        Self::from_schedule(schedule)
+            .ok()
+            .filter(|opening| !opening.caption.is_empty())
+    }
+
+    /// Plays a schedule up to its first caption, or to its end if it has none. The error says how it fails.
+    pub(crate) fn from_schedule(mut schedule: Schedule) -> Result<Self, String> {
+        let is_caption = |line: &Line| matches!(line.statement, Statement::Say(_));
         let first_caption = schedule
             .lines
             .iter()
-            .position(|line| matches!(line.statement, Statement::Say(_)))?;
+            .position(is_caption)
+            .unwrap_or(schedule.lines.len());
 
         // Cut the schedule at its first caption. The rest isn't played, and only supplies the text and the solution.
         let mut captions = Vec::new();
@@ -75,15 +85,15 @@ impl Opening {
 
         schedule.config.name_by_site();
         let outcome = play_within(RunLimits::BROWSER, &schedule, &mut ());
-        if outcome.failure.is_some() {
-            return None;
+        if let Some(failure) = outcome.failure {
+            return Err(failure.to_string());
         }
         let start = Start {
             figure: schedule.header.figure,
             autoplay: true,
             ..Start::new(outcome.recording, outcome.end)
         };
-        Some(Self {
+        Ok(Self {
             start,
             header: schedule.header,
             caption: captions.join(" "),
@@ -119,6 +129,19 @@ impl Opening {
     /// Returns the run at the moment at which the reader takes over.
     pub fn into_start(self) -> Start {
         self.start
+    }
+
+    /// Like [`into_start`](Self::into_start), for an opening that no store has, and that [`recognize`](Self::recognize)
+    /// therefore can't find.
+    pub(crate) fn into_own_start(self) -> Start {
+        let start = Start {
+            hidden: self.header.hidden.clone(),
+            ..self.start.clone()
+        };
+        Start {
+            opening: Some(self.into()),
+            ..start
+        }
     }
 
     /// Returns the caption, or `None` once the reader has changed the run.

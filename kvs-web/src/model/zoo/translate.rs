@@ -1,11 +1,11 @@
-//! Translates a run for another store, keeping the same requests and faults at the same times.
+//! Translates requests and faults for another store, so that they mean the same there.
 //!
 //! The nodes of the two stores are matched by their *site*. The first client and the first replica of each shard are in
 //! Berlin, the second ones in Tokyo, and so on. So a partition that isolates Tokyo does so in both stores, however many
 //! servers Tokyo has. Requests are adapted to the store's values: a put may become an addition to a set or a counter,
 //! and vice versa.
 
-use kvs_process::message::Call;
+use kvs_draw::stage::takes_requests;
 use kvs_process::model::{KVSOperation, Key, Keyless, ObjectModel, UpdateType, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Role};
@@ -22,51 +22,185 @@ const VIEW_SERVICE_SITE: usize = 2;
 
 /// Translates a run for the store `config`. Leaves out the inputs that are impossible there.
 pub fn translate_run(run: &Recording, config: &ClusterConfig) -> Recording {
-    let old = &run.config;
-    let nodes = NodeMapping {
-        old: positions(old),
-        new: positions(config),
-    };
-    let counterpart = |node| nodes.counterpart(node);
-    // A cut that assigns every server to a side is a full partition. Its translation must also assign a side to the
-    // nodes that only the new store has.
-    let is_partition = |sides: &[Vec<NodeId>]| {
-        old.server_ids()
-            .all(|server| sides.iter().any(|side| side.contains(&server)))
-    };
-
+    let translation = Translation::new(&run.config, config);
     let mut translated = Recording::new(config.clone(), run.seed);
     let mut sim = Sim::new(config, run.seed, &mut ());
     for (at, input) in run.inputs() {
-        let input = match input {
-            Input::Cut(Links::Between(sides)) if is_partition(sides) => nodes.partition(sides).map(Input::Cut),
-            Input::Heal(Links::Between(sides)) if is_partition(sides) => nodes.partition(sides).map(Input::Heal),
-            Input::Call { client, call } => {
-                let call = Call {
-                    op: translate_request(&call.op, *client, old, config),
-                    to: call.to.and_then(counterpart),
-                };
-                counterpart(*client).map(|client| Input::Call {
-                    client,
-                    call: call.into(),
-                })
+        for counterpart in translation.input(input) {
+            if sim.dry_run(&counterpart).is_ok() {
+                translated.record(*at, counterpart);
             }
-            // An input about a particular message or layout of shards means nothing in a different store.
-            Input::Message { .. } => None,
-            Input::View { .. } if old.sharding != config.sharding => None,
-            _ => renumbered(input, &counterpart),
-        };
-        let Some(input) = input else { continue };
-        if sim.dry_run(&input).is_ok() {
-            translated.record(*at, input);
         }
     }
     translated
 }
 
+/// Returns how many inputs of a run have no counterpart in the store `config`.
+pub(crate) fn count_omissions(run: &Recording, config: &ClusterConfig) -> usize {
+    let translation = Translation::new(&run.config, config);
+    let mut sim = Sim::new(config, run.seed, &mut ());
+    let is_omitted = |(_, input): &&(_, Input)| {
+        let counterparts = translation.input(input);
+        counterparts.iter().all(|counterpart| sim.dry_run(counterpart).is_err())
+    };
+    run.inputs().iter().filter(is_omitted).count()
+}
+
+/// Translates the inputs of one store, the source, for another, the target.
+pub(crate) struct Translation<'a> {
+    source: &'a ClusterConfig,
+    target: &'a ClusterConfig,
+    /// The position of each node of the source, in the order of their IDs.
+    source_nodes: Vec<NodePosition>,
+    target_nodes: Vec<NodePosition>,
+}
+
+impl<'a> Translation<'a> {
+    pub(crate) fn new(source: &'a ClusterConfig, target: &'a ClusterConfig) -> Self {
+        Self {
+            source,
+            target,
+            source_nodes: positions(source),
+            target_nodes: positions(target),
+        }
+    }
+
+    /// Returns the inputs that mean the same in the target. There are several if one server stands for a whole site.
+    pub(crate) fn input(&self, input: &Input) -> Vec<Input> {
+        if let Some(server) = affected_server(input) {
+            let counterparts = self.counterparts(server).into_iter();
+            return counterparts
+                .filter_map(|other| renumbered(input, &|_| Some(other)))
+                .collect();
+        }
+        Vec::from_iter(self.single_input(input))
+    }
+
+    fn single_input(&self, input: &Input) -> Option<Input> {
+        let counterpart = |node| self.counterparts(node).first().copied();
+        let entry_point = |server| {
+            let mut counterparts = self.counterparts(server).into_iter();
+            counterparts.find(|other| takes_requests(self.target, *other))
+        };
+        match input {
+            Input::Cut(links) => self.links(links).map(Input::Cut),
+            Input::Heal(links) => self.links(links).map(Input::Heal),
+            Input::Call { client, call } => Some(Input::call(
+                counterpart(*client)?,
+                translate_request(&call.op, *client, self.source, self.target),
+                call.to.and_then(entry_point),
+            )),
+            Input::Connect {
+                client,
+                server: Some(server),
+            } => Some(Input::Connect {
+                client: counterpart(*client)?,
+                server: Some(entry_point(*server)?),
+            }),
+            // An input about a particular message or layout of shards means nothing in a different store.
+            Input::Message { .. } => None,
+            Input::View { .. } if self.source.sharding != self.target.sharding => None,
+            _ => renumbered(input, &counterpart),
+        }
+    }
+
+    /// Returns the nodes of the target that a node of the source stands for.
+    fn counterparts(&self, node: NodeId) -> Vec<NodeId> {
+        let Some(source) = self.source_nodes.get(node.index()) else {
+            return Vec::new();
+        };
+        // A Raft server does the work of a proposer, an acceptor and a replica.
+        let does_all_work = source.role == Role::Replica && !self.source.has_role(Role::Acceptor);
+        let does_same_work = |target: &&NodePosition| {
+            target.role == source.role || (does_all_work && matches!(target.role, Role::Proposer | Role::Acceptor))
+        };
+        let is_in_same_place = |target: &&NodePosition| match source.shard.zip(target.shard) {
+            // The only server of a shard has the same keys, wherever it is.
+            Some((one, other)) if self.target.shard_size() == Some(1) => one == other,
+            Some((one, other)) => one == other && target.site == source.site % self.target.sites() as usize,
+            None => target.site == source.site,
+        };
+        let matching = self.target_nodes.iter().filter(does_same_work).filter(is_in_same_place);
+        matching.map(|target| target.node).collect()
+    }
+
+    /// Translates the links between groups of nodes. Returns `None` if no link of the target is among them.
+    pub(crate) fn links(&self, links: &Links) -> Option<Links> {
+        let translated = match links {
+            Links::Between(groups) => {
+                let mut groups = self.groups(groups);
+                groups.retain(|group| !group.is_empty());
+                Links::Between(groups)
+            }
+            Links::OneWay { from, to } => {
+                let [from, to] = self.groups(&[from.clone(), to.clone()]).try_into().ok()?;
+                Links::OneWay { from, to }
+            }
+        };
+        (!translated.directions().is_empty()).then_some(translated)
+    }
+
+    /// Puts each node of the target into the group that has its closest match in the source.
+    fn groups(&self, groups: &[Vec<NodeId>]) -> Vec<Vec<NodeId>> {
+        let group_of = |node: NodeId| groups.iter().position(|group| group.contains(&node));
+        let is_partition = self.source.server_ids().all(|server| group_of(server).is_some());
+        let spares_clients = self.source.client_ids().all(|client| group_of(client).is_none());
+        let main_group = self.main_group(groups, is_partition);
+
+        let mut translated = vec![Vec::new(); groups.len()];
+        for target in &self.target_nodes {
+            let group = match target.nearest_among(&self.source_nodes) {
+                Some(nearest) => group_of(nearest),
+                None if target.role == Role::Client && spares_clients => None,
+                None => {
+                    let is_neighbor = |source: &&NodePosition| source.site == target.site && target.role != Role::Proxy;
+                    let mut neighbors = self.source_nodes.iter().filter(is_neighbor);
+                    let side = neighbors.find_map(|neighbor| group_of(neighbor.node).filter(|_| is_partition));
+                    side.or(main_group)
+                }
+            };
+            if let Some(group) = group {
+                translated[group].push(target.node);
+            }
+        }
+        translated
+    }
+
+    /// Returns the group with the most servers, which gets the nodes that belong to no site of the source, such as a
+    /// proxy. Unless the groups are a partition of all servers, it must have a majority.
+    fn main_group(&self, groups: &[Vec<NodeId>], is_partition: bool) -> Option<usize> {
+        let servers = |group: &usize| {
+            groups[*group]
+                .iter()
+                .filter(|node| self.source.is_server(**node))
+                .count()
+        };
+        let largest = (0..groups.len()).rev().max_by_key(servers)?;
+        (is_partition || 2 * servers(&largest) > self.source.servers as usize).then_some(largest)
+    }
+}
+
+/// Returns the server that an input is about, if it is about exactly one.
+pub(crate) fn affected_server(input: &Input) -> Option<NodeId> {
+    match *input {
+        Input::Crash(node)
+        | Input::Restart(node)
+        | Input::Wipe(node)
+        | Input::Pause(node)
+        | Input::Resume(node)
+        | Input::Clock { node, .. }
+        | Input::ClockSpeed { node, .. }
+        | Input::Slow { node, .. }
+        | Input::Fire { node, .. }
+        | Input::FlipBit { node, .. }
+        | Input::DamageFile { node, .. } => Some(node),
+        _ => None,
+    }
+}
+
 /// Rewrites a request for the store `from` so that it suits the value type of the store `to`. For example, a put may
 /// become an addition to a set. A request without an equivalent is returned unchanged.
-pub(super) fn translate_request(
+pub(crate) fn translate_request(
     op: &KVSOperation,
     client: NodeId,
     from: &ClusterConfig,
@@ -119,70 +253,35 @@ fn written_value(op: &KVSOperation, client_index: usize, config: &ClusterConfig)
     }
 }
 
-/// Matches the nodes of the old store with those of the new store. Both lists are indexed by node.
-struct NodeMapping {
-    old: Vec<NodePosition>,
-    new: Vec<NodePosition>,
-}
-
-impl NodeMapping {
-    /// Returns the new node that has the same position as an old node.
-    fn counterpart(&self, node: NodeId) -> Option<NodeId> {
-        self.old.get(node.index())?.same_among(&self.new)
-    }
-
-    /// Translates a partition: each node of the new store joins the same side as its closest match in the old store.
-    /// Returns `None` if that leaves fewer than two sides.
-    fn partition(&self, old_sides: &[Vec<NodeId>]) -> Option<Links> {
-        let mut sides = Vec::new();
-        for old_side in old_sides {
-            let side: Vec<NodeId> = self
-                .new
-                .iter()
-                .filter(|position| old_side.contains(&position.nearest_among(&self.old)))
-                .map(|position| position.node)
-                .collect();
-            if !side.is_empty() {
-                sides.push(side);
-            }
-        }
-        (sides.len() > 1).then_some(Links::Between(sides))
-    }
-}
-
 /// The position of a node, in terms that mean the same in all stores.
 #[derive(Clone, Copy)]
 struct NodePosition {
     node: NodeId,
     role: Role,
-    shard: u32,
+    /// `None` for a node that belongs to no shard.
+    shard: Option<u32>,
     site: usize,
 }
 
 impl NodePosition {
-    /// Returns the node of another store that has the same role, shard and site.
-    fn same_among(self, others: &[Self]) -> Option<NodeId> {
-        others
-            .iter()
-            .find(|other| other.role == self.role && other.shard == self.shard && other.site == self.site)
-            .map(|other| other.node)
-    }
-
-    /// Returns this node's closest match among the nodes of another store. Prefers a node with the same role, shard and
-    /// site, then any node at the same site, and falls back to the first server.
-    fn nearest_among(self, others: &[Self]) -> NodeId {
-        let neighbor = others
-            .iter()
-            .find(|other| other.site == self.site)
-            .map(|other| other.node);
-        self.same_among(others).or(neighbor).unwrap_or(NodeId(0))
+    /// Returns this node's closest match at the same site of another store: a node with the same role and shard, then
+    /// one with the same role, and then, for a server that isn't a proxy, a replica.
+    fn nearest_among(self, others: &[Self]) -> Option<NodeId> {
+        let neighbors = || others.iter().filter(move |other| other.site == self.site);
+        let colleagues = || neighbors().filter(move |other| other.role == self.role);
+        let may_be_replica = !matches!(self.role, Role::Client | Role::Proxy);
+        let nearest = colleagues()
+            .find(|other| other.shard == self.shard)
+            .or_else(|| colleagues().next())
+            .or_else(|| neighbors().find(|other| may_be_replica && other.role == Role::Replica))?;
+        Some(nearest.node)
     }
 }
 
 /// Returns the positions of all nodes, in the order of their IDs.
 fn positions(config: &ClusterConfig) -> Vec<NodePosition> {
     // A node's site is its index among the nodes with the same role and shard. If each shard has only one server, that
-    // would put all servers at the first site, so they all count as shard 0 instead.
+    // would put all servers at the first site, so they are counted across shards instead.
     let has_replicated_shards = config.shard_size().is_some_and(|size| size > 1);
     let mut positions: Vec<NodePosition> = Vec::new();
     for node in config.server_ids().chain(config.client_ids()) {
@@ -190,18 +289,12 @@ fn positions(config: &ClusterConfig) -> Vec<NodePosition> {
             Role::Server => Role::Replica,
             role => role,
         };
-        let shard = if has_replicated_shards && role != Role::Client {
-            config.shard_index(node).unwrap_or(0)
-        } else {
-            0
-        };
+        let shard = config.shard_index(node).filter(|_| role != Role::Client);
+        let is_peer = |other: &&NodePosition| other.role == role && (other.shard == shard || !has_replicated_shards);
         let site = if role == Role::ViewService {
             VIEW_SERVICE_SITE
         } else {
-            positions
-                .iter()
-                .filter(|other| other.role == role && other.shard == shard)
-                .count()
+            positions.iter().filter(is_peer).count()
         };
         positions.push(NodePosition {
             node,

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use gloo_timers::callback::Timeout;
 use yew::prelude::*;
 
-use crate::model::guide::GuidedPlayer;
+use crate::model::compare::{Runs, Side};
 use crate::model::start::Start;
 use crate::ui::address::{set_title, update_address};
 use crate::ui::library;
@@ -47,21 +47,25 @@ pub(super) struct AddressBar {
 
 impl AddressBar {
     pub(super) fn new(player: &SharedPlayer) -> Self {
-        player.guided(update_title);
+        player.runs(update_title);
         Self { timer: None }
     }
 
     pub(super) fn sync(&mut self, player: &SharedPlayer) {
-        player.guided(update_title);
+        player.runs(update_title);
         // Keep the URL of a scene. It contains the scene's schedule, which a link to the run would lose.
         let is_free_play = player.guided(|run| run.playthrough.is_none());
         let player = player.clone();
-        self.timer = is_free_play.then(|| update_address(move || player.guided(GuidedPlayer::link)));
+        self.timer = is_free_play.then(|| update_address(move || player.runs(Runs::link)));
     }
 }
 
 /// Sets the page's title to the scene or the store, so that tabs and history entries can be told apart.
-fn update_title(run: &GuidedPlayer) {
+fn update_title(runs: &Runs) {
+    if runs.is_comparison() {
+        return set_title(&runs.titles().join(" and "));
+    }
+    let run = runs.side(Side::First);
     let scene_title = run
         .playthrough
         .as_ref()

@@ -9,7 +9,7 @@ use yew::Context;
 
 use super::panel_cache::BATCHES;
 use super::{App, Msg};
-use crate::model::guide::GuidedPlayer;
+use crate::model::compare::{Runs, Side};
 use crate::ui::frame::{FrameLoop, elapsed_ms};
 
 /// The minimum time between two updates of a panel while the run plays.
@@ -34,14 +34,14 @@ pub(super) struct Animation {
 
 impl Animation {
     /// Requests a frame if the run is moving and visible, and suspends the animation otherwise.
-    pub(super) fn update(&mut self, ctx: &Context<App>, run: &mut GuidedPlayer) {
-        if !is_moving(&run.player) {
+    pub(super) fn update(&mut self, ctx: &Context<App>, runs: &mut Runs) {
+        if !runs.is_moving() {
             self.frames.pause();
-        } else if self.is_out_of_sight || run.is_dormant() {
+        } else if self.is_out_of_sight || runs.side_mut(Side::First).is_dormant() {
             self.frames.stop();
         } else {
             self.frames
-                .request_after(run.idle_ms().unwrap_or_default(), ctx.link().callback(Msg::Frame));
+                .request_after(runs.idle_ms().unwrap_or_default(), ctx.link().callback(Msg::Frame));
         }
     }
 
@@ -57,24 +57,14 @@ impl Animation {
 
     /// Advances the run by the time since the previous frame, as far as this frame's budget allows. If time
     /// `is_frozen`, only a seek goes on.
-    pub(super) fn simulate(
-        &mut self,
-        run: &mut GuidedPlayer,
-        now_ms: f64,
-        is_frozen: bool,
-    ) -> Result<Changes, CommandError> {
-        let budget_ms = if self.is_batch_due(&run.player, now_ms) {
+    pub(super) fn simulate(&mut self, runs: &mut Runs, now_ms: f64, is_frozen: bool) -> Result<Changes, CommandError> {
+        let budget_ms = if self.is_batch_due(&runs.side(Side::First).player, now_ms) {
             BUDGET_WITH_PANELS_MS
         } else {
             BUDGET_MS
         };
         let deadline_ms = elapsed_ms() + budget_ms;
         let frame_ms = self.frames.begin_frame(now_ms);
-        run.advance(if is_frozen { 0.0 } else { frame_ms }, || elapsed_ms() < deadline_ms)
+        runs.advance(if is_frozen { 0.0 } else { frame_ms }, || elapsed_ms() < deadline_ms)
     }
-}
-
-/// Whether the run needs another frame.
-pub(super) fn is_moving(player: &Player) -> bool {
-    player.is_playing() || player.is_seeking()
 }

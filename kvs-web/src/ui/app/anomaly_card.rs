@@ -8,7 +8,6 @@ use std::rc::Rc;
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_draw::stage::AnomalyHighlight;
-use kvs_lesson::share;
 use kvs_sim::check::Anomaly;
 use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
@@ -16,7 +15,6 @@ use yew::prelude::*;
 use crate::model::anomaly::{AnomalyExplanation, Evidence, ExplainedStep, HopLabel, RunWithFix};
 use crate::model::guide::GuideEvent;
 use crate::model::work::{ExplainJob, WorkerJob};
-use crate::ui::compare::fix_dialog::FixDialog;
 use crate::ui::focus::{focus_near, scroll_to};
 use crate::ui::panels::emphasis::rich_text;
 use crate::ui::saved::{load_setting, save_setting};
@@ -38,6 +36,8 @@ pub(super) struct AnomalyCardProps {
     pub(super) on_event: Callback<GuideEvent>,
     /// Called when the user points at a step of the explanation, with the events that the figures should highlight.
     pub(super) on_point: Callback<Evidence>,
+    /// Puts the run with a fix beside this one.
+    pub(super) on_compare: Callback<RunWithFix>,
     /// Whether the run is embedded in a chapter, where the card can't link to other runs.
     pub(super) is_embedded: bool,
 }
@@ -49,7 +49,6 @@ pub(super) struct AnomalyCardProps {
 pub(super) fn AnomalyCard(props: &AnomalyCardProps) -> Html {
     let explanation = props.player.guided(|run| run.explanation.clone());
     use_explanation_worker(&props.player, explanation.clone(), &props.on_event);
-    let (fix_dialog, on_compare) = use_fix_dialog(explanation.as_ref(), props);
     let explanation = explanation.as_deref();
 
     // An embedded run may open at an anomaly. Don't scroll the chapter in that case, because the reader hasn't done
@@ -60,7 +59,7 @@ pub(super) fn AnomalyCard(props: &AnomalyCardProps) -> Html {
     let is_shown = explanation.is_some();
     let class = explanation.map(|explanation| if explanation.is_long { "panel long" } else { "panel" });
     let headline = explanation.map(|explanation| explanation.outcome.clone());
-    html! { <>
+    html! {
         <div ref={card} class={classes!("anomaly", class)} data-testid={is_shown.then_some("anomaly")}
             role={is_shown.then_some("region")} aria-label={is_shown.then_some("A guarantee broke")}>
             <div role="status" class="headline">{ headline }</div>
@@ -70,13 +69,12 @@ pub(super) fn AnomalyCard(props: &AnomalyCardProps) -> Html {
                 if explanation.is_long || !explanation.hop_labels.is_empty() {
                     { hop_list(&explanation.hop_labels) }
                 }
-                { buttons(explanation, props, &on_compare) }
+                { buttons(explanation, props) }
                 { reasons(explanation, props) }
                 <p data-testid="broken-guarantee">{ &explanation.guarantee }</p>
             }
         </div>
-        { fix_dialog }
-    </> }
+    }
 }
 
 /// Starts a worker to complete the explanation, if it is partial.
@@ -108,34 +106,6 @@ fn start_worker(player: &SharedPlayer, anomaly: &Anomaly, on_event: &Callback<Gu
             None
         }
     }
-}
-
-/// Returns the dialog that compares the run with a fix, and a callback that opens it.
-#[hook]
-fn use_fix_dialog(
-    explanation: Option<&Rc<AnomalyExplanation>>,
-    props: &AnomalyCardProps,
-) -> (Html, Callback<Option<RunWithFix>>) {
-    // The fix is stored with its anomaly, so that the dialog disappears when the card shows another anomaly.
-    let opened = use_state(|| None::<(Anomaly, RunWithFix)>);
-
-    let dialog = if let Some(explanation) = explanation.cloned()
-        && let Some((anomaly, fixed)) = (*opened).clone()
-        && anomaly == explanation.anomaly
-    {
-        let opened = opened.clone();
-        let on_close = Callback::from(move |()| opened.set(None));
-        let actual = props
-            .player
-            .read(|player| share::encode(player.recording(), anomaly.at));
-        html! { <FixDialog {explanation} {actual} {fixed} {on_close} may_open={!props.is_embedded} /> }
-    } else {
-        Html::default()
-    };
-
-    let anomaly = explanation.map(|explanation| explanation.anomaly.clone());
-    let open = Callback::from(move |fix: Option<RunWithFix>| opened.set(anomaly.clone().zip(fix)));
-    (dialog, open)
 }
 
 /// Scrolls to each new anomaly, so that the stage, the headline and the buttons are visible together. Returns the
@@ -219,20 +189,18 @@ fn describe_fix(explanation: &AnomalyExplanation) -> String {
     }
 }
 
-fn buttons(
-    explanation: &AnomalyExplanation,
-    props: &AnomalyCardProps,
-    on_compare: &Callback<Option<RunWithFix>>,
-) -> Html {
+fn buttons(explanation: &AnomalyExplanation, props: &AnomalyCardProps) -> Html {
     let play = send_and_refocus(&props.send, Command::Play);
     let before = props.player.read(Player::time_before_violation);
     let rewind = before.map(|time| send_and_refocus(&props.send, Command::Seek(time)));
     let stops = props.player.guided(|run| run.stops_at_anomalies);
 
     // The button is shown even before the worker has found a fix, so that the layout doesn't shift.
-    let fix = explanation.fix.clone();
-    let has_fix = fix.is_some();
-    let compare = on_compare.reform(move |_| fix.clone());
+    let has_fix = explanation.fix.is_some();
+    let compare = explanation
+        .fix
+        .clone()
+        .map(|fix| props.on_compare.reform(move |_: MouseEvent| fix.clone()));
 
     html! {
         <div class="verbs">

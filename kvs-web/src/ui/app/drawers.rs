@@ -6,9 +6,7 @@ use yew::prelude::*;
 use super::panel_cache::PanelGroup;
 use super::parts::Parts;
 use super::{Msg, code};
-use crate::model::compare::ComparisonLink;
 use crate::model::start::Start;
-use crate::ui::library;
 use crate::ui::panels::menu::menu;
 use crate::ui::panels::{embed, guarantees, help, inspector, load, log, operations, options, schedule, search, share};
 
@@ -94,8 +92,8 @@ impl Drawers {
     pub(super) fn prepare_for(&mut self, start: &Start) {
         if start.opens_search {
             self.open = vec![Drawer::Search, Drawer::Options];
-        } else if start.scene.is_some() {
-            self.open.clear();
+        } else if start.scene.is_some() || start.second.is_some() {
+            self.close_all();
         }
     }
 
@@ -115,6 +113,10 @@ impl Drawers {
         self.open.retain(|open| *open != drawer);
     }
 
+    pub(super) fn close_all(&mut self) {
+        self.open.clear();
+    }
+
     pub(super) fn close_newest(&mut self) {
         if let Some(&newest) = self.open.first() {
             self.close(newest);
@@ -132,10 +134,7 @@ impl Drawers {
 pub(super) fn button(parts: &Parts<'_>, drawer: Drawer) -> Html {
     let testid = format!("open-{}", drawer.name());
     let is_open = parts.drawers.is_open(drawer);
-    let onclick = parts
-        .ctx
-        .link()
-        .callback(move |_: MouseEvent| Msg::ToggleDrawer(drawer));
+    let onclick = parts.callback(move |_: MouseEvent| Msg::ToggleDrawer(drawer));
     html! {
         <button class="opener" data-testid={testid} aria-expanded={is_open.to_string()} {onclick}>
             { drawer.label() }
@@ -146,16 +145,8 @@ pub(super) fn button(parts: &Parts<'_>, drawer: Drawer) -> Html {
 /// Renders the buttons that open drawers, and the "Tools" menu. They appear beside the time controls.
 pub(super) fn buttons(parts: &Parts<'_>) -> Html {
     use Drawer::{Code, Embed, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
-    let comparison = parts.panels.render(PanelGroup::Comparison, || {
-        let link = parts
-            .player
-            .read(|player| ComparisonLink::with_store(player.config(), library().catalog()).encode());
-        html! {
-            <a class="button" href={format!("#{link}")} data-testid="open-comparison">{ "Compare with others" }</a>
-        }
-    });
     let in_menu = [Servers, Requests, Events, Code, Guarantees, Load, Schedule, Help];
-    let menu_items = html! { <>{ for in_menu.map(|drawer| button(parts, drawer)) }{ comparison }</> };
+    let menu_items = in_menu.into_iter().map(|drawer| button(parts, drawer)).collect();
 
     html! {
         <div class="openers" role="group" aria-label="Panels">
@@ -232,7 +223,7 @@ fn contents(parts: &Parts<'_>, drawer: Drawer) -> Html {
         Drawer::Load => html! {
             <section class="panel">
                 <h2>{ "Load curve" }</h2>
-                <load::LoadCurves stores={vec![config()]} />
+                <load::LoadChart store={config()} />
             </section>
         },
         Drawer::Schedule => html! { <schedule::ScheduleDialog {send} {on_close} /> },

@@ -83,10 +83,6 @@ fn is_left_by_focused_control(event: &KeyboardEvent, focused_by: InputDevice) ->
 
 /// Whether a shortcut currently applies. If it doesn't, its key is left to the browser.
 fn applies(action: KeyAction, app: &App) -> bool {
-    // The dialog that compares two runs has its own shortcuts.
-    if app.find("dialog.fix-dialog").is_some() {
-        return false;
-    }
     match action {
         // The browser needs Escape to close an open menu.
         KeyAction::Escape => app.find("[popover]:popover-open").is_none(),

@@ -28,11 +28,9 @@ pub(super) fn page(parts: &Parts<'_>, tab: Option<SideTab>) -> Html {
                 <div class="about">
                     { parts.type_bar() }
                     <div class="about-openers">
+                        { parts.compare_menu() }
                         { drawers::button(parts, Drawer::Options) }
-                        <button class="full-screen" title="Full screen (f)" data-testid="full-screen"
-                            onclick={parts.ctx.link().callback(|_| Msg::Key(KeyAction::FullScreen))}>
-                            { "Full screen" }
-                        </button>
+                        { full_screen_button(parts) }
                     </div>
                 </div>
                 { parts.stage.view(parts) }
@@ -47,6 +45,15 @@ pub(super) fn page(parts: &Parts<'_>, tab: Option<SideTab>) -> Html {
                 </div>
             </main>
         </div>
+    }
+}
+
+pub(super) fn full_screen_button(parts: &Parts<'_>) -> Html {
+    let onclick = parts.ctx.link().callback(|_| Msg::Key(KeyAction::FullScreen));
+    html! {
+        <button class="full-screen" title="Full screen (f)" data-testid="full-screen" {onclick}>
+            { "Full screen" }
+        </button>
     }
 }
 
@@ -65,7 +72,7 @@ pub(super) fn zoo_in_chapter(parts: &Parts<'_>, tab: Option<SideTab>) -> Html {
     html! {
         <div class={classes!("page", "compact", "zoo", allowed_anomaly_class(parts))} data-testid="embedded">
             { parts.notice_bar() }
-            <div class="about">{ parts.type_bar() }</div>
+            <div class="about">{ parts.type_bar() }{ parts.compare_menu() }</div>
             { parts.stage.view(parts) }
             { parts.playback_controls() }
             { parts.verdict_and_experiments() }

@@ -13,6 +13,7 @@ use yew::AttrValue;
 
 use super::{Drawer, SideTab};
 use crate::model::anomaly::Evidence;
+use crate::model::compare::{ComparisonEvent, Side};
 use crate::model::guide::GuideEvent;
 use crate::model::keymap::KeyAction;
 use crate::model::work::Verdicts;
@@ -32,8 +33,12 @@ pub enum Msg {
     OpenMenu(Selection),
     /// Show a node or a message in a drawer.
     Inspect(Selection, Drawer),
-    /// A pointer or the keyboard has done something on the stage.
-    Gesture(Gesture),
+    /// A pointer or the keyboard has done something on the stage of a side.
+    Gesture(Side, Gesture),
+    /// Turn to a side of a comparison. The following commands, keys and drawers are about its store.
+    TurnTo(Side),
+    /// Start or end a comparison.
+    Compare(ComparisonEvent),
     /// Add the shard that this spare server belongs to.
     AddShard(NodeId),
     /// Bring a pane of the scene to the front.

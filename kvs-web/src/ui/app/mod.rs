@@ -1,9 +1,9 @@
-//! [`App`], the component that shows one run: on its own page, in a chapter, or on the front page.
+//! [`App`], the component that shows one run, or compares two: on its own page, in a chapter, or on the front page.
 //!
 //! The app owns the player and the state of the interface, such as the selection and the open drawers. Panels and
 //! listeners send it a [`Msg`], it applies the change to the player, and then it updates the panels, the pictures and
 //! the URL. Each of its concerns has a type of its own, such as `StageCanvas`, `FigureCanvas`, `Drawers` and
-//! `Animation`. Rendering only reads them, through `Parts`, which `layouts` and `scene` arrange.
+//! `Animation`. Rendering only reads them, through `Parts`, which `layouts`, `comparison` and `scene` arrange.
 //!
 //! Tests and scripts can rely on these selectors: `[data-node=Lima]`, `[data-link=Tokyo-Lima]` and
 //! `[data-message="17"]` on the stage, `[data-guarantee]` with its `data-verdict`, and the `data-testid` of each
@@ -13,6 +13,7 @@ mod address;
 mod animation;
 mod anomaly_card;
 mod code;
+mod comparison;
 mod drawers;
 mod figures;
 mod keys;
@@ -33,7 +34,7 @@ use std::rc::Rc;
 
 use address::AddressBar;
 pub use address::PageVisit;
-use animation::{Animation, is_moving};
+use animation::Animation;
 use anomaly_card::load_stop_setting;
 pub use drawers::Drawer;
 use drawers::Drawers;
@@ -53,13 +54,14 @@ pub use message::Msg;
 use panel_cache::{PanelCache, PanelGroup};
 use parts::Parts;
 use solved::SolvedReporter;
-use stage::StageCanvas;
+use stage::Stages;
 pub use tabs::SideTab;
 use wasm_bindgen::JsValue;
 use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
 use crate::model::anomaly::Evidence;
+use crate::model::compare::{Runs, Side};
 use crate::model::front;
 use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::keymap::KeyAction;
@@ -125,6 +127,7 @@ impl AppProps {
 
 /// The root component of a run.
 pub struct App {
+    /// The run that commands, keys and drawers are about. In a comparison, that is the one that the reader used last.
     player: SharedPlayer,
     drawers: Drawers,
     /// The result of the latest check of the guarantees.
@@ -135,7 +138,7 @@ pub struct App {
     pane: Option<Pane>,
     /// The tab beside the stage that the reader has chosen last.
     tab: Option<SideTab>,
-    stage: StageCanvas,
+    stages: Stages,
     figure: FigureCanvas,
     /// Whether to repaint all pictures after the next render. Painting has to wait until then, because the render may
     /// resize them.
@@ -174,7 +177,7 @@ impl Component for App {
             notice,
             pane: None,
             tab: None,
-            stage: StageCanvas::default(),
+            stages: Stages::default(),
             figure: FigureCanvas::default(),
             needs_paint: true,
             animation: Animation::default(),
@@ -192,7 +195,7 @@ impl Component for App {
         // too slow, so they leave the panel cache valid. Any other message invalidates it.
         let is_periodic = match msg {
             Msg::Frame(_) => true,
-            Msg::Judged(_) => self.player.read(is_moving),
+            Msg::Judged(_) => self.player.runs(Runs::is_moving),
             _ => false,
         };
 
@@ -212,7 +215,8 @@ impl Component for App {
             return false;
         };
         self.invalidate_all();
-        self.change_run(ctx, |run| run.open(&visit.start));
+        self.turn_to(Side::First);
+        self.change_runs(ctx, |runs, _| runs.open(&visit.start));
         self.notice.clone_from(&visit.error);
         self.drawers.prepare_for(&visit.start);
         true
@@ -223,7 +227,7 @@ impl Component for App {
             ctx,
             player: &self.player,
             panels: &self.panels,
-            stage: &self.stage,
+            stage: &self.stages[self.player.side],
             figure: &self.figure,
             drawers: &self.drawers,
             verdicts: self.verdicts.as_ref(),
@@ -234,6 +238,8 @@ impl Component for App {
             AppLocation::Front => html! {
                 <div class="page front-puzzle" data-testid="front-puzzle"><h2>{ front::HEADLINE }</h2>{ scene }</div>
             },
+            AppLocation::Chapter(_) if parts.is_comparison() => comparison::in_chapter(parts, &self.stages),
+            AppLocation::Page(_) if parts.is_comparison() => comparison::page(parts, &self.stages),
             AppLocation::Chapter(_) if self.has_scene() => {
                 html! { <div class="page compact" data-testid="embedded">{ scene }</div> }
             }
@@ -272,13 +278,20 @@ impl App {
             Msg::Command(command) => self.apply_command(ctx, command),
             Msg::Guide(event) => self.handle_guide_event(ctx, event),
             Msg::Key(action) => self.handle_key(ctx, action),
-            Msg::Select(selection) => self.stage.select(selection),
-            Msg::OpenMenu(selection) => self.stage.toggle_menu(selection),
+            Msg::Select(selection) => self.stages[self.player.side].select(selection),
+            Msg::OpenMenu(selection) => self.stages[self.player.side].toggle_menu(selection),
             Msg::Inspect(selection, drawer) => {
-                self.stage.select(selection);
+                self.stages[self.player.side].select(selection);
                 self.next_focus = self.drawers.open(drawer);
             }
-            Msg::AddShard(server) => self.change_run(ctx, |run| run.add_shard(server)),
+            Msg::AddShard(server) => self.change_runs(ctx, |runs, side| runs.side_mut(side).add_shard(server)),
+            Msg::TurnTo(side) => self.turn_to(side),
+            Msg::Compare(event) => {
+                self.turn_to(Side::First);
+                self.drawers.close_all();
+                self.change_runs(ctx, |runs, _| runs.change_comparison(event));
+                self.next_focus = Some(".difference, .stage > .canvas");
+            }
             Msg::Redraw => {}
             Msg::ChangedByScript(changes) => {
                 self.player.guided_mut(|run| run.on_external_change(changes));
@@ -294,20 +307,24 @@ impl App {
                 self.set_figure((tab == SideTab::Figures).then(|| self.player.guided(GuidedPlayer::shown_figure)));
             }
             Msg::Judged(verdicts) => self.verdicts = Some(verdicts),
-            Msg::DisplayChanged => self
-                .player
-                .guided_mut(|run| run.reduces_motion = prefers_reduced_motion()),
+            Msg::DisplayChanged => {
+                for side in Side::BOTH {
+                    self.player
+                        .on(side)
+                        .guided_mut(|run| run.reduces_motion = prefers_reduced_motion());
+                }
+            }
             Msg::Notice(notice) => self.notice = notice,
 
             // The arms below return their own result, because these messages don't always need a render.
             Msg::Frame(now_ms) => return self.handle_frame(ctx, now_ms),
-            Msg::Gesture(gesture) => return self.handle_gesture(ctx, gesture),
+            Msg::Gesture(side, gesture) => return self.handle_gesture(ctx, side, gesture),
             Msg::ShowPane(pane) => {
                 let previous = self.pane.replace(pane);
                 return previous != Some(pane);
             }
             Msg::Highlight(highlight) => {
-                self.stage.highlight = highlight;
+                self.stages[Side::First].highlight = highlight;
                 self.paint_stage();
                 return false;
             }
@@ -341,7 +358,7 @@ impl App {
         }
         let simulated = self
             .player
-            .guided_mut(|run| self.animation.simulate(run, now_ms, self.stage.freezes_time()));
+            .runs_mut(|runs| self.animation.simulate(runs, now_ms, self.stages.freezes_time()));
         let changes = match simulated {
             Ok(changes) => changes,
             Err(error) => {
@@ -398,27 +415,29 @@ impl App {
     }
 
     /// Handles a gesture on the stage. Returns whether the app must render again.
-    fn handle_gesture(&mut self, ctx: &Context<Self>, gesture: Gesture) -> bool {
-        let only_hovers = self.stage.hover(gesture);
+    fn handle_gesture(&mut self, ctx: &Context<Self>, side: Side, gesture: Gesture) -> bool {
+        let only_hovers = self.stages[side].hover(gesture);
         if only_hovers {
             return false;
         }
-        match self.player.guided(|run| self.stage.handle(run, gesture)) {
+        let is_same_side = side == self.player.side;
+        self.turn_to(side);
+        match self.player.guided(|run| self.stages[side].handle(run, gesture)) {
             Some(Intent::Apply(inputs)) => {
-                if self.player.guided(|run| run.is_zoo) {
+                if self.player.guided(|run| run.is_zoo) && !self.player.runs(Runs::is_comparison) {
                     // On a phone, the caption may have scrolled out of view.
                     self.bring_into_view(".stage");
                 }
                 self.apply_command(ctx, Command::Inputs(inputs));
             }
             Some(Intent::OpenMenu(selection)) => {
-                self.stage.toggle_menu(selection);
+                self.stages[side].toggle_menu(selection);
                 if let Gesture::Activate(_, InputDevice::Key) = gesture {
                     self.next_focus = Some(".popover :is(.actions button, input)");
                 }
             }
             Some(Intent::Impossible(reason)) => self.notice = Some(reason.into()),
-            None if matches!(gesture, Gesture::Press(..) | Gesture::Move(..) | Gesture::Focus(_)) => {
+            None if is_same_side && matches!(gesture, Gesture::Press(..) | Gesture::Move(..) | Gesture::Focus(_)) => {
                 self.paint_stage();
                 return false;
             }
@@ -427,10 +446,21 @@ impl App {
         true
     }
 
+    fn turn_to(&mut self, side: Side) {
+        if side != self.player.side {
+            self.stages[side.other()].reset();
+            self.player.side = side;
+        }
+    }
+
     fn handle_key(&mut self, ctx: &Context<Self>, action: KeyAction) {
         match action {
-            KeyAction::SelectServer(index) => self.player.guided(|run| self.stage.choose_server(run, NodeId(index))),
-            KeyAction::Wall => ctx.link().send_message(Msg::Gesture(Gesture::TogglePicking)),
+            KeyAction::SelectServer(index) => self
+                .player
+                .guided(|run| self.stages[self.player.side].choose_server(run, NodeId(index))),
+            KeyAction::Wall => ctx
+                .link()
+                .send_message(Msg::Gesture(self.player.side, Gesture::TogglePicking)),
             KeyAction::Help => self.toggle_drawer(ctx, Drawer::Help),
             KeyAction::Escape => self.escape(),
             KeyAction::FullScreen => {
@@ -440,7 +470,7 @@ impl App {
             _ => {
                 let command = self
                     .player
-                    .read(|player| keys::command_for(action, player, self.stage.selection()));
+                    .read(|player| keys::command_for(action, player, self.stages[self.player.side].selection()));
                 if let Some(command) = command {
                     self.apply_command(ctx, command);
                 }
@@ -454,7 +484,7 @@ impl App {
         if let Some(drawer) = self.find(".drawer:focus-within") {
             return self.drawers.close_element(&drawer);
         }
-        let was_in_use = self.stage.reset();
+        let was_in_use = self.stages.reset();
         if !was_in_use {
             self.drawers.close_newest();
         }
@@ -463,15 +493,15 @@ impl App {
     fn handle_guide_event(&mut self, ctx: &Context<Self>, event: GuideEvent) {
         match event {
             GuideEvent::ShowExample(_) | GuideEvent::RunExperiment(_) => {
-                self.stage.reset();
+                self.stages.reset();
                 self.bring_into_view(".stage");
             }
-            GuideEvent::Scene(_) => self.stage.close_menu(),
+            GuideEvent::Scene(_) => self.stages[self.player.side].close_menu(),
             // Forget the reader's choice of pane, so that the result of the search comes to the front.
             GuideEvent::Searched(JobReport::Found(_)) => self.pane = None,
             _ => {}
         }
-        self.change_run(ctx, |run| run.handle_event(event));
+        self.change_runs(ctx, |runs, side| runs.handle_event(side, event));
     }
 
     fn toggle_drawer(&mut self, ctx: &Context<Self>, drawer: Drawer) {
@@ -481,7 +511,7 @@ impl App {
         self.next_focus = self.drawers.open(drawer);
         // Pause, so that the link points to the moment that the user wants to share. The next action ends this pause.
         if matches!(drawer, Drawer::Share | Drawer::Embed) && self.player.read(Player::is_playing) {
-            self.change_run(ctx, |run| run.player.apply(Command::Pause));
+            self.change_runs(ctx, |runs, _| runs.apply_directly(Command::Pause));
         }
     }
 
@@ -509,11 +539,11 @@ impl App {
     }
 
     fn update_animation(&mut self, ctx: &Context<Self>) {
-        self.player.guided_mut(|run| self.animation.update(ctx, run));
+        self.player.runs_mut(|runs| self.animation.update(ctx, runs));
     }
 
     fn paint_stage(&mut self) {
-        if let Err(error) = self.player.guided(|run| self.stage.paint(run)) {
+        if let Err(error) = self.player.runs(|runs| self.stages.paint(runs, self.player.side)) {
             self.show_paint_error(&error);
         }
     }
@@ -541,36 +571,36 @@ impl App {
 
     /// Paints the stage and the figure.
     fn paint_pictures(&mut self, ctx: &Context<Self>) {
-        let size = self.stage.canvas.size();
+        let size = self.stages[self.player.side].canvas.size();
         self.player.guided(|run| self.figure.prepare(run));
         self.paint_stage();
         self.show_figure();
 
         // On a phone, the height of a scene's stage depends on the servers and buttons in it. So painting can resize
         // the stage, which then has to be painted again at its new size.
-        if self.has_scene() && self.stage.canvas.size() != size {
+        if self.has_scene() && self.stages[self.player.side].canvas.size() != size {
             ctx.link().send_message(Msg::Redraw);
         }
     }
 
     fn apply_command(&mut self, ctx: &Context<Self>, command: Command) {
-        self.stage.close_menu();
+        self.stages[self.player.side].close_menu();
         if matches!(command, Command::ShowPathStep(_)) {
             self.bring_into_view(".stage");
         }
-        self.change_run(ctx, |run| run.apply(command));
+        self.change_runs(ctx, |runs, side| runs.apply(side, command));
     }
 
-    /// Changes the run, and shows either the result or the error.
-    fn change_run(
+    /// Changes the runs, and shows either the result or the error. `change` also gets the side that the reader uses.
+    fn change_runs(
         &mut self,
         ctx: &Context<Self>,
-        change: impl FnOnce(&mut GuidedPlayer) -> Result<Changes, CommandError>,
+        change: impl FnOnce(&mut Runs, Side) -> Result<Changes, CommandError>,
     ) {
-        match self.player.guided_mut(change) {
+        match self.player.runs_mut(|runs| change(runs, self.player.side)) {
             Ok(changes) => {
                 if changes.any() {
-                    self.notice = None;
+                    self.notice = self.player.runs_mut(Runs::take_remark).map(AttrValue::from);
                 }
                 self.after_change(ctx, changes);
             }
@@ -582,7 +612,7 @@ impl App {
     fn after_change(&mut self, ctx: &Context<Self>, changes: Changes) {
         // The selection and the evidence may refer to nodes or operations that no longer exist.
         if changes.run {
-            self.stage.reset();
+            self.stages.reset();
         }
         if changes.recording {
             self.figure.evidence = Evidence::default();
@@ -606,7 +636,7 @@ impl App {
 
     /// Finds an element inside this app, ignoring any other apps in the same document.
     fn find(&self, selector: &str) -> Option<Element> {
-        focus::find_near(&self.stage.canvas.node.cast()?, selector)
+        focus::find_near(&self.stages[self.player.side].canvas.node.cast()?, selector)
     }
 
     /// Scrolls to an element if it is out of sight.
@@ -632,13 +662,15 @@ fn start_player(location: &AppLocation) -> SharedPlayer {
     player.guided_mut(|run| {
         run.reduces_motion = prefers_reduced_motion();
         run.stops_at_anomalies = load_stop_setting();
-        // Ignore the result: opening a run in a new player can't fail.
-        let _changes = match location {
-            AppLocation::Chapter(_) | AppLocation::Front => run.begin([]),
-            AppLocation::Page(visit) => run.open(&visit.start),
-        };
-        run.player.set_step_limit(STEP_LIMIT);
     });
+    // Ignore the result: opening a run in a new player can't fail.
+    let _changes = match location {
+        AppLocation::Chapter(_) | AppLocation::Front => player.guided_mut(|run| run.begin([])),
+        AppLocation::Page(visit) => player.runs_mut(|runs| runs.open(&visit.start)),
+    };
+    for side in Side::BOTH {
+        player.on(side).write(|player| player.set_step_limit(STEP_LIMIT));
+    }
     player
 }
 

@@ -9,6 +9,7 @@ use std::cell::{Cell, RefCell};
 use yew::Html;
 
 use super::Drawer;
+use crate::model::compare::Side;
 
 /// Panels that render together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,8 +18,8 @@ pub(super) enum PanelGroup {
     Time,
     /// The line with the verdict.
     Verdict,
-    /// The line above the stage.
-    Caption,
+    /// The line above the stage of a side.
+    Caption(Side),
     /// The guarantees and the statistics.
     Overview,
     /// The figure beside the stage.
@@ -33,8 +34,10 @@ pub(super) enum PanelGroup {
     Drawer(Drawer),
     /// The link from a chapter to the playground.
     PlaygroundLink,
-    /// The "Compare with others" link, whose URL can include code that the reader wrote.
-    Comparison,
+    /// The line above a comparison.
+    Difference,
+    /// The table of a comparison's requests.
+    Replies,
 }
 
 /// The number of batches that take turns.
@@ -77,13 +80,17 @@ impl PanelCache {
         }
 
         let batch = match group {
-            PanelGroup::Drawer(Drawer::Share | Drawer::Embed) | PanelGroup::PlaygroundLink | PanelGroup::Comparison => {
+            PanelGroup::Drawer(Drawer::Share | Drawer::Embed) | PanelGroup::PlaygroundLink => {
                 return self.batches_started.is_multiple_of(BATCHES_PER_LINK_UPDATE);
             }
             PanelGroup::Time | PanelGroup::Drawer(Drawer::Events) => 0,
-            PanelGroup::Figure | PanelGroup::Shards | PanelGroup::Overview => 1,
+            PanelGroup::Figure
+            | PanelGroup::Shards
+            | PanelGroup::Overview
+            | PanelGroup::Difference
+            | PanelGroup::Replies => 1,
             PanelGroup::Verdict | PanelGroup::Experiments | PanelGroup::Drawer(_) => 2,
-            PanelGroup::Request | PanelGroup::Caption => 3,
+            PanelGroup::Request | PanelGroup::Caption(_) => 3,
         };
         self.batches_started % BATCHES == batch
     }

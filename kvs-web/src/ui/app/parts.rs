@@ -17,13 +17,14 @@ use super::figures::FigureCanvas;
 use super::panel_cache::{PanelCache, PanelGroup};
 use super::stage::StageCanvas;
 use super::{App, Drawer, Msg};
+use crate::model::compare::{ComparisonEvent, Runs, Side};
 use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::work::Verdicts;
 use crate::ui::library;
 use crate::ui::panels::emphasis::rich_text;
 use crate::ui::panels::notice::notice;
 use crate::ui::panels::run_controls::RunControls;
-use crate::ui::panels::store_type::TypeBar;
+use crate::ui::panels::store_type::{CompareMenu, TypeBar};
 use crate::ui::panels::verdict::VerdictLine;
 use crate::ui::shared_player::SharedPlayer;
 
@@ -31,6 +32,7 @@ use crate::ui::shared_player::SharedPlayer;
 const SHORT_CAPTION_MAX: usize = 180;
 
 /// A read-only view of the app's state, for one render.
+#[derive(Clone, Copy)]
 pub(super) struct Parts<'a> {
     pub(super) ctx: &'a Context<App>,
     pub(super) player: &'a SharedPlayer,
@@ -43,6 +45,18 @@ pub(super) struct Parts<'a> {
 }
 
 impl Parts<'_> {
+    /// Returns a callback whose messages are about the side that these parts show.
+    pub(super) fn callback<T>(&self, message: impl Fn(T) -> Msg + 'static) -> Callback<T> {
+        let side = self.player.side;
+        self.ctx
+            .link()
+            .batch_callback(move |value| vec![Msg::TurnTo(side), message(value)])
+    }
+
+    pub(super) fn is_comparison(&self) -> bool {
+        self.player.runs(Runs::is_comparison)
+    }
+
     /// Whether this is the playground's own page in free play, which has room for drawers.
     pub(super) fn is_full_playground(&self) -> bool {
         self.ctx.props().embedding().is_none() && self.player.guided(|run| run.playthrough.is_none())
@@ -58,35 +72,43 @@ impl Parts<'_> {
         let on_event = self.ctx.link().callback(Msg::Guide);
         let on_point = self.ctx.link().callback(Msg::ShowEvidence);
         let is_embedded = self.ctx.props().embedding().is_some();
-        html! { <AnomalyCard player={self.player.clone()} {send} {on_event} {on_point} {is_embedded} /> }
+        let on_compare = self.callback(|fix| Msg::Compare(ComparisonEvent::AddFix(fix)));
+        html! { <AnomalyCard player={self.player.clone()} {send} {on_event} {on_point} {on_compare} {is_embedded} /> }
     }
 
     /// Renders the store's Rust type, with a menu for swapping out each of its parts.
     pub(super) fn type_bar(&self) -> Html {
         let config = self.player.read(|player| player.config().clone());
-        // An embedded zoo must not change the chapter's URL, so it opens stores through a callback instead of links.
-        let is_embedded = self.ctx.props().embedding().is_some();
-        let on_open = is_embedded.then(|| self.ctx.link().callback(|name| Msg::Guide(GuideEvent::OpenStore(name))));
-        html! { <TypeBar {config} send={self.ctx.link().callback(Msg::Command)} {on_open} /> }
+        // Links would change a chapter's URL, and would end a comparison. So there, a callback opens stores.
+        let has_links = self.ctx.props().embedding().is_none() && !self.is_comparison();
+        let on_open = (!has_links).then(|| self.callback(|name| Msg::Guide(GuideEvent::OpenStore(name))));
+        html! { <TypeBar {config} side={self.player.side} send={self.callback(Msg::Command)} {on_open} /> }
+    }
+
+    /// Renders the menu of the stores that can be put beside this one.
+    pub(super) fn compare_menu(&self) -> Html {
+        let config = self.player.read(|player| player.config().clone());
+        let on_choose = self.callback(|store| Msg::Compare(ComparisonEvent::Add(Box::new(store))));
+        html! { <CompareMenu {config} {on_choose} /> }
     }
 
     /// Renders the playback controls.
     pub(super) fn playback_controls(&self) -> Html {
         self.panels.render(PanelGroup::Time, || {
-            html! { <RunControls player={self.player.clone()} send={self.ctx.link().callback(Msg::Command)} /> }
+            html! { <RunControls player={self.player.on(Side::First)} send={self.ctx.link().callback(Msg::Command)} /> }
         })
     }
 
     /// Renders the line above the picture.
     pub(super) fn caption(&self) -> Html {
-        self.panels.render(PanelGroup::Caption, || {
+        self.panels.render(PanelGroup::Caption(self.player.side), || {
             let text = self.player.guided_mut(GuidedPlayer::headline);
             let onclick = self
                 .ctx
                 .link()
                 .callback(|_: MouseEvent| Msg::Command(Command::RestoreReplaced));
             html! {
-                <div class={classes!("note", (text.len() > SHORT_CAPTION_MAX).then_some("long"))}>
+                <div class={caption_class(&text)}>
                     <p data-testid="caption">{ rich_text(&text) }</p>
                     if self.player.guided(|run| run.example().is_some()) {
                         <button data-testid="leave-example" {onclick}>{ "Back to your run" }</button>
@@ -161,6 +183,10 @@ impl Parts<'_> {
     pub(super) fn authors_file(&self) -> Option<&'static AuthorFile> {
         library().file(self.player.read(|player| player.config().name()))
     }
+}
+
+pub(super) fn caption_class(text: &str) -> Classes {
+    classes!("note", (text.len() > SHORT_CAPTION_MAX).then_some("long"))
 }
 
 /// Returns a server of the first spare shard, if that shard can join the cluster now.

@@ -2,11 +2,14 @@
 //!
 //! It passes the browser's events on to [`Gestures`](kvs_draw::stage::Gestures), which knows what they mean.
 
+use std::ops::{Index, IndexMut};
+
 use kvs_draw::Selection;
 use kvs_draw::player::Player;
 use kvs_draw::player::statements::Highlight;
 use kvs_draw::stage::{Intent, Interaction, Point, Stage, StagePart};
 use kvs_process::process::NodeId;
+use kvs_sim::Input;
 use wasm_bindgen::JsValue;
 use web_sys::Element;
 use yew::html::Scope;
@@ -14,6 +17,7 @@ use yew::prelude::*;
 
 use super::parts::Parts;
 use super::{App, Drawer, Msg};
+use crate::model::compare::{Runs, Side};
 use crate::model::guide::GuidedPlayer;
 use crate::model::keymap::KeyAction;
 use crate::ui::canvas::DomCanvas;
@@ -21,6 +25,49 @@ use crate::ui::focus::focus_on;
 use crate::ui::gesture::{Gesture, InputDevice, PRIMARY_BUTTON, key_on_stage, part_of, position_on};
 use crate::ui::panels::popover::{Popover, PopoverAnchor, heal_all};
 use crate::ui::panels::time_controls::clock;
+
+/// The stage of each side. Without a comparison, only the first is shown.
+#[derive(Default)]
+pub(super) struct Stages([StageCanvas; 2]);
+
+impl Index<Side> for Stages {
+    type Output = StageCanvas;
+
+    fn index(&self, side: Side) -> &StageCanvas {
+        &self.0[side as usize]
+    }
+}
+
+impl IndexMut<Side> for Stages {
+    fn index_mut(&mut self, side: Side) -> &mut StageCanvas {
+        &mut self.0[side as usize]
+    }
+}
+
+impl Stages {
+    /// Clears the selections, and abandons any gesture. Returns whether there was either.
+    pub(super) fn reset(&mut self) -> bool {
+        self.0.each_mut().map(StageCanvas::reset).contains(&true)
+    }
+
+    pub(super) fn freezes_time(&self) -> bool {
+        self.0.iter().any(StageCanvas::freezes_time)
+    }
+
+    /// Paints the stages. A gesture on the `active` one also has its preview on the other.
+    pub(super) fn paint(&mut self, runs: &Runs, active: Side) -> Result<(), JsValue> {
+        self[active].interaction.mirrored = None;
+        self[active].paint(runs.side(active))?;
+        if !runs.is_comparison() {
+            return Ok(());
+        }
+
+        let pending = self[active].pending_inputs(runs.side(active));
+        let other = &mut self[active.other()];
+        other.interaction.mirrored = pending.map(|inputs| runs.counterparts(active, &inputs));
+        other.paint(runs.side(active.other()))
+    }
+}
 
 /// The stage's element, and what the reader is doing there.
 #[derive(Default)]
@@ -78,7 +125,7 @@ impl StageCanvas {
     }
 
     /// Whether the run should stand still, because the reader is using a menu, aiming at a message, or drawing.
-    pub(super) fn freezes_time(&self) -> bool {
+    fn freezes_time(&self) -> bool {
         self.is_menu_open || self.pointer == Pointer::OverMessage || self.interaction.gestures.is_active()
     }
 
@@ -151,8 +198,17 @@ impl StageCanvas {
         }
     }
 
+    fn pending_inputs(&self, run: &GuidedPlayer) -> Option<Vec<Input>> {
+        let gestures = &self.interaction.gestures;
+        if !gestures.is_active() {
+            return None;
+        }
+        let (width, height) = self.canvas.size()?;
+        gestures.pending_inputs(&Stage::new(&run.player, &run.stage_options(), width, height))
+    }
+
     /// Paints the cluster at the current instant. During a seek, the previous picture stays.
-    pub(super) fn paint(&mut self, run: &GuidedPlayer) -> Result<(), JsValue> {
+    fn paint(&mut self, run: &GuidedPlayer) -> Result<(), JsValue> {
         if run.player.is_seeking() {
             return Ok(());
         }
@@ -175,15 +231,16 @@ impl StageCanvas {
     /// Renders everything but the picture, which [`paint`](Self::paint) fills in.
     pub(super) fn view(&self, parts: &Parts<'_>) -> Html {
         let is_zoo = parts.player.guided(|run| run.is_zoo);
+        let is_comparison = parts.is_comparison();
         let is_picking = self.interaction.gestures.picked().is_some();
         html! {
             <div class={classes!("stage", is_picking.then_some("picking"))} data-testid="stage">
-                if is_zoo { { parts.caption() } }
-                { self.canvas_element(parts.ctx.link()) }
+                if is_zoo || is_comparison { { parts.caption() } }
+                { self.canvas_element(parts.ctx.link(), parts.player.side) }
                 // This hint is hidden from screen readers, because the picture's own description already explains the
                 // keyboard controls.
                 <p class="stage-keys" aria-hidden="true">{ "Press ↑ or ↓ to choose, and Enter to click." }</p>
-                if is_zoo || is_picking { { self.tools(parts) } }
+                if !is_comparison && (is_zoo || is_picking) { { self.tools(parts) } }
                 if let Some(time) = parts.player.read(Player::destination) {
                     <p class="travelling" role="status">{ format!("Going to {}…", clock(time)) }</p>
                 }
@@ -192,8 +249,8 @@ impl StageCanvas {
         }
     }
 
-    fn canvas_element(&self, link: &Scope<App>) -> Html {
-        let send = link.batch_callback(|gesture: Option<Gesture>| gesture.map(Msg::Gesture));
+    fn canvas_element(&self, link: &Scope<App>, side: Side) -> Html {
+        let send = link.batch_callback(move |gesture: Option<Gesture>| Some(Msg::Gesture(side, gesture?)));
         let canvas = self.canvas.node.clone();
         let onpointerdown = send.reform(move |event: PointerEvent| {
             if event.button() != PRIMARY_BUTTON || !event.is_primary() {
@@ -208,7 +265,9 @@ impl StageCanvas {
             let gesture = Gesture::Move(part_of(&event)?, position_on(&canvas, &event)?);
             event.is_primary().then_some(gesture)
         });
-        let on_release = send.reform(|_: PointerEvent| Some(Gesture::Release));
+        let onpointerup = send.reform(|_: PointerEvent| Some(Gesture::Release));
+        // A stroke that starts in the margin around the picture "leaves" as soon as the pointer is captured.
+        let onpointerleave = send.reform(|event: PointerEvent| (event.buttons() == 0).then_some(Gesture::Release));
         let onpointercancel = send.reform(|_: PointerEvent| Some(Gesture::Cancel));
         let canvas = self.canvas.node.clone();
         let onclick = send.reform(move |event: MouseEvent| {
@@ -223,13 +282,13 @@ impl StageCanvas {
         let onfocusin = send.reform(|event: FocusEvent| part_of(&event).map(Gesture::Focus));
         html! {
             <div class="canvas" tabindex="-1" ref={self.canvas.node.clone()} {onclick} {onpointerdown} {onpointermove}
-                onpointerup={on_release.clone()} onpointerleave={on_release} {onpointercancel} {onkeydown} {onfocusin}>
+                {onpointerup} {onpointerleave} {onpointercancel} {onkeydown} {onfocusin}>
             </div>
         }
     }
 
     /// Renders the buttons that put up and heal walls, and a hint about what the reader can do now.
-    fn tools(&self, parts: &Parts<'_>) -> Html {
+    pub(super) fn tools(&self, parts: &Parts<'_>) -> Html {
         let (label, hint) = match self.interaction.gestures.picked() {
             Some([]) => ("Cancel", "Draw a line or a loop, or click each node to cut off."),
             Some(_) => ("Cut them off", "Click more nodes, or cut these off."),
@@ -240,7 +299,7 @@ impl StageCanvas {
         let is_whole = parts.player.read(heal_all).is_none();
         html! {
             <div class="stage-tools">
-                <button data-testid="wall" onclick={link.callback(|_| Msg::Gesture(Gesture::TogglePicking))}>
+                <button data-testid="wall" onclick={link.callback(|_| Msg::Key(KeyAction::Wall))}>
                     { label }
                 </button>
                 <button data-testid="heal" disabled={is_whole}

@@ -18,6 +18,7 @@ use yew::Callback;
 use super::convert::{US_PER_MS, js_error, parse_start, to_js, to_ms};
 use super::pictures::{self, check_size};
 use super::view;
+use crate::model::compare::{Runs, Side};
 use crate::model::embed::with_options;
 use crate::model::first_picture::first_picture;
 use crate::model::guide::GuidedPlayer;
@@ -100,9 +101,12 @@ impl Run {
             .inner
             .read(|player| with_options(player.config().clone(), options))
             .map_err(js_error)?;
-        self.change(|run| match &mut run.playthrough {
-            Some(playthrough) => playthrough.skip_to_end(&mut run.player),
-            None => Ok(Changes::default()),
+        self.change(|runs| {
+            let run = runs.side_mut(Side::First);
+            match &mut run.playthrough {
+                Some(playthrough) => playthrough.skip_to_end(&mut run.player),
+                None => Ok(Changes::default()),
+            }
         })?;
         self.apply(Command::Reconfigure(Box::new(config)))
     }
@@ -193,7 +197,7 @@ impl Run {
     /// The run and its current time, encoded for the `run` attribute of a `<kvs-zoo>` or for the fragment of a link.
     #[wasm_bindgen(getter)]
     pub fn link(&self) -> String {
-        self.inner.player.guided(GuidedPlayer::link)
+        self.inner.player.runs(Runs::link)
     }
 
     /// The run as a schedule.
@@ -334,15 +338,18 @@ impl Run {
     /// Loads the recording of `start`, and seeks to the instant that `start` specifies.
     fn open(&self, start: Start) -> Result<(), JsError> {
         if start.is_zoo {
-            return self.change(|run| {
-                run.reduces_motion = prefers_reduced_motion();
-                let changes = run.open(&start)?;
-                run.player.finish_seek();
+            return self.change(|runs| {
+                runs.side_mut(Side::First).reduces_motion = prefers_reduced_motion();
+                let changes = runs.open(&start)?;
+                runs.finish_seek();
                 Ok(changes)
             });
         }
 
-        self.inner.player.guided_mut(|run| run.configure(&start));
+        self.inner.player.runs_mut(|runs| {
+            runs.close(Side::Second);
+            runs.side_mut(Side::First).configure(&start);
+        });
         let Start {
             recording,
             at,
@@ -359,7 +366,7 @@ impl Run {
         // Only rewind a scene to its beginning if it is mounted. An unmounted scene stays at the end of the author's
         // run, so that a script can inspect or draw the final state.
         match scene {
-            Some(_) if self.inner.is_mounted() => self.change(|run| run.begin([])),
+            Some(_) if self.inner.is_mounted() => self.change(|runs| runs.side_mut(Side::First).begin([])),
             None if autoplay => self.play(),
             _ => Ok(()),
         }
@@ -368,10 +375,11 @@ impl Run {
     /// Applies a command directly to the player. Unlike [`GuidedPlayer::apply`], this doesn't start the clock after an
     /// action.
     fn apply(&self, command: Command) -> Result<(), JsError> {
-        self.change(|run| {
-            let changes = run.player.apply(command)?;
+        self.change(|runs| {
+            let changes = runs.apply_directly(command)?;
             // Scripts expect `seek` to be finished when it returns.
-            run.player.finish_seek();
+            runs.finish_seek();
+            let run = runs.side_mut(Side::First);
             if let Some(playthrough) = &mut run.playthrough {
                 playthrough.sync_with_player(changes, &run.player);
             }
@@ -380,8 +388,8 @@ impl Run {
     }
 
     /// Changes the run, and notifies the mounted app and the listeners.
-    fn change(&self, change: impl FnOnce(&mut GuidedPlayer) -> Result<Changes, CommandError>) -> Result<(), JsError> {
-        let changes = self.inner.player.guided_mut(change).map_err(js_error)?;
+    fn change(&self, change: impl FnOnce(&mut Runs) -> Result<Changes, CommandError>) -> Result<(), JsError> {
+        let changes = self.inner.player.runs_mut(change).map_err(js_error)?;
         // A mounted app notifies the listeners itself, through its `on_change` callback.
         if self.inner.is_mounted() {
             self.inner.send(Msg::ChangedByScript(changes));

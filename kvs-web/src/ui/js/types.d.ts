@@ -13,6 +13,8 @@ export interface Start {
   schedule?: string;
   /** A run, as returned by `link`, or a whole link to one. It replaces the options above. */
   run?: string;
+  /** A second store that gets the same requests and faults: "raft replicas=5", or only options, for the same store. */
+  versus?: string;
   /** The figure that is shown below the stage of a scene, or else in place of the stage, such as "logs" or "time". */
   figure?: string;
   /** Whether the code that has just run is shown below the picture. */

@@ -5,6 +5,7 @@ use yew::prelude::*;
 
 use super::clipboard::use_clipboard;
 use super::file::download;
+use crate::model::compare::Side;
 use crate::model::snippet;
 use crate::ui::shared_player::SharedPlayer;
 
@@ -18,10 +19,11 @@ pub struct EmbedPanelProps {
 #[component]
 pub fn EmbedPanel(props: &EmbedPanelProps) -> Html {
     let (copy_status, copy) = use_clipboard();
-    let tag = props.player.guided(|run| {
+    let tag = props.player.runs(|runs| {
+        let run = runs.side(Side::First);
         // If the reader hasn't changed the store's opening run, the tag only needs the store's name, and no link to the
         // run.
-        let link = (!run.is_opening()).then(|| run.link());
+        let link = (runs.is_comparison() || !run.is_opening()).then(|| runs.link());
         snippet::zoo(run.player.config().name(), link.as_deref())
     });
     let copy_tag = copy.reform({

@@ -1,10 +1,7 @@
-//! The chart of load curves, which shows how a store's latency grows with the rate of requests.
+//! The chart of a load curve, which shows how a store's latency grows with the rate of requests.
 //!
-//! A worker measures the curves when the user asks for them. Each store gets one line for the median latency and one
-//! for the 99th percentile. Every point on the median links to the run in which it was measured.
-
-use std::cell::RefCell;
-use std::rc::Rc;
+//! A worker measures the curve when the user asks for it. There is one line for the median latency and one for the 99th
+//! percentile. Every point on the median links to the run in which it was measured.
 
 use kvs_draw::colors::hue;
 use kvs_lesson::share;
@@ -14,7 +11,6 @@ use kvs_sim::Recording;
 use yew::prelude::*;
 
 use super::term::term;
-use crate::model::compare::link::title;
 use crate::model::start::REPLAY;
 use crate::model::work::load::{CurvePoint, LIMIT_HELP, LatencyMs, LoadCurve};
 use crate::model::work::{WorkerJob, WorkerReport};
@@ -31,105 +27,68 @@ const LATENCY_MAX_MS: f64 = 10_000.0;
 const GRID_LINES_MS: [f64; 2] = [100.0, 1_000.0];
 
 #[derive(Properties, PartialEq)]
-pub struct LoadCurvesProps {
-    /// The stores to compare in one chart.
-    pub stores: Vec<ClusterConfig>,
+pub struct LoadChartProps {
+    pub store: ClusterConfig,
 }
 
-/// Measures the load curves of stores in the background, and draws them.
+/// Measures the load curve of a store in the background, and draws it.
 #[component]
-pub fn LoadCurves(props: &LoadCurvesProps) -> Html {
-    let measurement = use_mut_ref(MeasurementProgress::default);
+pub fn LoadChart(LoadChartProps { store }: &LoadChartProps) -> Html {
+    // The store that has been measured last, with the worker's report once it is there.
+    let measurement = use_state(|| None::<(ClusterConfig, Option<WorkerReport>)>);
     let worker = use_mut_ref(|| None::<Worker>);
-    let render = use_force_update();
     let onclick = {
-        let stores = props.stores.clone();
-        let measurement = measurement.clone();
+        let store = store.clone();
+        let setter = measurement.setter();
         let worker = worker.clone();
-        Callback::from(move |_: MouseEvent| {
-            *worker.borrow_mut() = start_measuring(&stores, &measurement, render.clone());
-            render.force_update();
-        })
+        move |_: MouseEvent| *worker.borrow_mut() = start_measuring(store.clone(), setter.clone())
     };
 
-    let measurement = measurement.borrow();
-    let MeasurementProgress { stores, curves, error } = &*measurement;
-    let is_current = *stores == props.stores;
-    let is_done = curves.len() == stores.len() || error.is_some();
-    // Dropping the worker terminates it.
-    if is_done {
-        *worker.borrow_mut() = None;
-    }
-
+    let current = measurement.as_ref().filter(|(measured, _)| measured == store);
+    let result = match current {
+        None => Html::default(),
+        Some((_, None)) => {
+            html! { <p class="hint" role="status">{ "Running the store at increasing request rates…" }</p> }
+        }
+        Some((_, Some(report))) => {
+            // Dropping the worker terminates it.
+            *worker.borrow_mut() = None;
+            match report {
+                WorkerReport::Load(curve) => html! { <>{ curve_chart(curve) }{ legend(curve, store) }</> },
+                WorkerReport::Refused(reason) => html! { <p class="hint" role="alert">{ reason }</p> },
+                _ => Html::default(),
+            }
+        }
+    };
     html! {
         <div class="load-curves" data-testid="load-curves">
-            <button {onclick} disabled={is_current && !is_done}
-                data-testid="measure-load">{ "Measure the load curve" }</button>
-            if is_current {
-                if let Some(error) = error { <p class="hint" role="alert">{ error.clone() }</p> }
-                if !is_done { <p class="hint" role="status">{ "Running the store at increasing request rates…" }</p> }
-                if !curves.is_empty() {
-                    { curve_chart(curves) }
-                    <ul>{ for curves.iter().map(|curve| legend(curve, stores)) }</ul>
-                }
-            }
+            <button {onclick} disabled={matches!(current, Some((_, None)))} data-testid="measure-load">
+                { "Measure the load curve" }
+            </button>
+            { result }
         </div>
     }
 }
 
-/// The progress of the latest measurement.
-#[derive(Default)]
-struct MeasurementProgress {
-    stores: Vec<ClusterConfig>,
-    /// The curves that the worker has reported so far.
-    curves: Vec<LoadCurve>,
-    error: Option<String>,
-}
-
-/// Resets `measurement`, and starts a worker that fills it in.
 fn start_measuring(
-    stores: &[ClusterConfig],
-    measurement: &Rc<RefCell<MeasurementProgress>>,
-    render: UseForceUpdateHandle,
+    store: ClusterConfig,
+    setter: UseStateSetter<Option<(ClusterConfig, Option<WorkerReport>)>>,
 ) -> Option<Worker> {
-    *measurement.borrow_mut() = MeasurementProgress {
-        stores: stores.to_vec(),
-        ..MeasurementProgress::default()
-    };
-    let on_report = {
-        let measurement = measurement.clone();
-        move |report| {
-            match report {
-                WorkerReport::Load(curve) => measurement.borrow_mut().curves.push(curve),
-                WorkerReport::Refused(reason) => measurement.borrow_mut().error = Some(reason),
-                _ => {}
-            }
-            render.force_update();
-        }
-    };
-
-    // Jobs carry runs in the encoding of shared links, so wrap each configuration in an empty run. The worker ignores
-    // the run's seed.
-    let links = stores
-        .iter()
-        .map(|config| share::encode(&Recording::new(config.clone(), 1), Time::ZERO))
-        .collect();
-    match Worker::start(WorkerJob::Load(links), on_report) {
+    // Jobs carry runs in the encoding of shared links, so wrap the store in an empty run. The worker ignores its seed.
+    let link = share::encode(&Recording::new(store.clone(), 1), Time::ZERO);
+    setter.set(Some((store.clone(), None)));
+    let on_report = move |report| setter.set(Some((store.clone(), Some(report))));
+    match Worker::start(WorkerJob::Load(link), on_report.clone()) {
         Ok(worker) => Some(worker),
         Err(error) => {
-            measurement.borrow_mut().error = Some(error.to_string());
+            on_report(error.into());
             None
         }
     }
 }
 
-fn curve_chart(curves: &[LoadCurve]) -> Html {
-    let rate_max = curves
-        .iter()
-        .flat_map(|curve| &curve.points)
-        .map(|point| point.rate)
-        .max()
-        .unwrap_or(1);
+fn curve_chart(curve: &LoadCurve) -> Html {
+    let rate_max = curve.points.iter().map(|point| point.rate).max().unwrap_or(1);
     let title = "Reply time versus requests per second";
     let scale = format!("up to {rate_max}/s");
     html! {
@@ -137,7 +96,7 @@ fn curve_chart(curves: &[LoadCurve]) -> Html {
             <figcaption>{ title }<small>{ &scale }</small></figcaption>
             <svg viewBox={format!("0 0 {WIDTH} {HEIGHT}")} role="img" aria-label={format!("{title}, {scale}")}>
                 { for GRID_LINES_MS.map(grid_line) }
-                { for curves.iter().map(|curve| plot(curve, rate_max)) }
+                { plot(curve, rate_max) }
             </svg>
         </figure>
     }
@@ -151,7 +110,7 @@ fn grid_line(ms: f64) -> Html {
     </> }
 }
 
-/// Draws the lines and dots of one store. Rates at which no request was answered are left out.
+/// Draws the lines and dots. Rates at which no request was answered are left out.
 fn plot(curve: &LoadCurve, rate_max: u32) -> Html {
     let mut p50_points = String::new();
     let mut p99_points = String::new();
@@ -167,7 +126,7 @@ fn plot(curve: &LoadCurve, rate_max: u32) -> Html {
     }
 
     html! {
-        <g class={color_class(curve)}>
+        <g class={format!("f-{}", hue(0))}>
             <polyline points={p50_points} />
             <polyline class="slow" points={p99_points} />
             { for dots }
@@ -195,28 +154,22 @@ fn latency_to_y(ms: f64) -> f64 {
 }
 
 /// Describes a store's capacity, and the lowest rate at which it was overloaded.
-fn legend(curve: &LoadCurve, stores: &[ClusterConfig]) -> Html {
-    let store = stores.get(curve.store as usize);
-    let name = store.map(|store| title(store, stores)).unwrap_or_default();
-    let clients_retry = store.is_some_and(|store| store.client.retries > 0);
+fn legend(curve: &LoadCurve, store: &ClusterConfig) -> Html {
+    let clients_retry = store.client.retries > 0;
     let limit = format!(
-        "at most {} requests a second, limited by {}",
+        "At most {} requests a second, limited by {}",
         curve.limit, curve.limited_by
     );
     let collapse = curve.points.iter().find(|point| point.is_overloaded());
     html! {
-        <li class={color_class(curve)}>
-            <b>{ name }</b>{ ": " }{ term(limit, LIMIT_HELP) }
+        <div>
+            { term(limit, LIMIT_HELP) }
             if let Some(collapse) = collapse {
                 { format!(" At {}/s it answers only {}/s.", collapse.rate, collapse.answered) }
                 if collapse.rate <= curve.limit && clients_retry {
                     { " Its clients retry too early, and overload it." }
                 }
             }
-        </li>
+        </div>
     }
-}
-
-fn color_class(curve: &LoadCurve) -> String {
-    format!("f-{}", hue(curve.store.into()))
 }

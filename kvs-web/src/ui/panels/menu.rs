@@ -9,12 +9,15 @@ use web_sys::{Element, EventTarget, HtmlElement};
 use yew::prelude::*;
 
 /// Renders a button and its menu. `id` is the menu's element ID, and the button gets the test ID `open-{id}`.
-pub fn menu(id: &'static str, class: &'static str, label: Html, items: Html) -> Html {
+pub fn menu(id: impl Into<AttrValue>, class: &'static str, label: Html, items: Html) -> Html {
+    let id = id.into();
     let on_open = |event: MouseEvent| _ = position_menu(&event);
     let onclick = |event: MouseEvent| _ = close_when_chosen(&event);
     let onfocusout = |event: FocusEvent| _ = close_when_left(&event);
     html! { <>
-        <button {class} popovertarget={id} data-testid={format!("open-{id}")} onclick={on_open}>{ label }</button>
+        <button {class} popovertarget={id.clone()} data-testid={format!("open-{id}")} onclick={on_open}>
+            { label }
+        </button>
         <div {id} class="menu" popover="auto" {onclick} {onfocusout}>{ items }</div>
     </> }
 }

@@ -14,6 +14,7 @@ use super::clipboard::use_clipboard;
 use super::field_value;
 use super::file::download;
 use super::picture_files::save_picture_buttons;
+use crate::model::compare::Runs;
 use crate::model::guide::GuidedPlayer;
 use crate::model::snippet;
 use crate::ui::address::page_url;
@@ -70,7 +71,7 @@ pub fn SharePanel(props: &SharePanelProps) -> Html {
     let draw = Callback::from(move |()| player.guided(|run| draw_svg(run, has_stage, figure)));
 
     let url = page_url();
-    let link = format!("{url}#{}", props.player.guided(GuidedPlayer::link));
+    let link = format!("{url}#{}", props.player.runs(Runs::link));
     let schedule = props.player.guided(|run| run.schedule(figure).to_string());
     let tag = snippet::scene(&schedule);
     let iframe = snippet::frame(&url, &share::encode_schedule(&schedule));

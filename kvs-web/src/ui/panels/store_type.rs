@@ -6,12 +6,14 @@
 use kvs_draw::command::Command;
 use kvs_process::data::sort_by_key;
 use kvs_process::options::OptionValue;
+use kvs_process::random::Probability;
 use kvs_process::store::{ClusterConfig, Store};
 use kvs_sim::words::counted;
 use yew::prelude::*;
 
 use super::clipboard::use_clipboard;
 use super::menu::menu;
+use crate::model::compare::Side;
 use crate::model::zoo::PRESETS;
 use crate::model::zoo::parts::{PartChoice, StoreType, TypeSlot};
 use crate::ui::library;
@@ -22,51 +24,99 @@ const LOSSES: &[&str] = &["0%", "10%", "30%", "50%"];
 #[derive(Properties)]
 pub struct TypeBarProps {
     pub config: ClusterConfig,
+    pub side: Side,
     pub send: Callback<Command>,
     /// Opens the store with the given name. If `None`, the presets are plain links, so that the browser's Back button
     /// returns to the previous store.
     pub on_open: Option<Callback<&'static str>>,
 }
 
-impl PartialEq for TypeBarProps {
-    fn eq(&self, other: &Self) -> bool {
-        // Ignore the callbacks: they are recreated in every render, but their behavior never changes.
-        self.config == other.config
+impl TypeBarProps {
+    /// Returns an element ID for a menu that differs from that on the other side of a comparison.
+    fn menu_id(&self, name: &str) -> String {
+        match self.side {
+            Side::First => name.into(),
+            Side::Second => format!("{name}-2"),
+        }
     }
 }
 
-/// Shows the menu of stores, and the current store as a `KVSServer<…>` type. If the store can't be written as that type,
-/// its description is shown instead.
+impl PartialEq for TypeBarProps {
+    fn eq(&self, other: &Self) -> bool {
+        // Ignore the callbacks: they are recreated in every render, but their behavior never changes.
+        self.config == other.config && self.on_open.is_some() == other.on_open.is_some()
+    }
+}
+
+/// Shows the menu of stores, and the current store as a `KVSServer<…>` type. If the store can't be written as that
+/// type, its description is shown instead.
 #[component]
-pub fn TypeBar(TypeBarProps { config, send, on_open }: &TypeBarProps) -> Html {
+pub fn TypeBar(props: &TypeBarProps) -> Html {
+    let config = &props.config;
     let (copy_status, copy) = use_clipboard();
     let contents = if let Some(store_type) = StoreType::from_config(config, library().catalog()) {
         let program = store_type.program();
         let onclick = copy.reform(move |_: MouseEvent| (program.clone(), "Copied."));
         html! { <>
-            { signature(&store_type, send) }
-            { setting_menus(config, send) }
+            { signature(&store_type, props) }
             <div class="copy">{ copy_status }<button data-testid="copy-rust" {onclick}>{ "Copy as Rust" }</button></div>
         </> }
     } else {
-        html! { <><p>{ config.introduction().summary }</p>{ setting_menus(config, send) }</> }
+        html! { <><p>{ config.introduction().summary }</p>{ setting_menus(props) }</> }
     };
-    html! { <>{ store_menu(config, on_open.as_ref()) }<div class="type-bar">{ contents }</div></> }
+    html! { <>{ store_menu(props) }<div class="type-bar">{ contents }</div></> }
 }
 
-/// Renders the menu of all stores, with the presets first.
-fn store_menu(config: &ClusterConfig, on_open: Option<&Callback<&'static str>>) -> Html {
-    // Some stores let the user replace their protocol, so the shards of "Sharded Raft" may no longer run Raft.
-    let fits_title =
-        config.info().protocols.is_none() || config.protocol.part() == config.store_defaults().protocol.part();
-    let title = if fits_title { config.info().title } else { "Your store" };
+#[derive(Properties)]
+pub struct CompareMenuProps {
+    pub config: ClusterConfig,
+    pub on_choose: Callback<ClusterConfig>,
+}
 
+impl PartialEq for CompareMenuProps {
+    fn eq(&self, other: &Self) -> bool {
+        self.config == other.config
+    }
+}
+
+/// Shows the menu of the stores that can be put beside the one in `config`, beginning with a copy of it.
+#[component]
+pub fn CompareMenu(CompareMenuProps { config, on_choose }: &CompareMenuProps) -> Html {
+    let item = |store: ClusterConfig, title: &'static str, hint: &'static str| {
+        let name = store.name();
+        let onclick = on_choose.reform(move |_| store.clone());
+        html! { <button data-versus={name} {onclick}><b>{ title }</b><small>{ hint }</small></button> }
+    };
+    let (built_in, _) = stores();
+    let others = built_in.into_iter().filter(|store| store.name != config.name());
+    let hint = "Then choose other values, such as last write wins, or another option.";
+    let items = html! { <>
+        { item(config.clone(), "The same store, with one change", hint) }
+        { for others.map(|store| item(store.config(), store.title, gist(store))) }
+    </> };
+    menu("versus", "opens", "Compare with…".into(), items)
+}
+
+/// Returns the built-in stores, with the presets first, and the other stores of the catalog.
+fn stores() -> (Vec<&'static Store>, Vec<&'static Store>) {
     let mut stores: Vec<&Store> = library().catalog().stores().iter().collect();
     sort_by_key(&mut stores, |store| {
         PRESETS.iter().take_while(|preset| **preset != store.name).count()
     });
     // A store counts as built in if it has an opening, which is the schedule that the playground plays first.
-    let (others, built_in): (Vec<&Store>, _) = stores.into_iter().partition(|store| store.opening.is_empty());
+    stores.into_iter().partition(|store| !store.opening.is_empty())
+}
+
+/// Renders the menu of all stores, with the presets first.
+fn store_menu(props: &TypeBarProps) -> Html {
+    let config = &props.config;
+    let on_open = props.on_open.as_ref();
+    // Some stores let the user replace their protocol, so the shards of "Sharded Raft" may no longer run Raft.
+    let fits_title =
+        config.info().protocols.is_none() || config.protocol.part() == config.store_defaults().protocol.part();
+    let title = if fits_title { config.info().title } else { "Your store" };
+
+    let (built_in, others) = stores();
     let link = |store: &Store| store_link(store, fits_title && store.name == config.name(), on_open);
     let items = html! { <>
         { for built_in.into_iter().map(link) }
@@ -76,14 +126,15 @@ fn store_menu(config: &ClusterConfig, on_open: Option<&Callback<&'static str>>) 
     </> };
     html! {
         <nav class="presets" aria-label="Stores" data-testid="store" data-shown={config.name()}>
-            { menu("stores", "opens", title.into(), items) }
+            { menu(props.menu_id("stores"), "opens", title.into(), items) }
         </nav>
     }
 }
 
 /// Renders the menus for the number of clients, and for the share of messages that the links lose.
-fn setting_menus(config: &ClusterConfig, send: &Callback<Command>) -> Html {
-    let option_menu = |name: &'static str, label: String, values: &[&'static str]| {
+fn setting_menus(props: &TypeBarProps) -> Html {
+    let TypeBarProps { config, send, .. } = props;
+    let option_menu = |name: &'static str, label: String, values: &[&'static str], unit: &'static str| {
         let current = config.option(name).map(|value| value.to_string());
         let choices = values.iter().map(|&value| {
             let is_chosen = current.as_deref() == Some(value);
@@ -91,14 +142,17 @@ fn setting_menus(config: &ClusterConfig, send: &Callback<Command>) -> Html {
                 name,
                 value: value.into(),
             });
-            html! { <button aria-pressed={is_chosen.to_string()} {onclick}>{ value }</button> }
+            html! { <button aria-pressed={is_chosen.to_string()} {onclick}>{ value }{ unit }</button> }
         });
-        menu(name, "quiet opens", label.into(), choices.collect())
+        menu(props.menu_id(name), "quiet opens", label.into(), choices.collect())
     };
-    let loss = OptionValue::Percent(config.links.loss);
+    let loss = match config.links.loss {
+        Probability::NEVER => "no loss".into(),
+        loss => format!("{} loss", OptionValue::Percent(loss)),
+    };
     html! { <>
-        { option_menu("clients", counted(config.clients as usize, "client"), CLIENT_COUNTS) }
-        { option_menu("loss", format!("{loss} message loss"), LOSSES) }
+        { option_menu("clients", counted(config.clients as usize, "client"), CLIENT_COUNTS, "") }
+        { option_menu("loss", loss, LOSSES, " of messages are lost") }
     </> }
 }
 
@@ -122,16 +176,16 @@ fn gist(store: &Store) -> &'static str {
 }
 
 /// Renders the Rust type, with a menu for each part.
-fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
+fn signature(store_type: &StoreType<'_>, props: &TypeBarProps) -> Html {
     let choices = |slot| {
         store_type
             .choices(slot)
             .into_iter()
-            .map(|choice| choice_button(choice, send))
+            .map(|choice| choice_button(choice, &props.send))
             .collect::<Html>()
     };
 
-    let part = |id, slot| menu(id, "part", store_type.name(slot).into(), choices(slot));
+    let part = |id, slot| menu(props.menu_id(id), "part", store_type.name(slot).into(), choices(slot));
 
     let is_sharded = store_type.parts.shards.is_some();
     let shards = if is_sharded {
@@ -150,9 +204,10 @@ fn signature(store_type: &StoreType<'_>, send: &Callback<Command>) -> Html {
             </div>
             <div>{ part("router", TypeSlot::Router) }{ ">" }</div>
             if !store_type.choices(TypeSlot::Replicas).is_empty() {
-                { menu("replicas", "quiet opens", replicas.into(), choices(TypeSlot::Replicas)) }
+                { menu(props.menu_id("replicas"), "quiet opens", replicas.into(), choices(TypeSlot::Replicas)) }
             }
-            { menu("shards", "quiet opens", shards.into(), choices(TypeSlot::Shards)) }
+            { menu(props.menu_id("shards"), "quiet opens", shards.into(), choices(TypeSlot::Shards)) }
+            { setting_menus(props) }
         </div>
     }
 }

@@ -1,6 +1,6 @@
 //! The controls that move through simulated time: play, step, speed and seek.
 //!
-//! They only report [`TimeAction`]s to their parent, so they can drive a single run or all runs of a comparison.
+//! They only report [`TimeAction`]s to their parent.
 
 use kvs_draw::command::Speed;
 use kvs_draw::player::Milestone;
@@ -38,9 +38,6 @@ pub struct TimeControlsProps {
     pub on_action: Callback<TimeAction>,
     /// The moments to mark on the slider. If their labels would collide, the earlier ones in this list win.
     pub milestones: Vec<Milestone>,
-    /// A prefix for the test IDs, which keeps them unique when a comparison and a run are on the same page.
-    #[prop_or_default]
-    pub id_prefix: &'static str,
     /// More buttons, for the end of the first row.
     #[prop_or_default]
     pub children: Html,
@@ -52,7 +49,6 @@ pub fn TimeControls(props: &TimeControlsProps) -> Html {
     let TimeControlsProps {
         speed, ref on_action, ..
     } = *props;
-    let testid = |name: &str| format!("{}{name}", props.id_prefix);
     let on_click = |action: TimeAction| on_action.reform(move |_: MouseEvent| action);
     let on_speed = on_action.reform(|event: Event| {
         let chosen = field_value(&event);
@@ -67,14 +63,14 @@ pub fn TimeControls(props: &TimeControlsProps) -> Html {
     html! {
         <section class="transport" aria-label="Time">
             <div class="row">
-                <button class="primary play" data-testid={testid("play")} {title} aria-label={title}
+                <button class="primary play" data-testid="play" {title} aria-label={title}
                     onclick={on_click(TimeAction::TogglePlay)}>{ icon }<span class="word">{ label }</span></button>
-                <IconButton testid={testid("step-back")} icon={STEP_BACK_ICON} label="Back" title="One step back (←)"
+                <IconButton testid="step-back" icon={STEP_BACK_ICON} label="Back" title="One step back (←)"
                     disabled={!props.can_step_back} onclick={on_click(TimeAction::StepBack)} />
-                <IconButton testid={testid("step")} icon={STEP_ICON} label="Next" title="Next step (→)"
+                <IconButton testid="step" icon={STEP_ICON} label="Next" title="Next step (→)"
                     onclick={on_click(TimeAction::StepForward)} />
                 <label class="speed">
-                    <select data-testid={testid("speed")} aria-label="Speed" onchange={on_speed}>
+                    <select data-testid="speed" aria-label="Speed" onchange={on_speed}>
                         { for Speed::all().rev().map(|each| html! {
                             <option value={each.label()} selected={each == speed}>{ each.label() }</option>
                         }) }
@@ -94,7 +90,6 @@ fn seek_bar(props: &TimeControlsProps) -> Html {
         ref on_action,
         ..
     } = *props;
-    let testid = |name: &str| format!("{}{name}", props.id_prefix);
     let on_slide = on_action.reform(|event: InputEvent| {
         let us = field_value(&event).parse().unwrap_or_default();
         TimeAction::Seek(Time::from_us(us))
@@ -112,11 +107,11 @@ fn seek_bar(props: &TimeControlsProps) -> Html {
     let end_us = end.as_us().max(1);
     html! {
         <div class="row seek">
-            <output class="time" aria-live="off" data-testid={testid("now")} data-us={now.as_us().to_string()}>
+            <output class="time" aria-live="off" data-testid="now" data-us={now.as_us().to_string()}>
                 { clock(now) }
             </output>
             <div class="bar">
-                <input type="range" data-testid={testid("seek")} aria-label="Time in the run"
+                <input type="range" data-testid="seek" aria-label="Time in the run"
                     aria-valuetext={clock(now)} min="0" max={end_us.to_string()} step="1"
                     value={now.as_us().to_string()} disabled={end == Time::ZERO} oninput={on_slide}
                     onkeydown={on_key} />

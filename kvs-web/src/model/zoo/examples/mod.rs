@@ -15,7 +15,7 @@ use kvs_sim::check::Judge;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{Recording, Runner};
 
-use super::translate::translate_run;
+use super::translate::{count_omissions, translate_run};
 use crate::model::work::CheckResults;
 
 /// Pairs of a guarantee and a schedule that violates it. They are tried in this order.
@@ -50,7 +50,7 @@ fn adapt_example(text: &str, guarantee: Guarantee, config: &ClusterConfig, libra
     let run = translate_run(original, config);
     let replication_fits = (original.config.sites() > 1) == (config.sites() > 1);
     let sharding_fits = original.config.sharding.is_none() || config.sharding.is_some();
-    if !replication_fits || !sharding_fits || run.inputs().len() != original.inputs().len() {
+    if !replication_fits || !sharding_fits || count_omissions(original, config) > 0 {
         return None;
     }
 
