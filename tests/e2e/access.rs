@@ -199,10 +199,7 @@ fn the_layout_does_not_shift_while_a_page_loads() {
         ("", "document.querySelector('.stores .chip') !== null"),
         ("replicated", "document.querySelector('[data-node]') !== null"),
         ("raft", "document.querySelector('[data-node]') !== null"),
-        (
-            "compare",
-            "document.querySelector('[data-testid=compare]')?.dataset.ready === 'true'",
-        ),
+        ("compare", "document.querySelector('[data-node]') !== null"),
     ];
     for screen in [WIDE, NARROW] {
         let page = browse(screen);

@@ -72,10 +72,7 @@ fn each_link_leads_to_a_heading_or_to_a_run() {
         serde_json::from_value(page.script(&links)).expect("two lists");
     assert_eq!(broken, [""; 0]);
     let (templates, routes): (Vec<_>, Vec<_>) = routes.into_iter().partition(|it| it.starts_with("workshop"));
-    for route in routes
-        .iter()
-        .filter(|route| !["", "zoo"].contains(&route.as_str()) && !route.starts_with("compare"))
-    {
+    for route in routes.iter().filter(|route| !["", "zoo"].contains(&route.as_str())) {
         let run = format!(
             "return import('../kvs-zoo.js').then(({{ playground }}) => playground())
                  .then((module) => new module.Run({{ run: {} }}).now >= 0)",

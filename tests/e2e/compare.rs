@@ -1,85 +1,76 @@
-//! Side-by-side runs: several stores under the same faults.
+//! Two stores side by side: a gesture on one stage reaches both.
 
-use crate::harness::{Page, WIDE, read};
-use crate::webdriver::key;
+use serde_json::json;
 
-const READY: &str = "return document.querySelector('[data-testid=compare]')?.dataset.ready === 'true'";
+use crate::harness::{LAPTOP, NARROW, Page, read};
 
-fn all_now_us(page: &Page) -> u64 {
-    let now = page.script("return Number(document.querySelector('[data-testid=all-now]').dataset.us)");
-    now.as_u64().expect("a number")
+const DIFFERENCE: &str = "[data-testid=difference]";
+
+/// Returns a line that passes below Tokyo and Bob on the first stage, and so cuts them off.
+fn wall_around_tokyo_and_bob(page: &Page) -> Vec<[f64; 2]> {
+    let middle_of = |link| page.middle(&format!("[data-side='1'] [data-link={link}]"));
+    let [from, to] = ["Berlin-Tokyo", "Tokyo-Lima"].map(middle_of);
+    [-0.3, 0.1, 0.5, 1.3]
+        .map(|part| [0, 1].map(|axis| from[axis] + part * (to[axis] - from[axis])))
+        .into()
+}
+
+fn count(page: &Page, selector: &str) -> serde_json::Value {
+    page.script(&format!("return document.querySelectorAll({}).length", json!(selector)))
 }
 
 #[test]
-fn stores_are_compared_under_the_same_faults_and_charts_seek() {
-    let page = read(WIDE, "compare?scenario=partition&seed=1&store=replicated&store=raft");
-    page.until("both runs are computed", READY);
-    page.until(
-        "they play",
-        "return document.querySelector('[data-testid=all-now]').dataset.us > 0",
-    );
-    page.click("[data-testid=all-play]");
-    let figure = |lane: &str, name: &str| page.text(&format!("[data-lane='{lane}'] [data-figure={name}] dd"));
-    assert_eq!(figure("Raft", "linearizable"), "✓ yes");
-    assert_eq!(figure("Replicated", "linearizable"), "✕ no (not guaranteed)");
-    assert!(figure("Replicated", "stale").contains(" old"));
-    assert!(figure("Raft", "answered").contains(" of "));
+fn one_wall_makes_paxos_wait_while_gossip_answers() {
+    let page = read(LAPTOP, "compare");
+    page.choose("[data-testid=speed]", "1×");
 
-    // The click is in the middle, at ten seconds: on the border between two intervals of half a second.
-    page.click("[data-chart=latency] [data-strip='1']");
-    let now = all_now_us(&page);
-    assert!((9_500_000..10_500_000).contains(&now), "{now}");
-    let bar = page.script("return Number(document.querySelector('[data-testid=all-seek]').value)");
-    assert_eq!(bar.as_u64(), Some(now));
-    page.until(
-        "the address follows",
-        "return /&at=(9.[5-9]|10.[0-4])/.test(location.hash)",
-    );
+    page.drag(&wall_around_tokyo_and_bob(&page));
+    page.shows("[data-side='2'] [data-wall]");
+    page.click("[data-side='2'] [aria-label='Bob: put eggs']");
 
-    // With the keyboard, a user can select an interval, hear its value and go there.
-    page.script("document.querySelector('[data-chart=staleness] [data-strip=\"0\"]').focus()");
-    page.press(key::HOME);
-    let says = "return document.activeElement.getAttribute('aria-valuetext')";
-    assert!(
-        page.script(says)
-            .as_str()
-            .is_some_and(|says| says.starts_with("0 ms: "))
-    );
-    page.press(key::ENTER);
-    assert_eq!(all_now_us(&page), 0);
-
-    page.choose("[data-testid=add-store]", "local");
-    page.until(
-        "there are three",
-        "return document.querySelectorAll('[data-lane]').length === 3",
-    );
-    page.until("the new run is computed, too", READY);
-    page.click("[data-lane='Replicated'] [data-testid=remove-lane]");
-    page.until(
-        "there are two",
-        "return document.querySelectorAll('[data-lane]').length === 2",
-    );
-    page.click("[data-testid=scenario-calm]");
-    page.until(
-        "the address follows",
-        "return /scenario=calm&seed=1(&at=[^&]+)?&store=raft&store=local/.test(location.hash)",
-    );
-    page.until("all runs are computed", READY);
-    assert!(figure("Local", "answered").starts_with(char::is_numeric));
-    assert!(!figure("Local", "answered").contains("unknown"));
-
-    page.click("[data-lane=Raft] [data-testid=open-lane]");
-    page.until(
-        "it is alone",
-        "return document.querySelector('[data-testid=comparison]') === null && \
-        document.querySelector('[data-testid=seek]') !== null",
-    );
-    assert!(page.address().contains("#raft?"));
+    page.says(DIFFERENCE, "gets ok with Replicated, but");
+    page.says(DIFFERENCE, "Proxy is behind the wall");
+    page.says("[data-testid=replies]", "Bob: put cart=eggs");
 }
 
 #[test]
-fn an_invalid_link_shows_the_default_comparison_and_an_error() {
-    let page = read(WIDE, "compare?store=elephant&store=raft");
-    page.until("the default comparison is there", READY);
-    assert!(page.text("[data-testid=notice]").contains("elephant"));
+fn a_copy_of_the_store_gets_other_values_and_the_address_restores_both() {
+    let page = read(LAPTOP, "replicated");
+    page.click("[data-testid=open-versus]");
+    page.click("[data-versus=replicated]");
+    page.says(DIFFERENCE, "Both stores are the same");
+
+    page.click("[data-testid=open-values-2]");
+    page.click("[data-side='2'] [data-part=LastWriteWins]");
+    page.until(
+        "the address has both stores",
+        "return /\\/vs\\/.*values=lww/.test(location.hash)",
+    );
+    page.reload();
+
+    page.says("[data-testid=replies]", "LastWriteWins");
+    assert_eq!(count(&page, "[data-wall]"), 2);
+}
+
+#[test]
+fn an_action_without_a_counterpart_gets_a_notice_and_a_side_can_be_closed() {
+    let page = read(LAPTOP, "compare");
+
+    page.click("[aria-label='Crash Acceptor2']");
+    page.says("[data-testid=notice]", "Replicated has no server like Acceptor2");
+
+    page.click("[data-side='1'] [data-testid=close-side]");
+    page.shows("[data-testid=open-versus]");
+    page.shows("[data-node=Acceptor2].down");
+}
+
+#[test]
+fn on_a_phone_one_store_is_above_the_other() {
+    let page = read(NARROW, "compare/partition");
+    page.shows("[data-side='2'] [data-wall]");
+
+    let is_stacked = "const [first, second] = [...document.querySelectorAll('[data-side]')]
+            .map((side) => side.getBoundingClientRect());
+        return first.bottom <= second.top && document.documentElement.scrollWidth <= innerWidth";
+    assert_eq!(page.script(is_stacked), true);
 }

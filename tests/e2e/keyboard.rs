@@ -47,9 +47,10 @@ fn the_focus_stays_in_the_panel_whose_button_vanishes_or_is_disabled() {
     page.resume_time();
     enter(&page, "[data-testid=why]");
     enter(&page, "[data-testid=compare-fix]");
-    has_focus(&page, "dialog h2");
-    page.press(key::ESCAPE);
-    has_focus(&page, "[data-testid=compare-fix]");
+    has_focus(&page, ".difference");
+    enter(&page, "[data-side='2'] [data-testid=close-side]");
+    has_focus(&page, ".canvas");
+    enter(&page, "[data-testid=why]");
     enter(&page, "[data-testid=rewind]");
     has_focus(&page, "[data-testid=play]");
 
@@ -64,7 +65,7 @@ fn a_new_page_begins_at_its_heading() {
     let page = browse(WIDE);
     page.go(site());
     enter(&page, "[data-testid=to-comparison]");
-    has_focus(&page, ".comparison h1");
+    has_focus(&page, ".lab h1");
     enter(&page, "[data-testid=home]");
     has_focus(&page, ".front h1");
 }
