@@ -449,3 +449,18 @@ fn the_difference_is_told_after_each_action_in_each_opening() {
     }
     insta::assert_snapshot!(told);
 }
+
+#[test]
+fn a_read_that_misses_a_lost_write_is_explained_by_the_loss() {
+    let mut reader = Reader::open("compare/crash");
+    reader.press(ALICE_READS);
+    reader.wait(Span::from_secs(1));
+    reader.toggle_power(Side::First, "Lima");
+    reader.wait(Span::from_secs(5));
+
+    let difference = reader.0.difference();
+    assert!(
+        difference.ends_with("Sharded has lost a write that it had confirmed."),
+        "{difference}"
+    );
+}

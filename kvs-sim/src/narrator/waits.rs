@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use kvs_process::process::NodeId;
 use kvs_process::status::{Need, Wait};
 
-use super::Narrator;
+use super::{NAMED_MAX, Narrator};
 use crate::events::{Absence, Obstacle, Shortfall};
 use crate::words::capitalize;
 
@@ -139,7 +139,15 @@ pub(crate) fn absences(absent: &[(NodeId, Absence)], narrator: &Narrator<'_>) ->
 }
 
 fn absence(nodes: &[NodeId], why: Absence, narrator: &Narrator<'_>) -> String {
-    let who = narrator.name_all(nodes);
+    // Other servers may be absent, too, which "6 servers are down" would seem to deny.
+    let is_mixed = nodes
+        .iter()
+        .any(|node| narrator.config.role(*node) != narrator.config.role(nodes[0]));
+    let who = if is_mixed && nodes.len() > NAMED_MAX {
+        format!("{} of the servers involved", nodes.len())
+    } else {
+        narrator.name_all(nodes)
+    };
     let (is, links) = if nodes.len() == 1 {
         ("is", "link")
     } else {

@@ -37,7 +37,7 @@ impl RequestSummary {
         Some(Self {
             ending,
             outcome: graph.end.map(|end| end.outcome),
-            cause: cause.unwrap_or_default(),
+            cause: narrator.naming.apply(&cause.unwrap_or_default()),
         })
     }
 }

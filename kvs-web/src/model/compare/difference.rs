@@ -27,8 +27,7 @@ pub(super) fn describe(rows: &[RequestRow], players: [&Player; 2], titles: &[Str
         return "Both stores are the same. **Click a part of the type above one of them,** and choose another.".into();
     }
     let Some(latest) = rows.last() else {
-        return "Whatever you do in one store also happens in the other. **Draw a wall, and write on both sides.**"
-            .into();
+        return "Each request and each fault goes to both stores. **Draw a wall, and write on both sides.**".into();
     };
 
     // A client who is still waiting comes first, even if another client has had her replies since.
@@ -42,7 +41,8 @@ pub(super) fn describe(rows: &[RequestRow], players: [&Player; 2], titles: &[Str
     current
         .find_map(|row| sides.different_replies(row))
         .or_else(|| sides.different_values(rows))
-        .unwrap_or_else(|| sides.times(latest))
+        .or_else(|| (!latest.is_outdated).then(|| sides.times(latest)))
+        .unwrap_or_else(|| "So far, nothing differs for the clients. **Let them put or read now.**".into())
 }
 
 struct Sides<'a> {
@@ -63,12 +63,14 @@ impl Sides<'_> {
 
         let (contrast, reason) = match &row.replies[other] {
             Reply::NotSent => return None,
-            Reply::Waiting(_) => ("is still waiting".into(), self.cause_there(row, other)),
-            Reply::TimedOut(_) => ("no reply".into(), self.cause_there(row, other)),
+            Reply::Waiting(time) if *time < PATIENCE && row.causes[other].is_empty() => return None,
+            Reply::Waiting(_) => ("is still waiting".into(), format!(" {}", row.causes[other])),
+            Reply::TimedOut(_) => ("no reply".into(), format!(" {}", row.causes[other])),
             Reply::Received(different, _) if different.quoted() != response.quoted() => {
                 let causes = || self.cause(row, answered) + &self.cause(row, other);
                 let counts = [response, different].map(|response| response.values().map_or(0, <[Value]>::len));
-                (different.quoted(), self.merging(counts).unwrap_or_else(causes))
+                let reason = self.lost_write(row).or_else(|| self.merging(counts));
+                (different.quoted(), reason.unwrap_or_else(causes))
             }
             Reply::Received(..) => return None,
         };
@@ -85,7 +87,8 @@ impl Sides<'_> {
     fn no_reply(&self, row: &RequestRow) -> String {
         let is_fresh = row.replies.iter().all(|reply| match reply {
             Reply::Waiting(time) => *time < PATIENCE,
-            _ => *reply == Reply::NotSent,
+            Reply::TimedOut(_) => false,
+            Reply::NotSent | Reply::Received(..) => true,
         });
         if is_fresh {
             return format!("{} is on its way.", request(row));
@@ -119,13 +122,13 @@ impl Sides<'_> {
             );
         }
         format!(
-            "{} gets {response} from both. **It takes {} with {}, but {} with {}.**{}",
+            "{} gets {response} from both. **It takes {} with {}, but {} with {}.** {}",
             request(row),
             duration(times[faster]),
             self.titles[faster],
             duration(times[slower]),
             self.titles[slower],
-            self.cause_there(row, slower)
+            row.causes[slower]
         )
     }
 
@@ -163,9 +166,7 @@ impl Sides<'_> {
             Some((row, value))
         })?;
 
-        let is_lost = self.players[side]
-            .latest_anomaly()
-            .is_some_and(|anomaly| anomaly.kind == AnomalyKind::LostWrite);
+        let is_lost = self.has_lost_write(side);
         let fate = match &row.replies[side] {
             Reply::TimedOut(_) => "never confirmed",
             Reply::Received(response, _) if response.is_confirmation() && is_lost => "confirmed, and then lost,",
@@ -173,6 +174,21 @@ impl Sides<'_> {
             _ => return None,
         };
         Some(format!(" {} {fate} {}'s `{value}`.", self.titles[side], row.client))
+    }
+
+    /// If a read finds nothing on a side that has lost a write, says so. The text begins with a space.
+    fn lost_write(&self, read: &RequestRow) -> Option<String> {
+        let finds_nothing = |side: &usize| matches!(&read.replies[*side], Reply::Received(response, _) if response.values() == Some(&[]));
+        let side = (0..2).filter(finds_nothing).find(|side| self.has_lost_write(*side))?;
+        Some(format!(
+            " {} has lost a write that it had confirmed.",
+            self.titles[side]
+        ))
+    }
+
+    fn has_lost_write(&self, side: usize) -> bool {
+        let anomaly = self.players[side].latest_anomaly();
+        anomaly.is_some_and(|anomaly| anomaly.kind == AnomalyKind::LostWrite)
     }
 
     /// If one side has several values where the other has one, and their types of values differ, says how the types
@@ -191,26 +207,25 @@ impl Sides<'_> {
                 text += &format!(" {title} keeps {rule}");
             }
         }
+        if self
+            .players
+            .iter()
+            .any(|player| player.config().causality_tracking().is_some())
+        {
+            text += " Writes are concurrent unless one writer has seen the other's value.";
+        }
         Some(text).filter(|text| !text.is_empty())
     }
 
     /// Says what a request has waited for on one side. The text is empty, or begins with a space.
     fn cause(&self, row: &RequestRow, side: usize) -> String {
-        self.cause_after(&format!("With {}", self.titles[side]), row, side)
-    }
-
-    /// Like [`cause`](Self::cause), for the side that the previous sentence has ended with.
-    fn cause_there(&self, row: &RequestRow, side: usize) -> String {
-        self.cause_after("There", row, side)
-    }
-
-    fn cause_after(&self, opening: &str, row: &RequestRow, side: usize) -> String {
+        let title = &self.titles[side];
         let Some((first_word, rest)) = row.causes[side].split_once(' ') else {
             return String::new();
         };
         match self.players[side].names().node(first_word) {
-            Some(_) => format!(" {opening}, {first_word} {rest}"),
-            None => format!(" {opening}, {} {rest}", first_word.to_lowercase()),
+            Some(_) => format!(" With {title}, {first_word} {rest}"),
+            None => format!(" With {title}, {} {rest}", first_word.to_lowercase()),
         }
     }
 }

@@ -50,6 +50,8 @@ pub(super) fn why_missing(inputs: &[Input], source: &Player, target: &Player) ->
         _ if is_unknown && let Some(server) = affected_server(action) => {
             format!("has no server like {}", name(server))
         }
+        Input::Crash(server) => format!("has already lost its server that matches {}", name(*server)),
+        Input::Restart(server) => format!("is still running its server that matches {}", name(*server)),
         Input::Cut(_) | Input::Heal(_) => "has no such links".into(),
         Input::Message { .. } => "has its own messages".into(),
         Input::Call { .. } | Input::Watch { .. } => "doesn't support that request".into(),

@@ -207,6 +207,7 @@ impl Runs {
             return self.first.apply(command);
         };
 
+        let before = acting.player.config().clone();
         let mut remark = None;
         let changes = match command {
             Command::Inputs(inputs) => {
@@ -229,6 +230,10 @@ impl Runs {
         };
         clock::align(acting, other)?;
 
+        let store = acting.player.config();
+        if store.links != before.links && store.links != other.player.config().links {
+            remark = Some("Each store has its own options, so the two now run on different networks.".into());
+        }
         if let Some(comparison) = self.comparison.as_mut().filter(|_| changes.recording) {
             comparison.introduction = None;
             comparison.remark = remark;
@@ -329,7 +334,8 @@ impl Runs {
             return introduction;
         }
         let rows = self.requests();
-        difference::describe(&rows, Side::BOTH.map(|side| &self.side(side).player), &self.titles())
+        let text = difference::describe(&rows, Side::BOTH.map(|side| &self.side(side).player), &self.titles());
+        text.trim_end().into()
     }
 
     /// Returns the URL fragment, without `#`, that opens the runs at their current moment.

@@ -30,6 +30,8 @@ pub struct ComparisonOpening {
     pub name: &'static str,
     /// The fault, as the menu shows it.
     pub title: &'static str,
+    /// The two stores, as the menu shows them.
+    pub pair: &'static str,
     /// Each store, with its options.
     stores: [&'static str; 2],
     /// The statements that prepare the fault in the first store.
@@ -42,14 +44,16 @@ pub const OPENINGS: [ComparisonOpening; 7] = [
     ComparisonOpening {
         name: "calm",
         title: "No fault yet",
+        pair: "Replicated and Linearizable",
         stores: ["replicated", "linearizable"],
         fault: "",
-        caption: "Whatever you do in one store also happens in the other. **Draw a wall around Tokyo and Bob,** and \
-                  let Alice and Bob put.",
+        caption: "Each request and each fault goes to both stores. **Draw a wall around Tokyo and Bob,** and let \
+                  Alice and Bob put.",
     },
     ComparisonOpening {
         name: "partition",
         title: "A partition",
+        pair: "Replicated and Linearizable",
         stores: ["replicated", "linearizable"],
         fault: "cut Berlin Lima Alice | Tokyo Bob",
         caption: "Tokyo and Bob are behind a wall in both stores. **Let Alice and Bob put,** and watch who gets a \
@@ -58,6 +62,7 @@ pub const OPENINGS: [ComparisonOpening; 7] = [
     ComparisonOpening {
         name: "conflict",
         title: "Concurrent writes",
+        pair: "Siblings and last write wins",
         stores: ["replicated", "replicated values=lww"],
         fault: "cut Berlin Lima Alice | Tokyo Bob\nAlice: put cart=tea\nrun 100ms\nBob: put cart=eggs\nrun 1s",
         caption: "Alice and Bob have written on both sides of a wall. **Click the ✕ on the wall,** and watch what \
@@ -66,6 +71,7 @@ pub const OPENINGS: [ComparisonOpening; 7] = [
     ComparisonOpening {
         name: "crash",
         title: "One server down",
+        pair: "Sharded, without and with replicas",
         stores: ["sharded", "sharded-replicated"],
         fault: "crash Lima",
         caption: "A server that has the cart has crashed in both stores. **Let Alice read it.**",
@@ -73,6 +79,7 @@ pub const OPENINGS: [ComparisonOpening; 7] = [
     ComparisonOpening {
         name: "crashes",
         title: "Most servers down",
+        pair: "Replicated and Raft",
         stores: ["replicated", "raft"],
         fault: "crash Tokyo\ncrash Lima",
         caption: "Two of three servers have crashed in both stores. **Let Alice put.**",
@@ -80,6 +87,7 @@ pub const OPENINGS: [ComparisonOpening; 7] = [
     ComparisonOpening {
         name: "slow",
         title: "A slow server",
+        pair: "Primary-backup and Raft",
         stores: ["primary-backup", "raft"],
         fault: "slow Tokyo 100ms",
         caption: "Tokyo needs 100 ms for each message in both stores. **Let Alice put,** and compare the times.",
@@ -87,6 +95,7 @@ pub const OPENINGS: [ComparisonOpening; 7] = [
     ComparisonOpening {
         name: "lossy",
         title: "Lossy links",
+        pair: "Replicated and Raft",
         stores: ["replicated", "raft"],
         fault: "links loss=15%",
         caption: "Both stores lose 15% of their messages. **Put and read a few times,** and compare the times.",

@@ -136,7 +136,11 @@ fn table(rows: &[RequestRow], titles: &[String; 2]) -> Html {
 
 fn openings_menu() -> Html {
     let links = OPENINGS.iter().map(|opening| {
-        html! { <a class="button" href={format!("#{PAGE_NAME}/{}", opening.name)}>{ opening.title }</a> }
+        html! {
+            <a class="button" href={format!("#{PAGE_NAME}/{}", opening.name)}>
+                <b>{ opening.title }</b><small>{ opening.pair }</small>
+            </a>
+        }
     });
-    menu("openings", "opener opens", "Prepared faults".into(), links.collect())
+    menu("openings", "opener opens", "More comparisons".into(), links.collect())
 }

@@ -112,7 +112,6 @@ pub(super) fn command_for(action: KeyAction, player: &Player, selection: Selecti
         KeyAction::Isolate if player.config().servers > 1 => {
             Some(Command::Inputs(popover::toggle_isolation(player, server?)))
         }
-        KeyAction::Heal => popover::heal_all(player),
         _ => action.command(),
     }
 }

@@ -69,6 +69,7 @@ use crate::model::work::Verdicts;
 use crate::ui::frame::prefers_reduced_motion;
 use crate::ui::gesture::{Gesture, InputDevice};
 use crate::ui::nav::nav;
+use crate::ui::panels::popover;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::{focus, library};
 
@@ -446,6 +447,16 @@ impl App {
         true
     }
 
+    /// Repairs one side after the other, because the second may have faults that the first has no counterpart for.
+    fn heal_all(&mut self, ctx: &Context<Self>) {
+        for side in Side::BOTH {
+            if let Some(command) = self.player.on(side).read(popover::heal_all) {
+                self.stages.reset();
+                self.change_runs(ctx, |runs, _| runs.apply(side, command));
+            }
+        }
+    }
+
     fn turn_to(&mut self, side: Side) {
         if side != self.player.side {
             self.stages[side.other()].reset();
@@ -461,6 +472,7 @@ impl App {
             KeyAction::Wall => ctx
                 .link()
                 .send_message(Msg::Gesture(self.player.side, Gesture::TogglePicking)),
+            KeyAction::Heal => self.heal_all(ctx),
             KeyAction::Help => self.toggle_drawer(ctx, Drawer::Help),
             KeyAction::Escape => self.escape(),
             KeyAction::FullScreen => {

@@ -296,7 +296,9 @@ impl StageCanvas {
             None => ("Draw a wall", "Drag a person to a server. Click anything for its menu."),
         };
         let link = parts.ctx.link();
-        let is_whole = parts.player.read(heal_all).is_none();
+        let is_whole = Side::BOTH
+            .iter()
+            .all(|side| parts.player.on(*side).read(heal_all).is_none());
         html! {
             <div class="stage-tools">
                 <button data-testid="wall" onclick={link.callback(|_| Msg::Key(KeyAction::Wall))}>
