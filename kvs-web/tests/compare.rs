@@ -204,6 +204,8 @@ fn in_each_pair_of_the_seeds_stores_each_side_is_the_run_that_its_store_makes_al
 #[test]
 fn it_makes_no_difference_whether_the_comparison_begins_before_or_after_the_actions() {
     let act = |reader: &mut Reader| {
+        // The opening ends on a round time, at which a timer could fire before or after an action.
+        reader.wait(Span::from_us(1_234));
         reader.toggle_power(Side::First, "Lima");
         reader.press(ALICE_PUTS);
         reader.click(Side::First, StagePart::Wall(0));
@@ -460,7 +462,7 @@ fn a_read_that_misses_a_lost_write_is_explained_by_the_loss() {
 
     let difference = reader.0.difference();
     assert!(
-        difference.ends_with("Sharded has lost a write that it had confirmed."),
+        difference.contains("Sharded had confirmed a put, but none of its running servers"),
         "{difference}"
     );
 }

@@ -243,9 +243,12 @@ impl EventLog {
     /// Iterates over all copies of the last message that the user has duplicated, including the first.
     pub(crate) fn duplicates(&self) -> impl Iterator<Item = &Transmission> {
         let original = self.steps.iter().rev().find_map(|step| match step.trigger {
-            Trigger::Input(Input::Message { fate, .. }, Some(message)) if fate == Fate::Duplicate => {
-                Some(self.messages[message].original)
-            }
+            Trigger::Input(
+                Input::Message {
+                    fate: Fate::Duplicate, ..
+                },
+                Some(message),
+            ) => Some(self.messages[message].original),
             _ => None,
         });
         self.messages.iter().filter(move |sent| Some(sent.original) == original)

@@ -100,7 +100,7 @@ pub(super) fn conclude(
             reasons.push(failover);
         }
         Some(service) if is_stuck => {
-            reasons.push(waits_of(service, world).first().map_or(failover, |wait| wait.reason))
+            reasons.push(waits_of(service, world).first().map_or(failover, |wait| wait.reason));
         }
         None if is_stuck => reasons.push(failover),
         _ => {}

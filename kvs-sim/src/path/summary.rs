@@ -78,6 +78,10 @@ fn why_answered(graph: &CausalGraph<'_>, narrator: &Narrator<'_>) -> Option<Stri
             "{} replied without asking another server.",
             narrator.name(only)
         )),
+        [entry, owner, exit] if entry == exit => {
+            let [entry, owner] = [entry, owner].map(|server| narrator.name(server));
+            Some(format!("{entry} passed the request on to {owner}."))
+        }
         _ => None,
     }
 }

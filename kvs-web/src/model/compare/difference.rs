@@ -10,6 +10,7 @@ use kvs_process::data::sort_by;
 use kvs_process::model::{Key, ObjectType, Value};
 use kvs_process::status::EntryState;
 use kvs_process::time::Span;
+use kvs_sim::Operation;
 use kvs_sim::check::AnomalyKind;
 use kvs_sim::words::list;
 
@@ -34,15 +35,15 @@ pub(super) fn describe(rows: &[RequestRow], players: [&Player; 2], titles: &[Str
     let is_open = |row: &&RequestRow| row.replies.iter().any(|reply| matches!(reply, Reply::Waiting(_)));
     let open = || rows.iter().rev().filter(is_open);
     if let Some(newest) = open().next() {
-        let contrast = open().find_map(|row| sides.different_replies(row));
-        return contrast.unwrap_or_else(|| sides.no_reply(newest));
+        let told = open().find_map(|row| sides.different_replies(row).or_else(|| sides.no_reply(row)));
+        return told.unwrap_or_else(|| format!("{} is on its way.", request(newest)));
     }
     let mut current = rows.iter().rev().filter(|row| !row.is_outdated);
     current
         .find_map(|row| sides.different_replies(row))
         .or_else(|| sides.different_values(rows))
-        .or_else(|| (!latest.is_outdated).then(|| sides.times(latest)))
-        .unwrap_or_else(|| "So far, nothing differs for the clients. **Let them put or read now.**".into())
+        .or_else(|| sides.times(latest).filter(|_| !latest.is_outdated))
+        .unwrap_or_else(|| "Watch what each store does. **Then let the clients put or read,** and compare.".into())
 }
 
 struct Sides<'a> {
@@ -62,17 +63,22 @@ impl Sides<'_> {
         };
 
         let (contrast, reason) = match &row.replies[other] {
-            Reply::NotSent => return None,
-            Reply::Waiting(time) if *time < PATIENCE && row.causes[other].is_empty() => return None,
+            Reply::Waiting(time) if *time < PATIENCE && row.causes[other].is_empty() => {
+                let [title, other_title] = [answered, other].map(|side| &self.titles[side]);
+                let request = request(row);
+                return Some(format!(
+                    "{title} has answered {request}. With {other_title}, it is still on its way."
+                ));
+            }
             Reply::Waiting(_) => ("is still waiting".into(), format!(" {}", row.causes[other])),
             Reply::TimedOut(_) => ("no reply".into(), format!(" {}", row.causes[other])),
             Reply::Received(different, _) if different.quoted() != response.quoted() => {
                 let causes = || self.cause(row, answered) + &self.cause(row, other);
                 let counts = [response, different].map(|response| response.values().map_or(0, <[Value]>::len));
-                let reason = self.lost_write(row).or_else(|| self.merging(counts));
+                let reason = self.vanished_key(row).or_else(|| self.merging(counts));
                 (different.quoted(), reason.unwrap_or_else(causes))
             }
-            Reply::Received(..) => return None,
+            Reply::NotSent | Reply::Received(..) => return None,
         };
         Some(format!(
             "**{} gets {} with {}, but {contrast} with {}.**{reason}",
@@ -83,53 +89,42 @@ impl Sides<'_> {
         ))
     }
 
-    /// Describes a request that neither store has answered.
-    fn no_reply(&self, row: &RequestRow) -> String {
+    /// Describes a request that neither store has answered, unless it has only just been sent.
+    fn no_reply(&self, row: &RequestRow) -> Option<String> {
         let is_fresh = row.replies.iter().all(|reply| match reply {
             Reply::Waiting(time) => *time < PATIENCE,
             Reply::TimedOut(_) => false,
             Reply::NotSent | Reply::Received(..) => true,
         });
-        if is_fresh {
-            return format!("{} is on its way.", request(row));
-        }
-        format!(
-            "**Neither store has answered {}.**{}{}",
-            request(row),
-            self.cause(row, 0),
-            self.cause(row, 1)
-        )
+        let causes = self.cause(row, 0) + &self.cause(row, 1);
+        (!is_fresh).then(|| format!("**Neither store has answered {}.**{causes}", request(row)))
     }
 
     /// Compares the times of a request to which both stores have replied.
-    fn times(&self, row: &RequestRow) -> String {
+    fn times(&self, row: &RequestRow) -> Option<String> {
+        let request = request(row);
         let (response, times) = match &row.replies {
             [Reply::Received(one, first), Reply::Received(other, second)] if one.quoted() == other.quoted() => {
                 (one.quoted(), [*first, *second])
             }
             replies if let Some(side) = replies.iter().position(|reply| *reply == Reply::NotSent) => {
-                return format!("{} has no counterpart with {}.", request(row), self.titles[side]);
+                return Some(format!("{request} has no counterpart with {}.", self.titles[side]));
             }
-            _ => return self.different_replies(row).unwrap_or_else(|| self.no_reply(row)),
+            _ => return self.no_reply(row),
         };
 
         let slower = usize::from(times[1] > times[0]);
         let faster = 1 - slower;
         if times[slower].as_us() * 100 < times[faster].as_us() * SLOWER_PERCENT_MIN {
-            return format!(
-                "{} gets {response} from both stores, in about the same time.",
-                request(row)
-            );
+            return Some(format!(
+                "{request} gets {response} from both stores, in about the same time."
+            ));
         }
-        format!(
-            "{} gets {response} from both. **It takes {} with {}, but {} with {}.** {}",
-            request(row),
-            duration(times[faster]),
-            self.titles[faster],
-            duration(times[slower]),
-            self.titles[slower],
-            row.causes[slower]
-        )
+        let [fast, slow] = [faster, slower].map(|side| format!("{} with {}", duration(times[side]), self.titles[side]));
+        let cause = &row.causes[slower];
+        Some(format!(
+            "{request} gets {response} from both. **It takes {fast}, but {slow}.** {cause}"
+        ))
     }
 
     /// Compares what the servers have under the key of the latest request, once they agree among themselves.
@@ -166,7 +161,9 @@ impl Sides<'_> {
             Some((row, value))
         })?;
 
-        let is_lost = self.has_lost_write(side);
+        let is_lost = self.players[side]
+            .latest_anomaly()
+            .is_some_and(|anomaly| anomaly.kind == AnomalyKind::LostWrite);
         let fate = match &row.replies[side] {
             Reply::TimedOut(_) => "never confirmed",
             Reply::Received(response, _) if response.is_confirmation() && is_lost => "confirmed, and then lost,",
@@ -176,19 +173,20 @@ impl Sides<'_> {
         Some(format!(" {} {fate} {}'s `{value}`.", self.titles[side], row.client))
     }
 
-    /// If a read finds nothing on a side that has lost a write, says so. The text begins with a space.
-    fn lost_write(&self, read: &RequestRow) -> Option<String> {
-        let finds_nothing = |side: &usize| matches!(&read.replies[*side], Reply::Received(response, _) if response.values() == Some(&[]));
-        let side = (0..2).filter(finds_nothing).find(|side| self.has_lost_write(*side))?;
+    /// If one side no longer has the key of a read, although it has confirmed a put, says so. The text begins with a
+    /// space.
+    fn vanished_key(&self, read: &RequestRow) -> Option<String> {
+        let key = read.op.key()?;
+        let is_confirmed_put =
+            |request: &Operation| request.is_answered() && request.op().puts().iter().any(|(put, _)| *put == key);
+        let side = self.players.iter().position(|player| {
+            Stored::under(key, player) == Some(Stored::Values(Vec::new()))
+                && player.history().latest(player.now()).any(is_confirmed_put)
+        })?;
+        let title = &self.titles[side];
         Some(format!(
-            " {} has lost a write that it had confirmed.",
-            self.titles[side]
+            " {title} had confirmed a put, but none of its running servers has `{key}` anymore."
         ))
-    }
-
-    fn has_lost_write(&self, side: usize) -> bool {
-        let anomaly = self.players[side].latest_anomaly();
-        anomaly.is_some_and(|anomaly| anomaly.kind == AnomalyKind::LostWrite)
     }
 
     /// If one side has several values where the other has one, and their types of values differ, says how the types

@@ -139,6 +139,9 @@ fn calls(run: &Recording) -> Vec<Call> {
 
 /// Returns `None` if the request hasn't been made yet.
 fn row(calls: &[Option<Call>; 2], players: [&Player; 2]) -> Option<RequestRow> {
+    let faults_so_far = players.map(|player| fault_times(&player.recording().inputs()[..player.inputs_done()]));
+    let latest_fault = faults_so_far.into_iter().flatten().max();
+
     let mut row = None;
     for (side, player) in players.into_iter().enumerate() {
         let Some(call) = calls[side].as_ref().filter(|call| call.input < player.inputs_done()) else {
@@ -156,9 +159,8 @@ fn row(calls: &[Option<Call>; 2], players: [&Player; 2]) -> Option<RequestRow> {
         };
 
         row.replies[side] = reply(call.at, summary, player.now());
-        let faults = Faults::around(summary.ending, player);
-        row.is_outdated &= faults.has_followed;
-        if is_cause_known(summary.ending, faults, player.now()) {
+        row.is_outdated &= latest_fault.is_some_and(|fault| has_ended_by(summary.ending, fault));
+        if is_cause_known(summary.ending, player) {
             row.causes[side].clone_from(&summary.cause);
         }
     }
@@ -175,24 +177,8 @@ fn reply(called: Time, summary: &RequestSummary, now: Time) -> Reply {
     }
 }
 
-/// How the faults and repairs of a run lie between now and the end of a request.
-#[derive(Clone, Copy)]
-struct Faults {
-    /// Whether there has been one since the request has ended.
-    has_followed: bool,
-    /// Whether one is still to come before the request ends, which happens after a rewind.
-    is_coming: bool,
-}
-
-impl Faults {
-    fn around(ending: PathEnd, player: &Player) -> Self {
-        let is_after_end = |time: Time| matches!(ending, PathEnd::Reply(end) | PathEnd::Timeout(end) if end <= time);
-        let (past, future) = player.recording().inputs().split_at(player.inputs_done());
-        Self {
-            has_followed: fault_times(past).any(is_after_end),
-            is_coming: !fault_times(future).all(is_after_end),
-        }
-    }
+fn has_ended_by(ending: PathEnd, time: Time) -> bool {
+    matches!(ending, PathEnd::Reply(end) | PathEnd::Timeout(end) if end <= time)
 }
 
 /// Returns the times of the faults and repairs among `inputs`.
@@ -202,9 +188,12 @@ fn fault_times(inputs: &[(Moment, Input)]) -> impl Iterator<Item = Time> {
 }
 
 /// Whether the cause of a request's ending can be told now, and is true now.
-fn is_cause_known(ending: PathEnd, faults: Faults, now: Time) -> bool {
-    match ending {
-        PathEnd::Reply(at) => at <= now,
-        PathEnd::Timeout(_) | PathEnd::Pending => !faults.has_followed && !faults.is_coming,
+fn is_cause_known(ending: PathEnd, player: &Player) -> bool {
+    if let PathEnd::Reply(at) = ending {
+        return at <= player.now();
     }
+    // The cause describes the faults at the time of the ending, so none may lie between then and now.
+    let (past, future) = player.recording().inputs().split_at(player.inputs_done());
+    !fault_times(past).any(|fault| has_ended_by(ending, fault))
+        && fault_times(future).all(|fault| has_ended_by(ending, fault))
 }

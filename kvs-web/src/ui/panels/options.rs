@@ -191,6 +191,7 @@ fn control(option: &OptionSpec, value: OptionValue, id: String, help_id: String,
 }
 
 /// Takes the focus from a number field, where the wheel would change the number instead of scrolling.
+#[expect(clippy::needless_pass_by_value, reason = "Yew passes events by value")]
 fn keep_number(event: WheelEvent) {
     if let Some(field) = event.target_dyn_into::<web_sys::HtmlElement>() {
         // This only fails for an element that is not in the document.
