@@ -88,7 +88,7 @@ impl Cursor<'_> {
             .record(&name, &value)
             .map_err(|error| self.error_at(column, error))?;
         config
-            .set(&name, &value)
+            .set_or_list_options(&name, &value)
             .map_err(|error| self.error_at(column, error))?;
         Ok((name, value))
     }

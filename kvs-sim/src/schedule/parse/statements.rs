@@ -16,13 +16,6 @@ use crate::input::FILL_MAX;
 use crate::schedule::tokens::parse_fate;
 use crate::schedule::{ParseProblem, Statement, Task};
 
-/// The keywords of all statements other than client operations, as an error message lists them.
-const STATEMENTS: &str = "subscribe, unsubscribe, connect, fill, traffic, open-traffic, view, join, leave, lost, \
-                          cut, heal, isolate, crash, restart, reboot, wipe, flip-bit, zero-file, cut-file, \
-                          remove-file, pause, resume, slow, clock, links, packet-loss, \
-                          fire, drop, hold, release, deliver, exchange, duplicate, run, step, at, settle, say, ask, \
-                          task, puzzle, set, note, highlight, expect or fix";
-
 impl Cursor<'_> {
     /// Parses a statement, or a shorthand for several statements.
     pub(super) fn statements(&mut self) -> Parsed<Vec<Statement>> {
@@ -147,7 +140,7 @@ impl Cursor<'_> {
     }
 
     fn expected_statement<T>(&self) -> Parsed<T> {
-        self.expected(format!("a statement: put, get and other requests, {STATEMENTS}"))
+        self.expected("a statement, such as put, get, cut, heal, crash, run, say or expect")
     }
 
     /// Parses the rest of a line such as `view 3: A = A1 A2 | B = B1 -> C2`. The epoch (`3:`) and the recipients
