@@ -70,6 +70,8 @@ pub(super) struct Canvas {
     controls: Vec<Element>,
     placer: Placer,
     description: String,
+    /// Why the figure is empty, if it is.
+    pub(super) placeholder: Option<&'static str>,
 }
 
 struct JoinedPath {
@@ -386,7 +388,8 @@ impl Canvas {
     }
 
     /// Writes a sentence that explains why the figure is empty. Returns the height of the figure.
-    pub(super) fn placeholder(&mut self, sentence: &str) -> f64 {
+    pub(super) fn placeholder(&mut self, sentence: &'static str) -> f64 {
+        self.placeholder = Some(sentence);
         self.note(MUTED, PLACEHOLDER_PADDING, sentence) + PLACEHOLDER_PADDING
     }
 

@@ -152,6 +152,14 @@ impl Drawing {
     }
 }
 
+/// If a figure has nothing to show at the player's current moment, returns the sentence that it shows instead.
+pub fn why_empty(figure: Figure, player: &Player) -> Option<&'static str> {
+    let options = FigureOptions::new(WIDTH_MIN, WIDTH_MIN);
+    let mut canvas = Canvas::new(options.width);
+    draw_contents(figure, RunView::new(player, &options), &mut canvas);
+    canvas.placeholder
+}
+
 /// Draws a figure of the player's run at its current moment.
 pub fn draw(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Drawing {
     let run = RunView::new(player, options);

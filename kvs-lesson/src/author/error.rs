@@ -85,6 +85,13 @@ impl From<LineError> for Mistake {
 pub(super) enum PlayError {
     #[error(transparent)]
     Command(#[from] CommandError),
+    #[error("the figure `{figure}` only says “{placeholder}” Choose another figure, or remove this line")]
+    EmptyFigure {
+        figure: &'static str,
+        placeholder: &'static str,
+    },
+    #[error("`fill` takes no time, so the next text would stand above empty servers: add `settle` after this line")]
+    UnfinishedFill,
     #[error("a passage plays for more than a minute of real time")]
     PassageTooLong,
     #[error("no outcome follows the question “{question}”")]

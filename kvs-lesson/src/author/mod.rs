@@ -69,6 +69,11 @@ impl Review {
         })
     }
 
+    /// Returns the scene.
+    pub fn scene(&self) -> &Scene {
+        &self.scene
+    }
+
     /// Creates a mistake at the first line that begins with `keyword`.
     fn mistake_at(&self, keyword: &str, message: impl Display) -> Mistake {
         Mistake::new(line_number(keyword, &self.text), message)

@@ -6,7 +6,9 @@
 
 use std::rc::Rc;
 
+use kvs_draw::figure::why_empty;
 use kvs_draw::player::Player;
+use kvs_sim::Input;
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::{Line, Statement, Task};
 
@@ -26,10 +28,12 @@ impl Review {
     /// Returns the first mistake.
     pub fn play(&self) -> Result<(), Mistake> {
         self.check_hole()?;
+        self.check_figure()?;
         for (index, part) in self.schedule.parts().enumerate() {
             if let Some(failure) = verify(part, &mut ()).failure {
                 return Err(failure.into());
             }
+            check_fills(&part.lines)?;
             if part.puzzle().is_some() {
                 self.play_puzzle()?;
             } else {
@@ -37,6 +41,24 @@ impl Review {
             }
         }
         Ok(())
+    }
+
+    /// Checks that the scene's figure shows something by the end of some passage.
+    fn check_figure(&self) -> Result<(), Mistake> {
+        let Some(figure) = self.scene.header.figure.filter(|_| self.scene.puzzle.is_none()) else {
+            return Ok(());
+        };
+        let mut placeholder = "";
+        for passage in self.scene.parts.iter().flat_map(|part| &part.passages) {
+            let mut player = Player::at(passage.recording.clone(), passage.to);
+            player.finish_seek();
+            let Some(sentence) = why_empty(figure, &player) else {
+                return Ok(());
+            };
+            placeholder = sentence;
+        }
+        let figure = figure.name();
+        Err(self.mistake_at("figure", PlayError::EmptyFigure { figure, placeholder }))
     }
 
     fn play_part(&self, part_index: usize, lines: &[Line]) -> Result<(), Mistake> {
@@ -60,6 +82,18 @@ impl Review {
         }
         Ok(())
     }
+}
+
+/// Checks that no text directly follows a `fill`, whose keys haven't been written by then.
+fn check_fills(lines: &[Line]) -> Result<(), Mistake> {
+    for pair in lines.windows(2) {
+        if let Statement::Act(Input::Fill(_)) = pair[0].statement
+            && let Statement::Say(_) | Statement::Ask { .. } | Statement::Task(_) = pair[1].statement
+        {
+            return Err(Mistake::new(pair[0].number, PlayError::UnfinishedFill));
+        }
+    }
+    Ok(())
 }
 
 /// Plays a scene from its beginning up to the task of the given part, or to the end of that part if it has no task.
