@@ -29,7 +29,7 @@
 //! - [`explore`] generates random runs, and [`search`] tries them until one fails.
 //! - [`edit`] modifies a run while keeping the meaning of its inputs.
 //! - [`shrink`] makes a failing run smaller, and [`moves`] reduces it to single deliveries and timeouts.
-//! - [`story`] describes a failing run in a few steps.
+//! - [`story`] describes a failing run in a few steps, and [`storyboard`] makes a scene of a run that was played.
 //! - [`path`] follows one request through a store, and [`fault`] follows a crash, a partition or its healing.
 
 #![no_std]
@@ -62,6 +62,7 @@ pub mod search;
 pub mod shrink;
 mod sim;
 pub mod story;
+pub mod storyboard;
 mod trace;
 pub mod words;
 pub mod world;

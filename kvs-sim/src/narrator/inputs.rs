@@ -16,7 +16,7 @@ use crate::{Fate, Input, Links, Pattern};
 
 /// Describes an input in a sentence, without its period. `message` is the message that the input acts on, if that is
 /// known. Returns `None` if the step of some node says what the input does.
-pub(super) fn describe(input: &Input, message: Option<&Transmission>, names: &Names) -> Option<String> {
+pub(crate) fn describe(input: &Input, message: Option<&Transmission>, names: &Names) -> Option<String> {
     InputDescriber { names }.describe(input, message)
 }
 

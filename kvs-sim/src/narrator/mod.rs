@@ -7,7 +7,7 @@
 //! [`Paragraph`] joins clauses into sentences.
 
 pub(crate) mod changes;
-mod inputs;
+pub(crate) mod inputs;
 pub(crate) mod messages;
 mod naming;
 mod paragraph;

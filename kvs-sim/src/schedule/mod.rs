@@ -41,6 +41,7 @@ pub(crate) use self::from_recording::puzzle_statement;
 pub use self::lattice::{LatticeCheck, LatticeGoal, LatticeScene};
 use self::parse::StoreSource;
 use self::run::QUESTION_DURATION;
+pub(crate) use self::run::actual_outcome;
 pub use self::run::{
     ExpectedVerdict, Interpreter, LineError, LineProblem, MetExpectation, Narration, Observations, RunLimits, RunState,
     ScheduleOutcome,

@@ -22,7 +22,7 @@ pub(super) fn check_outcome(expected: &ExpectedOutcome, found: &ExpectedOutcome)
 }
 
 /// Returns the outcome of an operation in the terms of the schedule language.
-pub(super) fn actual_outcome(operation: &Operation) -> ExpectedOutcome {
+pub(crate) fn actual_outcome(operation: &Operation) -> ExpectedOutcome {
     let Some(ended) = &operation.ended else {
         return ExpectedOutcome::Pending;
     };
