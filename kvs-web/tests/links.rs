@@ -55,9 +55,9 @@ fn a_schedule_ends_at_the_step_that_is_shown() {
     let _changes = run.apply(Command::Seek(Time::from_us(1_500_000))).unwrap();
     // Some of these steps end between the events of an instant.
     for _ in 0..40 {
-        let text = run.schedule(Some(Figure::Logs)).to_string();
+        let text = run.schedule().to_string();
         assert!(
-            !text.contains("crash") && text.contains("figure logs\nhide R3 Digest\n"),
+            !text.contains("crash") && text.contains("figure time\nhide R3 Digest\n"),
             "{text}"
         );
         let outcome = parse_schedule(&text).unwrap().run(&mut ());

@@ -23,6 +23,7 @@ mod openings;
 mod options;
 #[path = "../../tests/support/picture.rs"]
 mod picture;
+mod scene_draft;
 mod scenes;
 #[path = "../../tests/support/schedule.rs"]
 mod support;

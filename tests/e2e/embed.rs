@@ -8,7 +8,7 @@ use crate::scenes::{STORY, TASK};
 use crate::webdriver::key;
 
 /// Opens a test page, and waits until its first playground is running.
-fn chapter(page: &Page) {
+pub(crate) fn chapter(page: &Page) {
     page.go(&format!("{}a/chapter/chapter.html", site()));
     alive(page, "first");
 }
@@ -495,19 +495,29 @@ fn a_frame_fits_its_content_and_ignores_forged_sizes() {
     page.until("the other one has what it asked for, within reason", stranger);
 }
 
+/// Clicks a button that copies a text, in a browser that refuses to. Returns the text, which is selected instead.
+fn copy_by_hand(page: &Page, button: &str) -> String {
+    let refuse = "Object.defineProperty(navigator, 'clipboard',
+        { value: { writeText: () => Promise.reject(new Error('denied')) } });
+         return true";
+    page.script(refuse);
+    page.click(&format!("[data-testid={button}]"));
+    let is_selected = "const field = document.querySelector('[data-testid=copy-by-hand]');
+         return field !== null && field.selectionStart === 0 && field.selectionEnd === field.value.length";
+    page.until("the text is selected", is_selected);
+    let text = page.script("return document.querySelector('[data-testid=copy-by-hand]').value");
+    text.as_str().expect("a text").into()
+}
+
 #[test]
-fn the_embed_code_of_a_moment_works_in_a_chapter() {
+fn the_tag_of_a_played_scene_works_in_a_chapter() {
     let page = browse(WIDE);
     page.open_empty("replicated?seed=5");
     page.click("[data-link=Berlin-Tokyo]");
     page.click("[data-testid=put]");
-    page.click("[data-testid=embed] summary");
-    let text = page.text("[data-testid=embed-element]");
+    page.click("[data-testid=open-embed]");
+    let text = copy_by_hand(&page, "copy-element");
     assert!(text.contains("src=\"kvs/kvs-zoo.js\""), "{text}");
-    // The page's link also names the figure beside its stage, which changes its checksum.
-    let run_of = |link: &str| format!("{link}.replace(/.*#|&(figure|sum)=[^&]*/g, '')");
-    let link = run_of("return document.querySelector('[data-testid=link]').value");
-    let link = page.script(&link);
     page.go(&format!("{}a/chapter/stranger.html", site()));
     let paste = format!(
         "document.body.innerHTML = {}; document.querySelector('kvs-zoo').id = 'pasted';
@@ -517,7 +527,7 @@ fn the_embed_code_of_a_moment_works_in_a_chapter() {
     );
     page.script(&paste);
     alive(&page, "pasted");
-    assert_eq!(look(&page, "pasted", &run_of("run.link")), link);
+    until(&page, "pasted", "the link is cut", "run.state().cuts.length === 2");
     // A whole link replaces the other attributes.
     look(
         &page,
@@ -793,22 +803,6 @@ fn the_address_of_a_frame_cannot_run_a_script() {
         page.script("return document.querySelector('kvs-zoo').onclick"),
         Value::Null
     );
-}
-
-#[test]
-fn a_text_that_the_browser_refuses_to_copy_is_selected() {
-    let page = browse(WIDE);
-    page.open_empty("replicated?seed=5");
-    page.click("[data-testid=put]");
-    let refuse = "Object.defineProperty(navigator, 'clipboard',
-        { value: { writeText: () => Promise.reject(new Error('denied')) } });
-         return true";
-    page.script(refuse);
-    page.click("[data-testid=copy-schedule]");
-    let is_selected = "const field = document.querySelector('[data-testid=copy-by-hand]');
-         return field !== null && field.selectionStart === 0 && field.selectionEnd === field.value.length
-             && field.value === document.querySelector('[data-testid=schedule-text]').textContent";
-    page.until("the schedule is selected", is_selected);
 }
 
 #[test]

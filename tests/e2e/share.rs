@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::harness::{Page, WIDE, browse};
-use crate::{now_us, open_run, seek};
+use crate::{now_us, open_run};
 
 const LINK: &str = "return document.querySelector('[data-testid=link]').value";
 
@@ -33,7 +33,7 @@ fn saved(page: &Page, button: &str, read: &str) -> Value {
 }
 
 #[test]
-fn share_saves_the_moment_as_svg_and_as_png() {
+fn embed_saves_the_steps_as_svg_and_as_png() {
     let svg = "const svg = new DOMParser().parseFromString(await blob.text(), 'image/svg+xml').documentElement;
         const has = (words) => [...svg.querySelectorAll('text')].some((text) => text.textContent.includes(words));
         window.height = Number(svg.getAttribute('height'));
@@ -45,19 +45,14 @@ fn share_saves_the_moment_as_svg_and_as_png() {
         return [name, blob.type, image.width, image.height === 2 * height, colors.size > 50]";
     let page = browse(WIDE);
     open_run(&page, "zoo local\nput x=early expect ok\nat 2s\nput x=late expect ok");
+    page.click("[data-testid=open-embed]");
     assert_eq!(
         saved(&page, "save-svg", svg),
-        json!(["run.svg", "svg", true, false, true])
-    );
-    seek(&page, 1_000_000);
-    page.choose("[data-testid=share-pictures]", "figure");
-    assert_eq!(
-        saved(&page, "save-svg", svg),
-        json!(["run.svg", "svg", false, true, false])
+        json!(["scene.svg", "svg", true, true, true])
     );
     assert_eq!(
         saved(&page, "save-png", png),
-        json!(["run.png", "image/png", 1440, true, true])
+        json!(["scene.png", "image/png", 1440, true, true])
     );
 }
 
@@ -66,6 +61,7 @@ fn embed_gives_the_tag_of_the_zoo_and_a_picture_of_the_path() {
     let page = browse(WIDE);
     page.visit("primary-backup");
     page.click("[data-testid=open-embed]");
+    page.click("[data-testid=embed-zoo]");
     page.says(
         "[data-testid=zoo-tag]",
         r#"<kvs-zoo preset="primary-backup"></kvs-zoo>"#,
@@ -73,9 +69,36 @@ fn embed_gives_the_tag_of_the_zoo_and_a_picture_of_the_path() {
     let svg = "const text = await blob.text();
         return [name, text.includes('1. Alice sends put cart=milk'), text.includes('class=\"hop')]";
     assert_eq!(saved(&page, "save-path", svg), json!(["request.svg", true, true]));
+    page.click("[data-testid=embed] .heading button");
     page.click("[data-button='1']");
+    page.click("[data-testid=open-embed]");
+    page.click("[data-testid=embed-zoo]");
     page.says(
         "[data-testid=zoo-tag]",
         r#"preset="primary-backup" run="primary-backup?"#,
+    );
+}
+
+#[test]
+fn a_caption_is_kept_while_the_author_plays_on() {
+    let page = browse(WIDE);
+    page.visit("replicated");
+    page.click("[data-testid=heal]");
+    page.click("[data-testid=open-embed]");
+    page.script("document.querySelector('[data-testid=step-caption]').select()");
+    page.type_in("The wall falls.");
+    page.click("[data-testid=embed] .heading button");
+
+    page.click("[data-button='1']");
+    page.click("[data-testid=open-embed]");
+    page.shows("[data-testid=scene-picture]");
+    let captions = "return [...document.querySelectorAll('[data-testid=step-caption]')].map((field) => field.value)";
+    let captions = page.script(captions);
+    assert_eq!(captions[0], "The wall falls.");
+    assert!(
+        captions[1]
+            .as_str()
+            .is_some_and(|text| text.starts_with("Alice sends `get cart`")),
+        "{captions}"
     );
 }

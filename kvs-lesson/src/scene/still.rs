@@ -23,6 +23,9 @@ use crate::puzzle::{Attempt, Turn};
 const PANEL_WIDTH_MIN: f64 = 340.0;
 /// The distance between panels, in pixels.
 const GAP: f64 = 16.0;
+/// With more servers than this, a stage needs [`CROWDED_HEIGHT_MIN`] pixels to show their data.
+const FEW_SERVERS_MAX: u32 = 6;
+const CROWDED_HEIGHT_MIN: f64 = 420.0;
 /// The picture of a request's path. It is larger than the default, because the arrows need room.
 const PATH_STILL: Still<'static> = Still {
     pictures: &[StillKind::Stage],
@@ -91,7 +94,7 @@ pub struct Still<'a> {
     pub pictures: &'a [StillKind],
     /// The width of the file, in pixels.
     pub width: f64,
-    /// The height of each picture, in pixels. A figure with many rows can be taller.
+    /// The height of each picture, in pixels. A figure with many rows, or a stage with many servers, can be taller.
     pub height: f64,
 }
 
@@ -182,13 +185,6 @@ impl<'a> Still<'a> {
             self.add_moment(panel, scene, slice::from_ref(passage), passage.to);
         }
         panels
-    }
-
-    /// Draws a player's current moment as an SVG file.
-    pub fn draw_player(&self, player: &Player, options: &StageOptions) -> String {
-        let mut panel = StillPanel::new(self.width);
-        self.add_pictures(&mut panel, player, options, &[], None);
-        self.render_single(None, panel)
     }
 
     /// Draws the whole path of the request that `player` is showing step by step, as an SVG file with a sentence for
@@ -307,7 +303,9 @@ impl<'a> Still<'a> {
         for picture in self.pictures {
             match picture {
                 StillKind::Stage => {
-                    let stage = Stage::new(player, options, width, self.height);
+                    let is_crowded = player.config().servers > FEW_SERVERS_MAX;
+                    let height_min = if is_crowded { CROWDED_HEIGHT_MIN } else { 0.0 };
+                    let stage = Stage::new(player, options, width, self.height.max(height_min));
                     let height = stage.height();
                     panel.add(stage.draw(&Interaction::default()), height, "The cluster.".into());
                 }
@@ -354,7 +352,7 @@ impl StillPanel {
             PassageText::Ask(question) => &question.text,
             PassageText::Task(task) => &task.text,
         };
-        panel.add_caption(&caption.replace("**", ""));
+        panel.add_caption(&caption.replace("**", "").replace('`', ""));
         panel
     }
 

@@ -1,5 +1,7 @@
 //! The figures in which a run can be shown. `kvs-draw` draws them.
 
+use alloc::vec::Vec;
+
 use strum::IntoStaticStr;
 
 use super::ClusterConfig;
@@ -66,6 +68,18 @@ impl Figure {
             Self::Load => "The load",
             Self::Disk => "Memory and disk",
         }
+    }
+
+    /// Returns the figures that suit a store.
+    pub fn offered_for(config: &ClusterConfig) -> Vec<Self> {
+        let default = Self::default_for(config);
+        let suits = |figure: &Self| match figure {
+            Self::Ring => config.sharding.is_some(),
+            Self::Lineage if default == Self::Versions => true,
+            Self::Time | Self::Disk | Self::Load => true,
+            _ => *figure == default,
+        };
+        Self::ALL.into_iter().filter(suits).collect()
     }
 
     /// Returns the figure that best illustrates how the given store works.

@@ -24,6 +24,7 @@ pub mod inspect;
 pub mod keymap;
 pub mod problem_report;
 pub mod route;
+pub mod scene_draft;
 mod serde_value;
 pub mod snippet;
 pub mod start;

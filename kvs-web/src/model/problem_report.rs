@@ -61,7 +61,7 @@ fn describe_run(run: &GuidedPlayer, playthrough: &Playthrough, playground: &str)
 
     let schedule = match puzzle_runner {
         Some(runner) => Schedule::from_recording(runner.recording()),
-        None => run.schedule(None),
+        None => run.schedule(),
     };
     // Replace the store's internal name with the one that its author wrote, so that `kvs run` can open it.
     let store = format!("zoo \"{}\"", scene.library.written_name(scene.config()));

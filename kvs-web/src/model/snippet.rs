@@ -1,15 +1,20 @@
-//! The HTML that an author pastes into a page.
+//! The HTML or Markdown that an author pastes into a page.
 //!
 //! The snippets assume that the playground's files are in a folder named `kvs` next to the author's page.
 
 const SCRIPT: &str = r#"<script type="module" src="kvs/kvs-zoo.js"></script>"#;
+
+/// Returns a fenced block of Markdown, which the plugins for mdBook and MDX turn into a scene.
+pub fn block(schedule: &str) -> String {
+    format!("```kvs\n{}\n```\n", schedule.trim_end())
+}
 
 /// Returns an element that plays a schedule as a scene.
 pub fn scene(schedule: &str) -> String {
     // An empty line would end the HTML block if the snippet is pasted into Markdown.
     let lines: Vec<&str> = schedule.lines().filter(|line| !line.trim().is_empty()).collect();
     let schedule = escape_html(&lines.join("\n")).replace('\'', "&#39;");
-    format!("{SCRIPT}\n<div><kvs-zoo schedule='\n{schedule}\n'>Write a caption here.</kvs-zoo></div>")
+    format!("{SCRIPT}\n<div><kvs-zoo schedule='\n{schedule}\n'></kvs-zoo></div>")
 }
 
 /// Returns the HTML for a `<kvs-zoo>` element that has the menus for composing a store. If `run` (a URL fragment) is

@@ -121,6 +121,11 @@ impl GuidedPlayer {
             .is_some_and(|opening| opening.is_unchanged(self.player.recording()))
     }
 
+    /// Returns how many of the run's first inputs come from the store's opening, and not from the reader.
+    pub(crate) fn prepared_inputs(&self) -> usize {
+        self.opening.as_ref().map_or(0, |opening| opening.input_count())
+    }
+
     /// Returns the example that the "Show me" button opened, unless the reader has changed or left that run.
     pub fn example(&self) -> Option<&Example> {
         self.example
@@ -182,10 +187,10 @@ impl GuidedPlayer {
         share::encode_presented(player.recording(), player.now(), &presentation)
     }
 
-    /// Returns a schedule that plays the run up to its current moment, and shows `figure` below the stage.
-    pub fn schedule(&self, figure: Option<Figure>) -> Schedule {
+    /// Returns a schedule that plays the run up to its current moment, with absolute times.
+    pub fn schedule(&self) -> Schedule {
         let mut schedule = Schedule::from_recording(&self.recording_so_far());
-        schedule.header.figure = figure;
+        schedule.header.figure = self.figure;
         schedule.header.hidden.clone_from(&self.hidden);
 
         // The time alone usually identifies the moment. The event count is only needed if the player has stopped

@@ -163,6 +163,11 @@ impl Opening {
         (added.is_empty() || is_partway).then_some(&self.caption)
     }
 
+    /// Returns the number of inputs before the reader takes over.
+    pub(crate) fn input_count(&self) -> usize {
+        self.start.recording.inputs().len()
+    }
+
     /// Whether a run is this opening, without a change.
     pub fn is_unchanged(&self, run: &Recording) -> bool {
         *run == self.start.recording

@@ -8,7 +8,7 @@ use super::parts::Parts;
 use super::{Msg, code};
 use crate::model::start::Start;
 use crate::ui::panels::menu::menu;
-use crate::ui::panels::{embed, guarantees, help, inspector, load, log, operations, options, schedule, search, share};
+use crate::ui::panels::{embed, guarantees, help, inspector, load, log, operations, options, search, share};
 
 /// A panel that the user opens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,14 +27,12 @@ pub enum Drawer {
     Code,
     /// The search for a run that breaks a guarantee.
     Search,
-    /// Links and exports.
+    /// The link to the run.
     Share,
-    /// The HTML tag that embeds this run in another page, and a picture of a request's path.
+    /// The dialog that makes a scene or a tag of this run, for another page.
     Embed,
     /// The load curve.
     Load,
-    /// The editor of schedules.
-    Schedule,
     /// The help.
     Help,
 }
@@ -53,7 +51,6 @@ impl Drawer {
             Self::Share => "share",
             Self::Embed => "embed",
             Self::Load => "load",
-            Self::Schedule => "schedule",
             Self::Help => "help",
         }
     }
@@ -70,14 +67,13 @@ impl Drawer {
             Self::Share => "Share",
             Self::Embed => "Embed",
             Self::Load => "Load curve",
-            Self::Schedule => "Write a schedule",
             Self::Help => "Help",
         }
     }
 
     /// Whether the drawer is a dialog, which takes the focus by itself and has its own button to close it.
     fn is_dialog(self) -> bool {
-        matches!(self, Self::Schedule | Self::Help)
+        matches!(self, Self::Embed | Self::Help)
     }
 }
 
@@ -85,6 +81,7 @@ impl Drawer {
 #[derive(Default)]
 pub(super) struct Drawers {
     open: Vec<Drawer>,
+    scene_draft: embed::SharedDraft,
 }
 
 impl Drawers {
@@ -144,8 +141,8 @@ pub(super) fn button(parts: &Parts<'_>, drawer: Drawer) -> Html {
 
 /// Renders the buttons that open drawers, and the "Tools" menu. They appear beside the time controls.
 pub(super) fn buttons(parts: &Parts<'_>) -> Html {
-    use Drawer::{Code, Embed, Events, Guarantees, Help, Load, Requests, Schedule, Search, Servers, Share};
-    let in_menu = [Servers, Requests, Events, Code, Guarantees, Load, Schedule, Help];
+    use Drawer::{Code, Embed, Events, Guarantees, Help, Load, Requests, Search, Servers, Share};
+    let in_menu = [Servers, Requests, Events, Code, Guarantees, Load, Help];
     let menu_items = in_menu.into_iter().map(|drawer| button(parts, drawer)).collect();
 
     html! {
@@ -219,14 +216,13 @@ fn contents(parts: &Parts<'_>, drawer: Drawer) -> Html {
             }
         }
         Drawer::Share => html! { <share::SharePanel {player} /> },
-        Drawer::Embed => html! { <embed::EmbedPanel {player} /> },
+        Drawer::Embed => html! { <embed::EmbedDialog {player} draft={parts.drawers.scene_draft.clone()} {on_close} /> },
         Drawer::Load => html! {
             <section class="panel">
                 <h2>{ "Load curve" }</h2>
                 <load::LoadChart store={config()} />
             </section>
         },
-        Drawer::Schedule => html! { <schedule::ScheduleDialog {send} {on_close} /> },
         Drawer::Help => help::help(&config(), on_close),
     }
 }

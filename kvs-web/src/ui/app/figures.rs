@@ -51,15 +51,9 @@ pub(super) fn frame(parts: &Parts<'_>) -> Html {
 }
 
 fn header(parts: &Parts<'_>, shown: Figure) -> Html {
-    let default = parts.player.read(|player| Figure::default_for(player.config()));
-    let has_shards = parts.player.read(|player| player.config().sharding.is_some());
-    let available = Figure::ALL.into_iter().filter(|&figure| match figure {
-        Figure::Ring => has_shards,
-        Figure::Lineage if default == Figure::Versions => true,
-        Figure::Time | Figure::Disk | Figure::Load => true,
-        _ => figure == default || figure == shown,
-    });
-    let options = available.map(|figure| {
+    let offered = parts.player.read(|player| Figure::offered_for(player.config()));
+    let is_available = |figure: &Figure| offered.contains(figure) || *figure == shown;
+    let options = Figure::ALL.into_iter().filter(is_available).map(|figure| {
         html! {
             <option key={figure.name()} value={figure.name()} selected={figure == shown}>{ figure.title() }</option>
         }

@@ -10,11 +10,6 @@ pub struct DialogProps {
     #[prop_or_default]
     pub class: &'static str,
     pub on_close: Callback<()>,
-    /// Called when the user drops a file anywhere on the dialog. This only works if `ondragover` is set, too.
-    #[prop_or_default]
-    pub ondrop: Callback<DragEvent>,
-    #[prop_or_default]
-    pub ondragover: Callback<DragEvent>,
     pub children: Html,
 }
 
@@ -44,8 +39,7 @@ pub fn Dialog(props: &DialogProps) -> Html {
 
     html! {
         <dialog ref={dialog} class={classes!("dialog", props.class)} aria-label={props.title}
-            data-testid={props.testid} {onclose}
-            ondrop={props.ondrop.clone()} ondragover={props.ondragover.clone()}>
+            data-testid={props.testid} {onclose}>
             <div class="heading">
                 <h2>{ props.title }</h2>
                 <button class="quiet" onclick={close}>{ "Close" }</button>

@@ -1,43 +1,19 @@
-//! Reads files that the user drops or picks, and saves files as downloads.
+//! Reads files that the user picks, and saves files as downloads.
 
 use js_sys::Array;
 use wasm_bindgen::{JsCast, JsValue};
 use wasm_bindgen_futures::{JsFuture, spawn_local};
-use web_sys::{Blob, File, FileList, HtmlAnchorElement, HtmlInputElement, Url};
+use web_sys::{Blob, File, HtmlAnchorElement, HtmlInputElement, Url};
 use yew::prelude::*;
 
-/// The event handlers through which a dialog gets a file.
-pub(super) struct FileInput {
-    /// Handles `dragover`. Without it, browsers don't allow a drop.
-    pub(super) ondragover: Callback<DragEvent>,
-    pub(super) ondrop: Callback<DragEvent>,
-    /// Called when the user picks a file with the file input.
-    pub(super) onchange: Callback<Event>,
-}
-
-impl FileInput {
-    /// Creates handlers that call `on_file`. If there are several files, only the first is used.
-    pub(super) fn new(on_file: impl Fn(File) + Clone + 'static) -> Self {
-        let on_pick = move |files: Option<FileList>| {
-            if let Some(file) = files.and_then(|files| files.get(0)) {
-                on_file(file);
-            }
-        };
-        let on_drop = on_pick.clone();
-        Self {
-            ondragover: Callback::from(|event: DragEvent| event.prevent_default()),
-            ondrop: Callback::from(move |event: DragEvent| {
-                event.prevent_default();
-                on_drop(event.data_transfer().and_then(|transfer| transfer.files()));
-            }),
-            onchange: Callback::from(move |event: Event| {
-                let input = event
-                    .target()
-                    .and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
-                on_pick(input.and_then(|input| input.files()));
-            }),
+/// Returns the `onchange` handler of a file input. If the user picks several files, only the first is used.
+pub(super) fn on_file_picked(on_file: impl Fn(File) + 'static) -> Callback<Event> {
+    Callback::from(move |event: Event| {
+        let input = event.target_dyn_into::<HtmlInputElement>();
+        if let Some(file) = input.and_then(|input| input.files()?.get(0)) {
+            on_file(file);
         }
-    }
+    })
 }
 
 /// Reads a file as text. Passes `None` to `on_done` if that fails.

@@ -7,7 +7,7 @@
 //! - [`run_controls`], [`operations`], [`popover`], [`options`] and [`store_type`] control a run.
 //! - [`inspector`], [`log`] and [`request`] show what happens in it.
 //! - [`verdict`], [`guarantees`], [`overview`] and [`search`] show which guarantees hold.
-//! - [`share`], [`embed`] and [`schedule`] export and import runs.
+//! - [`share`] exports a run, and [`embed`] makes a scene of it.
 //! - [`scene_texts`], [`puzzle`], [`order`], [`listing`] and [`experiment`] are the parts of a scene in the book.
 //! - [`workbench`] and [`workshop`] let the reader write code.
 //! - [`dialog`], [`menu`], [`disclosure`], [`notice`] and [`term`] are general widgets.
@@ -47,7 +47,6 @@ mod rabia_summary;
 pub mod request;
 pub mod run_controls;
 pub mod scene_texts;
-pub mod schedule;
 pub mod search;
 pub mod shards;
 pub mod share;

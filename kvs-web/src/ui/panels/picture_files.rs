@@ -11,18 +11,15 @@ use super::file::{download, download_from, warn_unless_saved};
 /// PNG files are enlarged by this factor, so that they look sharp on high-density screens.
 const PNG_SCALE: u32 = 2;
 
-/// Renders a button for each format. `draw` returns the picture as the text of an SVG file.
-pub(super) fn save_picture_buttons(draw: &Callback<(), String>) -> Html {
+/// Renders a button for each format. `svg` is the text of an SVG file.
+pub(super) fn save_picture_buttons(svg: String) -> Html {
     let save_svg = {
-        let draw = draw.clone();
-        move |_: MouseEvent| download("run.svg", &draw.emit(()))
+        let svg = svg.clone();
+        move |_: MouseEvent| download("scene.svg", &svg)
     };
-    let save_png = {
-        let draw = draw.clone();
-        move |_: MouseEvent| {
-            let svg = draw.emit(());
-            spawn_local(async move { warn_unless_saved(save_as_png(&svg).await) });
-        }
+    let save_png = move |_: MouseEvent| {
+        let svg = svg.clone();
+        spawn_local(async move { warn_unless_saved(save_as_png(&svg).await) });
     };
     html! { <>
         <button data-testid="save-svg" onclick={save_svg}>{ "Save SVG" }</button>
@@ -50,5 +47,5 @@ async fn save_as_png(svg: &str) -> Result<(), JsValue> {
 
     let context: CanvasRenderingContext2d = canvas.get_context("2d")?.ok_or(JsValue::NULL)?.unchecked_into();
     context.draw_image_with_html_image_element_and_dw_and_dh(&image, 0.0, 0.0, width.into(), height.into())?;
-    download_from("run.png", &canvas.to_data_url()?)
+    download_from("scene.png", &canvas.to_data_url()?)
 }

@@ -195,7 +195,7 @@ fn signature(store_type: &StoreType<'_>, props: &TypeBarProps) -> Html {
     };
     let replicas = counted(store_type.replicas() as usize, "replica");
     html! {
-        <div class="signature" role="group" aria-label="The type of the store" data-testid="type">
+        <div class="signature" role="group" aria-label="The type of the store" data-testid="type" translate="no">
             <div>{ "KVSServer<" }{ part("values", TypeSlot::Values) }{ "," }</div>
             <div>
                 { is_sharded.then_some("Sharded<") }

@@ -13,7 +13,7 @@ use yew::prelude::*;
 use super::{Msg, Workshop};
 use crate::ui::address::{page_url, replace_url};
 use crate::ui::library;
-use crate::ui::panels::file::{FileInput, download, read_text};
+use crate::ui::panels::file::{download, on_file_picked, read_text};
 use crate::ui::panels::menu::menu;
 use crate::ui::panels::workbench::widgets::{ShareButton, button, download_crate};
 use crate::ui::panels::{field_value, open_list};
@@ -195,9 +195,7 @@ impl Workshop {
 
         let on_command = self.link.callback(Msg::File);
         let on_rename = on_command.reform(|event: Event| FileCommand::Rename(field_value(&event)));
-        let FileInput {
-            onchange: on_import, ..
-        } = FileInput::new(move |chosen| import(&chosen, on_command.clone()));
+        let on_import = on_file_picked(move |chosen| import(&chosen, on_command.clone()));
 
         let mut buttons = vec![
             self.file_button("Download the file", "download-code", FileCommand::Download),

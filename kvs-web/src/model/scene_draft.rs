@@ -1,0 +1,99 @@
+//! The scene that an author makes of the current run: its [`Storyboard`], and what the author has chosen and written.
+
+use kvs_draw::figure::why_empty;
+use kvs_draw::player::Player;
+use kvs_lesson::author::{Mistake, Review};
+use kvs_lesson::library::Library;
+use kvs_lesson::scene::{Moments, Still};
+use kvs_process::store::Figure;
+use kvs_sim::schedule::{SceneHeader, Schedule};
+use kvs_sim::storyboard::{Storyboard, StoryboardStep};
+
+use super::guide::GuidedPlayer;
+
+/// A scene whose author doesn't have to know the schedule language.
+#[derive(Clone, Debug, PartialEq)]
+pub struct SceneDraft {
+    /// The steps, with the author's captions.
+    pub storyboard: Storyboard,
+    /// The index of the first step that readers see.
+    pub first_step: usize,
+    /// The title, and what the scene shows.
+    pub header: SceneHeader,
+    /// The figures that have something to show of this run.
+    pub figures: Vec<Figure>,
+    /// The narrator's caption for each step.
+    suggestions: Vec<String>,
+}
+
+impl SceneDraft {
+    /// Makes a scene of the run so far, which begins with the reader's own first action. Returns `None` if only
+    /// absolute times repeat the run.
+    pub fn new(run: &GuidedPlayer) -> Option<Self> {
+        let storyboard = Storyboard::new(&run.recording_so_far(), run.player.now())?;
+        let prepared = run.prepared_inputs();
+        let first_own = storyboard.steps.iter().position(|step| step.inputs_before >= prepared);
+
+        let outcome = storyboard.schedule(0).run(&mut ());
+        let mut at_end = Player::at(outcome.recording, outcome.end);
+        at_end.finish_seek();
+        let mut figures = Figure::offered_for(run.player.config());
+        figures.retain(|figure| why_empty(*figure, &at_end).is_none());
+
+        Some(Self {
+            suggestions: storyboard.steps.iter().map(|step| step.caption.clone()).collect(),
+            storyboard,
+            first_step: first_own.unwrap_or(0),
+            header: SceneHeader {
+                figure: run.figure.filter(|figure| figures.contains(figure)),
+                hidden: run.hidden().to_vec(),
+                ..SceneHeader::default()
+            },
+            figures,
+        })
+    }
+
+    /// Takes over what the author has written for an earlier draft, as far as this one begins with the same steps.
+    pub fn continue_from(&mut self, earlier: &Self) {
+        let is_same = |(step, earlier_step): &(&StoryboardStep, &StoryboardStep)| {
+            // The wait after an action changes when the author plays on.
+            step.statements.first() == earlier_step.statements.first()
+        };
+        let pairs = self.storyboard.steps.iter().zip(&earlier.storyboard.steps);
+        let common = pairs.take_while(is_same).count();
+
+        for (index, written) in earlier.storyboard.steps[..common].iter().enumerate() {
+            if written.caption != earlier.suggestions[index] {
+                self.storyboard.steps[index].caption.clone_from(&written.caption);
+                self.first_step = self.first_step.min(earlier.first_step);
+            }
+        }
+        if common > earlier.first_step {
+            self.header = earlier.header.clone();
+        }
+    }
+
+    /// Returns the scene in the schedule language.
+    pub fn text(&self) -> String {
+        let schedule = Schedule {
+            header: self.header.clone(),
+            ..self.storyboard.schedule(self.first_step)
+        };
+        schedule.to_string()
+    }
+}
+
+/// Draws each step of a scene with its caption, as one SVG file.
+///
+/// # Errors
+///
+/// Returns the mistake with which the build of a book would fail. A scene with a hole is only opened.
+pub fn preview(text: &str, library: &Library) -> Result<String, Mistake> {
+    let review = Review::new(text, library)?;
+    let scene = review.scene();
+    // Only workers may run the code in a hole.
+    if !scene.header.has_workbench() {
+        review.play()?;
+    }
+    Ok(Still::new(&scene.pictures()).draw_scene(scene, &scene.parts[0], Moments::Story))
+}

@@ -1,0 +1,173 @@
+//! The dialog in which an author turns the current run into something to paste into a page.
+//!
+//! A scene is edited either as `steps`, which takes no knowledge of the schedule language, or as text. Both have the
+//! same `preview`, with the buttons that copy the result.
+
+mod preview;
+mod steps;
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use kvs_lesson::scene::Still;
+use yew::prelude::*;
+
+use self::preview::ScenePreview;
+use super::clipboard::use_clipboard;
+use super::dialog::Dialog;
+use super::file::download;
+use super::input::bind;
+use crate::model::compare::{Runs, Side};
+use crate::model::guide::GuidedPlayer;
+use crate::model::scene_draft::SceneDraft;
+use crate::model::snippet;
+use crate::ui::saved::use_draft;
+use crate::ui::shared_player::SharedPlayer;
+
+/// The author's draft. It outlives the dialog, so that the author can play on without losing any captions.
+pub type SharedDraft = Rc<RefCell<Option<SceneDraft>>>;
+
+#[derive(Properties, PartialEq)]
+pub struct EmbedDialogProps {
+    pub player: SharedPlayer,
+    pub draft: SharedDraft,
+    pub on_close: Callback<()>,
+}
+
+/// What the dialog offers to embed.
+#[derive(Clone, Copy, PartialEq)]
+enum Tab {
+    Steps,
+    Text,
+    Zoo,
+}
+
+impl Tab {
+    /// Each tab with its test ID and its label.
+    const ALL: [(Self, &str, &str); 3] = [
+        (Self::Steps, "embed-steps", "A scene of this run"),
+        (Self::Text, "embed-text", "A scene as text"),
+        (Self::Zoo, "embed-zoo", "The whole zoo"),
+    ];
+}
+
+/// Shows the tabs, and the editor and the preview of the chosen one.
+#[component]
+pub fn EmbedDialog(
+    EmbedDialogProps {
+        player,
+        draft,
+        on_close,
+    }: &EmbedDialogProps,
+) -> Html {
+    let is_comparison = player.runs(Runs::is_comparison);
+    let tab = use_state(|| if is_comparison { Tab::Zoo } else { Tab::Steps });
+    let own_text = use_draft("schedule");
+    let redraw = use_force_update();
+    use_memo(player.guided(GuidedPlayer::recording_so_far), |_| {
+        update_draft(draft, player);
+    });
+
+    let run_as_text = match &*draft.borrow() {
+        Some(draft) => draft.text(),
+        None => player.guided(|run| run.schedule().to_string()),
+    };
+    let contents = match *tab {
+        Tab::Steps => html! { <>
+            { steps::editor(draft, redraw) }
+            <ScenePreview text={run_as_text} />
+        </> },
+        Tab::Text => text_editor(&own_text, run_as_text),
+        Tab::Zoo => html! { <ZooTag player={player.clone()} /> },
+    };
+
+    let tabs = Tab::ALL.map(|(choice, testid, label)| {
+        let is_chosen = (choice == *tab).to_string();
+        let tab = tab.setter();
+        let onclick = move |_| tab.set(choice);
+        html! { <button data-testid={testid} aria-pressed={is_chosen} {onclick}>{ label }</button> }
+    });
+    html! {
+        <Dialog title="Embed" testid="embed" class="embed" {on_close}>
+            if !is_comparison { <div class="verbs small choices" role="group">{ for tabs }</div> }
+            { contents }
+        </Dialog>
+    }
+}
+
+fn update_draft(draft: &SharedDraft, player: &SharedPlayer) {
+    let mut current = player.guided(SceneDraft::new);
+    if let Some((current, earlier)) = current.as_mut().zip(draft.take()) {
+        current.continue_from(&earlier);
+    }
+    draft.replace(current);
+}
+
+/// Shows the author's own text, or the run's until the author changes it.
+fn text_editor(own_text: &UseStateHandle<String>, run_as_text: String) -> Html {
+    let is_edited = !own_text.is_empty();
+    let text = if is_edited { (**own_text).clone() } else { run_as_text };
+    let setter = own_text.setter();
+    html! { <>
+        <div>
+            <p class="hint">
+                { "Here you can also add questions and tasks. " }
+                <a href="book/reference/schedules.html" target="_blank">{ "All statements" }</a>
+            </p>
+            <textarea data-testid="schedule-input" aria-label="The scene" autocapitalize="off" spellcheck="false"
+                rows="18" wrap="off" value={text.clone()} oninput={bind(own_text)} />
+            <button disabled={!is_edited} onclick={move |_| setter.set(String::new())}>
+                { "Discard my text, and start from this run" }
+            </button>
+        </div>
+        <ScenePreview {text} />
+    </> }
+}
+
+#[derive(Properties, PartialEq)]
+struct ZooTagProps {
+    player: SharedPlayer,
+}
+
+/// Offers the tag of the zoo with the current run, and a picture of the request that is being followed.
+#[component]
+fn ZooTag(ZooTagProps { player }: &ZooTagProps) -> Html {
+    let (copy_status, copy) = use_clipboard();
+    let tag = player.runs(|runs| {
+        let run = runs.side(Side::First);
+        // The store's name alone stands for its opening.
+        let link = (runs.is_comparison() || !run.is_opening()).then(|| runs.link());
+        snippet::zoo(run.player.config().name(), link.as_deref())
+    });
+    let copy_tag = copy.reform({
+        let tag = tag.clone();
+        move |_: MouseEvent| (tag.clone(), "Tag copied.")
+    });
+
+    let has_path = player.read(|player| player.followed().is_some());
+    let player = player.clone();
+    let save_path = move |_: MouseEvent| {
+        if let Some(svg) = player.guided(|run| Still::draw_request_path(&run.player, &run.stage_options())) {
+            download("request.svg", &svg);
+        }
+    };
+
+    html! {
+        <div>
+            <p>{ "With this tag, your readers get what you see now, and can play on from here." }</p>
+            <pre data-testid="zoo-tag" translate="no">{ tag }</pre>
+            <p class="hint">
+                { "The guide says " }
+                <a href="book/reference/embedding.html#the-files-of-the-element">{ "where to get the script" }</a>
+                { ". In MDX and mdBook, you need only the second line." }
+            </p>
+            <div class="verbs">
+                <button class="primary" data-testid="copy-zoo-tag" onclick={copy_tag}>{ "Copy the tag" }</button>
+                if has_path {
+                    <button data-testid="save-path" onclick={save_path}>{ "Save the request's path as SVG" }</button>
+                }
+            </div>
+            { copy_status }
+        </div>
+    }
+}

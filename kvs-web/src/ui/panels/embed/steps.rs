@@ -1,0 +1,99 @@
+//! The form in which an author captions the steps of a scene, and chooses where it starts and what it shows.
+
+use kvs_process::store::Figure;
+use kvs_sim::storyboard::StoryboardStep;
+use yew::functional::UseForceUpdateHandle;
+use yew::prelude::*;
+
+use super::SharedDraft;
+use crate::model::scene_draft::SceneDraft;
+use crate::ui::panels::field_value;
+
+pub(super) fn editor(shared: &SharedDraft, redraw: UseForceUpdateHandle) -> Html {
+    let form = Form {
+        draft: shared.clone(),
+        redraw,
+    };
+    match &*shared.borrow() {
+        None => html! { <p>{ "This run depends on exact times, so you can only edit it as text." }</p> },
+        Some(draft) if draft.storyboard.steps.is_empty() => {
+            html! { <p>{ "Send a request or cause a fault first. Each becomes a step of your scene." }</p> }
+        }
+        Some(draft) => html! {
+            <div>
+                { form.header_fields(draft) }
+                <p class="hint">{ "Edit the captions. Clear one to join its step to the previous one." }</p>
+                <ol class="steps">
+                    { for draft.storyboard.steps.iter().enumerate().map(|(index, step)| form.step(draft, index, step)) }
+                </ol>
+            </div>
+        },
+    }
+}
+
+#[derive(Clone)]
+struct Form {
+    draft: SharedDraft,
+    redraw: UseForceUpdateHandle,
+}
+
+impl Form {
+    /// Returns a handler that changes the draft, given the value of the field that the event comes from.
+    fn edit<E: AsRef<Event>>(&self, change: impl Fn(&mut SceneDraft, String) + 'static) -> Callback<E> {
+        let form = self.clone();
+        Callback::from(move |event: E| {
+            if let Some(draft) = form.draft.borrow_mut().as_mut() {
+                change(draft, field_value(event.as_ref()));
+            }
+            form.redraw.force_update();
+        })
+    }
+
+    fn header_fields(&self, SceneDraft { header, figures, .. }: &SceneDraft) -> Html {
+        let on_title = self.edit(|draft, title| draft.header.title = Some(title).filter(|title| !title.is_empty()));
+        let on_figure = self.edit(|draft, name| draft.header.figure = Figure::named(&name));
+        let on_path = self.edit(|draft, _| draft.header.shows_path = !draft.header.shows_path);
+        html! { <>
+            <div class="fields">
+                <label>{ "Title" }
+                    <input data-testid="scene-title" value={header.title.clone().unwrap_or_default()}
+                        oninput={on_title} />
+                </label>
+                <label>{ "Beside the servers" }
+                    <select data-testid="scene-figure" onchange={on_figure}>
+                        <option value="" selected={header.figure.is_none()}>{ "Nothing" }</option>
+                        { for figures.iter().map(|figure| html! {
+                            <option value={figure.name()} selected={header.figure == Some(*figure)}>
+                                { figure.title() }
+                            </option>
+                        }) }
+                    </select>
+                </label>
+            </div>
+            <label class="choice">
+                <input type="checkbox" checked={header.shows_path} onchange={on_path} />
+                { "Follow each request, message by message" }
+            </label>
+        </> }
+    }
+
+    fn step(&self, draft: &SceneDraft, index: usize, step: &StoryboardStep) -> Html {
+        let on_start = self.edit(move |draft, _| draft.first_step = index);
+        let on_caption = self.edit(move |draft, caption| draft.storyboard.steps[index].caption = caption);
+        let names = draft.storyboard.names();
+        let statements: Vec<String> = step.statements.iter().map(|statement| statement.text(&names)).collect();
+        html! {
+            <li>
+                <code>{ statements.join("; ") }</code>
+                <label class="choice">
+                    <input type="radio" name="first-step" checked={index == draft.first_step} onchange={on_start} />
+                    { "Start here" }
+                </label>
+                if index >= draft.first_step {
+                    <textarea data-testid="step-caption" aria-label={format!("The caption for {}", statements[0])}
+                        rows="3" maxlength="300" value={step.caption.clone()} oninput={on_caption} />
+                }
+            </li>
+        }
+    }
+}
