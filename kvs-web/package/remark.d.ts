@@ -3,6 +3,8 @@ export interface Options {
   staticFolder?: string;
   /** Whether the suggestions of a hole are left untested. They take some seconds each. */
   quick?: boolean;
+  /** The address from which a script tag loads the element, for a site without webpack. Astro has a default. */
+  script?: string;
 }
 
 /** Copies the element into the site, and returns the remark plugin: `remarkPlugins: [kvsZoo()]`. */

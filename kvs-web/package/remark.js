@@ -1,8 +1,11 @@
-// The remark plugin for MDX: turns each fenced block `kvs` into a checked scene with its still picture.
+// The remark plugin for MDX and Markdown: turns each fenced block `kvs` into a checked scene with its still picture.
 import { join, resolve } from "node:path";
 import { compile } from "./block.js";
 import { namedFiles } from "./playground.js";
 import { copyElement, loadProgram } from "./program.js";
+
+/** Where a site that is served from the root of its host has the element's script. */
+const USUAL_SCRIPT = "/kvs/kvs-zoo.js";
 
 /**
  * Copies the element into the site, and returns the plugin: `remarkPlugins: [kvsZoo()]`. The copy is made at once,
@@ -11,22 +14,32 @@ import { copyElement, loadProgram } from "./program.js";
  * @param {object} [options]
  * @param {string} [options.staticFolder] The folder whose files the site serves as they are. The default is `static`.
  * @param {boolean} [options.quick] Whether to skip testing an exercise's suggested answers, which take seconds each.
+ * @param {string} [options.script] The address from which a script tag loads the element, for a site without webpack.
  */
-export default function kvsZoo({ staticFolder = "static", quick = false } = {}) {
+export default function kvsZoo({ staticFolder = "static", quick = false, script } = {}) {
   copyElement(join(staticFolder, "kvs"));
   return function plugin(tree) {
     if (tree?.type === "root") throw new Error("kvs-zoo: write `kvsZoo()` in `remarkPlugins`, with the parentheses.");
-    return (tree, file) => transform(tree, file, quick);
+    return (tree, file) => {
+      // Astro runs a page's imports only during the build, so they can't load the element.
+      const address = script ?? (file.data?.astro && USUAL_SCRIPT);
+      return address ? transformToHtml(tree, file, quick, address) : transformForWebpack(tree, file, quick);
+    };
   };
 }
 
-/** Replaces the `kvs` blocks in a page's syntax tree, and adds the imports that their replacements need. */
-async function transform(tree, file, quick) {
+/** Replaces the `kvs` blocks in a page's syntax tree with plain elements, and adds a tag that loads `script`. */
+async function transformToHtml(tree, file, quick, script) {
+  for (const [node, block] of blocksOf(tree, file, quick)) {
+    Object.assign(node, elementOf(block, await compile(block), htmlElement));
+  }
+  if (hasElement(tree)) tree.children.push(htmlElement("script", { type: "module", src: script }));
+}
+
+/** Replaces the `kvs` blocks in a page's syntax tree with JSX, and adds the imports that this needs. */
+async function transformForWebpack(tree, file, quick) {
   const imports = [];
-  const blockNodes = [...descendants(tree)].filter(({ type, lang }) => type === "code" && lang === "kvs");
-  for (const node of blockNodes) {
-    const kind = node.meta?.trim() ?? "";
-    const block = { schedule: node.value, kind, page: resolve(file.path), line: node.position.start.line, quick };
+  for (const [node, block] of blocksOf(tree, file, quick)) {
     await loadProgram();
 
     let compiled;
@@ -40,12 +53,25 @@ async function transform(tree, file, quick) {
       imports.push(importOf(`!!kvs-zoo/block-loader.js?${query}!kvs-zoo/load`, name));
       compiled = { src: member(name, "src"), alt: member(name, "alt"), files: member(name, "files") };
     }
-    Object.assign(node, elementOf(block, compiled));
+    Object.assign(node, elementOf(block, compiled, jsxElement));
   }
 
-  const hasElement = [...descendants(tree)].some(({ type, name }) => type.startsWith("mdxJsx") && name === "kvs-zoo");
-  if (hasElement) imports.push(importOf("kvs-zoo/load"));
+  if (hasElement(tree)) imports.push(importOf("kvs-zoo/load"));
   tree.children.push(...imports);
+}
+
+/** Returns each `kvs` block of a page as a pair: its node, and the argument for `compile`. */
+function blocksOf(tree, file, quick) {
+  const nodes = [...descendants(tree)].filter(({ type, lang }) => type === "code" && lang === "kvs");
+  return nodes.map((node) => {
+    const kind = node.meta?.trim() ?? "";
+    return [node, { schedule: node.value, kind, page: resolve(file.path), line: node.position.start.line, quick }];
+  });
+}
+
+function hasElement(tree) {
+  const isElement = ({ type, name, value }) => name === "kvs-zoo" || (type === "html" && value.includes("<kvs-zoo"));
+  return [...descendants(tree)].some(isElement);
 }
 
 function* descendants(node) {
@@ -55,8 +81,8 @@ function* descendants(node) {
   }
 }
 
-/** Returns the element that stands for a block. */
-function elementOf({ schedule, kind }, { src, alt, files }) {
+/** Returns the element that stands for a block. `element` is `htmlElement` or `jsxElement`. */
+function elementOf({ schedule, kind }, { src, alt, files }, element) {
   if (kind) return element("p", {}, [element("img", { src, alt })]);
   // The picture shows how the run ends, so it is only for paper, and for readers without scripts.
   const withoutScripts = element("noscript", {}, [element("img", { src, alt })]);
@@ -65,9 +91,15 @@ function elementOf({ schedule, kind }, { src, alt, files }) {
   return element("kvs-zoo", { schedule, files }, [withoutScripts, onPaper]);
 }
 
-// ---- constructors for the nodes of MDX's syntax tree
+// ---- constructors for the nodes of the syntax tree
 
-function element(name, values, children = []) {
+/** Returns a node that becomes this element in HTML. A null value stands for an attribute without one. */
+function htmlElement(name, values, children = []) {
+  const hProperties = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, value ?? true]));
+  return { type: "element", name, children, data: { hName: name, hProperties } };
+}
+
+function jsxElement(name, values, children = []) {
   const attributes = Object.entries(values).map(([name, value]) => ({ type: "mdxJsxAttribute", name, value }));
   return { type: "mdxJsxFlowElement", name, attributes, children };
 }

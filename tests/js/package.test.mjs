@@ -132,11 +132,11 @@ test("an invalid command prints an error and exits with 2", () => {
 });
 
 /** Runs the plugin on a page that has one block in line 10. Returns the nodes of the page. */
-async function withPlugin(value, meta = null) {
+async function withPlugin(value, meta = null, script = undefined) {
   const { default: kvsZoo } = await import(installed("remark.js"));
   const block = { type: "code", lang: "kvs", meta, value, position: { start: { line: 10, column: 1 } } };
   const tree = { type: "root", children: [block] };
-  await kvsZoo({ staticFolder: join(project, "static") })()(tree, { path: join(project, "page.mdx") });
+  await kvsZoo({ staticFolder: join(project, "static"), script })()(tree, { path: join(project, "page.mdx") });
   return tree.children;
 }
 
@@ -153,6 +153,12 @@ test("the plugin turns the block of the README into a scene, and loads the eleme
   assert.ok(existsSync(join(project, "static/kvs/playground_bg.wasm")));
   const [picture, ...others] = await withPlugin(schedule, "still");
   assert.deepEqual([picture.children[0].name, others], ["img", []]);
+});
+
+test("without webpack, the plugin writes plain elements and a script tag", async () => {
+  const [scene, loading] = await withPlugin("put x=1 expect ok", null, "/docs/kvs/kvs-zoo.js");
+  assert.deepEqual([scene.data.hName, scene.data.hProperties.schedule], ["kvs-zoo", "put x=1 expect ok"]);
+  assert.deepEqual(loading.data, { hName: "script", hProperties: { type: "module", src: "/docs/kvs/kvs-zoo.js" } });
 });
 
 test("the plugin names the line of a mistake in the page", async () => {
