@@ -143,7 +143,7 @@ function withPictures(page, tag) {
   const isScene = "schedule" in options && !("at" in options || "run" in options || "versus" in options);
   if (!isScene) return [tag, ...images("")].join("");
   const opening = `${tag.slice(0, -1)} data-first-pictures="${first.map(addressOf).join(" ")}">`;
-  return [opening, "<noscript>", ...images(""), "</noscript>", ...images("hidden ")].join("");
+  return [opening, "<noscript>", ...images(""), "</noscript>", ...images('hidden fetchpriority="low" ')].join("");
 }
 
 /**

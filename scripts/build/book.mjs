@@ -20,13 +20,17 @@ const ASSET_NAME = /(?<=<(?:link|script) [^>]*\.\.\/)[\w.]+(?=")/g;
 
 /** Post-processes all pages in `dist`/book. `site` is the URL at which the site is published, if known. */
 export function completeBook(dist, site) {
-  const namesWithChecksum = new Map(readdirSync(dist).map((name) => [name.replace(CHECKSUM, ""), name]));
+  const assets = readdirSync(dist).filter((name) => CHECKSUM.test(name));
+  const namesWithChecksum = new Map(assets.map((name) => [name.replace(CHECKSUM, ""), name]));
   for (const page of readdirSync(join(dist, "book"), { recursive: true })) {
     if (!page.endsWith(".html") || page === "toc.html") continue;
 
     const path = `book/${page}`;
     const completed = completePage(readFileSync(join(dist, path), "utf8"), path, site);
-    const html = completed.replace(ASSET_NAME, (name) => namesWithChecksum.get(name) ?? name);
+    const html = withProgramPreloaded(completed, path).replace(
+      ASSET_NAME,
+      (name) => namesWithChecksum.get(name) ?? name,
+    );
     writeFileSync(join(dist, path), html);
   }
 }
@@ -38,6 +42,18 @@ export function completePage(html, path, site) {
     .replace(main, () => withChapterHeaders(withColoredNames(main)))
     .replace("</title>", (end) => `${end}\n<meta name="description" content="${description(main)}">`);
   return withReportAddress(withPreview(completed, path, site));
+}
+
+/** Makes a page with a scene ask for the program at once, and not only after its pictures and mdBook's scripts. */
+function withProgramPreloaded(html, path) {
+  if (!html.includes("<kvs-zoo")) return html;
+  const folder = "../".repeat(path.split("/").length - 1);
+  const links = [
+    `<link rel="modulepreload" href="${folder}kvs-zoo.js">`,
+    `<link rel="modulepreload" href="${folder}playground.js">`,
+    `<link rel="preload" href="${folder}playground_bg.wasm" as="fetch" type="application/wasm" crossorigin>`,
+  ];
+  return html.replace("</title>", (end) => [end, ...links].join("\n"));
 }
 
 /** Returns the first sentences of the first paragraph, as the value of an attribute. */
