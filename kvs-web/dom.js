@@ -8,10 +8,23 @@ export function createElement(tag, properties = {}, ...children) {
   return element;
 }
 
-/** Keeps the keys that are pressed inside an element from triggering the shortcuts of the surrounding page. */
-export function stopKeyPropagation(element) {
+/** The controls that use keys without preventing their default, each with the keys that it uses. */
+const KEYS_OF_CONTROLS = [
+  ["input, textarea, select, [contenteditable]", /./],
+  ["button, summary, a", /^( |Enter)$/],
+];
+
+/**
+ * Keeps the keys that an element uses from also triggering the shortcuts of the surrounding page. All others get there,
+ * such as those of a presenter's remote control.
+ */
+export function keepOwnKeys(element) {
   for (const type of ["keydown", "keyup", "keypress"]) {
-    element.addEventListener(type, (event) => event.stopPropagation());
+    element.addEventListener(type, (event) => {
+      const [focused] = event.composedPath();
+      const isForControl = KEYS_OF_CONTROLS.some(([control, keys]) => focused.closest(control) && keys.test(event.key));
+      if (isForControl || event.defaultPrevented) event.stopPropagation();
+    });
   }
 }
 

@@ -8,7 +8,7 @@ import { bracketMatching } from "@codemirror/language";
 import { setDiagnostics } from "@codemirror/lint";
 import { EditorState } from "@codemirror/state";
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from "@codemirror/view";
-import { stopKeyPropagation } from "../dom.js";
+import { keepOwnKeys } from "../dom.js";
 import { draftOf, hole, setScope, withHole } from "./hole.js";
 import { diagnostics, highlighting, rustEditing } from "./language.js";
 import { theme } from "./theme.js";
@@ -43,7 +43,7 @@ class KvsEditor extends HTMLElement {
     // In a shadow root, CodeMirror needs no `<style>` tag, which a strict Content Security Policy would block.
     this.attachShadow({ mode: "open" });
     // The playground has shortcuts of its own, such as the space bar.
-    stopKeyPropagation(this);
+    keepOwnKeys(this);
   }
 
   connectedCallback() {

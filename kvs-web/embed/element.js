@@ -4,7 +4,7 @@
 // from its attributes, and mounts that run in its shadow DOM. From then on the program does the rendering, and the
 // element only passes on changes of its attributes, size and visibility. The `data-` attributes that the element sets
 // on itself tell the style sheets which state it is in.
-import { createElement, stopKeyPropagation } from "../dom.js";
+import { createElement, keepOwnKeys } from "../dom.js";
 import { ATTRIBUTES, defineReflectedProperty, isScene, reflect, warnOfMistakes } from "./attributes.js";
 import { crashNotice, onCrash } from "./crash.js";
 import { SCRIPT_FOLDER, fetchNamedFiles, resolveAttributes } from "./files.js";
@@ -18,16 +18,16 @@ import {
 } from "./placeholder.js";
 import { markCrashed, playground } from "./program.js";
 import { hasStatement, hasWorkbench, sceneName } from "./schedule.js";
+import { anchorScrolling } from "./scroll-anchor.js";
+import { isInSight, unwatchSight, watchSight } from "./sight.js";
+import { allowTranslation } from "./translation.js";
 
 /** The URL of the full playground. The build defines HAS_PAGE, which is false for the npm package. */
 const PLAYGROUND_URL = HAS_PAGE ? new URL("index.html", SCRIPT_FOLDER).href : "";
 /** Elements load when they are this close to the window. */
 const LOAD_DISTANCE = "400px";
-/**
- * An element that reaches only into this bottom fraction of the window still counts as out of sight. That keeps a scene
- * from starting before the reader can see its stage.
- */
-const BOTTOM_FRACTION = 0.25;
+/** Content may reach this many pixels beyond an element, as shadows and outlines do, and still count as fitting. */
+const OVERFLOW_MAX = 8;
 
 const loadObserver = new IntersectionObserver(
   (entries) => {
@@ -38,21 +38,10 @@ const loadObserver = new IntersectionObserver(
   },
   { rootMargin: LOAD_DISTANCE },
 );
-const sightObserver = new IntersectionObserver(
-  (entries) => {
-    for (const { isIntersecting, target } of entries) target.run?.inSight(isIntersecting);
-  },
-  { rootMargin: `0px 0px -${BOTTOM_FRACTION * 100}%` },
-);
 const sizeObserver = new ResizeObserver((entries) => {
-  for (const { target } of entries) target.resized();
+  // The content of an element is observed, too, because it can outgrow a height that the author has set.
+  for (const { target } of entries) (target instanceof KvsZoo ? target : target.getRootNode().host).resized();
 });
-
-/** Returns whether any part of an element is in sight, by the same rule as `sightObserver`. */
-function isInSight(element) {
-  const box = element.getBoundingClientRect();
-  return box.bottom > 0 && box.top < innerHeight * (1 - BOTTOM_FRACTION);
-}
 
 export class KvsZoo extends HTMLElement {
   static #connected = new Set();
@@ -91,7 +80,8 @@ export class KvsZoo extends HTMLElement {
     for (const name of ATTRIBUTES.filter((name) => Object.hasOwn(this, name))) {
       const value = this[name];
       delete this[name];
-      this[name] = value;
+      // A script that runs `element.src = element.src` that early doesn't mean to remove the attribute.
+      if (value !== undefined) this[name] = value;
     }
   }
 
@@ -107,22 +97,24 @@ export class KvsZoo extends HTMLElement {
 
   connectedCallback() {
     if (!this.shadowRoot) {
+      anchorScrolling(this);
       this.#createShadowDom();
       warnOfMistakes(this.getAttributeNames());
       this.#showPlaceholder();
     }
 
     loadObserver.observe(this);
-    sightObserver.observe(this);
     sizeObserver.observe(this);
+    sizeObserver.observe(this.#root);
     KvsZoo.#connected.add(this);
     if (this.#run) this.#mount();
   }
 
   disconnectedCallback() {
     loadObserver.unobserve(this);
-    sightObserver.unobserve(this);
+    unwatchSight(this);
     sizeObserver.unobserve(this);
+    sizeObserver.unobserve(this.#root);
     KvsZoo.#connected.delete(this);
     this.#run?.unmount();
   }
@@ -171,8 +163,13 @@ export class KvsZoo extends HTMLElement {
     if (options) run.setOptions(options);
   }
 
-  /** Fits the picture to the element's width. */
+  /** Fits the picture to the element's width, and to its height if the author has set one. */
   resized() {
+    const isTooLow = this.#root.offsetHeight > this.clientHeight + OVERFLOW_MAX;
+    if (isTooLow || this.hasAttribute("data-sized")) {
+      this.toggleAttribute("data-sized", true);
+      this.#root.style.setProperty("--own-height", `${this.clientHeight}px`);
+    }
     this.#run?.resized();
   }
 
@@ -190,8 +187,8 @@ export class KvsZoo extends HTMLElement {
     const content = createElement("div", { className: "still compact" }, this.#placeholder, createElement("slot"));
     this.attachShadow({ mode: "open" }).append(style, this.#errorMessage, content, this.#root);
 
-    // In a book, the arrow keys would otherwise turn the page.
-    stopKeyPropagation(this);
+    allowTranslation(this.shadowRoot);
+    keepOwnKeys(this);
     for (const type of ["kvs-zoo:solved", "kvs-zoo:refuted"]) {
       this.#root.addEventListener(type, ({ detail }) => emit(this, type, detail));
     }
@@ -298,11 +295,9 @@ export class KvsZoo extends HTMLElement {
     // When the page is printed, the picture between the tags replaces the live run.
     this.toggleAttribute("data-still", this.#hasOwnPicture());
 
-    // The element is empty until its first render, so its visibility can't be measured yet. Observing it again makes
-    // the observer send a fresh report.
+    // The element is empty until its first render, so only the watcher's first report can tell whether it is in sight.
     this.#run.inSight(false);
-    sightObserver.unobserve(this);
-    sightObserver.observe(this);
+    watchSight(this, (isVisible) => this.#run?.inSight(isVisible));
   }
 
   /** Tells the reader that the program or one of its workers has crashed. */

@@ -3,6 +3,7 @@
 import "../../book/theme/memory/front.js";
 import "../search/element.js";
 import { crashNotice, onCrash } from "./crash.js";
+import { allowTranslation } from "./translation.js";
 
 const page = document.getElementById("kvs-zoo-page");
 let loading = document.getElementById("loading");
@@ -12,6 +13,8 @@ if (location.hash.length > 1) {
   loading = loading.cloneNode(true);
   page.replaceChildren(loading);
 }
+
+allowTranslation(page);
 
 onCrash((crash) => {
   const notice = crashNotice(crash, location.href);

@@ -8,8 +8,8 @@ export const GALLERY = "book/src/reference/gallery";
 
 /** The widths of still pictures: phones, and the columns of common books. An element shows the closest one. */
 const WIDTHS = [350, 480, 620, 690, 750];
-/** The stage's height is `clamp(260px, 62cqi, 420px)` in kvs-web/styles/embed.css. */
-const STAGE_HEIGHT = { min: 260, perWidth: 0.62, max: 420 };
+/** The stage's height in kvs-web/styles/embed.css. */
+const STAGE_HEIGHT = 420;
 /** The pixels that the borders on two opposite sides take up together. */
 const BORDERS = 2;
 /** The widths in pixels at which `kvs-zoo draw` draws a schedule. */
@@ -44,8 +44,7 @@ export function stills({ Run, stores }) {
 }
 
 function drawStill(run, width) {
-  const height = Math.min(Math.max(STAGE_HEIGHT.min, STAGE_HEIGHT.perWidth * width), STAGE_HEIGHT.max);
-  const svg = minify(run.svg(width - BORDERS, height - BORDERS));
+  const svg = minify(run.svg(width - BORDERS, STAGE_HEIGHT - BORDERS));
   // Let the picture stretch, because an element is rarely exactly this wide.
   return svg.replace("<svg", '<svg preserveAspectRatio="none"');
 }

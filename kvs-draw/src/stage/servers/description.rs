@@ -32,9 +32,13 @@ pub(super) fn describe_activity(player: &Player, server: NodeId) -> Option<Strin
     } else if status.waiting > 0 {
         Some(format!("{} waiting", status.waiting))
     } else {
-        (status.spreading > 0 && player.config().replication().gossips())
-            .then(|| counted(status.spreading, "hot rumor"))
+        hot_rumors(player, server)
     }
+}
+
+fn hot_rumors(player: &Player, server: NodeId) -> Option<String> {
+    let count = player.world().node(server).status().spreading;
+    (count > 0 && player.config().replication().gossips()).then(|| counted(count, "hot rumor"))
 }
 
 fn has_unsynced_values(world: &World, node: NodeId) -> bool {
@@ -79,6 +83,9 @@ pub(super) fn describe_server(player: &Player, server: NodeId) -> String {
     let mut words = format!("{name}, {role}, {state}. {values}");
     if let Some(status) = node.status().snapshot() {
         words += &describe_protocol(&status);
+    }
+    if let Some(rumors) = hot_rumors(player, server) {
+        words += &format!(" It has {rumors}.");
     }
     if let Some(unsynced) = disk_view::describe_unsynced(world.disk(server)) {
         words += &format!(" On its disk: {unsynced}.");

@@ -282,7 +282,7 @@ impl StageCanvas {
         let onfocusin = send.reform(|event: FocusEvent| part_of(&event).map(Gesture::Focus));
         html! {
             <div class="canvas" tabindex="-1" ref={self.canvas.node.clone()} {onclick} {onpointerdown} {onpointermove}
-                {onpointerup} {onpointerleave} {onpointercancel} {onkeydown} {onfocusin}>
+                {onpointerup} {onpointerleave} {onpointercancel} {onkeydown} {onfocusin} translate="no">
             </div>
         }
     }
