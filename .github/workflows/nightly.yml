@@ -29,6 +29,7 @@ jobs:
           - hydro
           - node
           - firefox
+          - webkit
           - docusaurus
           - deny
           - publish

@@ -96,6 +96,11 @@ need_firefox() {
     have firefox || have firefox-esr || [ -e /Applications/Firefox.app ] || need "Firefox" firefox-esr
 }
 
+need_webkit() {
+    have WebKitWebDriver || need "WebKitGTK's WebDriver" webkit2gtk-driver
+    { have xvfb-run && have dbus-run-session; } || need "Xvfb and D-Bus" xvfb xauth dbus-x11
+}
+
 # The browser that chromedriver starts: the first of these.
 browser() {
     command -v google-chrome google-chrome-stable chromium chromium-browser 2>/dev/null | head -n 1 || true

@@ -1,6 +1,6 @@
 //! The test harness: serves the built page, starts a browser, and acts like a user.
 //!
-//! The browser is Chromium, or Firefox if `KVS_ZOO_BROWSER` is `firefox`.
+//! The browser is Chromium, unless `KVS_ZOO_BROWSER` is `firefox` or `webkit`.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{BufRead, BufReader, Write};
@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::webdriver::{Session, key};
+use crate::webdriver::{Driver, Session, key};
 
 /// The longest wait for the page before a test fails.
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -74,22 +74,44 @@ pub(crate) fn read_empty(screen: Screen, link: &str) -> Page {
 
 /// Opens a browser.
 pub(crate) fn browse(screen: Screen) -> Page {
-    let session = if is_firefox() {
-        Session::start("geckodriver", &firefox(screen))
-    } else {
-        let program = std::env::var("CHROMEDRIVER").unwrap_or_else(|_| "chromedriver".into());
-        Session::start(&program, &chromium(screen))
+    let session = match Browser::chosen() {
+        Browser::Chromium => {
+            let program = std::env::var("CHROMEDRIVER").unwrap_or_else(|_| "chromedriver".into());
+            Session::start(Driver::start(&program), &chromium(screen))
+        }
+        Browser::Firefox => Session::start(Driver::start("geckodriver"), &firefox(screen)),
+        Browser::WebKit => {
+            let session = Session::start(Driver::start_silent("WebKitWebDriver"), &json!({}));
+            session.post(
+                "window/rect",
+                &json!({ "width": screen.width, "height": screen.height }),
+            );
+            session
+        }
     };
     Page { session }
 }
 
 /// Whether the tests can control the browser through its developer tools.
 pub(crate) fn has_devtools() -> bool {
-    !is_firefox()
+    Browser::chosen() == Browser::Chromium
 }
 
-fn is_firefox() -> bool {
-    std::env::var_os("KVS_ZOO_BROWSER").is_some_and(|browser| browser == "firefox")
+#[derive(PartialEq)]
+enum Browser {
+    Chromium,
+    Firefox,
+    WebKit,
+}
+
+impl Browser {
+    fn chosen() -> Self {
+        match std::env::var("KVS_ZOO_BROWSER").as_deref() {
+            Ok("firefox") => Self::Firefox,
+            Ok("webkit") => Self::WebKit,
+            _ => Self::Chromium,
+        }
+    }
 }
 
 fn firefox(screen: Screen) -> Value {
@@ -504,9 +526,9 @@ impl Page {
             "const element = document.querySelector({}); {show}",
             json!(selector)
         ));
-        // Firefox can't scroll to a part of a picture, and to Chromium a horizontal link has no height. So their
+        // Other browsers can't scroll to a part of a picture, and to Chromium a horizontal link has no height. So their
         // `click` refuses.
-        if is_firefox() || selector.starts_with("[data-link") {
+        if Browser::chosen() != Browser::Chromium || selector.starts_with("[data-link") {
             return self.drag(&[self.middle(selector)]);
         }
         self.session.post(&format!("{element}/click"), &json!({}));

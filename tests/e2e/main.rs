@@ -12,6 +12,7 @@ mod compare;
 mod crash;
 mod embed;
 mod front;
+mod guest;
 mod harness;
 mod hydro;
 mod keyboard;
@@ -56,24 +57,27 @@ fn seek(page: &Page, us: u64) {
     );
 }
 
-/// Runs a schedule in the dialog of a store's page.
-fn run_schedule(page: &Page, text: &str) {
+/// Types a schedule into the dialog Embed of a store's page.
+fn write_schedule(page: &Page, text: &str) {
     if page.script("return document.querySelector('[data-testid=schedule-input]') === null") == true {
-        page.click("[data-testid=open-schedule]");
+        page.click("[data-testid=open-embed]");
+        page.click("[data-testid=embed-text]");
+        page.shows("[data-testid=schedule-input]");
     }
-    // WebDriver clears a field without an input event, so the redrawn picture would bring the old text back.
-    page.shows("[data-testid=schedule-picture], [data-testid=schedule-verdict]");
     let paste = "const field = document.querySelector('[data-testid=schedule-input]');
+        window.linkBefore = document.querySelector('[data-testid=play-scene]').href;
         field.value = TEXT;
         field.dispatchEvent(new InputEvent('input', { bubbles: true }))";
     page.script(&paste.replace("TEXT", &Value::from(text).to_string()));
-    page.click("[data-testid=run-schedule]");
+    let has_changed = "return document.querySelector('[data-testid=play-scene]').href !== window.linkBefore";
+    page.until("the link leads to the new scene", has_changed);
 }
 
 /// Opens a schedule as a scene on a page of its own.
 fn open_scene(page: &Page, text: &str) {
     page.visit("local?at=1us");
-    run_schedule(page, text);
+    write_schedule(page, text);
+    page.script("sessionStorage.clear(); location.href = document.querySelector('[data-testid=play-scene]').href");
     page.shows("[data-testid=scene] :is([data-node], [data-point], [data-now]), [data-testid=replica]");
 }
 
@@ -377,21 +381,18 @@ fn special_characters_in_keys_and_values_are_escaped() {
 #[test]
 fn a_schedule_opens_as_a_scene_with_an_address_unless_it_fails() {
     let page = read_empty(WIDE, "replicated");
-    run_schedule(&page, "put alpha=a3 -> Berlin expect ok\nget alpha -> Berlin expect a4");
-    page.says("[data-testid=schedule-verdict].trouble", "line 2");
-    assert_eq!(
-        held(&page, "alpha", "Berlin"),
-        "a3",
-        "the run up to the failure is shown"
-    );
-    run_schedule(&page, "put k=x -> Berlin\nfrob");
+    write_schedule(&page, "put alpha=a3 -> Berlin expect ok\nget alpha -> Berlin expect a4");
     page.says(
-        "[data-testid=schedule-verdict].trouble",
-        "line 2, column 1: expected a statement",
+        "[data-testid=scene-mistake]",
+        "line 2 of the schedule: expected a4, found a3",
     );
-    assert_eq!(held(&page, "alpha", "Berlin"), "a3", "the run is untouched");
+    write_schedule(&page, "put k=x -> Berlin\nfrob");
+    page.says(
+        "[data-testid=scene-mistake]",
+        "line 2 of the schedule: expected a statement",
+    );
 
-    run_schedule(&page, "title \"My own\"\nput alpha=a5 -> Berlin expect ok");
+    open_scene(&page, "title \"My own\"\nput alpha=a5 -> Berlin expect ok");
     page.shows("[data-testid=scene]");
     let address = page.address();
     page.go("about:blank");
@@ -416,7 +417,7 @@ fn stores_and_dialogs_fit_a_narrow_screen() {
     }
     page.open_empty("replicated");
     page.click("[data-testid=put]");
-    for open in ["open-options", "open-schedule", "open-help"] {
+    for open in ["open-options", "open-embed", "open-help"] {
         page.click(&format!("[data-testid={open}]"));
         let overflow = page.script("return document.documentElement.scrollWidth - innerWidth");
         assert!(

@@ -3,8 +3,10 @@
 //! The crates for this protocol are asynchronous, and take a minute to compile. The first tier can't afford that.
 
 use std::io::{self, BufRead, BufReader};
+use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::thread;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 use ureq::Agent;
@@ -33,9 +35,8 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    /// Starts a driver, and has it start a browser with these capabilities.
-    pub(crate) fn start(program: &str, capabilities: &Value) -> Self {
-        let driver = Driver::start(program);
+    /// Has a driver start a browser with these capabilities.
+    pub(crate) fn start(driver: Driver, capabilities: &Value) -> Self {
         // The body of a reply with an error status says what is wrong.
         let agent = Agent::config_builder()
             .http_status_as_error(false)
@@ -93,14 +94,32 @@ fn value_of(command: &str, reply: Result<ureq::http::Response<ureq::Body>, ureq:
 }
 
 /// The process of a WebDriver server.
-struct Driver {
+pub(crate) struct Driver {
     process: Child,
     port: u16,
 }
 
 impl Driver {
+    /// Starts a server that doesn't say when and where it listens, such as WebKit's.
+    pub(crate) fn start_silent(program: &str) -> Self {
+        let free = TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr());
+        let address = free.expect("a free port");
+        let port = address.port();
+        let process = Command::new(program)
+            .arg(format!("--port={port}"))
+            .stderr(Stdio::null())
+            .spawn();
+        let mut process =
+            process.unwrap_or_else(|error| panic!("{program} does not start ({error}); scripts/setup installs it"));
+        while TcpStream::connect(address).is_err() {
+            assert!(matches!(process.try_wait(), Ok(None)), "{program} has ended");
+            thread::sleep(Duration::from_millis(30));
+        }
+        Self { process, port }
+    }
+
     /// Starts the server on a free port.
-    fn start(program: &str) -> Self {
+    pub(crate) fn start(program: &str) -> Self {
         // Chromedriver takes a port that is free in IPv6, and ends if another program has the same one in IPv4.
         const ATTEMPTS: usize = 5;
         (0..ATTEMPTS)

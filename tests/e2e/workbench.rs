@@ -331,3 +331,12 @@ fn a_long_failure_runs_downward_on_a_small_laptop_and_no_label_covers_its_circle
             .filter(({ y, height }) => y < circle.y + circle.height && circle.y < y + height).length";
     assert_eq!(page.script(covering), 0);
 }
+
+#[test]
+fn a_recursion_without_an_end_is_explained() {
+    let page = browse(LAPTOP);
+    open_scene(&page, LONG_LOG);
+    page.write("fn f(n: u64) -> u64 { f(n + 1) + 1 } f(0);");
+    page.press_with_control(key::ENTER);
+    page.says(".workbench", "does this recursion end?");
+}
