@@ -312,11 +312,11 @@ fn invalid_schedules_get_clear_errors() {
         ),
         (
             "zoo sharded replicas=3",
-            "line 1, column 13: this store has no option `replicas`",
+            "line 1, column 13: the store `sharded` has no option `replicas`",
         ),
         (
             "zoo sharded router=modulo virtual-nodes=8",
-            "line 1, column 27: this store has no option `virtual-nodes`",
+            "line 1, column 27: the store `sharded` has no option `virtual-nodes`",
         ),
         (
             "zoo sharded-replicated fanout=3",

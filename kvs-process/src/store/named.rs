@@ -133,7 +133,13 @@ impl Store {
         let mut given = DistinctOptions::default();
         for (name, value) in options {
             given.record(name, value)?;
-            config.set_or_list_options(name, value)?;
+            match config.set(name, value) {
+                Err(OptionError::Unknown { name, .. }) => {
+                    let available = config.options().map(|(option, _)| option.name).collect();
+                    return Err(OptionError::UnknownAmong { name, available });
+                }
+                result => result?,
+            }
         }
 
         given.check_effects(&config)?;

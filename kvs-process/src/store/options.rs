@@ -116,21 +116,6 @@ impl ClusterConfig {
         }
     }
 
-    /// Like [`set`](Self::set), but the error for an unknown option lists the options that the store has.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the store has no such option, or if the value is invalid.
-    pub fn set_or_list_options(&mut self, name: &str, value: &str) -> Result<(), OptionError> {
-        self.set(name, value).map_err(|error| match error {
-            OptionError::Unknown { name, .. } => {
-                let available = self.options().map(|(option, _)| option.name).collect();
-                OptionError::UnknownAmong { name, available }
-            }
-            error => error,
-        })
-    }
-
     pub(super) fn unknown_option_error(&self, name: &str) -> OptionError {
         OptionError::Unknown {
             name: name.to_string(),

@@ -42,7 +42,17 @@ pub enum ParseProblem {
     /// A key or value is too long.
     #[error(transparent)]
     TooLong(#[from] TooLong),
-    /// An option is unknown or has an invalid value.
+    /// The store has no option with this name.
+    #[error("the store `{store}` has no option `{name}`; {hint}")]
+    UnknownOption {
+        /// The store's name.
+        store: &'static str,
+        /// The given name.
+        name: String,
+        /// Where to find the right name.
+        hint: String,
+    },
+    /// An option has an invalid value, or no effect.
     #[error(transparent)]
     Option(#[from] OptionError),
     /// The line ended before the closing quotation mark of a text.

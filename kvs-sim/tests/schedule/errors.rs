@@ -12,6 +12,10 @@ fn parse_errors_name_the_position_and_what_was_expected() {
             "line 1, column 12: expected a server (R1, R2, R3), not `R9`",
         ),
         ("\n\nput k x", "line 3, column 7: expected `=`, not `x`"),
+        (
+            "zoo replicated replica=5",
+            "line 1, column 16: the store `replicated` has no option `replica`; did you mean `replicas`?",
+        ),
         ("frob R1", "line 1, column 1: expected a statement, such as put, get"),
         (
             "cut R1",

@@ -5,11 +5,11 @@ use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, GivenNames};
+use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, GivenNames, OptionError};
 
 use super::cursor::{Cursor, Parsed};
-use crate::schedule::ParseError;
 use crate::schedule::tokens::Token;
+use crate::schedule::{ParseError, ParseProblem};
 
 /// The maximum length of an option's name or value, in bytes. Longer words are rejected early, because the error
 /// message for an invalid option would quote them in full.
@@ -87,9 +87,10 @@ impl Cursor<'_> {
         given
             .record(&name, &value)
             .map_err(|error| self.error_at(column, error))?;
-        config
-            .set_or_list_options(&name, &value)
-            .map_err(|error| self.error_at(column, error))?;
+        config.set(&name, &value).map_err(|error| match error {
+            OptionError::Unknown { name, .. } => self.error_at(column, unknown_option(name, config)),
+            error => self.error_at(column, error),
+        })?;
         Ok((name, value))
     }
 
@@ -119,5 +120,19 @@ impl Cursor<'_> {
             names.give(node, &name).map_err(|error| self.error_at(column, error))?;
         }
         Ok(names)
+    }
+}
+
+/// Names the store as a schedule does, and suggests an option whose name begins alike.
+fn unknown_option(name: String, config: &ClusterConfig) -> ParseProblem {
+    let mut known = config.options().map(|(option, _)| option.name);
+    let hint = match known.find(|known| known.starts_with(&name) || name.starts_with(known)) {
+        Some(similar) => format!("did you mean `{similar}`?"),
+        None => "see the list of all options".into(),
+    };
+    ParseProblem::UnknownOption {
+        store: config.name(),
+        name,
+        hint,
     }
 }
