@@ -34,7 +34,8 @@ use crate::trace::{ExprTrace, ProbeVisit};
 use crate::value::Value;
 
 /// The maximum nesting of expressions and calls. The machine recurses, and must fit into the stack of a web worker.
-const DEPTH_MAX: u32 = 600;
+/// Safari gives a worker 512 KB, and a level takes up to 2 KB there.
+const DEPTH_MAX: u32 = 200;
 
 /// A `&mut`, as an index into [`Machine::addresses`].
 type AddressId = usize;
