@@ -18,7 +18,7 @@ import {
 } from "./placeholder.js";
 import { markCrashed, playground } from "./program.js";
 import { hasStatement, hasWorkbench, sceneName } from "./schedule.js";
-import { anchorScrolling } from "./scroll-anchor.js";
+import { isNewVisit } from "./scroll-anchor.js";
 import { isInSight, unwatchSight, watchSight } from "./sight.js";
 import { allowTranslation } from "./translation.js";
 
@@ -97,7 +97,6 @@ export class KvsZoo extends HTMLElement {
 
   connectedCallback() {
     if (!this.shadowRoot) {
-      anchorScrolling(this);
       this.#createShadowDom();
       warnOfMistakes(this.getAttributeNames());
       this.#showPlaceholder();
@@ -228,8 +227,7 @@ export class KvsZoo extends HTMLElement {
     this.toggleAttribute("data-workbench", hasWorkbench(schedule));
 
     // After a reload or the Back button, readers expect their last scroll position instead.
-    const isNewVisit = performance.getEntriesByType("navigation")[0]?.type === "navigate";
-    if (isNewVisit) this.#scrollToLinkedAnswer();
+    if (isNewVisit()) this.#scrollToLinkedAnswer();
   }
 
   /** Scrolls here if the page's URL holds an answer to this scene. kvs-lesson/src/workbench/link.rs has the format. */

@@ -6,6 +6,7 @@
 // It registers the element (element.js), and lets the surrounding text control it (triggers.js). The build bundles
 // these modules into one file, whose public API is declared in kvs-zoo.d.ts.
 import { KvsZoo } from "./element.js";
+import { anchorLinkTargets } from "./scroll-anchor.js";
 import { installTriggers } from "./triggers.js";
 
 export { ATTRIBUTES, warnOfMistakes } from "./attributes.js";
@@ -14,6 +15,7 @@ export { KvsZoo };
 
 // A page may load this script twice, from different URLs. The first copy then handles all elements.
 if (!customElements.get("kvs-zoo")) {
+  anchorLinkTargets();
   customElements.define("kvs-zoo", KvsZoo);
   installTriggers();
 }

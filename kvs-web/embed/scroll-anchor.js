@@ -1,29 +1,33 @@
-// Scroll anchoring for browsers that lack it, such as Safari.
+// Keeps the target of a link at the top of the window, in browsers without scroll anchoring, such as Safari.
 //
-// A <kvs-zoo> grows when it is defined, and a little when it loads. If that happens above the window, the text in the
-// window must stay where it is. Otherwise, a link to a heading would miss it by the heights of all elements before it.
+// Each <kvs-zoo> grows when it is defined, and changes a little when it loads. Without this, a link to a heading would
+// miss it by the heights of all elements before it.
 
-/** An element counts as above the window if it ends within this top fraction, which a site's bar often covers. */
-const TOP_FRACTION = 0.25;
+/** The reader's first action ends the anchoring. Dragging the scroll bar has no event, so there is a time limit. */
+const READER_EVENTS = ["wheel", "touchstart", "pointerdown", "keydown"];
+const ANCHORING_MS = 10_000;
 
-/** The last known height of each element, in pixels. */
-const heights = new WeakMap();
+/** Anchors the target of the page's URL, and those of later links within the page. Call it before elements grow. */
+export function anchorLinkTargets() {
+  if (getComputedStyle(document.documentElement).overflowAnchor === "auto") return;
+  addEventListener("hashchange", anchorTarget);
+  // After a reload or the Back button, readers expect their last scroll position instead.
+  if (isNewVisit()) anchorTarget();
+}
 
-const observer = new ResizeObserver((entries) => {
-  // The entries are in the order of the document, so each element is measured after the ones above it are made up for.
-  for (const { target } of entries) {
-    const { top, height } = target.getBoundingClientRect();
-    const heightBefore = heights.get(target);
-    heights.set(target, height);
+export function isNewVisit() {
+  return performance.getEntriesByType("navigation")[0]?.type === "navigate";
+}
 
-    const wasAbove = top < 0 && top + heightBefore < innerHeight * TOP_FRACTION;
-    if (wasAbove) scrollBy({ top: height - heightBefore, behavior: "instant" });
-  }
-});
+function anchorTarget() {
+  const target = document.querySelector(":target");
+  const hasReaderLeft = scrollY > 0 && Math.abs(target?.getBoundingClientRect().top) > innerHeight;
+  if (!target || hasReaderLeft) return;
 
-/** Makes up for all later changes of an element's height above the window, unless the browser does that itself. */
-export function anchorScrolling(element) {
-  if (getComputedStyle(element).overflowAnchor === "auto") return;
-  heights.set(element, element.getBoundingClientRect().height);
-  observer.observe(element);
+  const observer = new ResizeObserver(() => target.scrollIntoView({ behavior: "instant" }));
+  for (let ancestor = target; ancestor; ancestor = ancestor.parentElement) observer.observe(ancestor);
+
+  const stop = () => observer.disconnect();
+  for (const type of [...READER_EVENTS, "hashchange"]) addEventListener(type, stop, { once: true, capture: true });
+  setTimeout(stop, ANCHORING_MS);
 }
