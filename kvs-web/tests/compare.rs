@@ -204,12 +204,14 @@ fn in_each_pair_of_the_seeds_stores_each_side_is_the_run_that_its_store_makes_al
 #[test]
 fn it_makes_no_difference_whether_the_comparison_begins_before_or_after_the_actions() {
     let act = |reader: &mut Reader| {
-        // The opening ends on a round time, at which a timer could fire before or after an action.
-        reader.wait(Span::from_us(1_234));
-        reader.toggle_power(Side::First, "Lima");
-        reader.press(ALICE_PUTS);
-        reader.click(Side::First, StagePart::Wall(0));
-        reader.press(BOB_READS);
+        let lima = reader.node(Side::First, "Lima");
+        let buttons = [ALICE_PUTS, BOB_READS].map(StagePart::Button);
+        for part in [StagePart::Power(lima), buttons[0], StagePart::Wall(0), buttons[1]] {
+            // After a round time, a timer might fire in the same instant, either before or after the action.
+            reader.wait(Span::from_us(987_654));
+            reader.click(Side::First, part);
+        }
+        reader.wait(Span::from_secs(1));
     };
     let mut early = Reader::open("replicated");
     let mut late = Reader::open("replicated");

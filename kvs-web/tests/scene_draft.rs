@@ -149,3 +149,18 @@ fn a_caption_right_after_fill_is_a_mistake() {
     assert_eq!(mistake.line, 2);
     assert!(mistake.message.contains("add `settle`"), "{mistake}");
 }
+
+#[test]
+fn gossip_that_arrives_after_a_stale_read_gets_a_step_of_its_own() {
+    let mut author = Author::open("replicated");
+    author.apply(parse_command(&author.0.player, "heal").unwrap());
+    author.play("Bob: get cart");
+    author.wait(Span::from_secs(10));
+
+    let text = author.draft().text();
+    assert!(
+        text.contains("Bob: get cart expect eggs\nsay \"Time passes. "),
+        "{text}"
+    );
+    assert!(text.contains("Tokyo now has `cart = {eggs, milk}`."), "{text}");
+}

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use crate::harness::{NARROW, Page, WIDE, browse, read, read_empty, site};
 use crate::scenes::{STORY, TASK, phase};
+use crate::webdriver::key;
 use crate::{open_scene, pause};
 
 /// The findings of axe-core that are serious or critical.
@@ -117,10 +118,10 @@ fn axe_finds_nothing_serious_in_what_opens_and_in_the_dark() {
             page.in_the_dark();
         }
         in_trouble(&page);
-        for dialog in ["options", "schedule", "help"] {
+        for dialog in ["options", "embed", "help"] {
             page.click(&format!("[data-testid=open-{dialog}]"));
             assert_clean(&page, dialog);
-            page.click(&format!("[data-testid=open-{dialog}]"));
+            page.press(key::ESCAPE);
         }
         page.click(".server[data-id='0']");
         assert_clean(&page, "the menu of a server");

@@ -2,9 +2,15 @@
 
 use serde_json::json;
 
-use crate::harness::{LAPTOP, NARROW, Page, read};
+use crate::harness::{LAPTOP, NARROW, Page, Screen, browse};
 
 const DIFFERENCE: &str = "[data-testid=difference]";
+
+fn open(screen: Screen, fragment: &str) -> Page {
+    let page = browse(screen);
+    page.visit(fragment);
+    page
+}
 
 /// Returns a line that passes below Tokyo and Bob on the first stage, and so cuts them off.
 fn wall_around_tokyo_and_bob(page: &Page) -> Vec<[f64; 2]> {
@@ -21,7 +27,7 @@ fn count(page: &Page, selector: &str) -> serde_json::Value {
 
 #[test]
 fn one_wall_makes_paxos_wait_while_gossip_answers() {
-    let page = read(LAPTOP, "compare");
+    let page = open(LAPTOP, "compare");
     page.choose("[data-testid=speed]", "1×");
 
     page.drag(&wall_around_tokyo_and_bob(&page));
@@ -35,7 +41,7 @@ fn one_wall_makes_paxos_wait_while_gossip_answers() {
 
 #[test]
 fn a_copy_of_the_store_gets_other_values_and_the_address_restores_both() {
-    let page = read(LAPTOP, "replicated");
+    let page = open(LAPTOP, "replicated");
     page.click("[data-testid=open-versus]");
     page.click("[data-versus=replicated]");
     page.says(DIFFERENCE, "Both stores are the same");
@@ -54,7 +60,7 @@ fn a_copy_of_the_store_gets_other_values_and_the_address_restores_both() {
 
 #[test]
 fn an_action_without_a_counterpart_gets_a_notice_and_a_side_can_be_closed() {
-    let page = read(LAPTOP, "compare");
+    let page = open(LAPTOP, "compare");
 
     page.click("[aria-label='Crash Acceptor2']");
     page.says("[data-testid=notice]", "Replicated has no server like Acceptor2");
@@ -66,7 +72,7 @@ fn an_action_without_a_counterpart_gets_a_notice_and_a_side_can_be_closed() {
 
 #[test]
 fn on_a_phone_one_store_is_above_the_other() {
-    let page = read(NARROW, "compare/partition");
+    let page = open(NARROW, "compare/partition");
     page.shows("[data-side='2'] [data-wall]");
 
     let is_stacked = "const [first, second] = [...document.querySelectorAll('[data-side]')]

@@ -513,7 +513,7 @@ fn copy_by_hand(page: &Page, button: &str) -> String {
 fn the_tag_of_a_played_scene_works_in_a_chapter() {
     let page = browse(WIDE);
     page.open_empty("replicated?seed=5");
-    page.click("[data-link=Berlin-Tokyo]");
+    page.toggle_link("Berlin-Tokyo");
     page.click("[data-testid=put]");
     page.click("[data-testid=open-embed]");
     let text = copy_by_hand(&page, "copy-element");
@@ -527,6 +527,7 @@ fn the_tag_of_a_played_scene_works_in_a_chapter() {
     );
     page.script(&paste);
     alive(&page, "pasted");
+    look(&page, "pasted", "find('.scene-verbs button').click()");
     until(&page, "pasted", "the link is cut", "run.state().cuts.length === 2");
     // A whole link replaces the other attributes.
     look(

@@ -79,17 +79,14 @@ fn a_translated_zoo_keeps_working_and_its_texts_stay_current() {
     page.visit("replicated");
     page.script(TRANSLATOR);
     page.says("[data-testid=caption]", "BOTH SIDES HAVE ACCEPTED");
-    for (store, caption, part) in [
-        ("sharded", "THE PROXY HASHES", "KeyValue"),
-        ("linearizable", "FOUR LAYERS", "MultiPaxos"),
-    ] {
-        page.script(&format!("location.hash = '{store}'"));
-        page.says("[data-testid=type]", part);
-        page.search_until(
-            caption,
-            &format!("return document.body.innerText.includes('{caption}')"),
-        );
-    }
+
+    page.script("location.hash = 'sharded'");
+    page.says("[data-testid=type]", "KeyValue");
+    page.says("[data-testid=caption]", "THE PROXY HASHES");
+
+    page.script("location.hash = 'linearizable'");
+    page.says("[data-testid=type]", "MultiPaxos");
+    page.says("[data-testid=caption]", "ALICE");
 }
 
 #[test]

@@ -57,7 +57,7 @@ fn embed_saves_the_steps_as_svg_and_as_png() {
 }
 
 #[test]
-fn embed_gives_the_tag_of_the_zoo_and_a_picture_of_the_path() {
+fn embed_gives_the_tag_of_the_zoo_with_its_run() {
     let page = browse(WIDE);
     page.visit("primary-backup");
     page.click("[data-testid=open-embed]");
@@ -66,9 +66,6 @@ fn embed_gives_the_tag_of_the_zoo_and_a_picture_of_the_path() {
         "[data-testid=zoo-tag]",
         r#"<kvs-zoo preset="primary-backup"></kvs-zoo>"#,
     );
-    let svg = "const text = await blob.text();
-        return [name, text.includes('1. Alice sends put cart=milk'), text.includes('class=\"hop')]";
-    assert_eq!(saved(&page, "save-path", svg), json!(["request.svg", true, true]));
     page.click("[data-testid=embed] .heading button");
     page.click("[data-button='1']");
     page.click("[data-testid=open-embed]");

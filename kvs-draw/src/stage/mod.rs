@@ -105,11 +105,6 @@ impl<'a> Stage<'a> {
         frame.draw(&messages::flights(&frame))
     }
 
-    /// Draws the stage with the arrows of the followed request, but without the messages that happen to be in flight.
-    pub fn draw_path(&self) -> Element {
-        Frame::new(self, &Interaction::default()).draw(&[])
-    }
-
     /// Returns the center of the selected part and half its width, or `None` if it isn't on the stage.
     pub fn place_of(&self, selection: Selection) -> Option<(Point, f64)> {
         let between = |from, to| Some(Area::around(self.layout.link(from, to)?.at(0.5), MESSAGE_WIDTH, 0.0));

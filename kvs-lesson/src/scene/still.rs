@@ -7,7 +7,6 @@ use std::slice;
 use std::str::FromStr;
 
 use kvs_draw::board::Board;
-use kvs_draw::command::Command;
 use kvs_draw::figure::{self, DisplayMode, FigureNote, FigureOptions};
 use kvs_draw::markup::{Element, element, number};
 use kvs_draw::player::Player;
@@ -26,12 +25,6 @@ const GAP: f64 = 16.0;
 /// With more servers than this, a stage needs [`CROWDED_HEIGHT_MIN`] pixels to show their data.
 const FEW_SERVERS_MAX: u32 = 6;
 const CROWDED_HEIGHT_MIN: f64 = 420.0;
-/// The picture of a request's path. It is larger than the default, because the arrows need room.
-const PATH_STILL: Still<'static> = Still {
-    pictures: &[StillKind::Stage],
-    width: 960.0,
-    height: 480.0,
-};
 /// The text that stands in for the pictures of a scene about a lattice.
 const LATTICE_NOTICE: &str = "This lattice is computed from its code, so only the playground can draw it.";
 
@@ -185,32 +178,6 @@ impl<'a> Still<'a> {
             self.add_moment(panel, scene, slice::from_ref(passage), passage.to);
         }
         panels
-    }
-
-    /// Draws the whole path of the request that `player` is showing step by step, as an SVG file with a sentence for
-    /// each step. Returns `None` if `player` isn't showing a request's path.
-    pub fn draw_request_path(player: &Player, options: &StageOptions) -> Option<String> {
-        let path = player.followed()?.path;
-        // The caller's player may be anywhere along the path, so follow the same request to its end in a new player.
-        let mut at_end = Player::at(player.recording().clone(), path.called);
-        at_end.set_follows_requests(true);
-        at_end.finish_seek();
-        at_end.follow_last_call(path.called);
-        let _changes = at_end.apply(Command::ShowPathStep(path.steps.len())).ok()?;
-        at_end.finish_seek();
-
-        let options = without_controls(options);
-        let stage = Stage::new(&at_end, &options, PATH_STILL.width, PATH_STILL.height);
-        let mut panel = StillPanel::new(PATH_STILL.width);
-        panel.add(stage.draw_path(), stage.height(), "The path of the request.".into());
-
-        let steps = (1..)
-            .zip(&path.steps)
-            .map(|(number, step)| format!("{number}. {}", step.sentence));
-        for sentence in steps.chain([path.conclusion.clone()]) {
-            panel.add_caption(&sentence.replace(['*', '`'], ""));
-        }
-        Some(PATH_STILL.render_single(None, panel))
     }
 
     fn render_single(&self, title: Option<&str>, panel: StillPanel) -> String {

@@ -4,14 +4,15 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::message::Call;
+use kvs_process::model::DisplayValues;
 use kvs_process::process::NodeId;
 use kvs_process::store::Names;
 
-use super::changed_requests;
+use super::{changed_requests, requested_keys};
 use crate::fault::FaultStory;
 use crate::narrator::{inputs, messages};
 use crate::path::{PathEnd, RequestSummary};
-use crate::words::capitalize;
+use crate::words::{capitalize, list};
 use crate::{Input, Replay, Runner};
 
 /// A sentence is left out if it would make the caption longer than this many bytes.
@@ -42,6 +43,14 @@ pub(super) fn describe(earlier: &[Runner], after: &Runner) -> String {
         }
         replay.step(after.recording(), &mut ());
     }
+    let has_own_story = |(_, input): &(_, Input)| matches!(input, Input::Call { .. }) || FaultStory::begins_with(input);
+    let inputs = &after.inputs()[before.inputs().len()..];
+    if inputs.is_empty() {
+        sentences.push("Time passes.".into());
+    }
+    if !inputs.iter().any(has_own_story) {
+        sentences.extend(new_data(before, after));
+    }
     let late_replies = step.late_replies(before, &sentences);
 
     let mut caption = String::new();
@@ -52,6 +61,27 @@ pub(super) fn describe(earlier: &[Runner], after: &Runner) -> String {
         }
     }
     caption.trim_end().into()
+}
+
+/// Returns a sentence for each server that has got other values since `before`, such as "Oslo now has `x = 1`."
+pub(super) fn new_data(before: &Runner, after: &Runner) -> Vec<String> {
+    let names = Names::new(after.config());
+    let keys = requested_keys(after);
+    let mut sentences = Vec::new();
+    for server in after.config().server_ids() {
+        let read = |run: &Runner, key| Some(run.world().node(server).as_server()?.read(key).values()?.to_vec());
+        let mut entries = Vec::new();
+        for &key in &keys {
+            let values = read(after, key).unwrap_or_default();
+            if !values.is_empty() && read(before, key).as_ref() != Some(&values) {
+                entries.push(format!("`{key} = {}`", DisplayValues(&values)));
+            }
+        }
+        if !entries.is_empty() {
+            sentences.push(format!("{} now has {}.", names.name(server), list(entries)));
+        }
+    }
+    sentences
 }
 
 struct Step<'a> {

@@ -10,6 +10,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::client::ClientNode;
+use kvs_process::data::SortedSet;
 use kvs_process::model::{Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::Names;
@@ -63,7 +64,12 @@ impl Storyboard {
                 .map(|(take, states)| take.relative(&states[0], &states[1], digits))
                 .collect();
             let rehearsed = rehearse(&store, &scripts)?;
-            is_same_story(&played, &rehearsed).then(|| Self::captioned(store.clone(), scripts, &rehearsed))
+            if !is_same_story(&played, &rehearsed) {
+                return None;
+            }
+            let scripts = split_after_reads(scripts, &rehearsed);
+            let states = rehearse(&store, &scripts)?;
+            Some(Self::captioned(store.clone(), scripts, &states))
         })
     }
 
@@ -91,12 +97,17 @@ impl Storyboard {
         self.setup.names()
     }
 
-    /// Returns the scene that begins with the step at the index `first_step`. The earlier steps become its setup.
-    pub fn schedule(&self, first_step: usize) -> Schedule {
+    /// Returns the scene that begins with the step at the index `first_step`. The earlier steps become its setup, whose
+    /// result is shown with the caption `introduction` unless that is empty.
+    pub fn schedule(&self, first_step: usize, introduction: &str) -> Schedule {
+        let say = |text: &str| (!text.trim().is_empty()).then(|| Statement::Say(text.trim().into()));
         let mut schedule = self.setup.clone();
         for (index, step) in self.steps.iter().enumerate() {
-            if index >= first_step && !step.caption.trim().is_empty() {
-                append(&mut schedule, [Statement::Say(step.caption.trim().into())]);
+            if index == first_step {
+                append(&mut schedule, say(introduction));
+            }
+            if index >= first_step {
+                append(&mut schedule, say(&step.caption));
             }
             append(&mut schedule, step.statements.iter().cloned());
         }
@@ -189,6 +200,28 @@ impl Take {
     }
 }
 
+/// Makes a step of the wait after a read, if the servers' data changes in it. Otherwise, the read's picture would show
+/// other values than its reply.
+fn split_after_reads(scripts: Vec<Vec<Statement>>, states: &[Runner]) -> Vec<Vec<Statement>> {
+    let mut split = Vec::new();
+    for (mut script, states) in scripts.into_iter().zip(states.windows(2)) {
+        if let [
+            Statement::Call {
+                call, expect: Some(_), ..
+            },
+            Statement::Run(_),
+            ..,
+        ] = &script[..]
+            && !call.op.is_write()
+            && !captions::new_data(&states[0], &states[1]).is_empty()
+        {
+            split.push(vec![script.remove(0)]);
+        }
+        split.push(script);
+    }
+    split
+}
+
 /// Returns the last request of each client, if the user has made it, and it has begun or ended since `before`.
 fn changed_requests<'a>(before: &Runner, after: &'a Runner) -> Vec<&'a Operation> {
     let is_users = |request: &&Operation| {
@@ -266,10 +299,7 @@ fn outcomes(run: &Runner) -> Vec<(NodeId, ExpectedOutcome)> {
 
 /// Returns what each server has under the key of each request.
 fn stored_values(run: &Runner) -> Vec<Vec<Value>> {
-    let requests = run.history().operations().iter();
-    let mut keys: Vec<&Key> = requests.filter_map(|request| request.op().key()).collect();
-    keys.dedup();
-
+    let keys = requested_keys(run);
     let mut stored = Vec::new();
     for server in run
         .config()
@@ -282,4 +312,9 @@ fn stored_values(run: &Runner) -> Vec<Vec<Value>> {
         );
     }
     stored
+}
+
+fn requested_keys(run: &Runner) -> SortedSet<&Key> {
+    let requests = run.history().operations().iter();
+    requests.filter_map(|request| request.op().key()).collect()
 }

@@ -18,6 +18,8 @@ pub struct SceneDraft {
     pub storyboard: Storyboard,
     /// The index of the first step that readers see.
     pub first_step: usize,
+    /// The caption of the picture before that step. If it is empty, the scene starts with the step.
+    pub introduction: String,
     /// The title, and what the scene shows.
     pub header: SceneHeader,
     /// The figures that have something to show of this run.
@@ -34,7 +36,7 @@ impl SceneDraft {
         let prepared = run.prepared_inputs();
         let first_own = storyboard.steps.iter().position(|step| step.inputs_before >= prepared);
 
-        let outcome = storyboard.schedule(0).run(&mut ());
+        let outcome = storyboard.schedule(0, "").run(&mut ());
         let mut at_end = Player::at(outcome.recording, outcome.end);
         at_end.finish_seek();
         let mut figures = Figure::offered_for(run.player.config());
@@ -44,6 +46,7 @@ impl SceneDraft {
             suggestions: storyboard.steps.iter().map(|step| step.caption.clone()).collect(),
             storyboard,
             first_step: first_own.unwrap_or(0),
+            introduction: "This is how things stand at first.".into(),
             header: SceneHeader {
                 figure: run.figure.filter(|figure| figures.contains(figure)),
                 hidden: run.hidden().to_vec(),
@@ -69,6 +72,7 @@ impl SceneDraft {
             }
         }
         if common > earlier.first_step {
+            self.introduction.clone_from(&earlier.introduction);
             self.header = earlier.header.clone();
         }
     }
@@ -77,7 +81,7 @@ impl SceneDraft {
     pub fn text(&self) -> String {
         let schedule = Schedule {
             header: self.header.clone(),
-            ..self.storyboard.schedule(self.first_step)
+            ..self.storyboard.schedule(self.first_step, &self.introduction)
         };
         schedule.to_string()
     }

@@ -9,13 +9,11 @@ mod steps;
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvs_lesson::scene::Still;
 use yew::prelude::*;
 
 use self::preview::ScenePreview;
 use super::clipboard::use_clipboard;
 use super::dialog::Dialog;
-use super::file::download;
 use super::input::bind;
 use crate::model::compare::{Runs, Side};
 use crate::model::guide::GuidedPlayer;
@@ -129,7 +127,7 @@ struct ZooTagProps {
     player: SharedPlayer,
 }
 
-/// Offers the tag of the zoo with the current run, and a picture of the request that is being followed.
+/// Offers the tag of the zoo with the current run.
 #[component]
 fn ZooTag(ZooTagProps { player }: &ZooTagProps) -> Html {
     let (copy_status, copy) = use_clipboard();
@@ -144,14 +142,6 @@ fn ZooTag(ZooTagProps { player }: &ZooTagProps) -> Html {
         move |_: MouseEvent| (tag.clone(), "Tag copied.")
     });
 
-    let has_path = player.read(|player| player.followed().is_some());
-    let player = player.clone();
-    let save_path = move |_: MouseEvent| {
-        if let Some(svg) = player.guided(|run| Still::draw_request_path(&run.player, &run.stage_options())) {
-            download("request.svg", &svg);
-        }
-    };
-
     html! {
         <div>
             <p>{ "With this tag, your readers get what you see now, and can play on from here." }</p>
@@ -163,9 +153,6 @@ fn ZooTag(ZooTagProps { player }: &ZooTagProps) -> Html {
             </p>
             <div class="verbs">
                 <button class="primary" data-testid="copy-zoo-tag" onclick={copy_tag}>{ "Copy the tag" }</button>
-                if has_path {
-                    <button data-testid="save-path" onclick={save_path}>{ "Save the request's path as SVG" }</button>
-                }
             </div>
             { copy_status }
         </div>

@@ -55,7 +55,7 @@ impl Form {
         let on_path = self.edit(|draft, _| draft.header.shows_path = !draft.header.shows_path);
         html! { <>
             <div class="fields">
-                <label>{ "Title" }
+                <label>{ "Title, for screen readers" }
                     <input data-testid="scene-title" value={header.title.clone().unwrap_or_default()}
                         oninput={on_title} />
                 </label>
@@ -80,10 +80,15 @@ impl Form {
     fn step(&self, draft: &SceneDraft, index: usize, step: &StoryboardStep) -> Html {
         let on_start = self.edit(move |draft, _| draft.first_step = index);
         let on_caption = self.edit(move |draft, caption| draft.storyboard.steps[index].caption = caption);
+        let on_introduction = self.edit(|draft, caption| draft.introduction = caption);
         let names = draft.storyboard.names();
         let statements: Vec<String> = step.statements.iter().map(|statement| statement.text(&names)).collect();
         html! {
             <li>
+                if index == draft.first_step {
+                    <textarea aria-label="The caption before the first step" rows="1" maxlength="300"
+                        value={draft.introduction.clone()} oninput={on_introduction} />
+                }
                 <code>{ statements.join("; ") }</code>
                 <label class="choice">
                     <input type="radio" name="first-step" checked={index == draft.first_step} onchange={on_start} />
