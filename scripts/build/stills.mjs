@@ -6,8 +6,8 @@ import { importText, read, root } from "./tools.mjs";
 
 export const GALLERY = "book/src/reference/gallery";
 
-/** The widths of still pictures: phones, and the columns of common books. An element shows the closest one. */
-const WIDTHS = [350, 520, 690];
+/** The widths of still pictures: a phone, and the column of a book. An element shows the closer one. */
+const WIDTHS = [350, 690];
 /** The stage's height in kvs-web/styles/embed.css. */
 const STAGE_HEIGHT = 420;
 /** The pixels that the borders on two opposite sides take up together. */
