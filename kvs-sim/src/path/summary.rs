@@ -17,9 +17,9 @@ use crate::{Recording, Replay};
 pub struct RequestSummary {
     /// Whether the client gets a reply, and when.
     pub ending: PathEnd,
-    /// What the client reports in the end. `None` if it is still waiting when the simulation stops.
+    /// The request's outcome, or `None` if the client is still waiting when the simulation stops.
     pub outcome: Option<Outcome>,
-    /// What the reply has waited for, in the past tense, or what stops it, in the present tense. It may be empty.
+    /// A sentence that says why the reply took as long as it did, or why the request is stuck. It may be empty.
     pub cause: String,
 }
 

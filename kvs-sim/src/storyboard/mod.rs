@@ -21,7 +21,7 @@ use crate::path::RequestPath;
 use crate::schedule::{ExpectedOutcome, Interpreter, Line, RunLimits, Schedule, Statement, actual_outcome};
 use crate::{Input, Operation, Recording, Replay, Runner};
 
-/// Earlier steps than the last ones of this number belong to the setup.
+/// The maximum number of steps. In a longer run, the earliest actions become part of the setup.
 const STEPS_MAX: usize = 12;
 /// The significant digits that waits keep, in the order in which they are tried. The last changes nothing.
 const DIGITS: [u32; 4] = [1, 2, 3, 16];
@@ -40,7 +40,7 @@ pub struct Storyboard {
 /// A request or a fault, with the time until the next one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoryboardStep {
-    /// What happens, as Markdown. If it is empty, the step continues the previous one.
+    /// The caption, as Markdown. A step with an empty caption plays under the previous step's caption.
     pub caption: String,
     /// The action, the wait after it, and the expectations that hold then.
     pub statements: Vec<Statement>,

@@ -1,7 +1,7 @@
 //! Says where two stores differ at the current moment, and why.
 //!
-//! What clients get matters most, then what the servers have stored, and then how long replies take. The reasons come
-//! from the stores: from the waits that they state, and from the descriptions of their values.
+//! It compares the replies first, then the stored values, and then the latencies. The reasons come from the stores:
+//! from the waits that they state, and from the descriptions of their values.
 
 use kvs_core::catalog::parts::Composition;
 use kvs_draw::keyspace::servers_of_key;
@@ -228,7 +228,7 @@ impl Sides<'_> {
     }
 }
 
-/// What all running servers of a store have under a key.
+/// The values of a key on which a store's running servers agree.
 #[derive(PartialEq)]
 enum Stored {
     Values(Vec<Value>),

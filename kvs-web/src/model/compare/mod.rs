@@ -71,7 +71,7 @@ pub struct Runs {
     comparison: Option<Comparison>,
 }
 
-/// What a comparison adds to the first run.
+/// The second run of a comparison, with the table and the texts that are about both runs.
 struct Comparison {
     second: GuidedPlayer,
     table: RequestTable,

@@ -32,7 +32,7 @@ pub struct RequestRow {
     pub(super) is_outdated: bool,
 }
 
-/// What has become of a request in one store so far. Spans count from the call.
+/// The current state of a request in one store. Each span is the time since the call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
     /// The store hasn't got this request.

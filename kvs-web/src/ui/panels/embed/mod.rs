@@ -32,7 +32,7 @@ pub struct EmbedDialogProps {
     pub on_close: Callback<()>,
 }
 
-/// What the dialog offers to embed.
+/// A tab of the dialog.
 #[derive(Clone, Copy, PartialEq)]
 enum Tab {
     Steps,
