@@ -81,6 +81,13 @@ impl Runner {
         self.replay.sim_mut().world_mut()
     }
 
+    /// Returns the running server that leads in the latest term.
+    pub(crate) fn leader(&self) -> Option<NodeId> {
+        let status = |server| self.world().node(server).status();
+        let leaders = self.config().server_ids().filter(|server| status(*server).leads);
+        leaders.max_by_key(|server| status(*server).term)
+    }
+
     /// Returns the simulated time.
     pub fn now(&self) -> Time {
         self.world().now()

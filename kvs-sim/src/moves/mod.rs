@@ -183,9 +183,7 @@ impl Play {
 
     /// Returns the running server that leads in the latest term.
     pub fn leader(&self) -> Option<NodeId> {
-        let status = |server| self.runner.world().node(server).status();
-        let leaders = self.runner.config().server_ids().filter(|server| status(*server).leads);
-        leaders.max_by_key(|server| status(*server).term)
+        self.runner.leader()
     }
 
     /// Whether `client` exists and has no request in progress.

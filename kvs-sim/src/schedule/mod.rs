@@ -39,6 +39,7 @@ use kvs_process::store::{Catalog, ClusterConfig, Names};
 pub use self::error::{ParseError, ParseProblem};
 pub(crate) use self::from_recording::puzzle_statement;
 pub use self::lattice::{LatticeCheck, LatticeGoal, LatticeScene};
+pub use self::parse::PROSE_CHARS_MAX;
 use self::parse::StoreSource;
 use self::run::QUESTION_DURATION;
 pub(crate) use self::run::actual_outcome;
@@ -50,7 +51,7 @@ pub use self::scene::{
     AllowedMove, ChapterRole, CodeReplacement, Control, Excerpt, FoldedLines, Hole, OptionControl, OrderTask,
     SceneButton, SceneHeader, ShownCode, Slider, Suggestion, TimerButton,
 };
-pub use self::statement::{ExpectedOutcome, QuizAnswer, Statement, Task};
+pub use self::statement::{ExpectedOutcome, QuizAnswer, ServerFault, Statement, Task};
 pub use self::vocabulary::{message_kinds, timer_names};
 use crate::Recording;
 use crate::world::Observer;

@@ -9,7 +9,7 @@ use kvs_process::model::{Key, Value, Version, Versioned};
 use kvs_process::process::NodeId;
 use kvs_process::random::Probability;
 use kvs_process::routing::view::Shard;
-use kvs_process::store::Guarantee;
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 
 use crate::{Fate, Input, Links, Pattern};
@@ -41,6 +41,8 @@ pub enum Statement {
     Join(Vec<NodeId>),
     /// Announces a view that removes these servers.
     Leave(Vec<NodeId>),
+    /// Runs until the store has a leader, and then applies a fault to that server.
+    AtLeader(ServerFault),
     /// Sets options, given as names and values, on some links, or on all links if `links` is `None`.
     Links {
         links: Option<Links>,
@@ -110,6 +112,31 @@ impl Statement {
             | Self::ExpectVerdict { .. }
             | Self::ExpectViolation(_) => true,
             _ => false,
+        }
+    }
+}
+
+/// A fault that takes one server out of service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
+pub enum ServerFault {
+    /// Crashes the server.
+    Crash,
+    /// Pauses the server.
+    Pause,
+    /// Cuts the server off from all other servers.
+    Isolate,
+}
+
+impl ServerFault {
+    pub(super) fn input(self, server: NodeId, config: &ClusterConfig) -> Input {
+        match self {
+            Self::Crash => Input::Crash(server),
+            Self::Pause => Input::Pause(server),
+            Self::Isolate => {
+                let others = config.server_ids().filter(|other| *other != server).collect();
+                Input::Cut(Links::Between(vec![vec![server], others]))
+            }
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Parses the statements that inject faults into servers, disks, clocks and the network.
 //!
 //! Each statement is parsed by a method of [`Cursor`], which starts after the keyword. Faults that take only a server
-//! or a set of links, such as `crash` and `cut`, need no method of their own.
+//! or a set of links, such as `wipe` and `cut`, need no method of their own.
 
 use alloc::string::ToString;
 use alloc::vec::Vec;
@@ -13,19 +13,24 @@ use kvs_process::random::Probability;
 use kvs_process::store::{DistinctOptions, LinkOptions};
 
 use super::cursor::{Cursor, Parsed};
-use crate::schedule::{ParseProblem, Statement};
-use crate::{CLOCK_SPEEDS, Input, Links, SLOWDOWN_MAX};
+use crate::schedule::{ParseProblem, ServerFault, Statement};
+use crate::{CLOCK_SPEEDS, Input, SLOWDOWN_MAX};
 
 impl Cursor<'_> {
-    /// Parses the rest of `isolate R1`, which is short for a cut between that server and all other servers.
-    pub(super) fn isolate(&mut self) -> Parsed<Statement> {
-        let node = self.server()?;
-        let others: Vec<NodeId> = self.config().server_ids().filter(|other| *other != node).collect();
-        if others.is_empty() {
-            self.step_back();
+    /// Parses the rest of a line such as `crash R1` or `isolate leader`.
+    pub(super) fn server_fault(&mut self, fault: ServerFault) -> Parsed<Statement> {
+        if fault == ServerFault::Isolate && self.config().servers == 1 {
             return self.expected("a server, in a store with more than one");
         }
-        Ok(Statement::Act(Input::Cut(Links::Between(vec![vec![node], others]))))
+        // An author may have given a server the name "Leader".
+        if self.peek_node().is_none() && self.peek_word() == Some("leader") {
+            if self.config().sharding.is_some() {
+                return self.expected("a server's name, because a sharded store has no single leader");
+            }
+            self.advance();
+            return Ok(Statement::AtLeader(fault));
+        }
+        Ok(Statement::Act(fault.input(self.server()?, self.config())))
     }
 
     /// Parses the rest of `connect C1 -> R2`, or of `connect C1`.

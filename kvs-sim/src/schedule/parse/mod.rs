@@ -28,6 +28,7 @@ use kvs_process::store::{Catalog, ClusterConfig, Names};
 use self::config::UnknownNodes;
 use self::cursor::{Cursor, Parsed, TokenizedLine};
 use self::header::HEADER_KEYWORDS;
+pub use self::narration::PROSE_CHARS_MAX;
 use super::{Line, ParseError, ParseProblem, SceneHeader, Schedule};
 
 /// The seed of a schedule without a `seed` line.

@@ -12,7 +12,7 @@ use crate::schedule::tokens::Token;
 use crate::schedule::{ParseProblem, QuizAnswer, Statement};
 
 /// The maximum length of a caption, label or other text for the reader, in characters.
-const PROSE_CHARS_MAX: usize = 300;
+pub const PROSE_CHARS_MAX: usize = 300;
 
 /// A line that adds to the `ask` or `task` statement above it: an answer, a goal or a success message.
 pub(super) enum ContinuationLine {

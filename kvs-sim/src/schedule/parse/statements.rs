@@ -14,7 +14,7 @@ use super::header::HEADER_KEYWORDS;
 use crate::Input;
 use crate::input::FILL_MAX;
 use crate::schedule::tokens::parse_fate;
-use crate::schedule::{ParseProblem, Statement, Task};
+use crate::schedule::{ParseProblem, ServerFault, Statement, Task};
 
 impl Cursor<'_> {
     /// Parses a statement, or a shorthand for several statements.
@@ -73,15 +73,15 @@ impl Cursor<'_> {
             "heal" if self.is_at_end() => Statement::Act(Input::HealAll),
             "heal" => Statement::Act(Input::Heal(self.links()?)),
             "connect" => self.connect()?,
-            "isolate" => self.isolate()?,
-            "crash" => Statement::Act(Input::Crash(self.server()?)),
+            "isolate" => self.server_fault(ServerFault::Isolate)?,
+            "crash" => self.server_fault(ServerFault::Crash)?,
             "restart" => Statement::Act(Input::Restart(self.server()?)),
             "wipe" => Statement::Act(Input::Wipe(self.server()?)),
             "zero-file" => self.damage_file(FileDamage::Zeroed)?,
             "cut-file" => self.damage_file(FileDamage::Cut)?,
             "remove-file" => self.damage_file(FileDamage::Removed)?,
             "flip-bit" => self.flip_bit()?,
-            "pause" => Statement::Act(Input::Pause(self.server()?)),
+            "pause" => self.server_fault(ServerFault::Pause)?,
             "resume" => Statement::Act(Input::Resume(self.server()?)),
             "slow" => self.slow()?,
             "clock" => self.clock()?,

@@ -41,6 +41,7 @@ impl fmt::Display for NamedStatement<'_> {
             Statement::Call { client, call, expect } => self.write_call(f, *client, call, expect.as_ref()),
             Statement::View { epoch, shards, to } => self.write_view(f, *epoch, shards, to),
             Statement::Join(nodes) => write!(f, "join {}", self.nodes(nodes)),
+            Statement::AtLeader(fault) => write!(f, "{} leader", <&str>::from(fault)),
             Statement::Leave(nodes) => write!(f, "leave {}", self.nodes(nodes)),
             Statement::Links { links, changes } => {
                 f.write_str("links")?;

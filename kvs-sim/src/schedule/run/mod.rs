@@ -21,7 +21,7 @@ use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::ShardView;
 use kvs_process::store::{ClusterConfig, Names};
-use kvs_process::time::Time;
+use kvs_process::time::{Span, Time};
 
 pub use self::assertions::{Observations, RunState};
 use self::narration::OpenQuestion;
@@ -35,6 +35,9 @@ use super::{ExpectedOutcome, Line, Schedule, Statement};
 use crate::edit::with_options;
 use crate::world::{Moment, Observer, World};
 use crate::{Input, ManualNetwork, Recording, Refusal, Runner};
+
+/// How long a statement such as `crash leader` waits for an election.
+const ELECTION_WAIT: Span = Span::from_secs(10);
 
 /// Turns the lines of a schedule into inputs, and checks their expectations.
 pub struct Interpreter<'a> {
@@ -167,6 +170,11 @@ impl<'a> Interpreter<'a> {
             }
             Statement::Join(nodes) => self.act(self.runner.sim().membership_change(&nodes, true)?, observer),
             Statement::Leave(nodes) => self.act(self.runner.sim().membership_change(&nodes, false)?, observer),
+            Statement::AtLeader(fault) => {
+                let leader = self.step_until(ELECTION_WAIT, observer, |interpreter| interpreter.runner.leader())?;
+                let leader = leader.ok_or(LineProblem::NoLeader(ELECTION_WAIT))?;
+                self.act(fault.input(leader, self.runner.config()), observer)
+            }
             Statement::Links { links: None, changes } => self.change_all_links(&changes, observer),
             Statement::Links {
                 links: Some(links),

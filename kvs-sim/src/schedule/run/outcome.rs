@@ -98,6 +98,9 @@ pub enum LineProblem {
         /// The `expect` line that would declare the violation as intended.
         expectation: String,
     },
+    /// The statement refers to the leader, but no server has become one within this time.
+    #[error("no server has become the leader within {0}; name a server instead")]
+    NoLeader(Span),
     /// No message in flight matches the statement's pattern.
     #[error("no message matches; in flight: {in_flight}")]
     NoSuchMessage {
