@@ -38,7 +38,7 @@ impl Recording {
     }
 
     /// Whether an input at or before `until` turns on random traffic.
-    pub(crate) fn has_traffic(&self, until: Time) -> bool {
+    pub fn has_traffic(&self, until: Time) -> bool {
         self.inputs
             .iter()
             .take_while(|(at, _)| at.time <= until)

@@ -162,5 +162,19 @@ fn gossip_that_arrives_after_a_stale_read_gets_a_step_of_its_own() {
         text.contains("Bob: get cart expect eggs\nsay \"Time passes. "),
         "{text}"
     );
-    assert!(text.contains("Tokyo now has `cart = {eggs, milk}`."), "{text}");
+    assert!(
+        text.contains("Berlin, Tokyo and Lima now have `cart = {eggs, milk}`."),
+        "{text}"
+    );
+}
+
+#[test]
+fn an_election_is_told_in_several_steps() {
+    let mut author = Author::open("linearizable");
+    author.play("crash leader");
+
+    let draft = author.draft();
+    let steps = &draft.storyboard.steps[draft.first_step..];
+    assert_eq!(steps[0].caption, "Proposer1 crashes. It was the leader.");
+    assert!(steps[2].caption.contains("wins the election"), "{steps:#?}");
 }

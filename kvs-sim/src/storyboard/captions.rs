@@ -2,11 +2,13 @@
 
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use kvs_process::message::Call;
 use kvs_process::model::DisplayValues;
 use kvs_process::process::NodeId;
 use kvs_process::store::Names;
+use kvs_process::time::Time;
 
 use super::{changed_requests, requested_keys};
 use crate::fault::FaultStory;
@@ -17,57 +19,65 @@ use crate::{Input, Replay, Runner};
 
 /// A sentence is left out if it would make the caption longer than this many bytes.
 const CAPTION_LEN_MAX: usize = 260;
+/// The most changes of roles after a fault that get a caption of their own.
+const ROLE_CHANGES_MAX: usize = 3;
+
+/// A caption for the part of a step up to some moment.
+pub(super) struct Caption {
+    pub(super) text: String,
+    /// The moments at which the picture fits the text. `None` for the end of the step.
+    pub(super) fits: Option<Range<Time>>,
+}
 
 /// Describes how a run gets to `after`. `earlier` has the run before each step up to this one, and isn't empty.
-pub(super) fn describe(earlier: &[Runner], after: &Runner) -> String {
+///
+/// Returns one caption, or several if a fault leads to an election.
+pub(super) fn describe(earlier: &[Runner], after: &Runner) -> Vec<Caption> {
     let before = &earlier[earlier.len() - 1];
-    let step = Step {
+    let mut step = Step {
         earlier,
         after,
         names: Names::new(after.config()),
+        sentences: Vec::new(),
+        captions: Vec::new(),
     };
 
-    let mut sentences = Vec::new();
-    let mut has_told_fault = false;
+    let mut fault = None;
+    let mut has_request = false;
     let mut replay = before.replay().clone();
     while let Some((_, input)) = replay.next_input(after.recording()) {
         match input {
-            Input::Call { client, call } => sentences.extend(step.request(*client, call, &replay)),
-            // The story of a fault includes the other faults of its instant.
-            _ if FaultStory::begins_with(input) && has_told_fault => {}
-            _ if FaultStory::begins_with(input) => {
-                sentences.extend(step.fault(&replay));
-                has_told_fault = true;
+            Input::Call { client, call } => {
+                step.sentences.extend(step.request(*client, call, &replay));
+                has_request = true;
             }
-            _ => sentences.extend(step.other_input(input)),
+            // The story of a fault includes the other faults of its instant.
+            _ if FaultStory::begins_with(input) => fault = fault.or_else(|| step.fault_story(&replay)),
+            _ => step.sentences.extend(step.other_input(input)),
         }
         replay.step(after.recording(), &mut ());
     }
-    let has_own_story = |(_, input): &(_, Input)| matches!(input, Input::Call { .. }) || FaultStory::begins_with(input);
-    let inputs = &after.inputs()[before.inputs().len()..];
-    if inputs.is_empty() {
-        sentences.push("Time passes.".into());
-    }
-    if !inputs.iter().any(has_own_story) {
-        sentences.extend(new_data(before, after));
-    }
-    let late_replies = step.late_replies(before, &sentences);
 
-    let mut caption = String::new();
-    for sentence in sentences.into_iter().chain(late_replies) {
-        if !sentence.is_empty() && caption.len() + sentence.len() < CAPTION_LEN_MAX {
-            caption += &sentence;
-            caption.push(' ');
-        }
+    if after.inputs().len() == before.inputs().len() {
+        step.sentences.push("Time passes.".into());
     }
-    caption.trim_end().into()
+    let mut conclusion = None;
+    if let Some(story) = fault {
+        conclusion = step.tell_fault(story);
+    } else if !has_request {
+        step.sentences.extend(new_data(before, after));
+    }
+    step.sentences.extend(step.late_replies(before));
+    step.sentences.extend(conclusion);
+    step.end_caption(None);
+    step.captions
 }
 
-/// Returns a sentence for each server that has got other values since `before`, such as "Oslo now has `x = 1`."
+/// Says which servers have got other values since `before`, as in "Oslo and Lima now have `x = 1`."
 pub(super) fn new_data(before: &Runner, after: &Runner) -> Vec<String> {
     let names = Names::new(after.config());
     let keys = requested_keys(after);
-    let mut sentences = Vec::new();
+    let mut groups: Vec<(Vec<String>, Vec<String>)> = Vec::new();
     for server in after.config().server_ids() {
         let read = |run: &Runner, key| Some(run.world().node(server).as_server()?.read(key).values()?.to_vec());
         let mut entries = Vec::new();
@@ -77,9 +87,20 @@ pub(super) fn new_data(before: &Runner, after: &Runner) -> Vec<String> {
                 entries.push(format!("`{key} = {}`", DisplayValues(&values)));
             }
         }
-        if !entries.is_empty() {
-            sentences.push(format!("{} now has {}.", names.name(server), list(entries)));
+        if entries.is_empty() {
+            continue;
         }
+        let name = names.name(server).into();
+        match groups.iter_mut().find(|(_, others)| *others == entries) {
+            Some((servers, _)) => servers.push(name),
+            None => groups.push((vec![name], entries)),
+        }
+    }
+
+    let mut sentences = Vec::new();
+    for (servers, entries) in groups {
+        let verb = if servers.len() == 1 { "has" } else { "have" };
+        sentences.push(format!("{} now {verb} {}.", list(servers), list(entries)));
     }
     sentences
 }
@@ -89,6 +110,9 @@ struct Step<'a> {
     /// The run at the end of the step. It has no later inputs.
     after: &'a Runner,
     names: Names,
+    /// The sentences of the caption that is being written.
+    sentences: Vec<String>,
+    captions: Vec<Caption>,
 }
 
 impl Step<'_> {
@@ -107,46 +131,61 @@ impl Step<'_> {
         }
     }
 
-    /// Tells the fault that is the next input of `replay`, and its result if the store settles within this step.
-    fn fault(&self, replay: &Replay) -> Vec<String> {
+    /// Follows the fault that is the next input of `replay`.
+    fn fault_story(&self, replay: &Replay) -> Option<FaultStory> {
         let mut crashed = Vec::new();
         for server in self.after.config().server_ids() {
-            let last_up = self.earlier.iter().rfind(|run| run.world().is_up(server));
-            if let Some(last_up) = last_up.filter(|_| !replay.sim().world().is_up(server)) {
+            if !replay.sim().world().is_up(server)
+                && let Some(last_up) = self.earlier.iter().rfind(|run| run.world().is_up(server))
+            {
                 crashed.push((server, last_up.replay().clone()));
             }
         }
-        let Some(mut story) = FaultStory::find(replay.clone(), &crashed, self.after.recording()) else {
-            return Vec::new();
-        };
+        FaultStory::find(replay.clone(), &crashed, self.after.recording())
+    }
 
-        let has_settled = story.steps.iter().all(|step| step.at <= self.after.now());
-        let mut sentences = vec![story.steps.remove(0).sentence];
-        if has_settled {
-            sentences.extend(story.steps.pop().map(|last| last.sentence));
-            sentences.push(story.conclusion);
+    /// Tells a fault, and what comes of it within this step. Returns the conclusion if the store has settled by then.
+    fn tell_fault(&mut self, FaultStory { steps, conclusion, .. }: FaultStory) -> Option<String> {
+        let shown = steps.partition_point(|step| step.at <= self.after.now());
+        let role_changes: Vec<usize> = (1..shown).filter(|index| steps[*index].changes_role).collect();
+
+        let mut told = 0;
+        self.sentences.push(steps[told].sentence.clone());
+        for &next in &role_changes[role_changes.len().saturating_sub(ROLE_CHANGES_MAX)..] {
+            self.end_caption(Some(steps[told].at..steps[told + 1].at));
+            self.sentences.push(steps[next].sentence.clone());
+            told = next;
         }
-        sentences
+        if role_changes.is_empty() {
+            self.sentences.extend(new_data(self.earlier.last()?, self.after));
+        }
+        (shown == steps.len()).then_some(conclusion)
+    }
+
+    fn end_caption(&mut self, fits: Option<Range<Time>>) {
+        let mut text = String::new();
+        for sentence in self.sentences.drain(..) {
+            if !sentence.is_empty() && text.len() + sentence.len() < CAPTION_LEN_MAX {
+                text += &sentence;
+                text.push(' ');
+            }
+        }
+        text.pop();
+        self.captions.push(Caption { text, fits });
     }
 
     fn other_input(&self, input: &Input) -> Option<String> {
         Some(capitalize(inputs::describe(input, None, &self.names)?) + ".")
     }
 
-    /// Tells how the requests of earlier steps end in this one, unless the sentences that are already `told` do.
-    fn late_replies(&self, before: &Runner, told: &[String]) -> Vec<String> {
+    /// Tells how the requests of earlier steps end in this one.
+    fn late_replies(&self, before: &Runner) -> Vec<String> {
         let mut sentences = Vec::new();
         for request in changed_requests(before, self.after) {
             let was_pending = before.history().last_of(request.client()).map(|earlier| earlier.id) == Some(request.id);
-            let Some(ended) = request.ended.as_ref().filter(|_| was_pending) else {
-                continue;
-            };
-            let client = self.names.name(request.client());
-            let outcome = messages::outcome(&ended.outcome);
-            if !told
-                .iter()
-                .any(|sentence| sentence.contains(&format!("{client} {outcome}")))
-            {
+            if was_pending && let Some(ended) = &request.ended {
+                let client = self.names.name(request.client());
+                let outcome = messages::outcome(&ended.outcome);
                 sentences.push(format!("{client}, who has sent `{}`, {outcome}.", request.op()));
             }
         }

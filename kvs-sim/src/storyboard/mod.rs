@@ -8,6 +8,7 @@ mod captions;
 
 use alloc::string::String;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use kvs_process::client::ClientNode;
 use kvs_process::data::SortedSet;
@@ -16,12 +17,13 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Names;
 use kvs_process::time::{Span, Time};
 
+use self::captions::Caption;
 use crate::fault::FaultStory;
 use crate::path::RequestPath;
 use crate::schedule::{ExpectedOutcome, Interpreter, Line, RunLimits, Schedule, Statement, actual_outcome};
 use crate::{Input, Operation, Recording, Replay, Runner};
 
-/// The maximum number of steps. In a longer run, the earliest actions become part of the setup.
+/// The maximum number of actions that are shown. In a longer run, the earliest become part of the setup.
 const STEPS_MAX: usize = 12;
 /// The significant digits that waits keep, in the order in which they are tried. The last changes nothing.
 const DIGITS: [u32; 4] = [1, 2, 3, 16];
@@ -37,7 +39,7 @@ pub struct Storyboard {
     pub steps: Vec<StoryboardStep>,
 }
 
-/// A request or a fault, with the time until the next one.
+/// A request or a fault with the time until the next one, or one phase of the election that follows a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoryboardStep {
     /// The caption, as Markdown. A step with an empty caption plays under the previous step's caption.
@@ -68,7 +70,11 @@ impl Storyboard {
                 return None;
             }
             let scripts = split_after_reads(scripts, &rehearsed);
-            let states = rehearse(&store, &scripts)?;
+            let states = if scripts.len() == takes.len() {
+                rehearsed
+            } else {
+                rehearse(&store, &scripts)?
+            };
             Some(Self::captioned(store.clone(), scripts, &states))
         })
     }
@@ -83,11 +89,8 @@ impl Storyboard {
                 append(&mut setup, statements);
                 continue;
             }
-            steps.push(StoryboardStep {
-                caption: captions::describe(&states[..=index], &states[index + 1]),
-                statements,
-                inputs_before: states[index].inputs().len(),
-            });
+            let captions = captions::describe(&states[..=index], &states[index + 1]);
+            steps.extend(divide(statements, captions, &states[index]));
         }
         Self { setup, steps }
     }
@@ -113,6 +116,54 @@ impl Storyboard {
         }
         schedule
     }
+}
+
+/// Makes a step of each caption, by dividing the script's wait among them. `before` is the run before the script.
+fn divide(mut script: Vec<Statement>, captions: Vec<Caption>, before: &Runner) -> Vec<StoryboardStep> {
+    let mut steps = Vec::new();
+    let mut now = before.now();
+    for Caption { text, fits } in captions {
+        let statements = match fits {
+            Some(fits) => {
+                let wait = roundest_wait(now, fits);
+                now += wait;
+                split_off_start(&mut script, wait)
+            }
+            None => core::mem::take(&mut script),
+        };
+        steps.push(StoryboardStep {
+            caption: text,
+            statements,
+            inputs_before: before.inputs().len(),
+        });
+    }
+    steps
+}
+
+/// Returns a wait with few digits that leads from `now` into the first half of `target`.
+fn roundest_wait(now: Time, target: Range<Time>) -> Span {
+    let exact = target.start.since(now);
+    let slack_us = target.end.since(target.start).as_us() / 2;
+    let mut candidates = DIGITS.into_iter().map(|digits| round_up(exact, digits));
+    candidates
+        .find(|wait| wait.as_us() <= exact.as_us() + slack_us)
+        .unwrap_or(exact)
+}
+
+/// Removes the actions from a script, along with the first `span` of the wait after them, and returns those.
+fn split_off_start(script: &mut Vec<Statement>, span: Span) -> Vec<Statement> {
+    let actions = script
+        .iter()
+        .take_while(|statement| !matches!(statement, Statement::Run(_)))
+        .count();
+    let mut start: Vec<Statement> = script.drain(..actions).collect();
+    if span > Span::ZERO
+        && let Some(Statement::Run(wait)) = script.first_mut()
+    {
+        *wait = Span::from_us(wait.as_us() - span.as_us());
+        start.push(Statement::Run(span));
+    }
+    start
 }
 
 fn append(schedule: &mut Schedule, statements: impl IntoIterator<Item = Statement>) {
@@ -239,7 +290,7 @@ fn changed_requests<'a>(before: &Runner, after: &'a Runner) -> Vec<&'a Operation
 }
 
 fn round_up(span: Span, significant_digits: u32) -> Span {
-    let digits = span.as_us().ilog10() + 1;
+    let digits = span.as_us().max(1).ilog10() + 1;
     let unit = 10_u64.pow(digits.saturating_sub(significant_digits));
     Span::from_us(span.as_us().div_ceil(unit) * unit)
 }

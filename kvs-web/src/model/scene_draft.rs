@@ -6,7 +6,7 @@ use kvs_lesson::author::{Mistake, Review};
 use kvs_lesson::library::Library;
 use kvs_lesson::scene::{Moments, Still};
 use kvs_process::store::Figure;
-use kvs_sim::schedule::{SceneHeader, Schedule};
+use kvs_sim::schedule::{SceneHeader, Schedule, Statement};
 use kvs_sim::storyboard::{Storyboard, StoryboardStep};
 
 use super::guide::GuidedPlayer;
@@ -60,7 +60,10 @@ impl SceneDraft {
     pub fn continue_from(&mut self, earlier: &Self) {
         let is_same = |(step, earlier_step): &(&StoryboardStep, &StoryboardStep)| {
             // The wait after an action changes when the author plays on.
-            step.statements.first() == earlier_step.statements.first()
+            match (step.statements.first(), earlier_step.statements.first()) {
+                (Some(Statement::Run(_)), Some(Statement::Run(_))) => true,
+                (action, earlier_action) => action == earlier_action,
+            }
         };
         let pairs = self.storyboard.steps.iter().zip(&earlier.storyboard.steps);
         let common = pairs.take_while(is_same).count();
@@ -99,5 +102,10 @@ pub fn preview(text: &str, library: &Library) -> Result<String, Mistake> {
     if !scene.header.has_workbench() {
         review.play()?;
     }
-    Ok(Still::new(&scene.pictures()).draw_scene(scene, &scene.parts[0], Moments::Story))
+    let moments = if scene.puzzle.is_some() {
+        Moments::End
+    } else {
+        Moments::Steps
+    };
+    Ok(Still::new(&scene.pictures()).draw_scene(scene, &scene.parts[0], moments))
 }

@@ -63,7 +63,9 @@ pub fn EmbedDialog(
     let own_text = use_draft("schedule");
     let redraw = use_force_update();
     use_memo(player.guided(GuidedPlayer::recording_so_far), |_| {
-        update_draft(draft, player);
+        if !is_comparison {
+            update_draft(draft, player);
+        }
     });
 
     let run_as_text = match &*draft.borrow() {

@@ -1,6 +1,7 @@
 //! The form in which an author captions the steps of a scene, and chooses where it starts and what it shows.
 
 use kvs_process::store::Figure;
+use kvs_sim::schedule::PROSE_CHARS_MAX;
 use kvs_sim::storyboard::StoryboardStep;
 use yew::functional::UseForceUpdateHandle;
 use yew::prelude::*;
@@ -86,8 +87,9 @@ impl Form {
         html! {
             <li>
                 if index == draft.first_step {
-                    <textarea aria-label="The caption before the first step" rows="1" maxlength="300"
-                        value={draft.introduction.clone()} oninput={on_introduction} />
+                    <textarea aria-label="The caption before the first step" rows="1"
+                        maxlength={PROSE_CHARS_MAX.to_string()} value={draft.introduction.clone()}
+                        oninput={on_introduction} />
                 }
                 <code>{ statements.join("; ") }</code>
                 <label class="choice">
@@ -96,7 +98,8 @@ impl Form {
                 </label>
                 if index >= draft.first_step {
                     <textarea data-testid="step-caption" aria-label={format!("The caption for {}", statements[0])}
-                        rows="3" maxlength="300" value={step.caption.clone()} oninput={on_caption} />
+                        rows="3" maxlength={PROSE_CHARS_MAX.to_string()} value={step.caption.clone()}
+                        oninput={on_caption} />
                 }
             </li>
         }
