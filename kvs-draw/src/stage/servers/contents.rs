@@ -172,13 +172,16 @@ impl<'a> Contents<'a> {
         }
         let total = tokens.len() + keys.len().saturating_sub(KEYS_MAX);
 
-        let mut wordings = Vec::new();
-        for shown in (1..=tokens.len().min(KEYS_MAX)).rev() {
-            let mut wording = tokens[..shown].to_vec();
-            if shown < total {
-                wording.push(Token::muted(format!("+{}", total - shown)));
-            }
-            wordings.push(wording);
+        let mut wordings = shortenings(&tokens, total);
+        if self.view.config.sharding.is_some() && keys.len() > 1 {
+            // Which keys a shard has matters more than their values.
+            let names: Vec<Token> = keys
+                .iter()
+                .take(KEYS_MAX)
+                .map(|key| self.key_token(server, key))
+                .collect();
+            wordings.truncate(1);
+            wordings.extend(shortenings(&names, keys.len()));
         }
         let summary = if total > keys.len() && keys.len() == 1 {
             counted(total, "value")
@@ -187,6 +190,13 @@ impl<'a> Contents<'a> {
         };
         wordings.push(vec![Token::muted(summary)]);
         card.add(Topic::Values, wordings);
+    }
+
+    /// Returns a token with only the name of a stored key, in the color of its value.
+    fn key_token(&self, server: &Server, key: &Key) -> Token {
+        let mut token = self.value_tokens(server, key).remove(0);
+        token.words = key.to_string();
+        token
     }
 
     /// Returns a token for each value of a stored key, or one that says why it has none.
@@ -296,6 +306,19 @@ impl<'a> Contents<'a> {
         };
         token.square()
     }
+}
+
+/// Returns ever shorter starts of a list of `total` items, each followed by how many it leaves out.
+fn shortenings(tokens: &[Token], total: usize) -> Vec<Vec<Token>> {
+    let mut wordings = Vec::new();
+    for shown in (1..=tokens.len().min(KEYS_MAX)).rev() {
+        let mut wording = tokens[..shown].to_vec();
+        if shown < total {
+            wording.push(Token::muted(format!("+{}", total - shown)));
+        }
+        wordings.push(wording);
+    }
+    wordings
 }
 
 /// Shortens `Acceptor2` to `2`, and `Tokyo` to `T`.
