@@ -153,7 +153,12 @@ impl StoreProtocol for GossipConfig {
         Vocabulary {
             messages: crate::gossip::KINDS,
             timers: Timer::VARIANTS,
-            redundant_marks: &[crate::gossip::COOLED, crate::gossip::DIFFERENCE_FOUND],
+            // Without anti-entropy, it matters when a rumor goes cold: a replica that it has missed never catches up.
+            redundant_marks: if self.anti_entropy {
+                &[crate::gossip::COOLED, crate::gossip::DIFFERENCE_FOUND]
+            } else {
+                &[]
+            },
             ..Vocabulary::default()
         }
     }

@@ -114,8 +114,8 @@ pub(super) struct TracedFlight<'a> {
     pub(super) loss: Option<LossReason>,
     /// Whether the network created this message as a copy of another.
     pub(super) is_duplicate: bool,
-    /// Whether the message changes its receiver's values or role, or causes the step that the debugger circles. Only
-    /// the diagram in real time sets this.
+    /// Whether the message changes its receiver's values or role, leads to a mark, or causes the step that the debugger
+    /// circles. Only the diagram in real time sets this.
     pub(super) has_effect: bool,
     /// Whether this is a periodic message, such as a heartbeat, or the usual reply to one.
     pub(super) is_routine: bool,

@@ -13,7 +13,7 @@ use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Time;
 use kvs_sim::TraceEvent;
 
-use crate::figure::diagram::events::{Events, TracedFlight};
+use crate::figure::diagram::events::{Events, MarkEvent, TracedFlight};
 use crate::figure::{RunView, floor_to_usize};
 use crate::player::{RecordedState, Stamp};
 
@@ -46,6 +46,7 @@ pub(super) fn select_events<'a>(run: RunView<'a>, width: f64, changes: &[&Record
     for flight in flights.iter_mut() {
         flight.has_effect = has_effect(run, flight, changes);
     }
+    keep_causes_of_marks(flights, &events.marks);
     drop_routine(flights);
     flights.retain(|flight| !flight.is_hidden(run));
 
@@ -131,6 +132,28 @@ fn has_effect(run: RunView<'_>, flight: &TracedFlight<'_>, changes: &[&RecordedS
     changes_receiver || circled.is_some_and(|stop| stop.stamp() == ended && stop.marked == Some(flight.to))
 }
 
+/// Keeps a routine reply that leads to a mark, and the message that it answers. The mark would have no visible cause
+/// without them.
+fn keep_causes_of_marks(flights: &mut [TracedFlight<'_>], marks: &[MarkEvent]) {
+    for &MarkEvent { node, at, .. } in marks {
+        let Some(reply) = received_in(flights, NodeStep { node, at }).filter(|reply| reply.is_routine) else {
+            continue;
+        };
+        reply.has_effect = true;
+
+        let replying = NodeStep::sending(reply);
+        if let Some(answered) = received_in(flights, replying) {
+            answered.has_effect = true;
+        }
+    }
+}
+
+fn received_in<'a, 'b>(flights: &'a mut [TracedFlight<'b>], step: NodeStep) -> Option<&'a mut TracedFlight<'b>> {
+    flights
+        .iter_mut()
+        .find(|flight| flight.loss.is_none() && NodeStep::receiving(flight) == Some(step))
+}
+
 /// Drops routine messages, such as heartbeats, that have no effect, and all but the first of repeated losses on a link.
 /// Keeps all requests and responses.
 fn drop_routine(flights: &mut Vec<TracedFlight<'_>>) {
@@ -176,7 +199,7 @@ struct Attempt<'a> {
 }
 
 /// Identifies the step in which a node receives a message and sends its replies.
-#[derive(PartialEq)]
+#[derive(Clone, Copy, PartialEq)]
 struct NodeStep {
     node: NodeId,
     at: Stamp,
