@@ -6,6 +6,7 @@
 mod handle;
 mod pool;
 mod serve;
+pub mod time_limit;
 
 pub use handle::Worker;
 use js_sys::Uint8Array;

@@ -12,10 +12,10 @@ use yew::Callback;
 
 use super::editor::EditorEvent;
 use super::lifecycle::TestId;
-use super::task_queue::SILENCE_MS;
 use super::tools::ToolMsg;
 use super::widgets::download_crate;
 use super::{EditorDrawer, WorkbenchPanel, WorkbenchProps, WorkbenchTab};
+use crate::ui::worker::time_limit;
 
 pub enum Msg {
     /// An event from the editor, the debugger or the lattice figure.
@@ -61,17 +61,17 @@ pub enum Msg {
     Explained(TestVerdict),
     /// The test has run for long enough that a preliminary verdict may be shown.
     VerdictDelayElapsed,
-    /// No other message has arrived for [`SILENCE_MS`].
+    /// No other message has arrived within the [`time_limit`].
     SilenceTimeout,
 }
 
 impl WorkbenchPanel {
     pub(super) fn update(&mut self, msg: Msg, props: &WorkbenchProps) {
         // Any message except the timeout itself restarts the timer, so it only fires when neither the reader nor the
-        // workers have sent anything for `SILENCE_MS`.
+        // workers have sent anything within the time limit.
         self.watchdog = match msg {
             Msg::SilenceTimeout => None,
-            _ => Some(self.send_after(SILENCE_MS, Msg::SilenceTimeout)),
+            _ => Some(self.send_after(time_limit::current_ms(), Msg::SilenceTimeout)),
         };
 
         match msg {

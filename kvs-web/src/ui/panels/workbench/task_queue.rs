@@ -11,21 +11,13 @@ use kvs_lesson::workbench::WorkerTask;
 use yew::Callback;
 
 use crate::model::work::WorkerJob;
-use crate::ui::worker::Worker;
-
-/// A worker that sends nothing for this long is terminated. This is the last resort against slow code that the
-/// interpreter's own limits don't catch.
-pub const SILENCE_MS: u32 = 30_000;
-/// The message that the reader sees when a worker has timed out. It doesn't blame the code, because the cause can just
-/// as well be a slow device or one of our own checks.
-pub const TOO_SLOW: &str =
-    "this took too long on this device, and was stopped. That doesn't mean that your code is wrong. Please try again";
+use crate::ui::worker::{Worker, time_limit};
 
 /// Runs tasks on a worker, one at a time. The worker is only started when the first task arrives.
 pub struct TaskQueue {
     worker: Option<Worker>,
     on_report: Callback<JobReport>,
-    /// Reports [`TOO_SLOW`] if the current task takes too long. `None` while the worker is idle.
+    /// Reports a refusal if the current task takes too long. `None` while the worker is idle.
     deadline: Option<Timeout>,
     waiting: Vec<WorkerTask>,
 }
@@ -62,8 +54,8 @@ impl TaskQueue {
         };
 
         let on_report = self.on_report.clone();
-        self.deadline = Some(Timeout::new(SILENCE_MS, move || {
-            on_report.emit(JobReport::Refused(TOO_SLOW.into()));
+        self.deadline = Some(Timeout::new(time_limit::current_ms(), move || {
+            on_report.emit(JobReport::Refused(time_limit::extend().into()));
         }));
 
         let is_sent = self

@@ -11,10 +11,9 @@ use kvs_lesson::work::{Job, JobReport, SearchJob};
 use kvs_lesson::workbench::{TaskReply, TestVerdict, TextOrigin, WorkerTask};
 
 use super::lifecycle::{TestActivity, TestId};
-use super::task_queue::TOO_SLOW;
 use super::{Msg, WorkbenchPanel, WorkbenchTab};
 use crate::ui::fetch;
-use crate::ui::worker::{Worker, WorkerPool};
+use crate::ui::worker::{Worker, WorkerPool, time_limit};
 
 /// A preliminary verdict stays hidden for this long after a test starts. This avoids flicker when the final verdict
 /// follows quickly.
@@ -192,13 +191,13 @@ impl WorkbenchPanel {
         }
     }
 
-    /// Terminates the workers, because no message has arrived for `SILENCE_MS`. If one of them was still busy, tells
+    /// Terminates the workers, because no message has arrived in time. If one of them was still busy, tells
     /// the reader.
     pub(super) fn stop_silent_workers(&mut self) {
         let was_working = self.tools.tasks.is_busy() || self.test.is_running();
         self.tools.tasks.stop();
         if was_working {
-            self.abort_test(TOO_SLOW);
+            self.abort_test(time_limit::extend());
         }
     }
 

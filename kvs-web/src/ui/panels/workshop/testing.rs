@@ -14,12 +14,11 @@ use kvs_sim::search::Driver;
 use yew::Callback;
 
 use super::{Msg, Workshop, WorkshopTab};
-use crate::ui::panels::workbench::task_queue::{SILENCE_MS, TOO_SLOW, TaskQueue};
-use crate::ui::worker::WorkerPool;
+use crate::ui::panels::workbench::task_queue::TaskQueue;
+use crate::ui::worker::{WorkerPool, time_limit};
 
-/// A search is stopped if it reports nothing for this long. It gets more time than other tasks, because a worker is
-/// silent while it shrinks a failing run.
-const SEARCH_SILENCE_MS: u32 = 3 * SILENCE_MS;
+/// A search gets this many times the usual time limit, because a worker is silent while it shrinks a failing run.
+const SEARCH_TIME_FACTOR: u32 = 3;
 
 /// The current or most recent round of tests.
 #[derive(Default)]
@@ -206,8 +205,8 @@ impl Workshop {
 
     fn search_deadline(&self) -> Timeout {
         let on_report = self.on_report();
-        Timeout::new(SEARCH_SILENCE_MS, move || {
-            on_report.emit(JobReport::Refused(TOO_SLOW.into()));
+        Timeout::new(time_limit::current_ms().saturating_mul(SEARCH_TIME_FACTOR), move || {
+            on_report.emit(JobReport::Refused(time_limit::extend().into()));
         })
     }
 }
