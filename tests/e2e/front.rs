@@ -57,6 +57,7 @@ fn smoke_two_clicks_win_the_dare_which_leads_to_the_first_chapter() {
         page.shows("[data-link=Berlin-Tokyo].cut");
         page.click("[data-button='0']");
         page.says("[data-testid=scene-done]", "You did it.");
+        page.says("[data-testid=scene-reply][aria-live]", "no value");
         page.shows("[data-node=Bob][aria-label*='meet has no value']");
         page.click("[data-testid=first-chapter]");
         page.says("main h1", "One server");

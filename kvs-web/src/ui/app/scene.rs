@@ -21,6 +21,7 @@ use crate::model::code::latest;
 use crate::model::front::FIRST_CHAPTER;
 use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::problem_report::ProblemReport;
+use crate::model::transcript::{Filter, newest_first};
 use crate::ui::address::current_url;
 use crate::ui::panels::scene_texts::{ReservedSpace, TextPosition, text_above, text_below};
 use crate::ui::panels::workbench::WorkbenchLoader;
@@ -188,6 +189,7 @@ impl<'a> SceneView<'a> {
                     { self.tabs() }
                     <p class="scene-time" role="status" data-testid="scene-time">{ self.waiting_hint() }</p>
                 </div>
+                <p class="sr-only" aria-live="polite" data-testid="scene-reply">{ self.latest_request() }</p>
                 if scene.header.shows_path { { controls.path_steps() } }
                 { controls.settings_and_buttons() }
                 <div class="scene-texts">
@@ -198,6 +200,15 @@ impl<'a> SceneView<'a> {
                 </div>
             </div>
         }
+    }
+
+    /// Tells screen readers what the stage shows only in a speech bubble: the latest request, or its reply.
+    fn latest_request(&self) -> Option<String> {
+        let player = &self.run.player;
+        if player.recording().has_traffic(player.now()) {
+            return None;
+        }
+        Some(newest_first(player, Filter::Clients).next()?.text)
     }
 
     fn waiting_hint(&self) -> &'static str {
