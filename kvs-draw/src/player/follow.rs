@@ -234,7 +234,10 @@ impl Player {
     /// client doesn't take over yet, because that would skip whatever the client is waiting for.
     pub(super) fn follow_new_input(&mut self, input: usize) {
         self.update_followed_path(input);
-        let Some(client) = self.caller(input).filter(|_| self.settings.follows_requests) else {
+        if !self.settings.follows_requests {
+            return;
+        }
+        let Some(client) = self.caller(input) else {
             return;
         };
         if self.waiting_calls(client) > 0 {

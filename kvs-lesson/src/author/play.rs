@@ -45,7 +45,10 @@ impl Review {
 
     /// Checks that the scene's figure shows something by the end of some passage.
     fn check_figure(&self) -> Result<(), Mistake> {
-        let Some(figure) = self.scene.header.figure.filter(|_| self.scene.puzzle.is_none()) else {
+        if self.scene.puzzle.is_some() {
+            return Ok(());
+        }
+        let Some(figure) = self.scene.header.figure else {
             return Ok(());
         };
         let mut placeholder = "";

@@ -42,7 +42,7 @@ pub(super) fn describe(rows: &[RequestRow], players: [&Player; 2], titles: &[Str
     current
         .find_map(|row| sides.different_replies(row))
         .or_else(|| sides.different_values(rows))
-        .or_else(|| sides.times(latest).filter(|_| !latest.is_outdated))
+        .or_else(|| if latest.is_outdated { None } else { sides.times(latest) })
         .unwrap_or_else(|| "Watch what each store does. **Then let the clients put or read,** and compare.".into())
 }
 
@@ -258,7 +258,11 @@ impl Stored {
                 return None;
             }
         }
-        agreed.filter(|_| player.is_quiet()).map(Self::Values)
+        if player.is_quiet() {
+            agreed.map(Self::Values)
+        } else {
+            None
+        }
     }
 
     fn count(&self) -> usize {

@@ -234,7 +234,9 @@ impl Runs {
         if store.links != before.links && store.links != other.player.config().links {
             remark = Some("Each store has its own options, so the two now run on different networks.".into());
         }
-        if let Some(comparison) = self.comparison.as_mut().filter(|_| changes.recording) {
+        if changes.recording
+            && let Some(comparison) = &mut self.comparison
+        {
             comparison.introduction = None;
             comparison.remark = remark;
         }

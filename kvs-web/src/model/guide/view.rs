@@ -50,10 +50,8 @@ impl GuidedPlayer {
         if let Some(fault) = self.fault.as_ref().filter(|fault| !fault.story.conclusion.is_empty()) {
             let conclusion = &fault.story.conclusion;
             // A reader who is halfway through the opening's task still needs its instruction, which begins in bold.
-            let instruction = self
-                .caption()
-                .filter(|_| !self.is_compared)
-                .and_then(|caption| Some(caption[caption.find("**")?..].to_owned()));
+            let caption = if self.is_compared { None } else { self.caption() };
+            let instruction = caption.and_then(|caption| Some(caption[caption.find("**")?..].to_owned()));
             return instruction
                 .or(state)
                 .map_or_else(|| conclusion.clone(), |more| format!("{conclusion} {more}"));
@@ -78,7 +76,10 @@ impl GuidedPlayer {
         if self.is_stepping && !self.player.is_playing() && self.fault_caption().is_none() {
             return Some(newest_first(&self.player, Filter::All).next()?.text);
         }
-        if let Some(caption) = self.caption().filter(|_| self.fault.is_none() && !self.is_compared) {
+        if self.fault.is_none()
+            && !self.is_compared
+            && let Some(caption) = self.caption()
+        {
             return Some(caption);
         }
         if let Some(previous) = &mut self.previous_store
