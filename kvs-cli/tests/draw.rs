@@ -89,19 +89,25 @@ fn preprocess(markdown: &str) -> Result<String, String> {
 #[test]
 fn fenced_block_becomes_a_scene_with_its_picture() {
     let html = preprocess("Before\n```kvs\nsay \"a < b\"\n\nput x=1\n```\nAfter").unwrap();
-    let start = "Before\n<kvs-zoo schedule=\"say &quot;a &lt; b&quot;&#10;&#10;put x=1&#10;\">\n<img src=\"data:image";
-    assert!(
-        html.starts_with(start) && html.contains("</kvs-zoo>\n\nAfter") && html.contains("<script "),
-        "{html}"
+
+    let lines: Vec<&str> = html.lines().collect();
+    assert_eq!(lines[0], "Before");
+    assert!(lines[1].starts_with("<style>"), "{html}");
+    assert_eq!(
+        lines[2],
+        "<kvs-zoo schedule=\"say &quot;a &lt; b&quot;&#10;&#10;put x=1&#10;\">"
     );
-    let still = preprocess("> ```kvs still\n> put x=1\n> ```\n").unwrap();
-    assert!(still.starts_with("> <p><img ") && !still.contains("<kvs-zoo"));
+    assert!(lines[3].starts_with("<div class=\"kvs-poster\""), "{html}");
+    assert_eq!(lines[4..7], ["</kvs-zoo>", "", "After"]);
+    assert!(html.contains("<script "), "{html}");
 }
 
 #[test]
-fn picture_gives_away_no_answer() {
-    let html = preprocess("```kvs\nbutton put x=1\ntask \"Write.\"\ngoal C1 ok\nput x=1 expect ok\n```").unwrap();
-    assert!(html.contains("\n<noscript><img ") && html.contains("</noscript><img hidden "));
+fn a_still_in_a_quotation_stays_in_it_and_has_no_element() {
+    let html = preprocess("> ```kvs still\n> put x=1\n> ```\n").unwrap();
+
+    assert!(html.contains("\n> <div class=\"kvs-poster kvs-still\">"), "{html}");
+    assert!(!html.contains("<kvs-zoo"), "{html}");
 }
 
 #[test]
@@ -134,8 +140,9 @@ fn blocks_are_found_wherever_markdown_has_them() {
         assert_eq!(preprocess(no_block).unwrap(), no_block);
     }
     let item = preprocess("> 1. ```kvs\n>    put x=1\n>    ```\n> 2. Next\n").unwrap();
+    assert!(item.starts_with("> 1. <style>"), "{item}");
     assert!(
-        item.starts_with("> 1. <kvs-zoo schedule=\"put x=1&#10;\">\n>    <img "),
+        item.contains("\n>    <kvs-zoo schedule=\"put x=1&#10;\">\n>    <div "),
         "{item}"
     );
     assert!(item.contains("\n>    </kvs-zoo>\n>    \n> 2. Next\n"), "{item}");

@@ -105,7 +105,7 @@ impl Element {
 }
 
 /// Escapes a text for XML and HTML. A `>` needs escaping only as part of `]]>` (XML 1.0, section 2.4).
-pub(crate) fn escape(text: &str) -> String {
+pub fn escape(text: &str) -> String {
     printable(
         text.replace('&', "&amp;")
             .replace('<', "&lt;")

@@ -12,6 +12,7 @@
 //! - In the [`workshop`], the reader edits whole files. A [`lab`] grades such a file with a suite of tests.
 //! - [`work`] defines the long-running jobs that the playground hands to web workers.
 //! - [`author`] loads the files that a scene refers to, and checks that a reader can do everything the scene asks.
+//! - A [`poster`] stands in for a scene while the simulator loads, in print, and without scripts.
 //! - [`share`] encodes runs and a reader's work for links.
 
 // The tests of this crate only run natively. `wasm-pack test` builds them anyway, so compile an empty crate in that
@@ -19,11 +20,13 @@
 #![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 pub mod author;
+pub mod emphasis;
 pub mod lab;
 mod lattice_history;
 mod lattice_store;
 pub mod library;
 pub mod playthrough;
+pub mod poster;
 pub mod puzzle;
 pub mod scene;
 pub mod share;

@@ -11,6 +11,7 @@ mod effort;
 mod expectations;
 mod labs;
 mod order;
+mod posters;
 mod stills;
 #[path = "../../tests/support/schedule.rs"]
 mod support;

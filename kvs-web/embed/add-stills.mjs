@@ -1,20 +1,10 @@
-// Gives each <kvs-zoo> of a built book a still picture of its run: node kvs/add-stills.mjs FOLDER
+// Gives each <kvs-zoo> of a built book its poster: node kvs/add-stills.mjs FOLDER
 //
-// Readers see the picture if scripts are off, in print, and until the element is loaded. A scene's picture shows how
-// the author's run ends, so it stays hidden wherever the scene can be played. While the program loads, a scene shows a
-// picture of its start instead. All pictures are written to FOLDER/stills.
+// Readers see the poster until the element is loaded, in print, and if scripts are off. kvs-lesson/src/poster draws it.
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
 
-/** The size that pictures are drawn for, in pixels. A figure with many rows is taller. */
-const WIDTH = 720;
-const HEIGHT = 280;
-/** The sizes of a scene's first picture, for a phone and for a wider screen. */
-const FIRST_SIZES = [
-  { width: 378, height: 460 },
-  { width: 900, height: 420 },
-];
 /** An error message quotes at most this many characters of a tag, which may contain a whole schedule. */
 const QUOTED_TAG_LENGTH = 200;
 /**
@@ -31,9 +21,9 @@ const [folder] = process.argv.slice(2);
 if (!folder || !existsSync(folder)) fail("usage: node add-stills.mjs FOLDER, where FOLDER contains the built book");
 
 const program = await loadProgram();
-/** Caches pictures by the options of their run, because pages such as mdBook's print.html repeat elements. */
-const pictures = new Map();
-mkdirSync(join(folder, "stills"), { recursive: true });
+/** Caches posters by the options of their run, because pages such as mdBook's print.html repeat elements. */
+const posters = new Map();
+const styleSheet = writeStyleSheet();
 for (const page of readdirSync(folder, { recursive: true })) {
   if (page.endsWith(".html")) addStills(page);
 }
@@ -46,12 +36,25 @@ function addStills(page) {
     const hasPicture = /<(img|picture|svg)\b/i.test(rest);
     if (hasPicture) return element;
     try {
-      return withPictures(page, tag) + rest;
+      return tag + posterOf(page, tag) + rest;
     } catch (error) {
       fail(`${page}: ${tag.slice(0, QUOTED_TAG_LENGTH)}: ${error.message}`);
     }
   });
-  if (withStills !== html) writeFileSync(join(folder, page), withStills);
+  if (withStills === html) return;
+
+  const link = `<link rel="stylesheet" href="${posix.relative(dirname(page), styleSheet)}">`;
+  // A page doesn't have to spell out its head.
+  const withLink = withStills.replace(/<\/head>|<div class="kvs-poster"/i, (tag) => link + tag);
+  writeFileSync(join(folder, page), withLink);
+}
+
+/** Copies the styles of posters into the book, and returns the file's name. */
+function writeStyleSheet() {
+  const css = readFileSync(new URL("poster.css", import.meta.url));
+  const name = `kvs-poster-${createHash("sha256").update(css).digest("hex").slice(0, 12)}.css`;
+  writeFileSync(join(folder, name), css);
+  return name;
 }
 
 function fail(message) {
@@ -126,48 +129,13 @@ function findFile(address, folders) {
   return file;
 }
 
-/** Returns an element's opening tag, followed by the tags of its pictures. */
-function withPictures(page, tag) {
+function posterOf(page, tag) {
   const options = runOptions(page, parseRunAttributes(tag));
   const key = JSON.stringify(options);
-  if (!pictures.has(key)) pictures.set(key, draw(options));
-  const { first, last } = pictures.get(key);
-
-  const addressOf = (file) => posix.relative(dirname(page), file);
-  const images = (extraAttributes) =>
-    last.map(
-      ({ file, height, label }) =>
-        `<img ${extraAttributes}src="${addressOf(file)}" alt="${label}" width="${WIDTH}" height="${height}">`,
-    );
-
-  const isScene = "schedule" in options && !("at" in options || "run" in options || "versus" in options);
-  if (!isScene) return [tag, ...images("")].join("");
-  const opening = `${tag.slice(0, -1)} data-first-pictures="${first.map(addressOf).join(" ")}">`;
-  return [opening, "<noscript>", ...images(""), "</noscript>", ...images('hidden fetchpriority="low" ')].join("");
-}
-
-/**
- * Draws and saves the pictures of a run. `last` shows how the run ends: the stage, and the second figure if there is
- * one. `first` shows how a scene starts, in each of `FIRST_SIZES`.
- */
-function draw(options) {
-  const run = new program.Run(options);
-  const first = FIRST_SIZES.map(({ width, height }) => run.firstSvg(width, height)).filter(Boolean);
-  const last = [run.svg(WIDTH, HEIGHT), run.figureSvg(WIDTH, HEIGHT)].filter(Boolean);
-  run.free();
-  return { first: first.map(save), last: last.map(saveImage) };
-}
-
-/** Writes a picture, and returns its path in the book. */
-function save(svg) {
-  const file = `stills/still-${createHash("sha256").update(svg).digest("hex").slice(0, 12)}.svg`;
-  writeFileSync(join(folder, file), svg);
-  return file;
-}
-
-/** Writes a picture, and returns the values that its <img> tag needs. */
-function saveImage(svg) {
-  const [, height] = /viewBox="0 0 \S+ ([\d.]+)"/.exec(svg);
-  const [, label] = /aria-label="([^"]*)"/.exec(svg);
-  return { file: save(svg), height: Math.ceil(height), label };
+  if (!posters.has(key)) {
+    const run = new program.Run(options);
+    posters.set(key, run.poster());
+    run.free();
+  }
+  return posters.get(key);
 }

@@ -8,14 +8,7 @@ import { createElement, keepOwnKeys } from "../dom.js";
 import { ATTRIBUTES, defineReflectedProperty, isScene, reflect, warnOfMistakes } from "./attributes.js";
 import { crashNotice, onCrash } from "./crash.js";
 import { SCRIPT_FOLDER, fetchNamedFiles, resolveAttributes } from "./files.js";
-import {
-  closestStill,
-  fetchFirstPicture,
-  fetchStills,
-  sceneClasses,
-  scenePlaceholder,
-  storeName,
-} from "./placeholder.js";
+import { closestStill, fetchStills, sceneClasses, scenePlaceholder, storeName } from "./placeholder.js";
 import { markCrashed, playground } from "./program.js";
 import { hasStatement, hasWorkbench, sceneName } from "./schedule.js";
 import { isNewVisit } from "./scroll-anchor.js";
@@ -66,7 +59,8 @@ export class KvsZoo extends HTMLElement {
   /** The container into which the program renders. */
   #root = createElement("div", { className: "root isolated" });
   #placeholder = createElement("div", { className: "stage isolated", inert: true, hidden: true });
-  #firstPicture = createElement("div", { className: "first-picture" });
+  /** Shows the poster that the page's build has put between the tags: see kvs-lesson/src/poster. */
+  #posterSlot = createElement("slot", { name: "poster" });
   #errorMessage = createElement("p", { className: "trouble isolated" });
 
   /** Whether the attributes come from a URL. Anyone can write a URL, so such attributes may not supply code. */
@@ -184,13 +178,22 @@ export class KvsZoo extends HTMLElement {
     this.#errorMessage.hidden = !this.#hasFailed;
 
     const content = createElement("div", { className: "still compact" }, this.#placeholder, createElement("slot"));
-    this.attachShadow({ mode: "open" }).append(style, this.#errorMessage, content, this.#root);
+    const box = createElement("div", { className: "box" }, this.#posterSlot, this.#root);
+    this.attachShadow({ mode: "open" }).append(style, this.#errorMessage, box, content);
+    this.#posterSlot.addEventListener("slotchange", () => {
+      this.toggleAttribute("data-poster", this.#hasPoster());
+      if (this.#hasPoster()) this.#placeholder.hidden = true;
+    });
 
     allowTranslation(this.shadowRoot);
     keepOwnKeys(this);
     for (const type of ["kvs-zoo:solved", "kvs-zoo:refuted"]) {
       this.#root.addEventListener(type, ({ detail }) => emit(this, type, detail));
     }
+  }
+
+  #hasPoster() {
+    return this.#posterSlot.assignedElements().length > 0;
   }
 
   /** Returns whether the page has put a picture between the element's tags. */
@@ -221,8 +224,8 @@ export class KvsZoo extends HTMLElement {
     const { schedule = "", figure } = await resolveAttributes(this).catch(() => ({}));
     const classes = sceneClasses({ schedule, figure, code: this.code });
     for (const [name, applies] of Object.entries(classes)) this.#placeholder.classList.toggle(name, applies);
-    this.#placeholder.replaceChildren(...scenePlaceholder(schedule, this.#firstPicture));
-    this.#placeholder.hidden = false;
+    this.#placeholder.replaceChildren(...scenePlaceholder(schedule));
+    this.#placeholder.hidden = this.#hasPoster();
     this.toggleAttribute("data-listing", hasStatement(schedule, "listing"));
     this.toggleAttribute("data-workbench", hasWorkbench(schedule));
 
@@ -244,11 +247,6 @@ export class KvsZoo extends HTMLElement {
 
   async #createRun() {
     this.setAttribute("aria-busy", "true");
-    // The scene works without this picture, so a failure to fetch it isn't reported.
-    Promise.all([fetchFirstPicture(this), this.#stylesLoaded]).then(
-      ([svg]) => (this.#firstPicture.innerHTML = svg),
-      () => {},
-    );
     try {
       const options = await this.#runOptions();
       const [module] = await Promise.all([playground(), this.#stylesLoaded]);

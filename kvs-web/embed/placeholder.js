@@ -1,12 +1,10 @@
-// What a <kvs-zoo> shows while the program loads.
+// The placeholder of a <kvs-zoo> that no build has given a poster. It is shown while the program loads.
 //
-// A store shows a still picture, which the build has drawn. A scene shows its task and its first picture, in a frame of
-// about the scene's final height, so that the text below it moves little when the scene appears.
+// A store shows a still picture. A scene shows its task in a frame of about the scene's final height, so that the text
+// below it moves little when the scene appears.
 import { createElement } from "../dom.js";
 import { findPrompt, hasControls, hasStatement, hasWorkbench, needsRoomForAnswers } from "./schedule.js";
 
-/** Up to this width in pixels, a scene has the layout for phones. See kvs-web/styles/scene.css. */
-const PHONE_WIDTH = 600;
 const DEFAULT_STORE = "replicated";
 
 let stills;
@@ -46,8 +44,8 @@ export function sceneClasses({ schedule, figure, code }) {
   };
 }
 
-/** Returns the elements in the frame of a loading scene: its task, the given `picture`, and a status line. */
-export function scenePlaceholder(schedule, picture) {
+/** Returns the elements in the frame of a loading scene: its task and a status line. */
+export function scenePlaceholder(schedule) {
   // Of the prompt's markup, only **bold** is rendered. Backticks and backslashes are dropped.
   const pieces = findPrompt(schedule).replace(/[`\\]/g, "").split("**");
   const task = createElement("p", { className: "first-task" });
@@ -55,13 +53,5 @@ export function scenePlaceholder(schedule, picture) {
     const isBold = index % 2 === 1;
     task.append(createElement(isBold ? "b" : "span", { textContent }));
   }
-  return [task, picture, createElement("p", { className: "hint" }, "Loading the scene…")];
-}
-
-/** Fetches the SVG that add-stills.mjs has drawn of a scene's start. Returns an empty string if there is none. */
-export async function fetchFirstPicture(element) {
-  const [narrow, wide] = element.dataset.firstPictures?.split(" ") ?? [];
-  if (!narrow) return "";
-  const response = await fetch(element.clientWidth <= PHONE_WIDTH ? narrow : wide, { mode: "same-origin" });
-  return response.ok ? response.text() : "";
+  return [task, createElement("p", { className: "hint" }, "Loading the scene…")];
 }

@@ -3,13 +3,9 @@ import { readFileSync, readdirSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Run, checkScene } from "./playground.js";
-import { altOf, loadProgram, readNamedFiles } from "./program.js";
+import { loadProgram, readNamedFiles } from "./program.js";
 
-/** The width that pictures are drawn for, in pixels. */
-const WIDTH = 720;
-/** For each kind of block (`kvs`, `kvs still`, `kvs steps`), which moments of the run its picture shows. */
-const MOMENTS = { "": "end", still: undefined, steps: "steps" };
-const ENTITIES = { "&quot;": '"', "&lt;": "<", "&gt;": ">", "&amp;": "&" };
+const STYLES = readFileSync(new URL("poster.css", import.meta.url), "utf8");
 
 /**
  * @typedef {object} Block
@@ -21,8 +17,7 @@ const ENTITIES = { "&quot;": '"', "&lt;": "<", "&gt;": ">", "&amp;": "&" };
  */
 
 /**
- * Returns the `src` and the `alt` of a block's picture, and the `files` that it names as JSON. Throws if the block
- * has a mistake.
+ * Returns a block's `poster` as HTML, and the `files` that it names as JSON. Throws if the block has a mistake.
  *
  * @param {Block} block
  */
@@ -30,7 +25,6 @@ export async function compile({ schedule, kind, page, line, quick }) {
   const fail = (message, lineInBlock = 0) => {
     throw new Error(`kvs-zoo: ${basename(page)}:${line + lineInBlock}: ${message}`);
   };
-  if (!Object.hasOwn(MOMENTS, kind)) fail(`expected \`kvs\`, \`kvs still\` or \`kvs steps\`, not \`kvs ${kind}\``);
 
   await loadProgram();
   let files;
@@ -46,13 +40,14 @@ export async function compile({ schedule, kind, page, line, quick }) {
   if (mistake) fail(mistake.message, mistake.line);
 
   const run = new Run({ schedule, files });
-  const svg = run.storySvg(WIDTH, MOMENTS[kind]);
-  run.free();
-  return {
-    src: `data:image/svg+xml,${encodeURIComponent(svg)}`,
-    alt: altOf(svg).replace(/&\w+;/g, (entity) => ENTITIES[entity] ?? entity),
-    files: JSON.stringify(files),
-  };
+  try {
+    // Each block brings its styles, because a site may render it alone, for example in a tab.
+    return { poster: `<style>${STYLES}</style>${run.poster(kind)}`, files: JSON.stringify(files) };
+  } catch (error) {
+    fail(error.message);
+  } finally {
+    run.free();
+  }
 }
 
 let attacks;

@@ -5,12 +5,14 @@ import { existsSync, fstatSync, readFileSync, statSync, writeFileSync } from "no
 import { basename, dirname, join } from "node:path";
 import { UsageError } from "./error.js";
 import { Run } from "./playground.js";
-import { altOf, copyElement, loadProgram, readNamedFiles } from "./program.js";
+import { copyElement, loadProgram, readNamedFiles } from "./program.js";
 
 /** The width of the picture for a column of text, in pixels. */
 const COLUMN_WIDTH = 720;
 /** The width of the picture for phones, in pixels. */
 const PHONE_WIDTH = 375;
+/** A picture's alt text gets more sentences only while it stays within this many characters. */
+const ALT_MAX = 500;
 
 /**
  * Writes the pictures of a schedule beside it: one for a column of text, and one for phones. With `isLive`, also copies
@@ -77,4 +79,16 @@ function withCaption(picture, svg) {
   // In MDX, a brace begins an expression.
   const caption = title.replaceAll("{", "&#123;").replaceAll("}", "&#125;");
   return `<figure>\n${picture}\n<figcaption>${caption}</figcaption>\n</figure>`;
+}
+
+/** Returns the first sentences of a picture's description, escaped for an attribute. */
+function altOf(svg) {
+  const [, description] = /aria-label="([^"]*)"/.exec(svg);
+  const [first, ...sentences] = description.split(/(?<=\.)\s+/);
+  let alt = first;
+  for (const sentence of sentences) {
+    if (alt.length + sentence.length >= ALT_MAX) break;
+    alt += ` ${sentence}`;
+  }
+  return alt;
 }

@@ -6,8 +6,6 @@ import init, { namedFiles } from "./playground.js";
 
 /** The files that the element loads. */
 const ELEMENT_FILES = /^(kvs-zoo\.(js|css)|playground.*\.(js|wasm|txt)|stills\.json|licenses\.txt)$/;
-/** A picture's alt text gets more sentences only while it stays within this many characters. */
-const ALT_MAX = 500;
 
 const packageFile = (name) => new URL(name, import.meta.url);
 
@@ -29,16 +27,4 @@ export function copyElement(folder) {
 /** Reads the files that a schedule names, relative to `folder`. Returns their texts by path. */
 export function readNamedFiles(schedule, folder) {
   return Object.fromEntries(namedFiles(schedule).map((path) => [path, readFileSync(join(folder, path), "utf8")]));
-}
-
-/** Returns the first sentences of a picture's description, escaped for an attribute. */
-export function altOf(svg) {
-  const [, description] = /aria-label="([^"]*)"/.exec(svg);
-  const [first, ...sentences] = description.split(/(?<=\.)\s+/);
-  let alt = first;
-  for (const sentence of sentences) {
-    if (alt.length + sentence.length >= ALT_MAX) break;
-    alt += ` ${sentence}`;
-  }
-  return alt;
 }

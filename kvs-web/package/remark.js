@@ -1,4 +1,4 @@
-// The remark plugin for MDX and Markdown: turns each fenced block `kvs` into a checked scene with its still picture.
+// The remark plugin for MDX and Markdown: turns each fenced block `kvs` into a checked scene with its poster.
 import { join, resolve } from "node:path";
 import { compile } from "./block.js";
 import { namedFiles } from "./playground.js";
@@ -28,12 +28,12 @@ export default function kvsZoo({ staticFolder = "static", quick = false, script 
   };
 }
 
-/** Replaces the `kvs` blocks in a page's syntax tree with plain elements, and adds a tag that loads `script`. */
+/** Replaces the `kvs` blocks in a page's syntax tree with plain HTML, and adds a tag that loads `script`. */
 async function transformToHtml(tree, file, quick, script) {
   for (const [node, block] of blocksOf(tree, file, quick)) {
-    Object.assign(node, elementOf(block, await compile(block), htmlElement));
+    Object.assign(node, htmlOf(block, await compile(block)));
   }
-  if (hasElement(tree)) tree.children.push(htmlElement("script", { type: "module", src: script }));
+  if (hasElement(tree)) tree.children.push(html(`<script type="module" src="${escape(script)}"></script>`));
 }
 
 /** Replaces the `kvs` blocks in a page's syntax tree with JSX, and adds the imports that this needs. */
@@ -44,16 +44,17 @@ async function transformForWebpack(tree, file, quick) {
 
     let compiled;
     if (namedFiles(block.schedule).length === 0) {
-      compiled = await compile(block);
+      const { poster, files } = await compile(block);
+      compiled = { poster: literal(poster), files: literal(files) };
     } else {
       // Leave the block to the webpack loader, so that the page is rebuilt when one of the named files changes.
       const name = `kvsBlock${imports.length}`;
       const query = Buffer.from(JSON.stringify(block)).toString("base64url");
       // Webpack requires a file after the last "!". The loader ignores that file, so any file will do.
       imports.push(importOf(`!!kvs-zoo/block-loader.js?${query}!kvs-zoo/load`, name));
-      compiled = { src: member(name, "src"), alt: member(name, "alt"), files: member(name, "files") };
+      compiled = { poster: member(name, "poster"), files: member(name, "files") };
     }
-    Object.assign(node, elementOf(block, compiled, jsxElement));
+    Object.assign(node, jsxOf(block, compiled));
   }
 
   if (hasElement(tree)) imports.push(importOf("kvs-zoo/load"));
@@ -81,37 +82,39 @@ function* descendants(node) {
   }
 }
 
-/** Returns the element that stands for a block. `element` is `htmlElement` or `jsxElement`. */
-function elementOf({ schedule, kind }, { src, alt, files }, element) {
-  if (kind) return element("p", {}, [element("img", { src, alt })]);
-  // The picture shows how the run ends, so it is only for paper, and for readers without scripts.
-  const withoutScripts = element("noscript", {}, [element("img", { src, alt })]);
-  // Docusaurus makes images lazy, and a hidden one would then never be loaded.
-  const onPaper = element("img", { src, alt, hidden: null, loading: "eager" });
-  return element("kvs-zoo", { schedule, files }, [withoutScripts, onPaper]);
+/** Returns the HTML that stands for a block. */
+function htmlOf({ schedule, kind }, { poster, files }) {
+  if (kind) return html(`<div>${poster}</div>`);
+  return html(`<kvs-zoo schedule="${escape(schedule)}" files="${escape(files)}">${poster}</kvs-zoo>`);
 }
+
+/** Returns the JSX that stands for a block. `poster` and `files` are expressions. */
+function jsxOf({ schedule, kind }, { poster, files }) {
+  const property = { type: "Property", kind: "init", key: identifier("__html"), value: poster };
+  const dangerouslySetInnerHTML = inBraces({ type: "ObjectExpression", properties: [property] });
+  if (kind) return jsxElement("div", { dangerouslySetInnerHTML });
+  return jsxElement("kvs-zoo", { schedule, files: inBraces(files), dangerouslySetInnerHTML });
+}
+
+const escape = (attribute) => attribute.replaceAll("&", "&amp;").replaceAll('"', "&quot;");
 
 // ---- constructors for the nodes of the syntax tree
 
-/** Returns a node that becomes this element in HTML. A null value stands for an attribute without one. */
-function htmlElement(name, values, children = []) {
-  const hProperties = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, value ?? true]));
-  return { type: "element", name, children, data: { hName: name, hProperties } };
-}
-
-function jsxElement(name, values, children = []) {
-  const attributes = Object.entries(values).map(([name, value]) => ({ type: "mdxJsxAttribute", name, value }));
-  return { type: "mdxJsxFlowElement", name, attributes, children };
-}
-
+const html = (value) => ({ type: "html", value });
+const literal = (value) => ({ type: "Literal", value });
 const identifier = (name) => ({ type: "Identifier", name });
+const member = (object, name) => ({ type: "MemberExpression", object: identifier(object), property: identifier(name) });
 const program = (statement) => ({ estree: { type: "Program", sourceType: "module", body: [statement] } });
 
-/** Returns the value `{object.property}` of an attribute. */
-function member(object, property) {
-  const expression = { type: "MemberExpression", object: identifier(object), property: identifier(property) };
+function jsxElement(name, values) {
+  const attributes = Object.entries(values).map(([name, value]) => ({ type: "mdxJsxAttribute", name, value }));
+  return { type: "mdxJsxFlowElement", name, attributes, children: [] };
+}
+
+/** Returns the value `{expression}` of an attribute. */
+function inBraces(expression) {
   const data = program({ type: "ExpressionStatement", expression });
-  return { type: "mdxJsxAttributeValueExpression", value: `${object}.${property}`, data };
+  return { type: "mdxJsxAttributeValueExpression", value: "", data };
 }
 
 /** Returns `import name from "source"`, or without a name `import "source"`. */
@@ -121,7 +124,7 @@ function importOf(source, name) {
     type: "ImportDeclaration",
     specifiers,
     attributes: [],
-    source: { type: "Literal", value: source },
+    source: literal(source),
   };
   return { type: "mdxjsEsm", value: "", data: program(statement) };
 }

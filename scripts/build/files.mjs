@@ -97,7 +97,7 @@ export async function collect(rust) {
 }
 
 /** The files that keep their names in all releases, because authors and readers link to them. */
-const STABLE_NAMES = ["index.html", ...COPIED, "playground.d.ts", "licenses.txt"];
+const STABLE_NAMES = ["index.html", ...COPIED, "playground.d.ts", "poster.css", "licenses.txt"];
 const CHECKSUM_DIGITS = 16;
 /** Matches the part of a file name that `withChecksum` has inserted. */
 export const CHECKSUM = new RegExp(`-[0-9a-f]{${CHECKSUM_DIGITS}}`);
@@ -135,7 +135,7 @@ function checksumOf(files) {
 }
 
 /** The files that the playground never fetches. */
-const FOR_AUTHORS = /\.d\.ts$|\.mjs$|^licenses/;
+const FOR_AUTHORS = /\.d\.ts$|\.mjs$|^licenses|^poster/;
 
 /** Returns a service worker that caches these files. */
 export async function serviceWorker(names) {

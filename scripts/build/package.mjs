@@ -6,7 +6,7 @@ import { GALLERY, startProgram } from "./stills.mjs";
 import { esbuild, read, readFiles, root, run, writeFiles } from "./tools.mjs";
 
 /** The files that the package takes from the built playground. */
-const FROM_DIST = /^(playground|kvs-zoo\.(css|d\.ts)|add-stills\.mjs|stills\.json|licenses\.txt)/;
+const FROM_DIST = /^(playground|kvs-zoo\.(css|d\.ts)|add-stills\.mjs|poster\.css|stills\.json|licenses\.txt)/;
 const SCENES = "book/src/scenes";
 const LATTICES = "book/code/src/lattices";
 const COPIED = [

@@ -15,7 +15,16 @@ export const styles = () =>
     ["page.css", bundle("kvs-web/styles/page.css")],
     ["site.css", bundle("kvs-web/styles/site.css")],
     ["kvs-zoo.css", bundle("kvs-web/styles/kvs-zoo.css", REM_TO_PIXELS)],
+    ["poster.css", posterStyles()],
   ]);
+
+/** Does what `kvs_lesson::poster::styles` does, so that readers don't have to download the text with the program. */
+function posterStyles() {
+  const pictures = read("kvs-draw/styles/stage.css") + read("kvs-draw/styles/figures.css");
+  const css = `.kvs-poster {${pictures.replaceAll(":host", "&")}} ${read("kvs-lesson/src/poster/poster.css")}`;
+  // Some site generators minify inline styles with tools that don't know nested rules.
+  return lightningcss.transform({ code: Buffer.from(css), minify: true, include: lightningcss.Features.Nesting }).code;
+}
 
 /**
  * Returns a style sheet of kvs-draw with the literal colors of the light theme. SVG viewers other than browsers support

@@ -271,7 +271,7 @@ fn a_chapter_is_accessible_and_prints_a_picture_of_each_scene() {
     alive(&page, "first");
     assert_clean(&page, "a chapter");
     let pictures = "return [...new Set([...document.querySelectorAll('kvs-zoo:not(details *)')]
-        .map((it) => it.querySelector(':scope > img').checkVisibility()))]";
+        .map((it) => it.querySelector('.kvs-story').checkVisibility()))]";
     assert_eq!(
         page.script(pictures),
         json!([false]),
@@ -299,23 +299,38 @@ fn while_the_program_loads_a_scene_shows_its_task_and_its_first_picture_and_no_a
     ] {
         open(&page, chapter);
         go_to_scene(&page, name);
-        until(
-            &page,
-            "scene",
-            "it has a picture",
-            "find('.first-picture svg')?.textContent.includes('Berlin') === true",
-        );
-        assert_eq!(
-            look(
-                &page,
-                "scene",
-                &format!("find('.first-task').textContent.includes('{task}')")
-            ),
-            true
-        );
-        let shows_ending = "[...it.children].some((child) => child.checkVisibility({ visibilityProperty: true }))";
+
+        let cover = look(&page, "scene", "it.querySelector('.kvs-cover').innerText").to_string();
+        assert!(cover.contains(task), "{name} lacks its task: {cover}");
+        assert!(cover.contains("Berlin"), "{name} lacks its picture: {cover}");
+        let shows_ending = "[...it.querySelectorAll('.kvs-story, :scope > p')]
+            .some((ending) => ending.checkVisibility({ visibilityProperty: true }))";
         assert_eq!(look(&page, "scene", shows_ending), false, "{name}");
         assert_eq!(look(&page, "scene", "run === undefined"), true);
+    }
+}
+
+#[test]
+fn a_scene_takes_over_in_the_box_of_its_poster() {
+    let page = browse(LAPTOP);
+    for (width, height) in SCREENS {
+        page.resize(width, height);
+        for chapter in ["quorums.html", "shards.html"] {
+            open(&page, chapter);
+            page.script("window.scenes = [...document.querySelectorAll('kvs-zoo:not(details *)')]");
+
+            page.script("return Promise.all(scenes.map((scene) => scene.load())).then(() => true)");
+            page.until(
+                "all scenes are live",
+                "return scenes.every((scene) => scene.shadowRoot.querySelector('.scene'))",
+            );
+
+            let misfits = "return scenes.filter((scene) => {
+                const live = scene.shadowRoot.querySelector('.scene');
+                return live.offsetHeight !== scene.querySelector('.kvs-poster').offsetHeight;
+            }).map((scene) => scene.src)";
+            assert_eq!(page.script(misfits), json!([]), "at a width of {width}");
+        }
     }
 }
 

@@ -851,6 +851,9 @@ fn docusaurus_has_the_zoo_and_scenes_from_blocks() {
             "the scene is loaded",
             &format!("run?.state().store === '{store}'"),
         );
-        assert_eq!(look(&page, id, "it.querySelector('img').naturalWidth"), json!(720));
+        assert_eq!(
+            look(&page, id, "it.querySelector('.kvs-poster').offsetHeight"),
+            look(&page, id, "it.offsetHeight")
+        );
     }
 }

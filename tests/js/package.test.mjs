@@ -152,13 +152,13 @@ test("the plugin turns the block of the README into a scene, and loads the eleme
   assert.equal(loading.data.estree.body[0].source.value, "kvs-zoo/load");
   assert.ok(existsSync(join(project, "static/kvs/playground_bg.wasm")));
   const [picture, ...others] = await withPlugin(schedule, "still");
-  assert.deepEqual([picture.children[0].name, others], ["img", []]);
+  assert.deepEqual([picture.name, others], ["div", []]);
 });
 
 test("without webpack, the plugin writes plain elements and a script tag", async () => {
   const [scene, loading] = await withPlugin("put x=1 expect ok", null, "/docs/kvs/kvs-zoo.js");
-  assert.deepEqual([scene.data.hName, scene.data.hProperties.schedule], ["kvs-zoo", "put x=1 expect ok"]);
-  assert.deepEqual(loading.data, { hName: "script", hProperties: { type: "module", src: "/docs/kvs/kvs-zoo.js" } });
+  assert.match(scene.value, /^<kvs-zoo schedule="put x=1 expect ok".*<style>.*class="kvs-poster"/s);
+  assert.deepEqual(loading, { type: "html", value: '<script type="module" src="/docs/kvs/kvs-zoo.js"></script>' });
 });
 
 test("the plugin names the line of a mistake in the page", async () => {
@@ -172,7 +172,7 @@ test("add-stills.mjs gives a page its picture", () => {
   mkdirSync(join(project, "site"));
   writeFileSync(join(project, "site/post.html"), '<kvs-zoo store="raft"></kvs-zoo>');
   run("node", "node_modules/kvs-zoo/add-stills.mjs", "site");
-  assert.match(readFileSync(join(project, "site/post.html"), "utf8"), /<img src="stills\//);
+  assert.match(readFileSync(join(project, "site/post.html"), "utf8"), /<div class="kvs-poster".*<svg/);
 });
 
 test("a program for Node.js runs a store", () => {

@@ -22,8 +22,8 @@ function addStills(...tags) {
   const page = join(book, "page.html");
   writeFileSync(page, tags.map((tag) => `<kvs-zoo ${tag}></kvs-zoo>`).join("\n"));
   const { status, stderr } = spawnSync(process.execPath, [join(dist, "add-stills.mjs"), book], { encoding: "utf8" });
-  const files = [...readFileSync(page, "utf8").matchAll(/<img src="([^"]*)"/g)];
-  return { status, stderr, pictures: files.map(([, file]) => readFileSync(join(book, file), "utf8")) };
+  const html = readFileSync(page, "utf8");
+  return { status, stderr, html, pictures: html.match(/<div class="kvs-poster".*(?=<\/kvs-zoo>)/g) ?? [] };
 }
 
 test("a picture shows the run of its element, however that is written", () => {
@@ -41,17 +41,15 @@ test("a picture shows the run of its element, however that is written", () => {
   const { stderr, pictures } = addStills(...cases.map(([tag]) => tag));
   assert.equal(stderr, "");
   assert.match(pictures[0], /mine/);
-  for (const [index, [tag, start]] of cases.entries()) assert.ok(pictures[index] === new Run(start).svg(720, 280), tag);
+  for (const [index, [tag, start]] of cases.entries()) assert.ok(pictures[index] === new Run(start).poster(), tag);
 });
 
-test("a scene has its stage and its figure at the end of the run, hidden from readers who can play it", () => {
-  const schedule = 'zoo local\nfigure time\nsay "C1 writes."\nput x=1 expect ok';
-  writeFileSync(join(book, "scene.kvs"), schedule);
-  const run = new Run({ schedule });
-  assert.equal(run.history()[0].outcome, "ok");
-  assert.deepEqual(addStills('src="scene.kvs"').pictures, [run.svg(720, 280), run.figureSvg(720, 280)]);
-  const page = readFileSync(join(book, "page.html"), "utf8");
-  assert.match(page, /<noscript>(<img src[^>]*>){2}<\/noscript>(<img hidden [^>]*>){2}<\/kvs-zoo>/);
+test("a page with posters gets their style sheet once", () => {
+  const { html } = addStills('src="mine.kvs"', 'store="raft"');
+
+  const links = [...html.matchAll(/<link rel="stylesheet" href="(.*?)">/g)];
+  assert.equal(links.length, 1);
+  assert.match(readFileSync(join(book, links[0][1]), "utf8"), /\.kvs-cover/);
 });
 
 test("an element without its file, or with two schedules, is refused", () => {

@@ -50,12 +50,19 @@ use crate::markup::Element;
 use crate::player::Player;
 use crate::player::statements::Highlight;
 use kvs_process::process::NodeId;
+use kvs_process::store::ClusterConfig;
 use kvs_sim::Input;
 
 /// The style sheets for exported pictures, without CSS variables. `tests/scripts/styles.test.mjs` generates them.
 pub const STYLES: [&str; 2] = [
     include_str!("../../styles/plain/stage.css"),
     include_str!("../../styles/plain/figures.css"),
+];
+
+/// The style sheets for pictures in a web page, which follow its light or dark theme.
+pub const THEMED_STYLES: [&str; 2] = [
+    include_str!("../../styles/stage.css"),
+    include_str!("../../styles/figures.css"),
 ];
 
 /// The room that a menu leaves free around the middle of a link, for a message.
@@ -119,6 +126,11 @@ impl<'a> Stage<'a> {
         };
         Some((area.middle() * self.layout.zoom, area.width() / 2.0 * self.layout.zoom))
     }
+}
+
+/// Whether a store has so many servers that a narrow stage needs extra height to show their data.
+pub fn is_crowded(config: &ClusterConfig) -> bool {
+    config.servers > 6
 }
 
 /// Returns the stage as SVG text without styles.

@@ -5,12 +5,14 @@
 //! [`Playthrough`](crate::playthrough::Playthrough) then takes a reader through the scene, and a [`Still`] draws it as
 //! a static picture.
 
+mod freeze_frame;
 mod pace;
 mod passage;
 mod still;
 
 use std::rc::Rc;
 
+pub(crate) use freeze_frame::FreezeFrame;
 use kvs_draw::figure::{self, Drawing};
 use kvs_draw::order::{self, OrderGame, OrderMove};
 use kvs_draw::player::Player;

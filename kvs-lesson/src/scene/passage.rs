@@ -65,6 +65,18 @@ pub enum PassageText {
     Task(Task),
 }
 
+impl PassageText {
+    /// Returns the caption, the question or the task's instruction, as Markdown.
+    pub(crate) fn as_str(&self) -> Option<&str> {
+        match self {
+            Self::None => None,
+            Self::Say(text) => Some(text),
+            Self::Ask(question) => Some(&question.text),
+            Self::Task(task) => Some(&task.text),
+        }
+    }
+}
+
 /// A question with its answers.
 #[derive(Debug, PartialEq)]
 pub struct Question {

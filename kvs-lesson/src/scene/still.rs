@@ -6,25 +6,19 @@
 use std::slice;
 use std::str::FromStr;
 
-use kvs_draw::board::Board;
-use kvs_draw::figure::{self, DisplayMode, FigureNote, FigureOptions};
+use kvs_draw::figure::{self, Drawing};
 use kvs_draw::markup::{Element, element, number};
-use kvs_draw::player::Player;
-use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
+use kvs_draw::stage;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 
-use super::{CueEffect, FIRST_PASSAGE, Passage, PassageText, Scene, ScenePart};
-use crate::puzzle::{Attempt, Turn};
+use super::{FIRST_PASSAGE, FreezeFrame, Passage, PassageText, Scene, ScenePart};
 
 /// The minimum width of a panel, in pixels, when several moments are laid out like a comic strip. A row holds as many
 /// panels as fit.
 const PANEL_WIDTH_MIN: f64 = 340.0;
 /// The distance between panels, in pixels.
 const GAP: f64 = 16.0;
-/// With more servers than this, a stage needs [`CROWDED_HEIGHT_MIN`] pixels to show their data.
-const FEW_SERVERS_MAX: u32 = 6;
-const CROWDED_HEIGHT_MIN: f64 = 420.0;
 /// The text that stands in for the pictures of a scene about a lattice.
 const LATTICE_NOTICE: &str = "This lattice is computed from its code, so only the playground can draw it.";
 
@@ -57,7 +51,7 @@ impl FromStr for StillKind {
 
 impl StillKind {
     /// Whether the picture shows the history of the run rather than a single moment.
-    fn shows_history(self) -> bool {
+    pub(crate) fn shows_history(self) -> bool {
         !matches!(
             self,
             Self::Stage | Self::Figure(Figure::Logs | Figure::Ring | Figure::Disk)
@@ -140,7 +134,7 @@ impl<'a> Still<'a> {
             Moments::End | Moments::Story => {
                 self.add_moment(&mut panel, scene, &part.passages, part.last().to);
                 if is_first_part && let Some(game) = scene.solved_game(self.width) {
-                    panel.add(game.root, game.height, game.description);
+                    panel.add(game);
                 }
             }
             Moments::At(time) => {
@@ -235,67 +229,9 @@ impl<'a> Still<'a> {
     /// Adds the pictures of the time `at` to `panel`. That time must lie in the last of `passages`; the earlier ones
     /// are only needed for the author's notes.
     fn add_moment(&self, panel: &mut StillPanel, scene: &Scene, passages: &[Passage], at: Time) {
-        let passage = &passages[passages.len() - 1];
-        let mut player = Player::at(passage.recording.clone(), at);
-        player.finish_seek();
-        let options = scene.stage_options(&player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
-
-        // Figures show the notes only if there is no stage to show them.
-        let notes = if self.pictures.contains(&StillKind::Stage) {
-            Vec::new()
-        } else {
-            notes_until(passages, at)
-        };
-
-        let board = scene.puzzle.clone().map(|puzzle| {
-            let mut attempt = Attempt::solved(puzzle);
-            attempt.take(Turn::Show(attempt.board().steps_ended_by(at)));
-            attempt.board()
-        });
-        self.add_pictures(panel, &player, &options, &notes, board.as_ref());
-    }
-
-    /// Draws each of `self.pictures` at the player's current moment, and adds it to `panel`. In a puzzle, `board` is
-    /// drawn in place of the figure of the same kind.
-    fn add_pictures(
-        &self,
-        panel: &mut StillPanel,
-        player: &Player,
-        options: &StageOptions,
-        notes: &[FigureNote<'_>],
-        board: Option<&Board>,
-    ) {
-        let width = panel.width;
-        let options = &without_controls(options);
+        let frame = FreezeFrame::of_scene(scene, passages, at, self.pictures);
         for picture in self.pictures {
-            match picture {
-                StillKind::Stage => {
-                    let is_crowded = player.config().servers > FEW_SERVERS_MAX;
-                    let height_min = if is_crowded { CROWDED_HEIGHT_MIN } else { 0.0 };
-                    let stage = Stage::new(player, options, width, self.height.max(height_min));
-                    let height = stage.height();
-                    panel.add(stage.draw(&Interaction::default()), height, "The cluster.".into());
-                }
-                StillKind::Figure(figure) => {
-                    let StageOptions {
-                        hidden,
-                        card_fields: card,
-                        ..
-                    } = options;
-                    let figure_options = FigureOptions {
-                        hidden,
-                        card_fields: card,
-                        notes,
-                        mode: DisplayMode::File,
-                        ..FigureOptions::new(width, self.height)
-                    };
-                    let drawing = match board.filter(|board| board.figure() == *figure) {
-                        Some(board) => board.draw_for_export(width, self.height),
-                        None => figure::draw(*figure, player, &figure_options),
-                    };
-                    panel.add(drawing.root, drawing.height, drawing.description);
-                }
-            }
+            panel.add(frame.draw(*picture, panel.width, self.height));
         }
     }
 }
@@ -313,57 +249,26 @@ impl StillPanel {
 
     fn with_caption(text: &PassageText, width: f64) -> Self {
         let mut panel = Self::new(width);
-        let caption = match text {
-            PassageText::None => return panel,
-            PassageText::Say(text) => text,
-            PassageText::Ask(question) => &question.text,
-            PassageText::Task(task) => &task.text,
-        };
-        panel.add_caption(&caption.replace("**", "").replace('`', ""));
+        if let Some(caption) = text.as_str() {
+            panel.add_caption(&caption.replace("**", "").replace('`', ""));
+        }
         panel
     }
 
     fn add_caption(&mut self, text: &str) {
-        let drawing = figure::draw_caption(text, self.width);
-        self.add(drawing.root, drawing.height, drawing.description);
+        self.add(figure::draw_caption(text, self.width));
     }
 
-    fn add(&mut self, picture: Element, height: f64, description: String) {
+    fn add(&mut self, drawing: Drawing) {
         // A picture's styles are written for a web page, and librsvg would stretch the picture over the whole file. A
         // nested `svg` element keeps it at its size.
-        let frame = element("svg").at("width", self.width).at("height", height);
+        let frame = element("svg").at("width", self.width).at("height", drawing.height);
         self.elements
-            .push(translated_group(0.0, self.height).child(frame.child(picture)));
-        self.height += height;
+            .push(translated_group(0.0, self.height).child(frame.child(drawing.root)));
+        self.height += drawing.height;
         if !self.is_described {
-            self.description.push(description);
+            self.description.push(drawing.description);
         }
-    }
-}
-
-/// Returns the author's notes that have appeared by the time `at`.
-fn notes_until(passages: &[Passage], at: Time) -> Vec<FigureNote<'_>> {
-    let mut notes = Vec::new();
-    for cue in passages.iter().flat_map(|passage| &passage.cues) {
-        if cue.at <= at
-            && let CueEffect::Note(node, text) = &cue.effect
-        {
-            notes.push(FigureNote {
-                time: cue.at,
-                node: *node,
-                text,
-            });
-        }
-    }
-    notes
-}
-
-/// Removes everything interactive from the stage, since nothing can be pressed in a file.
-fn without_controls(options: &StageOptions) -> StageOptions {
-    StageOptions {
-        buttons: Vec::new(),
-        is_locked: true,
-        ..options.clone()
     }
 }
 

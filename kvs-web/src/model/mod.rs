@@ -16,8 +16,6 @@ pub mod clerk_thoughts;
 pub mod code;
 pub mod compare;
 pub mod embed;
-pub mod emphasis;
-pub mod first_picture;
 pub mod front;
 pub mod guide;
 pub mod inspect;

@@ -1,13 +1,14 @@
 //! Renders a fenced `kvs` block of a chapter as HTML.
 //!
 //! The block contains a [`Scene`]: a scripted run of a store, with captions. A plain `kvs` block becomes a `<kvs-zoo>`
-//! element, which plays the scene in the browser. `kvs still` and `kvs steps` become static images.
+//! element, which plays the scene in the browser. `kvs still` and `kvs steps` become only a [`poster`].
 
-use std::fmt::Write;
+use std::rc::Rc;
 
 use kvs_lesson::author::{Mistake, check_on_open, named_files};
 use kvs_lesson::library::Library;
-use kvs_lesson::scene::{Moments, PassageText, Scene, Still, StillKind};
+use kvs_lesson::poster::{self, BlockKind};
+use kvs_lesson::scene::Scene;
 use serde_json::{Map, Value};
 
 use super::{SETUP, at_first_line};
@@ -25,50 +26,27 @@ pub(super) fn render_block(source: &ScheduleSource, words: &[&str], library: &Li
     let scene = Scene::new(&schedule, library)?;
     check_on_open(&schedule, &scene, &source.text)?;
 
-    let moments = match words {
-        [] => return scene_element(&scene, source, library),
-        ["still"] => Moments::Story,
-        ["steps"] => Moments::Steps,
-        _ => {
-            let message = format!(
-                "expected `kvs`, `kvs still` or `kvs steps`, not `kvs {}`",
-                words.join(" ")
-            );
-            return Err(at_first_line(message));
-        }
-    };
+    let kind = words.join(" ").parse().map_err(at_first_line)?;
+    let poster = poster::of_scene(&Rc::new(scene), kind);
+    if kind != BlockKind::Scene {
+        return Ok(poster);
+    }
+    let schedule = escape(&source.text);
+    let files = files_attribute(source, library)?;
     Ok(format!(
-        "<p><img {}></p>",
-        image_attributes(&scene, &[scene.main_picture()], moments)
+        "<kvs-zoo schedule=\"{schedule}\"{files}>\n{poster}\n</kvs-zoo>"
     ))
+}
+
+/// Returns the `<style>` element for posters, as a Markdown block of its own.
+pub(super) fn style_tag() -> String {
+    format!("<style>{}</style>\n", poster::styles().replace('\n', " "))
 }
 
 /// Returns a `<script>` tag that loads `url`. It starts with a blank line, so that it forms a separate Markdown block
 /// when appended to a chapter.
 pub(super) fn script_tag(url: &str) -> String {
     format!("\n\n<script type=\"module\" src=\"{}\"></script>\n", escape(url))
-}
-
-/// Returns the `<kvs-zoo>` element for an interactive scene, with a picture of the end of the run as its fallback.
-fn scene_element(scene: &Scene, source: &ScheduleSource, library: &Library) -> Result<String, Mistake> {
-    let image = image_attributes(scene, &scene.pictures(), Moments::End);
-    let asks_reader = scene.parts[0]
-        .passages
-        .iter()
-        .any(|passage| matches!(passage.text, PassageText::Ask(_) | PassageText::Task(_)));
-    let content = if asks_reader {
-        // The scene has a question or task for the reader, and a picture of its end would give away the answer. So hide
-        // the picture while the scene is loading.
-        format!("<noscript><img {image}></noscript><img hidden {image}>")
-    } else {
-        format!("<img {image}>")
-    };
-
-    let files = files_attribute(source, library)?;
-    Ok(format!(
-        "<kvs-zoo schedule=\"{}\"{files}>\n{content}\n</kvs-zoo>",
-        escape(&source.text)
-    ))
 }
 
 /// Returns the `files` attribute, which embeds the contents of the files that a scene refers to. Linking to them
@@ -83,29 +61,6 @@ fn files_attribute(source: &ScheduleSource, library: &Library) -> Result<String,
         return Ok(String::new());
     }
     Ok(format!(" files=\"{}\"", escape(&Value::from(files).to_string())))
-}
-
-/// Draws a scene's first run (before any `fix` or `instead`), and returns the `src` and `alt` attributes for the image.
-/// The image is a data URL, because a preprocessor can't add files to a book.
-fn image_attributes(scene: &Scene, pictures: &[StillKind], moments: Moments) -> String {
-    let svg = Still::new(pictures).draw_scene(scene, &scene.parts[0], moments);
-
-    let mut url = String::from("data:image/svg+xml,");
-    for byte in svg.bytes() {
-        if byte.is_ascii_alphanumeric() || b"-.,:;=/()".contains(&byte) {
-            url.push(byte.into());
-        } else {
-            let _infallible = write!(url, "%{byte:02X}");
-        }
-    }
-
-    // Reuse the SVG's own description as the alternative text.
-    let label = svg
-        .split("aria-label=\"")
-        .nth(1)
-        .and_then(|rest| rest.split('"').next())
-        .unwrap_or_default();
-    format!("src=\"{url}\" alt=\"{}\"", label.replace('\n', " "))
 }
 
 /// Escapes the value of an attribute, and keeps it on one line.

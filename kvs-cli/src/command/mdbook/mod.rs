@@ -1,7 +1,7 @@
 //! `kvs mdbook`: an mdBook preprocessor that embeds scenes in a book.
 //!
 //! mdBook passes the book as JSON on standard input, and reads the changed book from standard output. Each fenced `kvs`
-//! block becomes a `<kvs-zoo>` element, with a still picture as its fallback. These scenes, and the files that
+//! block becomes a `<kvs-zoo>` element, with a poster as its fallback. These scenes, and the files that
 //! handwritten `<kvs-zoo>` tags refer to, are checked as in `kvs scenes`. Any mistake fails the build.
 
 mod html;
@@ -191,6 +191,9 @@ impl Preprocessor<'_> {
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
             match html::render_block(&source, &words, self.library) {
                 Ok(mut html) => {
+                    if *range == blocks[0].range {
+                        html.insert_str(0, &html::style_tag());
+                    }
                     // Markdown needs an empty line to end a block of HTML.
                     html.push('\n');
                     let new_line = format!("\n{}", continuation_prefix(&markdown[..range.start]));

@@ -14,9 +14,6 @@ use crate::ui::nav::nav;
 use crate::ui::panels::emphasis::rich_text;
 use crate::ui::panels::menu::menu;
 
-/// With more servers than this, a stage on a phone needs more height to show their data.
-const FEW_SERVERS_MAX: u32 = 6;
-
 /// Renders a comparison that has the page to itself.
 pub(super) fn page(parts: &Parts<'_>, stages: &Stages) -> Html {
     html! {
@@ -80,7 +77,7 @@ fn store(parts: &Parts<'_>, side: Side, stages: &Stages, title: &str) -> Html {
     };
     // The text of a chapter is about the two stores that its author has chosen.
     let is_fixed = parts.ctx.props().embedding().is_some() && parts.player.runs(Runs::is_prepared);
-    let is_crowded = parts.player.read(|player| player.config().servers > FEW_SERVERS_MAX);
+    let is_crowded = parts.player.read(|player| kvs_draw::stage::is_crowded(player.config()));
     html! {
         <section class={classes!("compared", is_crowded.then_some("crowded"))} aria-label={title.to_owned()}
             data-side={(side as usize + 1).to_string()}>

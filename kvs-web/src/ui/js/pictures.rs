@@ -1,9 +1,10 @@
-//! Draws the standalone SVG images that scripts get from a [`Run`](super::Run). All sizes are in pixels.
+//! Draws the pictures that scripts get from a [`Run`](super::Run). All sizes are in pixels.
 
 use kvs_draw::figure::{FigureOptions, to_svg};
 use kvs_draw::stage;
+use kvs_lesson::poster::{self, BlockKind};
 use kvs_lesson::puzzle::Attempt;
-use kvs_lesson::scene::{Moments, Still};
+use kvs_lesson::scene::{Moments, Still, StillKind};
 use wasm_bindgen::JsError;
 
 use super::convert::js_error;
@@ -39,36 +40,22 @@ pub(super) fn current(run: &GuidedPlayer, width: f64, height: f64) -> String {
     stage::to_svg(&run.player, &run.stage_options(), width, height)
 }
 
-/// Draws the picture that accompanies a scene's stage. If the scene has an ordering game, this is the game's solution.
-/// Otherwise it is the scene's figure, or `None` if the scene is a puzzle or has no figure.
-pub(super) fn scene_figure(run: &GuidedPlayer, width: f64, height: f64) -> Option<String> {
+/// Draws the run that a scene's author wrote. Returns `None` if the run is not a scene.
+pub(super) fn story(run: &GuidedPlayer, width: f64) -> Option<String> {
     let scene = run.playthrough.as_ref()?.scene();
-    if let Some(game) = scene.solved_game(width) {
-        return Some(game.into_svg());
-    }
-    if scene.puzzle.is_some() {
-        return None;
-    }
-
-    let options = FigureOptions {
-        hidden: run.hidden(),
-        card_fields: &scene.header.card,
-        ..FigureOptions::new(width, height)
-    };
-    Some(to_svg(run.figure?, &run.player, &options))
-}
-
-/// Draws the given moments of the run that a scene's author wrote. Returns `None` if the run is not a scene.
-pub(super) fn story(run: &GuidedPlayer, width: f64, moments: Moments) -> Option<String> {
-    let scene = run.playthrough.as_ref()?.scene();
-    let pictures = if moments == Moments::End {
-        scene.pictures()
-    } else {
-        vec![scene.main_picture()]
-    };
+    let pictures = [scene.main_picture()];
     let still = Still {
         width,
         ..Still::new(&pictures)
     };
-    Some(still.draw_scene(scene, &scene.parts[0], moments))
+    Some(still.draw_scene(scene, &scene.parts[0], Moments::Story))
+}
+
+/// Returns the poster of a scene, or else of the run's current moment.
+pub(super) fn poster(run: &GuidedPlayer, kind: BlockKind) -> String {
+    if let Some(playthrough) = &run.playthrough {
+        return poster::of_scene(playthrough.scene(), kind);
+    }
+    let picture = run.figure.map_or(StillKind::Stage, StillKind::Figure);
+    poster::of_run(&run.player, run.stage_options(), picture)
 }

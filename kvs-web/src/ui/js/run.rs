@@ -9,7 +9,6 @@ use std::rc::{Rc, Weak};
 use js_sys::{Function, Object};
 use kvs_draw::command::Command;
 use kvs_draw::player::{Changes, CommandError, Player, statements};
-use kvs_lesson::scene::Moments;
 use kvs_process::time::Time;
 use wasm_bindgen::prelude::*;
 use web_sys::Element;
@@ -20,7 +19,6 @@ use super::pictures::{self, check_size};
 use super::view;
 use crate::model::compare::{Runs, Side};
 use crate::model::embed::with_options;
-use crate::model::first_picture::first_picture;
 use crate::model::guide::GuidedPlayer;
 use crate::model::start::Start;
 use crate::ui::app::{Embedding, Msg};
@@ -238,43 +236,22 @@ impl Run {
         Ok(self.inner.player.guided(|run| pictures::current(run, width, height)))
     }
 
-    /// A scene's second picture as an SVG image: its solved ordering game, or its figure. Undefined if it has neither.
-    #[wasm_bindgen(js_name = figureSvg)]
-    pub fn figure_svg(&self, width: f64, height: f64) -> Result<Option<String>, JsError> {
-        check_size(width, height)?;
-        Ok(self
-            .inner
-            .player
-            .guided(|run| pictures::scene_figure(run, width, height)))
-    }
-
-    /// A scene's first picture, as SVG that relies on the styles of `<kvs-zoo>`. Undefined if the run is not a scene.
-    #[wasm_bindgen(js_name = firstSvg)]
-    pub fn first_svg(&self, width: u32, height: u32) -> Result<Option<String>, JsError> {
-        check_size(width.into(), height.into())?;
-        Ok(self
-            .inner
-            .player
-            .guided(|run| first_picture(run.playthrough.as_ref()?.scene(), width, height)))
-    }
-
     /// Draws the run that the scene's author wrote as an SVG image of the given width, like the command `kvs draw`.
-    /// Pass `"steps"` to draw every step, or `"end"` to draw the final state in each of the scene's pictures. Returns
-    /// undefined if the run is not a scene.
+    /// Returns undefined if the run is not a scene.
     #[wasm_bindgen(js_name = storySvg)]
-    pub fn story_svg(
-        &self,
-        width: f64,
-        #[wasm_bindgen(unchecked_optional_param_type = "\"steps\" | \"end\"")] moments: Option<String>,
-    ) -> Result<Option<String>, JsError> {
+    pub fn story_svg(&self, width: f64) -> Result<Option<String>, JsError> {
         check_size(width, width)?;
-        let moments = match moments.as_deref() {
-            None => Moments::Story,
-            Some("steps") => Moments::Steps,
-            Some("end") => Moments::End,
-            Some(_) => return Err(js_error("the moments of a story are `steps` or `end`")),
-        };
-        Ok(self.inner.player.guided(|run| pictures::story(run, width, moments)))
+        Ok(self.inner.player.guided(|run| pictures::story(run, width)))
+    }
+
+    /// The HTML that stands in for the run inside its `<kvs-zoo>`: while the program loads, in print, and without
+    /// scripts. With `kind`, returns a block `kvs still` or `kvs steps` instead. The page needs `poster.css`.
+    pub fn poster(
+        &self,
+        #[wasm_bindgen(unchecked_optional_param_type = "\"still\" | \"steps\"")] kind: Option<String>,
+    ) -> Result<String, JsError> {
+        let kind = kind.unwrap_or_default().parse().map_err(js_error)?;
+        Ok(self.inner.player.guided(|run| pictures::poster(run, kind)))
     }
 
     // ---- listeners

@@ -1,9 +1,8 @@
 //! Renders the inline markup of captions and explanations: terms in bold, names in italics, and code in monospace.
 
 use kvs_draw::colors::hue;
+use kvs_lesson::emphasis::{InlineStyle, spans};
 use yew::prelude::*;
-
-use crate::model::emphasis::{InlineStyle, spans};
 
 /// Renders a text with its inline markup.
 pub fn rich_text(text: &str) -> Html {

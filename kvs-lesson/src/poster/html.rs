@@ -1,0 +1,69 @@
+//! The pieces of a poster's HTML. Its blocks are all `div` elements, because a page's styles leave those alone.
+
+use kvs_draw::markup::{Element, escape};
+
+use crate::emphasis::{InlineStyle, spans};
+
+/// The width of a picture on a phone, or beside another one, in pixels.
+pub(super) const NARROW: u32 = 350;
+/// The width of a picture that fills a column of text, in pixels.
+pub(super) const WIDE: u32 = 720;
+
+pub(super) fn div(class: &str, content: &str) -> String {
+    format!(r#"<div class="{class}">{content}</div>"#)
+}
+
+/// Draws something in both widths. The style sheet shows the one that suits the page.
+pub(super) fn responsive(draw: &dyn Fn(u32) -> String) -> String {
+    div("kvs-narrow", &draw(NARROW)) + &div("kvs-wide", &draw(WIDE))
+}
+
+/// Converts the inline Markdown of a scene's text.
+pub(super) fn text(markdown: &str) -> String {
+    let mut html = String::new();
+    for (style, content) in spans(markdown) {
+        html += &match style {
+            InlineStyle::Plain => plain(content),
+            InlineStyle::Term => format!("<b>{}</b>", text(content)),
+            InlineStyle::Name => format!("<i>{}</i>", plain(content)),
+            InlineStyle::Code => format!("<code>{}</code>", plain(content)),
+        };
+    }
+    html
+}
+
+/// Escapes a text, also for an attribute, and keeps it on one line.
+pub(super) fn plain(text: &str) -> String {
+    on_one_line(&escape(text))
+}
+
+pub(super) fn on_one_line(html: &str) -> String {
+    html.replace(['\n', '\r'], " ")
+}
+
+/// Prints a picture as an image, without the parts that take clicks and keys.
+pub(super) fn image(mut svg: Element) -> String {
+    remove_controls(&mut svg.children);
+    svg.attributes.retain(|(name, _)| name != "role");
+
+    let mut html = String::new();
+    svg.with("role", "img").print(&mut html);
+    on_one_line(&html)
+}
+
+fn remove_controls(elements: &mut Vec<Element>) {
+    elements.retain(|element| !is_click_target(element));
+    for element in elements {
+        element.attributes.retain(|(name, _)| is_visual(name));
+        remove_controls(&mut element.children);
+    }
+}
+
+fn is_click_target(element: &Element) -> bool {
+    let mut attributes = element.attributes.iter();
+    attributes.any(|(name, value)| name == "class" && matches!(value.as_str(), "reach" | "f-reach" | "f-target"))
+}
+
+fn is_visual(attribute: &str) -> bool {
+    !matches!(attribute.split('-').next(), Some("aria" | "data" | "role" | "tabindex"))
+}

@@ -1,0 +1,116 @@
+//! One moment of a run, from which still pictures are drawn.
+
+use kvs_draw::board::Board;
+use kvs_draw::figure::{self, DisplayMode, Drawing, FigureNote, FigureOptions};
+use kvs_draw::player::Player;
+use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
+use kvs_process::store::Figure;
+use kvs_process::time::Time;
+use kvs_sim::Recording;
+
+use super::{CueEffect, Passage, Scene, StillKind};
+use crate::puzzle::{Attempt, Turn};
+
+/// The height in pixels that a [crowded](stage::is_crowded) stage needs.
+const CROWDED_HEIGHT_MIN: f64 = 440.0;
+
+/// A run that is stopped at one moment.
+pub(crate) struct FreezeFrame<'a> {
+    player: Player,
+    options: StageOptions,
+    notes: Vec<FigureNote<'a>>,
+    /// A puzzle's board, which is drawn in place of the figure of the same kind.
+    board: Option<Board>,
+}
+
+impl<'a> FreezeFrame<'a> {
+    /// Stops a run that isn't part of a scene.
+    pub(crate) fn new(recording: &Recording, at: Time, options: StageOptions) -> Self {
+        let mut player = Player::at(recording.clone(), at);
+        player.finish_seek();
+        Self {
+            player,
+            options,
+            notes: Vec::new(),
+            board: None,
+        }
+    }
+
+    /// Stops the author's run at a time in the last of `passages`. The earlier ones only supply the author's notes.
+    /// `pictures` are those that will be shown together.
+    pub(crate) fn of_scene(scene: &Scene, passages: &'a [Passage], at: Time, pictures: &[StillKind]) -> Self {
+        let passage = &passages[passages.len() - 1];
+        let mut frame = Self::new(&passage.recording, at, StageOptions::default());
+        frame.options = scene.stage_options(&frame.player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
+
+        // Figures show the notes only if there is no stage to show them.
+        if !pictures.contains(&StillKind::Stage) {
+            frame.notes = notes_until(passages, at);
+        }
+        if let Some(puzzle) = &scene.puzzle {
+            let mut attempt = Attempt::solved(puzzle.clone());
+            attempt.take(Turn::Show(attempt.board().steps_ended_by(at)));
+            frame.board = Some(attempt.board());
+        }
+        frame
+    }
+
+    /// Draws a picture of this size in pixels. A figure with many rows, or a stage with many servers, is taller.
+    pub(crate) fn draw(&self, picture: StillKind, width: f64, height: f64) -> Drawing {
+        match picture {
+            StillKind::Stage if stage::is_crowded(self.player.config()) => {
+                self.draw_stage(width, height.max(CROWDED_HEIGHT_MIN))
+            }
+            StillKind::Stage => self.draw_stage(width, height),
+            StillKind::Figure(figure) => self.draw_figure(figure, width, height),
+        }
+    }
+
+    fn draw_stage(&self, width: f64, height: f64) -> Drawing {
+        let without_controls = StageOptions {
+            buttons: Vec::new(),
+            is_locked: true,
+            ..self.options.clone()
+        };
+        let stage = Stage::new(&self.player, &without_controls, width, height);
+        Drawing {
+            root: stage.draw(&Interaction::default()),
+            height: stage.height(),
+            description: "The cluster.".into(),
+            axis: None,
+        }
+    }
+
+    fn draw_figure(&self, figure: Figure, width: f64, height: f64) -> Drawing {
+        if let Some(board) = &self.board
+            && board.figure() == figure
+        {
+            return board.draw_for_export(width, height);
+        }
+        let options = FigureOptions {
+            hidden: &self.options.hidden,
+            card_fields: &self.options.card_fields,
+            notes: &self.notes,
+            mode: DisplayMode::File,
+            ..FigureOptions::new(width, height)
+        };
+        figure::draw(figure, &self.player, &options)
+    }
+}
+
+/// Returns the author's notes that have appeared by the time `at`.
+fn notes_until(passages: &[Passage], at: Time) -> Vec<FigureNote<'_>> {
+    let mut notes = Vec::new();
+    for cue in passages.iter().flat_map(|passage| &passage.cues) {
+        if cue.at <= at
+            && let CueEffect::Note(node, text) = &cue.effect
+        {
+            notes.push(FigureNote {
+                time: cue.at,
+                node: *node,
+                text,
+            });
+        }
+    }
+    notes
+}
