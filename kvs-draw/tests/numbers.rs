@@ -334,20 +334,6 @@ fn versions_show_the_version_that_was_sent_and_not_the_latest_of_its_sender() {
 }
 
 #[test]
-fn lineage_is_figure_3_of_the_dynamo_paper() {
-    let player = run_on_page(include_str!("../../book/src/reference/gallery/dynamo_figure_3.kvs"));
-    let of_paper = [
-        "D1 [Sx 1], written by Alice at Sx, descends from nothing.",
-        "D2 [Sx 2], written by Alice at Sx, descends from D1.",
-        "D3 [Sx 2, Sy 1], written by Alice at Sy, descends from D2.",
-        "D4 [Sx 2, Sz 1], written by Bob at Sz, descends from D2.",
-        "D5 [Sx 3, Sy 1, Sz 1], merged by Alice at Sx, descends from D3 and D4.",
-    ];
-    let description = roomy(Figure::Lineage, &player).description;
-    assert!(description.contains(&of_paper.join(" ")), "{description}");
-}
-
-#[test]
 fn versions_show_the_time_of_the_clock_that_stamped_a_write_and_take_no_text_for_siblings() {
     let store = "zoo replicated values=lww timestamps=wall-clock latency-min=10ms latency-max=10ms";
     let drawing = roomy(

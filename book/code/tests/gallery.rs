@@ -10,7 +10,7 @@ use kvs_sim::schedule::Schedule;
 
 const GALLERY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../src/reference/gallery");
 /// Each figure, and the texts that it must have.
-const FIGURES: [(&str, &[&str]); 8] = [
+const FIGURES: [(&str, &[&str]); 7] = [
     ("raft_figure_8", &["term 1", "term 2", "term 3", "term 4", "was term 2", "was term 4", "3 of 5", "crashed"]),
     ("duelling_proposers", &["ballot 1.1", "ballot 1.2", "ballot 2.1", "accept?", "Oslo leads", "Cairo leads"]),
     (
@@ -34,7 +34,6 @@ const FIGURES: [(&str, &[&str]); 8] = [
             "token too old",
         ],
     ),
-    ("dynamo_figure_3", &["D3 [Sx 2, Sy 1]", "D4 [Sx 2, Sz 1]", "D5 [Sx 3, Sy 1, Sz 1]", "merged by Alice at Sx"]),
     ("raft_figure_7", &["12"]),
     ("chain_repair", &["crashed", "x=1 ✓", "x=2 ✓"]),
     ("vector_clocks", &["a=1", "b=1", "c=1"]),

@@ -18,7 +18,7 @@ use kvs_lesson::workbench::{
 };
 use kvs_lesson::workshop::WorkshopFile;
 use kvs_sim::moves::Move;
-use kvs_sim::schedule::{CodeReplacement, Schedule, Suggestion};
+use kvs_sim::schedule::Schedule;
 
 use crate::effort::effort;
 use crate::scenes::{Checked, ROOT, attacks_on, check_all, scenes_with, server_scenes_with, text_of};
@@ -417,25 +417,25 @@ fn an_error_a_panic_and_a_hostile_text_are_shown_at_the_readers_line() {
     }
 }
 
-/// Returns a suggestion for Raft that also changes the file outside of its hole.
-fn with_new_field(suggestion: &Suggestion) -> Suggestion {
-    let changes =
-        vec![CodeReplacement { old: "role: Role,".into(), new: "role: Role,\n    my_vote: Option<NodeId>,".into() }];
-    Suggestion { changes, ..suggestion.clone() }
+/// Also changes a draft of Raft outside of its hole.
+fn with_new_field(draft: Draft) -> Draft {
+    let before = draft.before.replacen("role: Role,", "role: Role,\n    my_vote: Option<NodeId>,", 1);
+    assert_ne!(before, draft.before);
+    Draft { before, ..draft }
 }
 
 #[test]
 fn a_link_carries_only_the_changes() {
     let Page { scene, bench, .. } = Page::open("raft/two_votes");
     let exercise = bench.exercise();
-    let right = &exercise.hole.suggestions[exercise.solution];
-    for (suggestion, most) in [(right, 200), (&with_new_field(right), 450)] {
-        let shared = AnswerLink { answer: exercise.answer(&exercise.with_suggestion(suggestion)), attack: Vec::new() };
+    let right = exercise.with_suggestion(&exercise.hole.suggestions[exercise.solution]);
+    for (draft, most) in [(right.clone(), 200), (with_new_field(right), 450)] {
+        let shared = AnswerLink { answer: exercise.answer(&draft), attack: Vec::new() };
         let link = shared.to_url("raft.html#votes", &scene);
         assert!(link.len() < most, "{link}");
         assert_eq!(shared.to_url(&link, &scene), link);
         let opened = AnswerLink::from_url(&link, &scene).unwrap().unwrap();
-        assert_eq!(exercise.with_answer(&opened.answer), exercise.with_suggestion(suggestion));
+        assert_eq!(exercise.with_answer(&opened.answer), draft);
         assert!(AnswerLink::from_url(&link[..link.len() - 4], &scene).is_err());
         assert_eq!(AnswerLink::from_url(&link, &Page::open("raft/long_log").scene), Ok(None));
     }
@@ -446,7 +446,7 @@ fn changes_that_no_longer_fit_the_file_are_kept_as_a_comment() {
     let page = Page::open("raft/two_votes");
     let exercise = page.bench.exercise();
     let Answer { code, patch } =
-        exercise.answer(&exercise.with_suggestion(&with_new_field(&exercise.hole.suggestions[0])));
+        exercise.answer(&with_new_field(exercise.with_suggestion(&exercise.hole.suggestions[0])));
     let Draft { before, code: kept, .. } =
         exercise.with_answer(&Answer { code: code.clone(), patch: patch.replace("role: Role", "job: Job") });
     assert_eq!(before, exercise.start.before);

@@ -24,7 +24,7 @@ Examples:
 pub(super) struct Arguments {
     /// A file, `-` for standard input, or a store or FILE.rs for its built-in schedule
     schedule: String,
-    /// The pictures, from top to bottom: stage, time, logs, votes, versions, lineage, ring, lanes, load or disk
+    /// The pictures, from top to bottom: stage, time, logs, votes, versions, ring, lanes, load or disk
     /// [default: the schedule's `figure`, or else the stage]
     #[arg(long, value_name = "PICTURES", value_delimiter = ',')]
     show: Vec<StillKind>,

@@ -29,8 +29,8 @@ pub(super) fn needs_note(run: RunView<'_>, figure: Figure) -> bool {
         // These figures point out the anomaly on their own, so a note would repeat it.
         Figure::Time | Figure::Lanes => false,
         // A read that returns several concurrent values counts as a wrong answer, but showing concurrent values is the
-        // point of these figures. So they only report a wrong answer if the read has missed a write.
-        Figure::Versions | Figure::Lineage => anomaly.kind != AnomalyKind::WrongAnswer || missed_write(run).is_some(),
+        // point of this figure. So it only reports a wrong answer if the read has missed a write.
+        Figure::Versions => anomaly.kind != AnomalyKind::WrongAnswer || missed_write(run).is_some(),
         _ => true,
     }
 }

@@ -16,7 +16,6 @@ mod faults;
 mod labels;
 mod lanes;
 pub mod lattice;
-mod lineage;
 mod load;
 mod logs;
 mod look;
@@ -206,7 +205,6 @@ fn draw_contents(figure: Figure, run: RunView<'_>, canvas: &mut Canvas) -> Figur
         Figure::Logs => without_axis(logs::draw(run, canvas)),
         Figure::Votes => without_axis(votes::draw(run, canvas)),
         Figure::Versions => without_axis(versions::draw(run, canvas)),
-        Figure::Lineage => without_axis(lineage::draw(run, canvas)),
         Figure::Ring => without_axis(ring::draw(run, canvas)),
         Figure::Lanes => without_axis(lanes::draw(run, canvas)),
         Figure::Load => without_axis(load::draw(run, canvas)),

@@ -1,13 +1,12 @@
 //! Checks that the code which a scene refers to exists, without running it.
 //!
-//! A scene's *listing* shows some functions of a source file. It may have a *hole* for the reader to fill in, *folds*
-//! that hide unimportant lines, and suggested answers whose `also` lines change code outside of the hole. All of these
-//! find their code by name or by text, so they can break when the file is edited.
+//! A scene's *listing* shows some functions of a source file. It may have a *hole* for the reader to fill in, and *folds*
+//! that hide unimportant lines. Both find their code by name or by text, so they can break when the file is edited.
 
 use std::iter::zip;
 
 use kvs_interpreter::Error;
-use kvs_sim::schedule::{CodeReplacement, Hole, ShownCode};
+use kvs_sim::schedule::{Hole, ShownCode};
 
 use super::lines::{CODE_PREFIX, keyword_lines, line_number};
 use super::{Mistake, Review};
@@ -75,7 +74,7 @@ fn is_defined(name: &str, listing: &ShownCode, code: &str) -> bool {
 }
 
 /// Checks that the source file contains all code that an exercise refers to: the lines that the reader rewrites
-/// (`hole`), the lines to hide (`fold`), and the text that suggested answers replace (`also`).
+/// (`hole`), and the lines to hide (`fold`).
 fn check_hole_references(hole: &Hole, scene: &Scene, text: &str) -> Result<(), Mistake> {
     let mut folds = Vec::new();
     if let Some(source) = SourceFile::from_scene(scene) {
@@ -95,16 +94,6 @@ fn check_hole_references(hole: &Hole, scene: &Scene, text: &str) -> Result<(), M
         if count_outside_hole(&code) != 1 {
             let message = "the lines of a fold must be outside the hole, and appear only once in the file";
             return Err(Mistake::new(line.number, message));
-        }
-    }
-
-    let changes = hole.suggestions.iter().flat_map(|suggestion| &suggestion.changes);
-    for (line, CodeReplacement { old, .. }) in zip(keyword_lines("also", text), changes) {
-        if count_outside_hole(old) == 0 {
-            return Err(Mistake::new(
-                line.number,
-                format!("the file has no `{old}` outside of the hole"),
-            ));
         }
     }
     Ok(())

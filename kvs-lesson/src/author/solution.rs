@@ -36,7 +36,7 @@ pub(super) fn follow_solution(reader: &mut SimulatedReader, solution: &[Line]) -
 /// Carries out the first of `lines`. Returns the number of lines done, since one button may execute several.
 fn follow_next(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, PlayError> {
     match &lines[0].statement {
-        Statement::Ask { .. } | Statement::Note { .. } | Statement::Highlight(_) => {}
+        Statement::Ask { .. } | Statement::Note { .. } => {}
         Statement::Run(span) => wait_for_span(reader, *span)?,
         Statement::Settle => wait_for_expectation(reader, &Statement::ExpectAgree(true))?,
         // A request needs a click. It can also have an expected reply, so match it before the next arm, which would

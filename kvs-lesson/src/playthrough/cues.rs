@@ -1,17 +1,16 @@
-//! The methods of [`Playthrough`] that decide which of the author's notes and highlights are visible.
+//! The methods of [`Playthrough`] that decide which of the author's notes are visible.
 //!
-//! Each is a [`Cue`] that takes effect at some time in a passage. Notes and highlights describe the author's run, so
+//! Each is a [`Cue`] that takes effect at some time in a passage. Notes describe the author's run, so
 //! they disappear as soon as the reader changes it.
 
 use std::iter;
 
 use kvs_draw::player::Player;
-use kvs_draw::player::statements::Highlight;
 use kvs_draw::stage::StageOptions;
 use kvs_process::time::Time;
 
 use super::{PassageState, Playthrough, Success};
-use crate::scene::{Cue, CueEffect};
+use crate::scene::Cue;
 
 impl Playthrough {
     /// Returns the options for drawing the stage, including the notes that are currently visible.
@@ -25,17 +24,6 @@ impl Playthrough {
             is_locked: self.is_locked(),
             ..options
         }
-    }
-
-    /// Returns the part of the picture that the author has most recently highlighted in this passage.
-    pub fn highlight(&self, now: Time) -> Option<&Highlight> {
-        if self.has_acted {
-            return None;
-        }
-        self.past_cues(now).rev().find_map(|cue| match &cue.effect {
-            CueEffect::Highlight(highlight) => Some(highlight),
-            _ => None,
-        })
     }
 
     /// Returns the cues of the current passage that have taken effect by `now`, oldest first.

@@ -6,8 +6,6 @@
 
 use std::mem;
 
-use kvs_draw::player::Player;
-use kvs_draw::player::statements::{Highlight, parse_highlight};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
@@ -47,7 +45,7 @@ pub struct Passage {
     pub to: Time,
     /// The run without the inputs of later passages.
     pub recording: Recording,
-    /// The passage's notes, highlights and slider movements, in order.
+    /// The passage's notes and slider movements, in order.
     pub cues: Vec<Cue>,
 }
 
@@ -103,8 +101,6 @@ pub struct Cue {
 pub enum CueEffect {
     /// A note appears at a node.
     Note(NodeId, String),
-    /// A part of the picture is highlighted.
-    Highlight(Highlight),
     /// A slider moves.
     Slider {
         /// The index of the slider among the header's controls.
@@ -250,11 +246,6 @@ impl Passage {
         self.to = runner.now();
         let effect = match statement {
             Statement::Note { node, text } => Some(CueEffect::Note(*node, text.clone())),
-            Statement::Highlight(part) => {
-                let found = parse_highlight(&Player::new(self.recording.clone()), part);
-                debug_assert!(found.is_ok(), "the parser has accepted `{part}`");
-                found.ok().map(CueEffect::Highlight)
-            }
             Statement::Set { .. } => {
                 self.plays_from = self.to;
                 None

@@ -11,7 +11,7 @@ use std::ops::Range;
 
 use diffy::{DiffOptions, Line, Patch};
 use kvs_process::store::ClusterConfig;
-use kvs_sim::schedule::{CodeReplacement, FoldedLines, Hole, ShownCode, Suggestion};
+use kvs_sim::schedule::{FoldedLines, Hole, ShownCode, Suggestion};
 use serde::{Deserialize, Serialize};
 
 use super::excerpt::{find_excerpt, indent_of, line_number};
@@ -186,16 +186,7 @@ impl Exercise {
 
     /// Returns the file with one of the author's suggestions applied.
     pub fn with_suggestion(&self, suggestion: &Suggestion) -> Draft {
-        let mut draft = self.with_code(&suggestion.code);
-        for CodeReplacement { old, new } in &suggestion.changes {
-            let part = if draft.before.contains(old) {
-                &mut draft.before
-            } else {
-                &mut draft.after
-            };
-            *part = part.replacen(old, new, 1);
-        }
-        draft
+        self.with_code(&suggestion.code)
     }
 
     /// Returns the file with the book's answer.

@@ -19,8 +19,6 @@ pub enum Figure {
     /// The versions that each replica has held, with their vector clocks.
     #[default]
     Versions,
-    /// The graph of the versions of a key: which descends from which.
-    Lineage,
     /// The owner of each key, and the keys that move.
     Ring,
     /// Transactions side by side, with their locks and dependencies.
@@ -33,12 +31,11 @@ pub enum Figure {
 
 impl Figure {
     /// All figures.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 8] = [
         Self::Time,
         Self::Logs,
         Self::Votes,
         Self::Versions,
-        Self::Lineage,
         Self::Ring,
         Self::Lanes,
         Self::Load,
@@ -62,7 +59,6 @@ impl Figure {
             Self::Logs => "The logs",
             Self::Votes => "The votes",
             Self::Versions => "The versions",
-            Self::Lineage => "The version history",
             Self::Ring => "Where the keys live",
             Self::Lanes => "The transactions",
             Self::Load => "The load",
@@ -75,7 +71,6 @@ impl Figure {
         let default = Self::default_for(config);
         let suits = |figure: &Self| match figure {
             Self::Ring => config.sharding.is_some(),
-            Self::Lineage if default == Self::Versions => true,
             Self::Time | Self::Disk | Self::Load => true,
             _ => *figure == default,
         };

@@ -48,8 +48,8 @@ pub use self::run::{
     ScheduleOutcome,
 };
 pub use self::scene::{
-    AllowedMove, ChapterRole, CodeReplacement, Control, Excerpt, FoldedLines, Hole, OptionControl, OrderTask,
-    SceneButton, SceneHeader, ShownCode, Slider, Suggestion, TimerButton,
+    AllowedMove, ChapterRole, Control, Excerpt, FoldedLines, Hole, OptionControl, OrderTask, SceneButton, SceneHeader,
+    ShownCode, Slider, Suggestion, TimerButton,
 };
 pub use self::statement::{ExpectedOutcome, QuizAnswer, ServerFault, Statement, Task};
 pub use self::vocabulary::{message_kinds, timer_names};

@@ -216,17 +216,6 @@ pub struct Suggestion {
     pub answer: QuizAnswer,
     /// The suggested code, line by line, which is inserted where the reader would type.
     pub code: Vec<String>,
-    /// Edits that the suggestion needs elsewhere in the file, such as a new field.
-    pub changes: Vec<CodeReplacement>,
-}
-
-/// An edit that replaces the first occurrence of a text in a file.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct CodeReplacement {
-    /// The text to find.
-    pub old: String,
-    /// The text to put in its place.
-    pub new: String,
 }
 
 /// A button that executes statements.

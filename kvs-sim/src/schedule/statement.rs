@@ -78,8 +78,6 @@ pub enum Statement {
     Set { option: String, value: String },
     /// Shows a note next to a node.
     Note { node: NodeId, text: String },
-    /// Highlights the node, link or messages that this text names.
-    Highlight(String),
     /// Expects that a read of `key` at this server would return `values`.
     ExpectStored { node: NodeId, key: Key, values: Vec<Value> },
     /// Expects that all running replicas have the same data or, if `false`, that they don't.

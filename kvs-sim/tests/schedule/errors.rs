@@ -134,10 +134,6 @@ fn parse_errors_name_the_position_and_what_was_expected() {
             "line 3, column 1: `set` must be in the solution of a task",
         ),
         (
-            "highlight R1-R9",
-            "line 1, column 11: expected a node, a link such as R1-R2, or messages",
-        ),
-        (
             "ask \"What?\"\nwrong \"a\": \"so\"\nwrong \"b\": \"so\"",
             "line 1, column 1: this line needs one `right` answer",
         ),

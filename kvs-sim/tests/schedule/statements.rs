@@ -155,8 +155,6 @@ goal Bob 1
 goal linearizable holds
 done \"The quorums meet.\"
 note R3 \"lacks it\"
-highlight R1-R3
-highlight Request Bob->*
 set read-quorum=2
 expect Bob 1
 ask \"Why?\"

@@ -215,8 +215,7 @@ fn is_allowed_in_control(statement: &Statement) -> bool {
         | Statement::Ask { .. }
         | Statement::Task(_)
         | Statement::Set { .. }
-        | Statement::Note { .. }
-        | Statement::Highlight(_) => false,
+        | Statement::Note { .. } => false,
         _ => !statement.has_expectation(),
     }
 }

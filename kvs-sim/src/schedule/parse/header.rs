@@ -13,7 +13,7 @@ use crate::schedule::{AllowedMove, OrderTask, ParseProblem, SceneHeader, TimerBu
 use crate::{AutoDelivery, Sim};
 
 /// The keywords of all lines that must come before the first statement.
-pub(super) const HEADER_KEYWORDS: [&str; 29] = [
+pub(super) const HEADER_KEYWORDS: [&str; 28] = [
     "zoo",
     "seed",
     "names",
@@ -30,7 +30,6 @@ pub(super) const HEADER_KEYWORDS: [&str; 29] = [
     "hole",
     "fold",
     "suggestion",
-    "also",
     "attack",
     "carry",
     "order",
@@ -70,7 +69,6 @@ impl Cursor<'_> {
             "hole" => self.hole_line(header)?,
             "fold" => self.fold_line(header)?,
             "suggestion" => self.suggestion_line(header)?,
-            "also" => self.also_line(header)?,
             "attack" => self.attack_line(header)?,
             "servers" => self.servers_line(header)?,
             "carry" => self.carry_line(header)?,

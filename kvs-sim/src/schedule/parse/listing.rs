@@ -1,14 +1,14 @@
 //! Parses the header lines that show a store's code and turn it into an exercise.
 //!
 //! The lines build on each other, so their order matters. `listing` names the functions to show, and `hole` marks the
-//! lines in them that the reader must write. `fold`, `suggestion`, `attack` and `servers` then add to the [`Hole`], and
-//! `also` adds to the last suggestion. Each line is parsed by a method of [`Cursor`], which starts after the keyword.
+//! lines in them that the reader must write. `fold`, `suggestion`, `attack` and `servers` then add to the [`Hole`].
+//! Each line is parsed by a method of [`Cursor`], which starts after the keyword.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use super::cursor::{Cursor, Parsed};
-use crate::schedule::{ChapterRole, CodeReplacement, Excerpt, FoldedLines, Hole, SceneHeader, ShownCode, Suggestion};
+use crate::schedule::{ChapterRole, Excerpt, FoldedLines, Hole, SceneHeader, ShownCode, Suggestion};
 
 impl Cursor<'_> {
     /// Parses the rest of a line such as `listing "raft.rs" on_vote on_append`.
@@ -91,20 +91,7 @@ impl Cursor<'_> {
         hole.suggestions.push(Suggestion {
             answer,
             code: Vec::new(),
-            changes: Vec::new(),
         });
-        Ok(())
-    }
-
-    /// Parses the rest of a line such as `also "old code" -> "new code"`.
-    pub(super) fn also_line(&mut self, header: &mut SceneHeader) -> Parsed<()> {
-        let Some(suggestion) = header.hole_mut().and_then(|hole| hole.suggestions.last_mut()) else {
-            return self.expected("a `suggestion` above this line");
-        };
-        let old = self.text("the code to replace")?;
-        self.expect_sign("->")?;
-        let new = self.text("the new code")?;
-        suggestion.changes.push(CodeReplacement { old, new });
         Ok(())
     }
 

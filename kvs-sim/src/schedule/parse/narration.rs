@@ -1,11 +1,9 @@
-//! The methods of [`Cursor`] that parse the lines that address the reader of a scene: captions, questions, tasks and
-//! highlights.
+//! The methods of [`Cursor`] that parse the lines that address the reader of a scene: captions, questions and tasks.
 //!
 //! A question or a task spans several lines. Its first line creates the statement, and each [`ContinuationLine`] below
 //! adds an answer, a goal or the success message.
 
 use alloc::string::String;
-use alloc::vec::Vec;
 
 use super::cursor::{Cursor, Parsed};
 use crate::schedule::tokens::Token;
@@ -71,33 +69,6 @@ impl Cursor<'_> {
         self.expect_sign(":")?;
         let why = self.prose("an explanation")?;
         Ok(Some(QuizAnswer { text, why, is_right }))
-    }
-
-    /// Parses the rest of a `highlight` line: a node, a link such as `R1-R2`, or a message pattern.
-    pub(super) fn highlight(&mut self) -> Parsed<Statement> {
-        let start = self.position();
-        let tokens = self.remaining();
-        if tokens.len() == 1 && self.peek_word().is_some_and(|word| self.is_node_or_link(word)) {
-            self.advance();
-        } else if self.pattern().is_err() {
-            self.rewind_to(start);
-            return self.expected("a node, a link such as R1-R2, or messages such as `Rumor R1->R2`");
-        }
-
-        // The node, link or pattern was only parsed to validate it. `Statement::Highlight` stores it as text.
-        let consumed = &tokens[..self.position() - start];
-        let words: Vec<&str> = consumed
-            .iter()
-            .map(|located| match &located.token {
-                Token::Word(word) | Token::Quoted(word) => word.as_str(),
-                Token::Sign(sign) => sign,
-            })
-            .collect();
-        Ok(Statement::Highlight(words.join(" ")))
-    }
-
-    fn is_node_or_link(&self, word: &str) -> bool {
-        word.splitn(2, '-').all(|name| self.names.node(name).is_some())
     }
 
     /// Parses a quoted text for the reader. If the store shows its nodes under names such as Berlin, IDs such as `R1`

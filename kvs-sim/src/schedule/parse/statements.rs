@@ -120,7 +120,6 @@ impl Cursor<'_> {
                 node: self.node()?,
                 text: self.prose("a note")?,
             },
-            "highlight" => self.highlight()?,
             "expect" => self.expectation()?,
 
             _ => match parse_fate(keyword) {

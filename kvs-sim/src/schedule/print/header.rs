@@ -12,8 +12,8 @@ use kvs_process::store::Names;
 
 use super::statement::pattern_text;
 use crate::schedule::{
-    AllowedMove, ChapterRole, CodeReplacement, Control, Excerpt, FoldedLines, Hole, OptionControl, OrderTask,
-    SceneButton, SceneHeader, ShownCode, Slider, Suggestion, TimerButton,
+    AllowedMove, ChapterRole, Control, Excerpt, FoldedLines, Hole, OptionControl, OrderTask, SceneButton, SceneHeader,
+    ShownCode, Slider, Suggestion, TimerButton,
 };
 
 /// Writes all of `header` except `title` and `rule`, which go at the very top of the schedule.
@@ -182,13 +182,10 @@ impl fmt::Display for Hole {
         for line in &self.code {
             writeln!(f, "| {line}")?;
         }
-        for Suggestion { answer, code, changes } in &self.suggestions {
+        for Suggestion { answer, code } in &self.suggestions {
             writeln!(f, "suggestion {answer}")?;
             for line in code {
                 writeln!(f, "| {line}")?;
-            }
-            for CodeReplacement { old, new } in changes {
-                writeln!(f, "also {} -> {}", in_quotes(old), in_quotes(new))?;
             }
         }
         Ok(())

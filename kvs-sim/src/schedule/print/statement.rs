@@ -87,7 +87,6 @@ impl fmt::Display for NamedStatement<'_> {
             Statement::Task(task) => self.write_task(f, task),
             Statement::Set { option, value } => write!(f, "set {option}={value}"),
             Statement::Note { node, text } => write!(f, "note {} {}", name(node), in_quotes(text)),
-            Statement::Highlight(target) => write!(f, "highlight {target}"),
 
             Statement::ExpectStored { node, key, values } => {
                 write!(f, "expect {} {key} = {}", name(node), DisplayValues(values))

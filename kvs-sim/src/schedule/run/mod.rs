@@ -218,8 +218,8 @@ impl<'a> Interpreter<'a> {
                 Ok(())
             }
 
-            // These are handled elsewhere: scenes draw notes and highlights, and `explore::verify` checks violations.
-            Statement::Note { .. } | Statement::Highlight(_) | Statement::ExpectViolation(_) => Ok(()),
+            // These are handled elsewhere: scenes draw notes, and `explore::verify` checks violations.
+            Statement::Note { .. } | Statement::ExpectViolation(_) => Ok(()),
         }
     }
 

@@ -73,7 +73,7 @@ impl Stages {
 #[derive(Default)]
 pub(super) struct StageCanvas {
     pub(super) canvas: DomCanvas,
-    /// The node, link or messages that the embedding page wants highlighted. This overrides the scene's own highlight.
+    /// The node, link or messages that the embedding page wants highlighted.
     pub(super) highlight: Highlight,
     interaction: Interaction,
     /// Whether the menu of the selected part is open.
@@ -212,14 +212,7 @@ impl StageCanvas {
         if run.player.is_seeking() {
             return Ok(());
         }
-        let scene_highlight = run
-            .playthrough
-            .as_ref()
-            .and_then(|playthrough| playthrough.highlight(run.player.now()));
-        self.interaction.highlight = match scene_highlight {
-            Some(highlight) if self.highlight == Highlight::Nothing => highlight.clone(),
-            _ => self.highlight.clone(),
-        };
+        self.interaction.highlight = self.highlight.clone();
         self.interaction.anomaly = run
             .explanation
             .as_ref()
