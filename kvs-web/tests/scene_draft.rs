@@ -102,13 +102,14 @@ fn a_random_run_becomes_a_scene_with_the_same_replies_and_no_absolute_times() {
     }
 }
 
-const STORIES: [(&str, &str); 3] = [
+const STORIES: [(&str, &str); 4] = [
     ("replicated", "heal; Bob: get cart"),
     (
         "linearizable",
         "crash Proposer1; Bob: get cart; cut Alice | Proxy; Alice: put cart=tea; heal",
     ),
     ("sharded", "crash Lima; Alice: get cart; restart Lima"),
+    ("sharded", "join Oslo"),
 ];
 
 #[test]
@@ -177,4 +178,16 @@ fn an_election_is_told_in_several_steps() {
     let steps = &draft.storyboard.steps[draft.first_step..];
     assert_eq!(steps[0].caption, "Proposer1 crashes. It was the leader.");
     assert!(steps[2].caption.contains("wins the election"), "{steps:#?}");
+}
+
+#[test]
+fn after_a_restart_the_scene_begins_with_the_first_action() {
+    let mut author = Author::open("replicated");
+    author.apply(Command::Restart);
+    author.play("put a=1; put b=2; put c=3; put d=4");
+
+    let draft = author.draft();
+
+    assert_eq!(draft.first_step, 0);
+    assert_eq!(draft.introduction, "The store is still empty.");
 }

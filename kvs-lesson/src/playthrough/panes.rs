@@ -7,7 +7,7 @@ use kvs_process::store::Figure;
 use kvs_sim::schedule::Statement;
 
 use super::{PassageState, Playthrough};
-use crate::scene::FIRST_PASSAGE;
+use crate::scene::{FIRST_PASSAGE, PassageText};
 
 /// An area of a scene that has its own tab.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,6 +84,16 @@ impl Playthrough {
         // A scene with buttons and a single caption is meant for free play on the stage.
         let has_single_passage = self.current_part().last_index() == FIRST_PASSAGE;
         if has_stage_buttons && has_single_passage && self.text_above().question.is_none() {
+            return false;
+        }
+
+        // The cards on the stage show the logs, too, along with the faults and replies that captions tell of.
+        let has_question = self
+            .current_part()
+            .passages
+            .iter()
+            .any(|passage| matches!(passage.text, PassageText::Ask(_)));
+        if figure == Figure::Logs && !has_question {
             return false;
         }
 

@@ -12,7 +12,7 @@ use kvs_sim::schedule::{SceneButton, Statement};
 use super::html::{NARROW, div, image, on_one_line, plain, responsive, text};
 use crate::author::SimulatedReader;
 use crate::playthrough::{TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};
-use crate::scene::Scene;
+use crate::scene::{FreezeFrame, Scene, StillKind};
 use crate::workbench::{TaskReply, Workbench};
 
 /// The height of the picture in pixels. The style sheet scales it to the room that is left.
@@ -118,10 +118,17 @@ fn first_picture(scene: &Rc<Scene>) -> String {
         if let Some(diagram) = playthrough.puzzle_diagram() {
             return image(diagram.board().draw(width.into(), HEIGHT.into()).root);
         }
-        // Beside a figure, the stage is narrow on every screen.
-        let width = if scene.header.figure.is_some() { NARROW } else { width };
-        let options = playthrough.stage_options(&reader.player);
-        image(Stage::new(&reader.player, &options, width.into(), HEIGHT.into()).draw(&Interaction::default()))
+        let player = &reader.player;
+        let options = playthrough.stage_options(player);
+        let stage =
+            |width: u32| image(Stage::new(player, &options, width.into(), HEIGHT.into()).draw(&Interaction::default()));
+        match scene.header.figure {
+            Some(figure) if width > NARROW => {
+                let frame = FreezeFrame::new(player.recording(), player.now(), options.clone());
+                stage(NARROW) + &image(frame.draw(StillKind::Figure(figure), NARROW.into(), HEIGHT.into()).root)
+            }
+            _ => stage(width),
+        }
     })
 }
 

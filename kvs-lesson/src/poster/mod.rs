@@ -28,7 +28,7 @@ pub enum BlockKind {
     Scene,
     /// `kvs still`: the scene's main picture, for each caption unless it shows the whole run at once.
     Still,
-    /// `kvs steps`: the scene's main picture, for each caption.
+    /// `kvs steps`: the stage and the scene's figure, for each caption.
     Steps,
 }
 

@@ -41,8 +41,8 @@ pub(super) fn render(scene: &Scene, kind: BlockKind) -> String {
 /// Draws one of the scene's runs. A picture of the run's history is only needed once, at the end.
 fn run(scene: &Scene, part: &ScenePart, kind: BlockKind) -> String {
     let pictures = match kind {
-        BlockKind::Scene => scene.pictures(),
-        BlockKind::Still | BlockKind::Steps => vec![scene.main_picture()],
+        BlockKind::Scene | BlockKind::Steps => scene.pictures(),
+        BlockKind::Still => vec![scene.main_picture()],
     };
     let passages = &part.passages[FIRST_PASSAGE..];
     let ending = FreezeFrame::of_scene(scene, &part.passages, part.last().to, &pictures);

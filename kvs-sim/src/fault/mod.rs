@@ -40,6 +40,8 @@ pub struct FaultStory {
     pub steps: Vec<FaultStep>,
     /// What clients can do after the last step, and what stops them. It may be empty.
     pub conclusion: String,
+    /// Whether some requests get no reply after the last step.
+    pub blocks_requests: bool,
     /// Why the store works that way, in its own words. It may be empty.
     pub reason: String,
 }
@@ -115,21 +117,22 @@ impl FaultStory {
         }
 
         let narrator = Narrator::new(&recorder.log, recording, Quoting::Brief);
-        let (conclusion, reason) = outlook::conclude(
+        let outlook = outlook::conclude(
             &settled,
             recording,
             trade_off,
             lasting_wait(&recorder).filter(|_| !selection.has_traffic),
             &narrator,
         );
-        let reason = if reason.is_empty() {
+        let reason = if outlook.reason.is_empty() {
             selection.election_reason.into()
         } else {
-            reason
+            outlook.reason
         };
         (!steps.is_empty()).then_some(Self {
             steps,
-            conclusion,
+            conclusion: outlook.conclusion,
+            blocks_requests: outlook.blocks_requests,
             reason,
         })
     }

@@ -42,15 +42,22 @@ impl Access {
     }
 }
 
-/// Returns what clients can do at the current moment of `replay`, and the store's reason for that. `trade_off` is the
-/// one that servers have stated before the fault.
+/// The end of a [`FaultStory`](super::FaultStory), which documents the fields.
+pub(super) struct Outlook {
+    pub(super) conclusion: String,
+    pub(super) reason: String,
+    pub(super) blocks_requests: bool,
+}
+
+/// Finds out what clients can do at the current moment of `replay`. `trade_off` is the one that servers have stated
+/// before the fault.
 pub(super) fn conclude(
     replay: &Replay,
     recording: &Recording,
     trade_off: Option<&'static str>,
     lasting_wait: Option<Shortfall>,
     narrator: &Narrator<'_>,
-) -> (String, String) {
+) -> Outlook {
     let keys = sample_keys(replay, recording);
     let mut trials = Trials {
         replay,
@@ -106,7 +113,11 @@ pub(super) fn conclude(
         _ => {}
     }
     reasons.dedup();
-    (text.finish(), reasons.join(" ").trim().into())
+    Outlook {
+        conclusion: text.finish(),
+        reason: reasons.join(" ").trim().into(),
+        blocks_requests: is_stuck,
+    }
 }
 
 /// Returns a clause such as "can read and write `pin`, and can read but not write `cart`".

@@ -3,6 +3,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use kvs_process::message::Message;
 use kvs_process::model::Outcome;
 use kvs_process::status::Blocked;
 use kvs_process::time::Span;
@@ -52,6 +53,12 @@ fn why_answered(graph: &CausalGraph<'_>, narrator: &Narrator<'_>) -> Option<Stri
     {
         let [from, to] = [from, to].map(|node| narrator.name(node));
         return Some(format!("At first, {from} couldn't reach {to}."));
+    }
+    for sent in &graph.log.messages {
+        if sent.to == graph.client && matches!(sent.message, Message::Redirect { .. }) {
+            let [client, server] = [sent.to, sent.from].map(|node| narrator.name(node));
+            return Some(format!("At first, {server} told {client} to ask another server."));
+        }
     }
     if graph
         .log

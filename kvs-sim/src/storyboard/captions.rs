@@ -5,12 +5,11 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 use kvs_process::message::Call;
-use kvs_process::model::DisplayValues;
 use kvs_process::process::NodeId;
 use kvs_process::store::Names;
 use kvs_process::time::Time;
 
-use super::{changed_requests, requested_keys};
+use super::{changed_requests, data};
 use crate::fault::FaultStory;
 use crate::narrator::{inputs, messages};
 use crate::path::{PathEnd, RequestSummary};
@@ -19,8 +18,6 @@ use crate::{Input, Replay, Runner};
 
 /// A sentence is left out if it would make the caption longer than this many bytes.
 const CAPTION_LEN_MAX: usize = 260;
-/// The most changes of roles after a fault that get a caption of their own.
-const ROLE_CHANGES_MAX: usize = 3;
 
 /// A caption for the part of a step up to some moment.
 pub(super) struct Caption {
@@ -53,7 +50,7 @@ pub(super) fn describe(earlier: &[Runner], after: &Runner) -> Vec<Caption> {
             }
             // The story of a fault includes the other faults of its instant.
             _ if FaultStory::begins_with(input) => fault = fault.or_else(|| step.fault_story(&replay)),
-            _ => step.sentences.extend(step.other_input(input)),
+            _ => step.sentences.extend(step.other_input(input, before)),
         }
         replay.step(after.recording(), &mut ());
     }
@@ -63,9 +60,9 @@ pub(super) fn describe(earlier: &[Runner], after: &Runner) -> Vec<Caption> {
     }
     let mut conclusion = None;
     if let Some(story) = fault {
-        conclusion = step.tell_fault(story);
-    } else if !has_request {
-        step.sentences.extend(new_data(before, after));
+        conclusion = step.tell_fault(&story);
+    } else if !has_request || after.config().replication().gossips() {
+        step.sentences.extend(data::changes(before, after));
     }
     step.sentences.extend(step.late_replies(before));
     step.sentences.extend(conclusion);
@@ -73,36 +70,32 @@ pub(super) fn describe(earlier: &[Runner], after: &Runner) -> Vec<Caption> {
     step.captions
 }
 
-/// Says which servers have got other values since `before`, as in "Oslo and Lima now have `x = 1`."
-pub(super) fn new_data(before: &Runner, after: &Runner) -> Vec<String> {
-    let names = Names::new(after.config());
-    let keys = requested_keys(after);
-    let mut groups: Vec<(Vec<String>, Vec<String>)> = Vec::new();
-    for server in after.config().server_ids() {
-        let read = |run: &Runner, key| Some(run.world().node(server).as_server()?.read(key).values()?.to_vec());
-        let mut entries = Vec::new();
-        for &key in &keys {
-            let values = read(after, key).unwrap_or_default();
-            if !values.is_empty() && read(before, key).as_ref() != Some(&values) {
-                entries.push(format!("`{key} = {}`", DisplayValues(&values)));
-            }
-        }
-        if entries.is_empty() {
-            continue;
-        }
-        let name = names.name(server).into();
-        match groups.iter_mut().find(|(_, others)| *others == entries) {
-            Some((servers, _)) => servers.push(name),
-            None => groups.push((vec![name], entries)),
-        }
-    }
-
+/// Describes the state in which a scene begins.
+pub(super) fn introduce(run: &Runner) -> String {
     let mut sentences = Vec::new();
-    for (servers, entries) in groups {
-        let verb = if servers.len() == 1 { "has" } else { "have" };
-        sentences.push(format!("{} now {verb} {}.", list(servers), list(entries)));
+    if run.config().sharding.is_none()
+        && let Some(leader) = run.leader()
+    {
+        sentences.push(format!("{} is the leader.", Names::new(run.config()).name(leader)));
     }
-    sentences
+    sentences.extend(data::holdings(run));
+    if run.history().operations().is_empty() {
+        sentences.push("The store is still empty.".into());
+    }
+    join(sentences)
+}
+
+/// Joins as many sentences as fit into a caption.
+fn join(sentences: Vec<String>) -> String {
+    let mut text = String::new();
+    for sentence in sentences {
+        if !sentence.is_empty() && text.len() + sentence.len() < CAPTION_LEN_MAX {
+            text += &sentence;
+            text.push(' ');
+        }
+    }
+    text.pop();
+    text
 }
 
 struct Step<'a> {
@@ -144,37 +137,42 @@ impl Step<'_> {
         FaultStory::find(replay.clone(), &crashed, self.after.recording())
     }
 
-    /// Tells a fault, and what comes of it within this step. Returns the conclusion if the store has settled by then.
-    fn tell_fault(&mut self, FaultStory { steps, conclusion, .. }: FaultStory) -> Option<String> {
+    /// Tells a fault, and what comes of it within this step. Returns the conclusion if it is that requests are stuck.
+    fn tell_fault(&mut self, story: &FaultStory) -> Option<String> {
+        let steps = &story.steps;
         let shown = steps.partition_point(|step| step.at <= self.after.now());
-        let role_changes: Vec<usize> = (1..shown).filter(|index| steps[*index].changes_role).collect();
 
+        // Of an election, the start and the result each get a picture.
+        let mut role_changes = (1..shown).filter(|index| steps[*index].changes_role);
         let mut told = 0;
         self.sentences.push(steps[told].sentence.clone());
-        for &next in &role_changes[role_changes.len().saturating_sub(ROLE_CHANGES_MAX)..] {
+        for next in role_changes.next().into_iter().chain(role_changes.next_back()) {
             self.end_caption(Some(steps[told].at..steps[told + 1].at));
             self.sentences.push(steps[next].sentence.clone());
             told = next;
         }
-        if role_changes.is_empty() {
-            self.sentences.extend(new_data(self.earlier.last()?, self.after));
-        }
-        (shown == steps.len()).then_some(conclusion)
+        self.sentences.extend(data::changes(self.earlier.last()?, self.after));
+
+        // In a scene, bold type is for new terms.
+        (story.blocks_requests && shown == steps.len()).then(|| story.conclusion.replace("**", ""))
     }
 
     fn end_caption(&mut self, fits: Option<Range<Time>>) {
-        let mut text = String::new();
-        for sentence in self.sentences.drain(..) {
-            if !sentence.is_empty() && text.len() + sentence.len() < CAPTION_LEN_MAX {
-                text += &sentence;
-                text.push(' ');
-            }
-        }
-        text.pop();
+        let text = join(core::mem::take(&mut self.sentences));
         self.captions.push(Caption { text, fits });
     }
 
-    fn other_input(&self, input: &Input) -> Option<String> {
+    fn other_input(&self, input: &Input, before: &Runner) -> Option<String> {
+        if let Input::View { view, to } = input
+            && to.is_empty()
+            && let Some(old) = before.sim().newest_view()
+            && old.nodes().all(|server| view.shard_of(server).is_some())
+            && view.nodes().count() > old.nodes().count()
+        {
+            let added = view.nodes().filter(|server| old.shard_of(*server).is_none());
+            let names = list(added.map(|server| self.names.name(server).into()).collect());
+            return Some(format!("A new configuration adds {names}."));
+        }
         Some(capitalize(inputs::describe(input, None, &self.names)?) + ".")
     }
 

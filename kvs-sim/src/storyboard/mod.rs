@@ -5,6 +5,7 @@
 //! election. So it is rehearsed, and keeps more digits until it tells the same story as the recording.
 
 mod captions;
+mod data;
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -98,6 +99,17 @@ impl Storyboard {
     /// Returns the names of the nodes.
     pub fn names(&self) -> Names {
         self.setup.names()
+    }
+
+    /// Suggests a caption for the state before the step at the index `first_step`. It may be empty.
+    pub fn introduction(&self, first_step: usize) -> String {
+        let mut setup = self.setup.clone();
+        for step in &self.steps[..first_step] {
+            append(&mut setup, step.statements.iter().cloned());
+        }
+        let mut interpreter = Interpreter::new(&setup, &mut ());
+        while interpreter.execute_next_line(&mut ()) {}
+        captions::introduce(interpreter.runner())
     }
 
     /// Returns the scene that begins with the step at the index `first_step`. The earlier steps become its setup, whose
@@ -264,7 +276,7 @@ fn split_after_reads(scripts: Vec<Vec<Statement>>, states: &[Runner]) -> Vec<Vec
             ..,
         ] = &script[..]
             && !call.op.is_write()
-            && !captions::new_data(&states[0], &states[1]).is_empty()
+            && !data::changes(&states[0], &states[1]).is_empty()
         {
             split.push(vec![script.remove(0)]);
         }

@@ -35,6 +35,7 @@ impl SceneDraft {
         let storyboard = Storyboard::new(&run.recording_so_far(), run.player.now())?;
         let prepared = run.prepared_inputs();
         let first_own = storyboard.steps.iter().position(|step| step.inputs_before >= prepared);
+        let first_step = first_own.unwrap_or(0);
 
         let outcome = storyboard.schedule(0, "").run(&mut ());
         let mut at_end = Player::at(outcome.recording, outcome.end);
@@ -44,9 +45,9 @@ impl SceneDraft {
 
         Some(Self {
             suggestions: storyboard.steps.iter().map(|step| step.caption.clone()).collect(),
+            introduction: storyboard.introduction(first_step),
             storyboard,
-            first_step: first_own.unwrap_or(0),
-            introduction: "This is how things stand at first.".into(),
+            first_step,
             header: SceneHeader {
                 figure: run.figure.filter(|figure| figures.contains(figure)),
                 hidden: run.hidden().to_vec(),
@@ -54,6 +55,14 @@ impl SceneDraft {
             },
             figures,
         })
+    }
+
+    /// Lets the scene begin with another step. The introduction follows, unless the author has edited it.
+    pub fn start_at(&mut self, first_step: usize) {
+        if self.introduction == self.storyboard.introduction(self.first_step) {
+            self.introduction = self.storyboard.introduction(first_step);
+        }
+        self.first_step = first_step;
     }
 
     /// Takes over what the author has written for an earlier draft, as far as this one begins with the same steps.
@@ -71,10 +80,10 @@ impl SceneDraft {
         for (index, written) in earlier.storyboard.steps[..common].iter().enumerate() {
             if written.caption != earlier.suggestions[index] {
                 self.storyboard.steps[index].caption.clone_from(&written.caption);
-                self.first_step = self.first_step.min(earlier.first_step);
             }
         }
         if common > earlier.first_step {
+            self.first_step = earlier.first_step;
             self.introduction.clone_from(&earlier.introduction);
             self.header = earlier.header.clone();
         }

@@ -28,6 +28,8 @@ const OPTIONS: &[SizeOption] = &[
     SizeOption::new(11.0, 8.0, 2, point(20.0, 16.0)),
     SizeOption::new(11.0, 6.9, 3, point(7.0, 40.0)),
     SizeOption::new(11.0, 6.9, 2, point(7.0, 16.0)),
+    SizeOption::new(11.0, 6.0, 3, point(7.0, 50.0)),
+    SizeOption::new(10.0, 5.0, 3, point(6.0, 50.0)),
     SizeOption::new(13.0, 9.5, 1, point(40.0, 22.0)),
     SizeOption::new(12.0, 7.5, 1, point(20.0, 20.0)),
     SizeOption::new(11.0, 6.0, 1, point(12.0, 14.0)),

@@ -22,6 +22,8 @@ pub(super) enum Topic {
     /// A field that the scene's author has asked for.
     Field,
     Values,
+    /// The role of a server that is running for leader.
+    Candidacy,
     Wait,
     Log,
     Role,

@@ -113,8 +113,12 @@ impl<'a> Contents<'a> {
         if !is_obvious {
             wordings.push(Token::plain(role.into(), hue));
         }
+        let topic = match status.role {
+            ServerRole::PreCandidate | ServerRole::Candidate => Topic::Candidacy,
+            _ => Topic::Role,
+        };
         if !wordings.is_empty() {
-            card.add_one_of(Topic::Role, &wordings);
+            card.add_one_of(topic, &wordings);
         }
     }
 

@@ -124,7 +124,9 @@ impl GuidedPlayer {
 
     /// Returns how many of the run's first inputs come from the store's opening, and not from the reader.
     pub(crate) fn prepared_inputs(&self) -> usize {
-        self.opening.as_ref().map_or(0, |opening| opening.input_count())
+        self.opening
+            .as_ref()
+            .map_or(0, |opening| opening.inputs_in(self.player.recording()))
     }
 
     /// Returns the example that the "Show me" button opened, unless the reader has changed or left that run.

@@ -163,9 +163,13 @@ impl Opening {
         (added.is_empty() || is_partway).then_some(&self.caption)
     }
 
-    /// Returns the number of inputs before the reader takes over.
-    pub(crate) fn input_count(&self) -> usize {
-        self.start.recording.inputs().len()
+    /// Returns how many of a run's first inputs come from this opening. After a restart, none do.
+    pub(crate) fn inputs_in(&self, run: &Recording) -> usize {
+        // A change of the store renumbers the nodes in the inputs, so only compare their times.
+        let pairs = self.start.recording.inputs().iter().zip(run.inputs());
+        pairs
+            .take_while(|((prepared, _), (actual, _))| prepared.time == actual.time)
+            .count()
     }
 
     /// Whether a run is this opening, without a change.

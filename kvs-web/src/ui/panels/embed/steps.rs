@@ -79,7 +79,7 @@ impl Form {
     }
 
     fn step(&self, draft: &SceneDraft, index: usize, step: &StoryboardStep) -> Html {
-        let on_start = self.edit(move |draft, _| draft.first_step = index);
+        let on_start = self.edit(move |draft, _| draft.start_at(index));
         let on_caption = self.edit(move |draft, caption| draft.storyboard.steps[index].caption = caption);
         let on_introduction = self.edit(|draft, caption| draft.introduction = caption);
         let names = draft.storyboard.names();
