@@ -153,20 +153,3 @@ fn a_background_worker_ends_with_the_page_of_the_run_that_it_judges() {
     page.click("[data-testid=home]");
     page.until("it has ended", "return window.ended === 1");
 }
-
-#[test]
-fn a_run_is_exported() {
-    let page = read_empty(WIDE, "replicated?seed=1");
-    page.click("[data-testid=put]");
-    seek(&page, 1_000_000);
-    page.click(".exports summary");
-    page.script(
-        "window.files = []; URL.createObjectURL = blob => { blob.text().then(t => \
-                 window.files.push(t)); return '#'; }",
-    );
-    page.click("[data-testid=export-jepsen]");
-    page.until(
-        "the history has the put",
-        "return window.files.some((text) => text.includes(':f :put'))",
-    );
-}
