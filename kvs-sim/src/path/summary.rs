@@ -66,7 +66,7 @@ fn why_answered(graph: &CausalGraph<'_>, narrator: &Narrator<'_>) -> Option<Stri
         .iter()
         .any(|sent| sent.from == graph.client && sent.is_retry)
     {
-        return Some(format!("{} had to send it again.", narrator.name(graph.client)));
+        return Some(format!("{} sent it more than once.", narrator.name(graph.client)));
     }
     if let Some((server, wait)) = graph.main_wait().or_else(|| graph.hidden_write()) {
         return Some(waits::needed(wait, server, narrator));

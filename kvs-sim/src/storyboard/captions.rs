@@ -62,7 +62,7 @@ pub(super) fn describe(earlier: &[Runner], after: &Runner) -> Vec<Caption> {
     if let Some(story) = fault {
         conclusion = step.tell_fault(&story);
     } else if !has_request || after.config().replication().gossips() {
-        step.sentences.extend(data::changes(before, after));
+        step.tell_changes(before);
     }
     step.sentences.extend(step.late_replies(before));
     step.sentences.extend(conclusion);
@@ -151,10 +151,21 @@ impl Step<'_> {
             self.sentences.push(steps[next].sentence.clone());
             told = next;
         }
-        self.sentences.extend(data::changes(self.earlier.last()?, self.after));
+        if told == 0 {
+            self.tell_changes(self.earlier.last()?);
+        }
 
         // In a scene, bold type is for new terms.
         (story.blocks_requests && shown == steps.len()).then(|| story.conclusion.replace("**", ""))
+    }
+
+    fn tell_changes(&mut self, before: &Runner) {
+        let changes = data::changes(before, self.after);
+        if !changes.is_empty() && self.after.config().replication().gossips() {
+            // Otherwise, the step's request or fault would seem to be the only cause.
+            self.sentences.push("Gossip runs in the background.".into());
+        }
+        self.sentences.extend(changes);
     }
 
     fn end_caption(&mut self, fits: Option<Range<Time>>) {

@@ -177,7 +177,7 @@ impl<'a> Contents<'a> {
         let total = tokens.len() + keys.len().saturating_sub(KEYS_MAX);
 
         let mut wordings = shortenings(&tokens, total);
-        if self.view.config.sharding.is_some() && keys.len() > 1 {
+        if self.view.config.sharding.is_some() && total == keys.len() {
             // Which keys a shard has matters more than their values.
             let names: Vec<Token> = keys
                 .iter()
