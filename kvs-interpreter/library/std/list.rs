@@ -218,3 +218,4 @@ impl<T> BinaryHeap<T> {
 }
 
 impl<T> From<Vec<T>> for BinaryHeap<T> { fn from(items: Vec<T>) -> Self { Self::from_iter(items) } }
+impl<T, N> From<Array<T, N>> for BinaryHeap<T> { fn from(items: Array<T, N>) -> Self { Self::from_iter(items) } }
