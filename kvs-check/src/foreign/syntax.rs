@@ -453,6 +453,8 @@ fn angle_brackets_length(text: &str) -> Option<usize> {
     for (index, c) in text.char_indices() {
         match c {
             '<' => depth += 1,
+            // An arrow, as in `#<Socket a -> b>`, closes nothing.
+            '>' if text[..index].ends_with(" -") => {}
             '>' if depth > 1 => depth -= 1,
             '>' => return Some(index + 1),
             _ => {}
