@@ -93,7 +93,10 @@ impl WorkbenchPanel {
         } else {
             success_banner(verdict, scene.search_depth)
         };
-        if let Some(suggestion) = self.bench.suggestion() {
+        let has_passed = banner.kind != BannerKind::Fails;
+        if let Some(suggestion) = self.bench.suggestion()
+            && suggestion.answer.is_right == has_passed
+        {
             banner.remark.clone_from(&suggestion.answer.why);
         }
         banner
