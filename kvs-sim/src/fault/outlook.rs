@@ -225,7 +225,9 @@ impl Trials<'_> {
     fn note_success(&mut self, graph: &CausalGraph<'_>) {
         self.has_written = true;
         if let Some((server, wait)) = graph.main_wait() {
-            let quorum = Shortfall::new(server, wait, &graph.world);
+            let mut quorum = Shortfall::new(server, wait, &graph.world);
+            // The trial's own goal would name a log entry that the reader's run doesn't have.
+            quorum.wait.goal = "complete a write".into();
             if !quorum.absent.is_empty() && !quorum.is_hopeless() {
                 self.quorum.get_or_insert(quorum);
             }
