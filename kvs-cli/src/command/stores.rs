@@ -1,6 +1,7 @@
 //! `kvs stores`: lists the stores, or describes one.
 
 use kvs_lesson::library::Library;
+use kvs_process::options::{OptionSpec, OptionValue, SAFETY};
 use kvs_process::store::{Claim, ClusterConfig, Store};
 use kvs_sim::schedule::{message_kinds, timer_names};
 use serde_json::{Value, json};
@@ -119,8 +120,16 @@ fn print_details(store: &Store, config: &ClusterConfig) -> Result<()> {
         timer_names(config).join(", ")
     )?;
 
-    say!("\n{}", paint(BOLD, "Options"))?;
-    for (option, value) in config.options() {
+    let (switches, options): (Vec<_>, Vec<_>) = config.options().partition(|(option, _)| option.group == SAFETY.group);
+    print_options("Options", &options)?;
+    print_options("Safety switches, each of which puts a bug into the store", &switches)
+}
+
+fn print_options(heading: &str, options: &[(&OptionSpec, OptionValue)]) -> Result<()> {
+    if !options.is_empty() {
+        say!("\n{}", paint(BOLD, heading))?;
+    }
+    for (option, value) in options {
         let setting = paint(BOLD, format_args!("{}={value}", option.name));
         say!(
             "  {setting}  {}\n      {}",
