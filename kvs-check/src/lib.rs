@@ -14,8 +14,6 @@
 //! | [`foreign`] | Reads the histories of Jepsen, Maelstrom and Porcupine, and asks these questions. |
 
 #![no_std]
-// Build an empty crate under `wasm-pack test`, which also picks up this crate even though its tests only run natively.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]
 extern crate alloc;

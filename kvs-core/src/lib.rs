@@ -20,8 +20,6 @@
 //! The stores are written against [`kvs_process`], which has `Process`, requests, time and the disk.
 
 #![no_std]
-// Build an empty crate under `wasm-pack test`, which also picks up this crate even though its tests only run natively.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]
 extern crate alloc;

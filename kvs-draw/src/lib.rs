@@ -8,9 +8,6 @@
 //! - [`board`] shows a puzzle or a failing run step by step, and [`report`] exports a failing run as an HTML page.
 //! - [`order`] turns a run's history into a game, in which the reader looks for a valid order of its operations.
 
-// `wasm-pack test` also builds this crate's tests, which only work natively, so compile them to nothing there.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
-
 pub mod board;
 pub mod colors;
 pub mod command;

@@ -28,8 +28,6 @@
 //! - `trace` picks the values to show beside each line of a step, and `view` formats them.
 
 #![no_std]
-// Compile nothing in wasm test builds. `wasm-pack test` includes this crate, but the crate's tests only run natively.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]
 extern crate alloc;

@@ -15,10 +15,6 @@
 //! - A [`poster`] stands in for a scene while the simulator loads, in print, and without scripts.
 //! - [`share`] encodes runs and a reader's work for links.
 
-// The tests of this crate only run natively. `wasm-pack test` builds them anyway, so compile an empty crate in that
-// case.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
-
 pub mod author;
 pub mod emphasis;
 pub mod lab;

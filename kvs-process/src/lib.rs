@@ -18,8 +18,6 @@
 //! - [`store`]: a whole store as a value, with its options, guarantees and invariants.
 
 #![no_std]
-// `wasm-pack test` also builds this crate's tests, which only run natively. Compile them to nothing for WebAssembly.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]
 extern crate alloc;

@@ -33,8 +33,6 @@
 //! - [`path`] follows one request through a store, and [`fault`] follows a crash, a partition or its healing.
 
 #![no_std]
-// `wasm-pack test` selects this crate, too, but its tests are native.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
 
 #[macro_use]
 extern crate alloc;

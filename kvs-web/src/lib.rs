@@ -13,9 +13,6 @@
 //! Trunk builds the program as configured in `index.html`. The hook `scripts/build/page.mjs` adds the scripts, the
 //! styles and the book, and puts one checksum into all file names, so that a browser never mixes two releases.
 
-// Skip this crate's tests on WebAssembly. `wasm-pack test` selects the crate, but its tests only run natively.
-#![cfg(not(all(any(test, doctest), target_arch = "wasm32")))]
-
 pub mod model;
 #[cfg(feature = "ui")]
 pub mod ui;

@@ -32,8 +32,8 @@ test("the command kvs needs no other features than the tests", () => {
 
 test("the page needs no other features than the tests of wasm-pack", () => {
   const target = "--target wasm32-unknown-unknown";
-  // Only the page's own crate gets one more feature.
-  const page = `--package kvs-web --features playground --edges no-dev ${target}`;
+  // Only the page's own crate gets one more feature, which adds the book's stores.
+  const page = `--package kvs-web --features playground --edges no-dev --prune kvs-book ${target}`;
   assertIncluded(page, new Set([...crates(target), ...crates(`${page} --depth 0`)]));
 });
 
