@@ -6,16 +6,14 @@
     clippy::unwrap_used,
     reason = "a failed test panics"
 )]
-#![cfg(not(target_arch = "wasm32"))]
 
 mod causal;
 #[path = "../../tests/support/effort.rs"]
 mod effort;
 mod foreign;
-mod histories;
 mod linearizable;
 mod models;
 mod random;
 mod reports;
-mod stores;
+mod sequential;
 mod transactions;

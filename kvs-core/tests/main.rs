@@ -6,10 +6,7 @@
     clippy::unwrap_used,
     reason = "a failed test panics"
 )]
-#![cfg(not(target_arch = "wasm32"))]
 
-mod crash_points;
-mod damage;
 mod engines;
 mod message_kinds;
 mod reference;

@@ -5,51 +5,60 @@ use std::fs;
 use std::path::Path;
 
 use kvs_core::catalog;
+use kvs_process::options::OptionSpec;
+use kvs_process::store::Store;
+
+/// Returns the table row of an option.
+fn row(option: &OptionSpec, stores: &[Store]) -> String {
+    let store_defaults = stores.iter().filter_map(|store| {
+        let found = store
+            .config()
+            .options()
+            .find(|(each, _)| (each.name, each.help) == (option.name, option.help));
+        Some((store.name, found?.1.to_string()))
+    });
+    let store_defaults: Vec<_> = store_defaults.collect();
+    let names = if store_defaults.len() == stores.len() {
+        vec!["all"]
+    } else {
+        store_defaults.iter().map(|(name, _)| *name).collect()
+    };
+    let names = names.join(", ");
+
+    let defaults: BTreeSet<&String> = store_defaults.iter().map(|(_, value)| value).collect();
+    let default = defaults
+        .into_iter()
+        .map(|value| format!("`{value}`"))
+        .collect::<Vec<_>>()
+        .join(" or ");
+
+    let mut help = option.help.replace('|', "\\|").replace('\n', " ");
+    if !option.only_with.is_empty() {
+        let conditions: Vec<String> = option.only_with.iter().map(ToString::to_string).collect();
+        help += &format!("<br>Needs {}.", conditions.join(" and "));
+    }
+
+    format!(
+        "| `{}`<br>{help} | {} | {default} | {names} |\n",
+        option.name, option.kind
+    )
+}
 
 /// Returns the list of all options, in Markdown.
 fn list_of_options() -> String {
     let catalog = catalog::built_in();
-    let stores = catalog.stores();
     let mut list = String::from(
         "# Options\n\nThese names work in links, in schedules and in the `options` attribute, as in `replicas=5 \
          loss=10%`. If an option lists no stores, it becomes available only after you set another option. Options \
          that would have no effect are rejected. “Needs x” applies only to stores that have x.\n",
     );
-    let (mut groups, mut listed): (Vec<(&str, String)>, _) = (Vec::new(), BTreeSet::new());
-    for option in catalog::built_in()
-        .options()
-        .into_iter()
-        .filter(|option| listed.insert((option.name, option.help)))
-    {
-        let with = stores.iter().filter_map(|store| {
-            let found = store
-                .config()
-                .options()
-                .find(|(each, _)| (each.name, each.help) == (option.name, option.help));
-            Some((store.name, found?.1.to_string()))
-        });
-        let with: Vec<_> = with.collect();
-        let names = if with.len() == stores.len() {
-            vec!["all"]
-        } else {
-            with.iter().map(|(name, _)| *name).collect()
-        };
-        let names = names.join(", ");
-        let defaults: BTreeSet<&String> = with.iter().map(|(_, value)| value).collect();
-        let default = defaults
-            .into_iter()
-            .map(|value| format!("`{value}`"))
-            .collect::<Vec<_>>()
-            .join(" or ");
-        let mut help = option.help.replace('|', "\\|").replace('\n', " ");
-        if !option.only_with.is_empty() {
-            let conditions: Vec<String> = option.only_with.iter().map(ToString::to_string).collect();
-            help += &format!("<br>Needs {}.", conditions.join(" and "));
+    let mut groups: Vec<(&str, String)> = Vec::new();
+    let mut listed = BTreeSet::new();
+    for option in catalog.options() {
+        if !listed.insert((option.name, option.help)) {
+            continue;
         }
-        let row = format!(
-            "| `{}`<br>{help} | {} | {default} | {names} |\n",
-            option.name, option.kind
-        );
+        let row = row(option, catalog.stores());
         match groups.iter_mut().find(|(group, _)| *group == option.group) {
             Some((_, rows)) => rows.push_str(&row),
             None => groups.push((option.group, row)),
@@ -68,6 +77,7 @@ fn options_are_documented() {
     if std::env::var_os("KVS_BLESS").is_some() {
         fs::write(&path, list_of_options()).expect("it can be written");
     }
+
     let found = fs::read_to_string(&path).unwrap_or_default();
     assert!(
         found == list_of_options(),

@@ -78,7 +78,8 @@ impl Store {
 
     /// Executes a request. Returns `Ok`, `Refused` or `Fail`.
     pub(super) fn execute(&mut self, Request { f, key, argument }: &Request) -> End {
-        let (old, parts) = (self.get(key), argument.items());
+        let old = self.get(key);
+        let parts = argument.items();
         let may_vanish = *f == "put-for" || self.model == "cache";
         let mut set = |value: Value| {
             self.data.insert(key.clone(), (value, may_vanish));
@@ -174,7 +175,9 @@ pub(super) fn is_explained(store: &Store, all: &[Operation], has_real_time: bool
 fn has_order(store: &Store, left: &[&Operation], has_real_time: bool) -> bool {
     let is_answered = |operation: &Operation| matches!(operation.end, End::Ok(_) | End::Refused(_));
     let can_be_next = |index: usize| {
-        let (next, mut store, mut rest) = (left[index], store.clone(), left.to_vec());
+        let next = left[index];
+        let mut store = store.clone();
+        let mut rest = left.to_vec();
         let had_ended = |other: &Operation| has_real_time && other.returned < next.called;
         if left.iter().any(|other| is_answered(other) && had_ended(other)) {
             return false;

@@ -34,6 +34,7 @@ pub(super) fn events(all: &[Operation], random: &mut Random) -> Vec<Event> {
         } else {
             *returned
         };
+
         // Some workloads have other names for their transactions.
         let f = if request.f == "txn" {
             ["txn", "read", "write"][random.index(3)]
@@ -41,7 +42,8 @@ pub(super) fn events(all: &[Operation], random: &mut Random) -> Vec<Event> {
             request.f
         };
         let event = |kind, value: &Value, error| {
-            let (process, key) = (Value::Int(process.try_into().unwrap()), request.key.clone());
+            let process = Value::Int(process.try_into().unwrap());
+            let key = request.key.clone();
             Event {
                 process,
                 kind,
@@ -68,18 +70,16 @@ pub(super) fn events(all: &[Operation], random: &mut Random) -> Vec<Event> {
         };
         events.push((*returned, last));
     }
-    let (process, key, value, error) = (Value::Word("nemesis"), Value::Nil, Value::Word("majority"), Value::Nil);
-    events.push((
-        random.below(2_000),
-        Event {
-            process,
-            kind: "info",
-            f: "start-partition",
-            key,
-            value,
-            error,
-        },
-    ));
+
+    let partition = Event {
+        process: Value::Word("nemesis"),
+        kind: "info",
+        f: "start-partition",
+        key: Value::Nil,
+        value: Value::Word("majority"),
+        error: Value::Nil,
+    };
+    events.push((random.below(2_000), partition));
     events.sort_by_key(|(time, _)| *time);
     events.into_iter().map(|(_, event)| event).collect()
 }

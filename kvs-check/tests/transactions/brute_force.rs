@@ -15,10 +15,8 @@ pub(super) fn has_level(all: &[Transaction], level: IsolationLevel) -> bool {
             .map(|number| 1 << number)
             .sum()
     };
-    let (sure, unknown) = (
-        with(|it| matches!(it, CommitStatus::Committed { .. })),
-        with(|it| it == CommitStatus::Unknown),
-    );
+    let sure = with(|status| matches!(status, CommitStatus::Committed { .. }));
+    let unknown = with(|status| status == CommitStatus::Unknown);
     (0..=unknown).filter(|some| some & !unknown == 0).any(|some| {
         let mut execution = Execution {
             all,
@@ -104,7 +102,8 @@ impl Execution<'_> {
     }
 
     fn commit(&mut self, number: usize, snapshots: &mut [Option<[usize; KEYS]>]) -> bool {
-        let (transaction, before) = (&self.all[number], [0, 1, 2].map(|key| self.log[key].len()));
+        let transaction = &self.all[number];
+        let before = [0, 1, 2].map(|key| self.log[key].len());
         let mut keeps_timestamps = true;
         for request in &transaction.requests {
             let (Some(value), log) = (change(request), &mut self.log[request.key() as usize]) else {
@@ -148,7 +147,7 @@ impl Execution<'_> {
                     let earlier = changes(&self.all[writer].requests, key)
                         .rev()
                         .skip(1)
-                        .any(|it| it == value);
+                        .any(|written| written == value);
                     earlier || (is_final(writer) && (has_timestamp(writer) || self.included & (1 << writer) == 0))
                 };
                 needs_no_other || (0..self.all.len()).any(|writer| writer != reader && wrote(writer))

@@ -2,13 +2,13 @@
 
 mod brute_force;
 mod comparison;
+mod cost;
+mod histories;
 
+use kvs_check::Budget;
 use kvs_check::transactions::{
-    CommitStatus, IsolationFindings, IsolationLevel, MicroOp, Phenomenon, Transaction, analyze, check,
+    CommitStatus, IsolationFindings, IsolationLevel, MicroOp, Phenomenon, Transaction, analyze,
 };
-use kvs_check::{Budget, Undecided, Verdict};
-
-use crate::random::Random;
 
 #[derive(Clone, Copy)]
 enum Data {
@@ -27,26 +27,10 @@ fn parse(data: Data, text: &str) -> Vec<Transaction> {
             Err(_) if ended == "?" => CommitStatus::Unknown,
             Err(_) => CommitStatus::Aborted,
         };
-        let request = |request: &str| {
-            let mut words = request.split_whitespace();
-            let kind = words.next().expect("a kind");
-            let key = u32::from(words.next().expect("a key").as_bytes()[0] - b'x');
-            let values: Vec<u32> = words.map(|word| word.parse().expect("a number")).collect();
-            match (kind, data) {
-                ("w", Data::List) => MicroOp::Append { key, value: values[0] },
-                ("w", Data::Register) => MicroOp::Write {
-                    key,
-                    value: values.first().copied(),
-                },
-                (_, Data::List) => MicroOp::ReadList { key, values },
-                (_, Data::Register) => MicroOp::Read {
-                    key,
-                    value: values.first().copied(),
-                    timestamp: None,
-                },
-            }
-        };
-        let requests = requests.split(',').map(request).collect();
+        let requests = requests
+            .split(',')
+            .map(|request| parse_request(data, request))
+            .collect();
         Transaction {
             began: began.parse().expect("a time"),
             outcome,
@@ -59,6 +43,26 @@ fn parse(data: Data, text: &str) -> Vec<Transaction> {
         .filter(|line| !line.is_empty())
         .map(transaction)
         .collect()
+}
+
+fn parse_request(data: Data, request: &str) -> MicroOp {
+    let mut words = request.split_whitespace();
+    let kind = words.next().expect("a kind");
+    let key = u32::from(words.next().expect("a key").as_bytes()[0] - b'x');
+    let values: Vec<u32> = words.map(|word| word.parse().expect("a number")).collect();
+    match (kind, data) {
+        ("w", Data::List) => MicroOp::Append { key, value: values[0] },
+        ("w", Data::Register) => MicroOp::Write {
+            key,
+            value: values.first().copied(),
+        },
+        (_, Data::List) => MicroOp::ReadList { key, values },
+        (_, Data::Register) => MicroOp::Read {
+            key,
+            value: values.first().copied(),
+            timestamp: None,
+        },
+    }
 }
 
 fn findings(all: &[Transaction]) -> IsolationFindings {
@@ -173,110 +177,12 @@ fn a_cycle_is_told_in_sentences() {
     let found = findings(&parse(Data::List, "0-9 r x, w y 1\n1-8 r y, w x 1")).anomalies;
     let names = |number: u32| ["Alice", "Bob"][number as usize].into();
     let sentences = found[0].sentences(names, |key| ["x", "y"][key as usize].into());
+
     assert_eq!(
         sentences,
         [
             "Alice read x before Bob changed it.",
             "Bob read y before Alice changed it."
         ]
-    );
-}
-
-/// Many transactions read the same version and write the next ones, which are never read.
-#[test]
-fn a_long_history_takes_linear_time() {
-    let transaction = |number: u32| Transaction {
-        began: 2 * number,
-        outcome: CommitStatus::Committed { ended: 2 * number + 1 },
-        timestamp: None,
-        requests: vec![
-            MicroOp::ReadList {
-                key: number % 2,
-                values: Vec::new(),
-            },
-            MicroOp::Append {
-                key: 2 + number % 2,
-                value: number,
-            },
-        ],
-    };
-    let mut all: Vec<Transaction> = (0..100_000).map(transaction).collect();
-    assert_eq!(findings(&all).verdict(), Verdict::Holds);
-    all.push(Transaction {
-        requests: vec![MicroOp::ReadList {
-            key: 3,
-            values: Vec::new(),
-        }],
-        ..transaction(100_000)
-    });
-    let found = findings(&all).anomalies;
-    assert_eq!((found[0].kind, found[0].steps.len()), (Phenomenon::StaleRead, 2));
-}
-
-/// Returns a history of a correct store, in which about `clients` transactions run at a time.
-fn busy_registers(length: u32, clients: u32) -> Vec<Transaction> {
-    let (mut random, mut registers) = (Random::new(1), [None; 8]);
-    let transaction = |number: u32| {
-        let request = |index: u32| {
-            let key = random.below(8);
-            if random.one_in(2) {
-                return MicroOp::Read {
-                    key,
-                    value: registers[key as usize],
-                    timestamp: None,
-                };
-            }
-            registers[key as usize] = Some(4 * number + index);
-            MicroOp::Write {
-                key,
-                value: registers[key as usize],
-            }
-        };
-        let requests = (0..=number % 4).map(request).collect();
-        let outcome = CommitStatus::Committed {
-            ended: clients + number + random.below(clients),
-        };
-        Transaction {
-            began: clients + number - random.below(clients),
-            outcome,
-            timestamp: None,
-            requests,
-        }
-    };
-    (0..length).map(transaction).collect()
-}
-
-#[test]
-fn the_search_needs_few_steps_for_each_transaction() {
-    let budget = Budget {
-        steps: 200 * 10_000,
-        ..Budget::LIVE
-    };
-    assert_eq!(
-        check(&busy_registers(10_000, 25), IsolationLevel::StrictSerializable, budget),
-        Verdict::Holds
-    );
-}
-
-#[test]
-fn a_search_that_runs_out_of_steps_reports_its_progress_and_is_undecided() {
-    let (budget, mut reports) = (
-        Budget {
-            steps: 3_000_000,
-            ..Budget::PATIENT
-        },
-        Vec::new(),
-    );
-    let all = busy_registers(5_000, 2_000);
-    let found = analyze(&all, IsolationLevel::Serializable, budget, &mut |progress| {
-        reports.push(progress);
-    });
-    assert_eq!(found.verdict(), Verdict::Undecided(Undecided::OutOfSteps));
-    assert_eq!(found.levels[1], (IsolationLevel::ReadCommitted, Verdict::Holds));
-    assert!(
-        reports
-            .first()
-            .is_some_and(|first| first.ordered < 5_000 && first.total == 5_000),
-        "{reports:?}"
     );
 }

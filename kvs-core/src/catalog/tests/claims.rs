@@ -23,6 +23,7 @@ fn promise_of_a_store_with_leases_is_about_clocks() {
             with_leases += 1;
         }
     }
+
     assert_eq!(
         with_leases, 5,
         "Raft, its sharded stores, Multi-Paxos and primary-backup have leases"
@@ -34,10 +35,12 @@ fn shards_with_another_protocol_are_not_described_as_raft() {
     let mut config = catalog::built_in().find("sharded-raft").expect("a store").config();
     config.set("ordering", "multi-paxos").expect("an option");
     let Introduction { summary, experiment } = config.introduction();
+
     assert!(
-        summary.ends_with("the shards use “Multi-Paxos” instead of Raft.") && experiment.is_none(),
+        summary.ends_with("the shards use “Multi-Paxos” instead of Raft."),
         "{summary}"
     );
+    assert_eq!(experiment, None);
     assert_eq!(
         config.promise(),
         "With these options: Linearizable, Durable, as long as no disk is lost."
@@ -49,6 +52,7 @@ fn promise_is_the_catalogs_only_if_options_change_no_guarantee() {
     for store in catalog::built_in().stores() {
         assert_eq!(store.config().promise(), store.promise);
     }
+
     let promise_with = |name, option, value| {
         let mut config = catalog::built_in().find(name).expect("a store").config();
         config.set(option, value).expect("an option");

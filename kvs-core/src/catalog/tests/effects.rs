@@ -41,7 +41,10 @@ fn options_without_effect_are_refused() {
         assert!(in_order.is_ok(), "{in_order:?}");
         assert_eq!(store(&format!("{name} {option} {needs}")), in_order);
     }
+}
 
+#[test]
+fn options_that_the_rest_of_the_store_ignores_are_refused() {
     for text in [
         "sharded-raft ordering=multi-paxos leases-bind=off",
         "versioned disk=lying",
@@ -54,7 +57,10 @@ fn options_without_effect_are_refused() {
             "{text}"
         );
     }
+}
 
+#[test]
+fn stores_that_always_use_a_disk_accept_its_options() {
     for text in [
         "raft disk=lying",
         "primary-backup disk=lying",
@@ -87,6 +93,7 @@ fn conditions_name_options_and_their_values() {
             Condition::Any(conditions) => conditions.iter().all(is_known),
         }
     }
+
     for option in catalog::built_in().options() {
         assert!(option.only_with.iter().all(is_known), "{}", option.name);
     }

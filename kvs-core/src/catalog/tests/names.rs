@@ -76,6 +76,7 @@ fn every_store_has_plain_names_in_the_playground() {
         let mut words = names
             .iter()
             .chain(try_this.split(|character: char| !character.is_alphanumeric()));
+
         assert_eq!(words.find(|word| looks_standard(word)), None, "{}", store.name);
     }
 }
@@ -91,6 +92,10 @@ fn each_name_of_a_node_finds_it_whichever_is_shown() {
         assert_eq!(names.node("Oslo"), None);
         assert_eq!(names.node(""), None);
     }
+}
+
+#[test]
+fn standard_names_in_a_text_become_plain_names() {
     assert_eq!(
         playground_names("raft").replace_standard("Crash S1, then S12 (S2)."),
         "Crash Berlin, then S12 (Tokyo)."
@@ -99,11 +104,10 @@ fn each_name_of_a_node_finds_it_whichever_is_shown() {
 
 #[test]
 fn a_given_name_differs_from_all_standard_names() {
-    let is_valid = |name: &&str| GivenNames::default().give("S1", name).is_ok();
-    assert!(["Al", "EU", "DC1", "Node2", "Zoë"].iter().all(is_valid));
-    assert!(
-        !["A", "S2", "n0", "AL1", "VS", "bvs", "KV", "2nd", "a-b", "Thirteenchars"]
-            .iter()
-            .any(is_valid)
-    );
+    for name in ["Al", "EU", "DC1", "Node2", "Zoë"] {
+        assert!(GivenNames::default().give("S1", name).is_ok(), "{name}");
+    }
+    for name in ["A", "S2", "n0", "AL1", "VS", "bvs", "KV", "2nd", "a-b", "Thirteenchars"] {
+        assert!(GivenNames::default().give("S1", name).is_err(), "{name}");
+    }
 }

@@ -149,7 +149,14 @@ fn invalid_values_get_clear_errors() {
             Err(sentence.into())
         );
     }
+
     assert_eq!(config, before);
+}
+
+#[test]
+fn fanout_beyond_the_cluster_can_be_set_but_is_invalid() {
+    let mut config = catalog::built_in().get("replicated").config();
+
     assert_eq!(config.set("fanout", "5"), Ok(()));
     assert!(config.validate().is_err());
 }

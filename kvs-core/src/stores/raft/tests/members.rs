@@ -6,7 +6,7 @@ use kvs_process::replication::LogCommand;
 use kvs_process::routing::view::{Shard, ShardName, ShardView};
 
 use super::super::*;
-use super::{Bench, at, entries};
+use super::{Bench, at, entries, request_vote, vote_reply};
 use crate::consensus::test_host::{ME, THIRD, YOU, put};
 
 impl Bench {
@@ -63,6 +63,7 @@ fn new_servers_start_as_learners() {
     assert_eq!(bench.members(), [ME, YOU]);
     assert_eq!(messages_to(&bench.announce(2, &[ME, YOU, THIRD]), THIRD), 1);
     assert_eq!(bench.members(), [ME, YOU]);
+
     bench.submit(1, put());
     let commit = bench.raft.commit;
     bench.receive(
@@ -73,11 +74,15 @@ fn new_servers_start_as_learners() {
             result: AppendResult::Refused { term: None, index: 1 },
         },
     );
-    assert_eq!((bench.raft.commit, bench.members()), (commit, [ME, YOU].into()));
+    assert_eq!(bench.raft.commit, commit);
+    assert_eq!(bench.members(), [ME, YOU]);
+
     bench.acknowledge_all(YOU);
     assert_eq!(bench.raft.commit, commit + 1);
+
     bench.acknowledge_all(THIRD);
     assert_eq!(bench.members(), [ME, YOU, THIRD]);
+
     bench.acknowledge_all(THIRD);
     assert_eq!(bench.raft.commit, bench.raft.log.last().index, "two of three");
 }
@@ -92,41 +97,52 @@ fn slow_learner_has_not_caught_up() {
     assert_eq!(bench.members(), [ME, YOU]);
     bench.acknowledge_all(THIRD);
     assert_eq!(bench.members(), [ME, YOU, THIRD]);
+}
 
-    let mut without_catch_up = Bench::new(|options| (options.spares, options.catch_up) = (1, false)).elected();
-    without_catch_up.announce(2, &[ME, YOU, THIRD]);
-    assert_eq!(without_catch_up.members(), [ME, YOU, THIRD]);
+#[test]
+fn without_catch_up_a_new_server_joins_at_once() {
+    let mut bench = Bench::new(|options| {
+        options.spares = 1;
+        options.catch_up = false;
+    })
+    .elected();
+    bench.announce(2, &[ME, YOU, THIRD]);
+    assert_eq!(bench.members(), [ME, YOU, THIRD]);
 }
 
 /// A change waits until the previous one is committed, and the first one until an entry of the leader's own term is.
 #[test]
 fn membership_changes_wait_for_earlier_commits() {
     for (change_after_own_entry, early) in [(true, 3), (false, 2)] {
-        let mut bench =
-            Bench::new(|options| options.rules = options.rules.with(Rule::ChangeAfterOwnEntry, change_after_own_entry));
+        let mut bench = Bench::with_rule(Rule::ChangeAfterOwnEntry, change_after_own_entry);
         bench.step(Event::Timer(Timer::Election));
-        bench.receive(YOU, Message::VoteReply { term: 1, granted: true });
+        bench.receive(YOU, vote_reply(1, true));
         bench.announce(2, &[ME]);
         bench.acknowledge(YOU, 0);
         assert_eq!(bench.members().len(), early);
+
         if change_after_own_entry {
             bench.acknowledge_all(YOU);
             bench.acknowledge_all(YOU);
         }
+
         assert_eq!(
             bench.members(),
             [ME, YOU],
             "one server leaves at a time, first the one that has not replied"
         );
+
         bench.acknowledge_all(YOU);
-        assert_eq!(
-            (bench.members(), bench.raft.commit),
-            ([ME].into(), bench.raft.log.last().index)
-        );
+        assert_eq!(bench.members(), [ME]);
+        assert_eq!(bench.raft.commit, bench.raft.log.last().index);
     }
-    let mut at_once = Bench::new(|options| options.rules = options.rules.with(Rule::OneChangeAtATime, false)).elected();
-    at_once.announce(2, &[ME]);
-    assert_eq!(at_once.members(), [ME]);
+}
+
+#[test]
+fn without_one_change_at_a_time_two_servers_leave_at_once() {
+    let mut bench = Bench::with_rule(Rule::OneChangeAtATime, false).elected();
+    bench.announce(2, &[ME]);
+    assert_eq!(bench.members(), [ME]);
 }
 
 /// Thesis, section 4.2.2: a removed leader leads until its removal is committed, and does not count itself.
@@ -139,13 +155,18 @@ fn removed_leader_does_not_count_itself_and_steps_down() {
         [ME, YOU, THIRD],
         "the leader stays until both others have replied: they must commit its removal"
     );
+
     bench.acknowledge_all(YOU);
     bench.acknowledge_all(THIRD);
-    assert_eq!((bench.members(), bench.raft.leads()), ([YOU, THIRD].into(), true));
+    assert_eq!(bench.members(), [YOU, THIRD]);
+    assert!(bench.raft.leads());
+
     bench.acknowledge_all(YOU);
     assert!(bench.raft.leads(), "a removed leader's own copy does not count");
+
     let sent = bench.acknowledge_all(THIRD);
-    assert_eq!((bench.raft.leads(), bench.raft.commit), (false, 2));
+    assert!(!bench.raft.leads());
+    assert_eq!(bench.raft.commit, 2);
     assert!(
         matches!(&sent[..], [.., (THIRD, Message::AppendEntries { commit: 2, .. })]),
         "{sent:?}"
@@ -178,8 +199,10 @@ fn uncommitted_membership_applies_until_it_is_deleted() {
         2,
         "a removed server can still become a candidate"
     );
-    bench.receive(YOU, Message::VoteReply { term: 2, granted: true });
+
+    bench.receive(YOU, vote_reply(2, true));
     assert!(!bench.raft.leads(), "a removed server's own vote does not count");
+
     bench.receive(THIRD, entries(3, at(0, 0), &[3], 0));
     assert_eq!(bench.members(), [ME, YOU, THIRD]);
 }
@@ -189,19 +212,11 @@ fn uncommitted_membership_applies_until_it_is_deleted() {
 fn followers_of_a_live_leader_ignore_nonmember_candidates() {
     let mut bench = Bench::new(with_one_spare);
     bench.receive(YOU, entries(1, at(0, 0), &[1], 0));
-    let vote_request = Message::RequestVote {
-        term: 7,
-        last: at(9, 9),
-    };
-    assert_eq!(
-        (bench.receive(THIRD, vote_request.clone()), bench.raft.term),
-        ([].into(), 1)
-    );
+    let vote_request = request_vote(7, at(9, 9));
+    assert_eq!(bench.receive(THIRD, vote_request.clone()), []);
+    assert_eq!(bench.raft.term, 1);
     bench.host.now = Instant::START + bench.raft.options.election_timeout;
-    assert_eq!(
-        bench.receive(THIRD, vote_request),
-        [(THIRD, Message::VoteReply { term: 7, granted: true })]
-    );
+    assert_eq!(bench.receive(THIRD, vote_request), [(THIRD, vote_reply(7, true))]);
 }
 
 /// A spare server never starts an election.
@@ -213,6 +228,7 @@ fn nonmembers_start_no_election() {
     bench.raft = Raft::new(bench.raft.options.clone(), [YOU, THIRD, ME].into(), ME);
     bench.step(Event::Boot);
     assert_eq!(bench.raft.status().role, Some(ServerRole::NotAMember));
+
     bench.receive(YOU, entries(1, at(0, 0), &[1], 1));
     assert_eq!(bench.raft.status().role, Some(ServerRole::Learner));
     assert_eq!(bench.step(Event::Timer(Timer::Election)), []);

@@ -325,7 +325,7 @@ pub(crate) const HISTORIES: &[(&str, &str, &str)] = &[
          {:process 0, :type :ok, :f :write, :value 1, \
          :exception {:via [{:type java.net.SocketTimeoutException :at [x$y invoke \"y.clj\" 12]}]},
           :debug #object[clojure.lang.Agent 0x1f \"a\\\"b\"], :re #\"\\d+\", :c \\{, \
-          :error #<Timeout java.lang.X: <a> b>}",
+          :error #<Timeout java.lang.X: <a> -> b>}",
     ),
     (
         "the nemesis in JSON, as different tools spell it",

@@ -32,10 +32,11 @@ struct Operation {
 }
 
 /// Whether the operations that are `left`, as bits, have an order that keeps `precedes`.
-fn has_order(all: &[Operation], left: u32, store: [u32; 2], precedes: fn(&Operation, &Operation) -> bool) -> bool {
+fn has_order(all: &[Operation], left: u32, store: [u32; 2]) -> bool {
     let needed = || (0..all.len()).filter(|index| left & (1 << index) != 0 && all[*index].end == End::Ok);
     let can_be_next = |index: usize| {
-        let (next, mut store) = (&all[index], store);
+        let next = &all[index];
+        let mut store = store;
         let value = &mut store[next.key as usize];
         let fits = match next.request {
             Request::Read(found) => *value == found,
@@ -46,17 +47,19 @@ fn has_order(all: &[Operation], left: u32, store: [u32; 2], precedes: fn(&Operat
         };
         fits && next.end != End::Fail
             && !needed().any(|other| precedes(&all[other], next))
-            && has_order(all, left ^ (1 << index), store, precedes)
+            && has_order(all, left ^ (1 << index), store)
     };
     needed().next().is_none() || (0..all.len()).any(|index| left & (1 << index) != 0 && can_be_next(index))
 }
 
 /// Draws operations in the order of their calls, with few values, so that these repeat. Most reads are right.
 fn history(random: &mut Random) -> Vec<Operation> {
-    let (keys, mut store) = (1 + random.below(2), [0; 2]);
+    let keys = 1 + random.below(2);
+    let mut store = [0; 2];
     let length = 2 + random.below(7);
     let operation = |number: u32| {
-        let (key, new) = (random.below(keys), random.below(4));
+        let key = random.below(keys);
+        let new = random.below(4);
         let old = if random.one_in(3) {
             random.below(4)
         } else {
@@ -85,51 +88,48 @@ fn history(random: &mut Random) -> Vec<Operation> {
     (0..length).map(operation).collect()
 }
 
-/// Compares the verdicts on all histories. Both verdicts must be frequent.
-fn compare(verdicts: impl Fn(Vec<Operation>) -> (Verdict<()>, bool)) {
-    let mut counts = [0; 2];
-    for seed in seeds() {
-        let all = history(&mut Random::new(seed));
-        let (verdict, holds) = verdicts(all.clone());
-        assert_eq!(
-            verdict,
-            if holds { Verdict::Holds } else { Verdict::Broken(()) },
-            "seed {seed}: {all:?}"
-        );
-        counts[usize::from(holds)] += 1;
+/// Returns the checker's verdict. Drops failed operations, and renumbers the processes as the checker sees them.
+fn judge(all: &mut Vec<Operation>) -> Verdict<()> {
+    let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
+    all.retain(|operation| operation.end != End::Fail);
+    // After an operation without a reply, a client continues as a new process.
+    let mut sessions = [0, 1, 2];
+    for operation in all {
+        let session = &mut sessions[operation.process as usize];
+        operation.process = *session;
+        let key = operation.key.into();
+        let value = |value: u32| (value > 0).then_some(u64::from(value));
+        let op = match operation.request {
+            Request::Read(found) => StoreOp::read(key, value(found)),
+            Request::Write(new) => StoreOp::write(key, value(new)),
+        };
+        let number = check.call(*session, operation.key, op.clone());
+        if operation.end == End::Ok {
+            check.returned(number, op);
+        } else {
+            *session += 3;
+        }
     }
-    assert!(counts.iter().all(|count| *count > seeds().end / 10), "{counts:?}");
+    check.judge(Budget::LIVE).map(drop)
+}
+
+fn precedes(one: &Operation, other: &Operation) -> bool {
+    one.process == other.process && one.called < other.called
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn sequential_consistency_agrees_with_brute_force() {
-    compare(|mut all| {
-        let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
-        all.retain(|operation| operation.end != End::Fail);
-        // After an operation without a reply, a client continues as a new process.
-        let mut sessions = [0, 1, 2];
-        for operation in &mut all {
-            let session = &mut sessions[operation.process as usize];
-            operation.process = *session;
-            let (key, value) = (operation.key.into(), |value: u32| {
-                (value > 0).then_some(u64::from(value))
-            });
-            let op = match operation.request {
-                Request::Read(found) => StoreOp::read(key, value(found)),
-                Request::Write(new) => StoreOp::write(key, value(new)),
-            };
-            let number = check.call(*session, operation.key, op.clone());
-            if operation.end == End::Ok {
-                check.returned(number, op);
-            } else {
-                *session += 3;
-            }
-        }
-        let precedes = |one: &Operation, other: &Operation| one.process == other.process && one.called < other.called;
-        (
-            check.judge(Budget::LIVE).map(drop),
-            has_order(&all, u32::MAX, [0; 2], precedes),
-        )
-    });
+    // How often the guarantee was broken, and how often it held.
+    let mut counts = [0; 2];
+    for seed in seeds() {
+        let mut all = history(&mut Random::new(seed));
+
+        let verdict = judge(&mut all);
+
+        let holds = has_order(&all, u32::MAX, [0; 2]);
+        let expected = if holds { Verdict::Holds } else { Verdict::Broken(()) };
+        assert_eq!(verdict, expected, "seed {seed}: {all:?}");
+        counts[usize::from(holds)] += 1;
+    }
+    assert!(counts.iter().all(|count| *count > seeds().end / 10), "{counts:?}");
 }

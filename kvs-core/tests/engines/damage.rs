@@ -7,11 +7,12 @@
 use std::collections::BTreeMap;
 
 use kvs_core::storage::engine::{
-    AnyEngine, Batch, Change, EmbeddedDbOptions, EngineOptions, ExpectedVersion, FlatFileMode, FlatFileOptions,
-    Incarnation, KeyRange, LineFormat, Storage, StorageError,
+    AnyEngine, Batch, Change, EmbeddedDbOptions, EngineOptions, ExpectedVersion, KeyRange, Storage, StorageError,
 };
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::model::{Key, Value};
+
+use super::{durable_engines, key, open, value};
 
 /// The expected entries of a store.
 type Map = BTreeMap<Key, Value>;
@@ -27,37 +28,16 @@ const TINY: EmbeddedDbOptions = EmbeddedDbOptions {
 const BEFORE: u32 = 14;
 const AFTER: u32 = 14;
 
-fn engines() -> [EngineOptions; 3] {
-    let flat = |mode| {
-        EngineOptions::FlatFile(FlatFileOptions {
-            mode,
-            format: LineFormat::Json,
-            spare_changes: 3,
-        })
-    };
-    [
-        flat(FlatFileMode::AtomicReplace),
-        flat(FlatFileMode::Append),
-        EngineOptions::Embedded(TINY),
-    ]
-}
-
-fn open(options: EngineOptions, disk: &mut Disk) -> Option<AnyEngine> {
-    AnyEngine::open(options, disk, Incarnation::counted(0)).ok()
-}
-
 /// Returns the change with this number: a put of one of six keys or, every fifth time, a delete.
 fn change(number: u32) -> Change {
-    let (key, expected) = (
-        Key::new(&format!("k{}", number % 6)).expect("short"),
-        ExpectedVersion::Any,
-    );
+    let key = key(&format!("k{}", number % 6));
+    let expected = ExpectedVersion::Any;
     if number % 5 == 4 {
         return Change::Delete { key, expected };
     }
     Change::Put {
         key,
-        value: Value::new(&format!("value {number}")).expect("short"),
+        value: value(&format!("value {number}")),
         expected,
     }
 }
@@ -100,7 +80,7 @@ fn keep_writing(options: EngineOptions, mut engine: AnyEngine, mut disk: Disk, m
             assert!(maps.contains(found), "{case}, after change {number}: {found:?}");
         }
         if made.is_err() || found.is_none() {
-            if let Some(found) = open(options, &mut disk).and_then(|again| kept(&again, &disk)) {
+            if let Some(found) = open(options, &mut disk).ok().and_then(|again| kept(&again, &disk)) {
                 assert!(
                     maps.contains(&found),
                     "{case}, opened again after change {number}: {found:?}"
@@ -109,7 +89,7 @@ fn keep_writing(options: EngineOptions, mut engine: AnyEngine, mut disk: Disk, m
             return true;
         }
     }
-    let again = open(options, &mut disk).and_then(|again| kept(&again, &disk));
+    let again = open(options, &mut disk).ok().and_then(|again| kept(&again, &disk));
     assert!(
         again.as_ref().is_none_or(|found| maps.contains(found)),
         "{case}, opened again: {again:?}"
@@ -117,35 +97,39 @@ fn keep_writing(options: EngineOptions, mut engine: AnyEngine, mut disk: Disk, m
     again.is_none()
 }
 
+/// Makes the changes before the damage, and persists them. Returns the expected entries.
+fn fill(engine: &mut AnyEngine, disk: &mut Disk) -> Map {
+    let mut map = Map::new();
+    for change in (0..BEFORE).map(change) {
+        if apply(&change, &mut map) {
+            engine.batch(disk, &Batch::from(change)).expect("the disk is undamaged");
+        }
+    }
+    disk.reach_medium(disk.last_write());
+    map
+}
+
 #[test]
 fn merges_never_copy_damaged_data() {
-    for options in engines() {
+    for options in durable_engines(TINY) {
         let mut disk = Disk::new(Honesty::Honest);
         let mut engine = open(options, &mut disk).expect("the disk is empty");
-        let mut maps = vec![Map::new()];
-        for change in (0..BEFORE).map(change) {
-            let mut next = maps.last().expect("one").clone();
-            if apply(&change, &mut next) {
-                engine
-                    .batch(&mut disk, &Batch::from(change))
-                    .expect("the disk is undamaged");
-                maps.push(next);
-            }
-        }
-        disk.reach_medium(disk.last_write());
-        let newest = maps.last().expect("one").clone();
+        let newest = fill(&mut engine, &mut disk);
+
         let files: Vec<String> = disk.files().map(str::to_owned).collect();
-        let (mut detected, mut bytes) = (0, 0);
+        let mut detected = 0;
+        let mut bytes = 0;
         for file in &files {
             for position in 0..disk.read(file).expect("it is there").len() {
                 let mut damaged = disk.clone();
                 damaged.rot(file, position as u64);
                 bytes += 1;
+
                 // A running store still has its latest state in memory.
                 let case = format!("{options:?}: {file}, byte {position}");
                 let running = keep_writing(options, engine.clone(), damaged.clone(), vec![newest.clone()], &case);
                 // After a restart, the store has all confirmed changes, or reports the damage.
-                let opened = open(options, &mut damaged).and_then(|engine| {
+                let opened = open(options, &mut damaged).ok().and_then(|engine| {
                     let found = kept(&engine, &damaged)?;
                     assert_eq!(found, newest, "{case}, opened");
                     Some(keep_writing(options, engine, damaged, vec![found], &case))
@@ -153,6 +137,7 @@ fn merges_never_copy_damaged_data() {
                 detected += u32::from(running || opened != Some(false));
             }
         }
+
         assert!(
             detected > bytes / 4,
             "{options:?}: only {detected} of {bytes} damaged bytes were detected"
@@ -163,18 +148,18 @@ fn merges_never_copy_damaged_data() {
 #[test]
 fn a_torn_record_may_hold_a_copy_of_an_older_one() {
     let mut disk = Disk::new(Honesty::Honest);
-    let (options, key) = (
-        EngineOptions::Embedded(EmbeddedDbOptions::default()),
-        Key::new("a").expect("short"),
-    );
+    let options = EngineOptions::Embedded(EmbeddedDbOptions::default());
+    let key = key("a");
     let mut engine = open(options, &mut disk).expect("the disk is empty");
     engine
-        .put(&mut disk, &key, &Value::new("1").expect("short"), ExpectedVersion::Any)
+        .put(&mut disk, &key, &value("1"), ExpectedVersion::Any)
         .expect("the disk works");
+
     let log = disk.files().last().expect("the log").to_owned();
     let record = disk.read(&log).expect("the log").to_vec();
     disk.append(&log, b"the beginning of a torn record");
     disk.append(&log, &record);
+
     let engine = open(options, &mut disk).expect("the last record is torn, not damaged");
     let kept = engine.get(&disk, &key).expect("the log is intact").expect("it was put");
     assert_eq!(kept.value.as_str(), "1");

@@ -1,0 +1,58 @@
+//! The storage of the replicated state machine: equal slots lead to equal states, serialized bytes and notifications,
+//! and batches are atomic.
+
+mod commands;
+mod eviction;
+mod expiration;
+mod notifications;
+mod properties;
+mod snapshots;
+
+use kvs_core::storage::smr::{KVStoreConfig, KVStoreSMR};
+use kvs_process::model::{BatchOperation, Key, PublishedChange, Queued, SubscriptionId, Value};
+use kvs_process::time::{Span, Time};
+
+fn key(name: &str) -> Key {
+    Key::new(name).expect("short")
+}
+
+fn value(text: &str) -> Value {
+    Value::new(text).expect("short")
+}
+
+fn set(name: &str, text: &str) -> BatchOperation {
+    BatchOperation::Put(key(name), value(text))
+}
+
+fn set_for(name: &str, text: &str, ms: u64) -> BatchOperation {
+    BatchOperation::PutFor(key(name), value(text), Span::from_ms(ms))
+}
+
+fn store(config: KVStoreConfig) -> KVStoreSMR {
+    KVStoreSMR::new(config.into())
+}
+
+fn at(ms: u64) -> Time {
+    Time::ZERO + Span::from_ms(ms)
+}
+
+fn names(store: &KVStoreSMR) -> Vec<&str> {
+    store.state().data.keys().map(Key::as_str).collect()
+}
+
+fn subscribe(store: &mut KVStoreSMR) -> SubscriptionId {
+    store.subscribe_to_changes(None).expect("there are notifications")
+}
+
+/// Takes all pending notifications of a subscriber.
+fn take_notifications(store: &mut KVStoreSMR, id: SubscriptionId) -> Vec<Queued> {
+    std::iter::from_fn(|| store.take_notification(id)).collect()
+}
+
+fn changes(deliveries: &[Queued]) -> Vec<PublishedChange> {
+    let change = |delivery: &Queued| match delivery {
+        Queued::Change(published) => (**published).clone(),
+        other => panic!("{other:?} is no change"),
+    };
+    deliveries.iter().map(change).collect()
+}
