@@ -39,8 +39,11 @@ fn simulator_allocates_once_for_each_event_in_steady_state() {
     let mut world = World::new(players, 1, LinkOptions::default(), DiskOptions::default(), &mut ());
     let mut deliver = |events: u32| (0..events).for_each(|_| assert!(world.step(&mut ())));
     deliver(10_000);
+
     let counted = allocation_counter::measure(|| deliver(100_000));
+
     assert_eq!(counted.count_total, 100_000, "{counted:?}");
+
     let control = allocation_counter::measure(|| drop(std::hint::black_box(vec![1])));
     assert_eq!(control.count_total, 1, "the counter must be able to count");
 }

@@ -9,7 +9,6 @@ use crate::known;
 use crate::support::parse_schedule;
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn every_known_run_that_breaks_a_guarantee_has_an_anomaly() {
     let mut found = 0;
     for (name, text) in known::schedules() {
@@ -19,10 +18,8 @@ fn every_known_run_that_breaks_a_guarantee_has_an_anomaly() {
         println!("{}{name}: {anomaly:?}", if breaks { "* " } else { "" });
         assert!(anomaly.is_some() || !breaks, "{name}");
         if let Some(anomaly) = anomaly {
-            assert!(
-                anomaly.operations.contains(&anomaly.subject) && anomaly.at <= run.end,
-                "{name}: {anomaly:?}"
-            );
+            assert!(anomaly.operations.contains(&anomaly.subject), "{name}: {anomaly:?}");
+            assert!(anomaly.at <= run.end, "{name}: {anomaly:?}");
             found += 1;
         }
     }
@@ -40,10 +37,9 @@ fn stale_read_is_found_when_the_reply_arrives() {
     let text =
         "zoo replicated\ncut R1 | R2 R3\nC1: put x=1 -> R1 expect ok\nrun 2s\nC2: get x -> R3 expect none\nrun 5s";
     let found = first(text).expect("an anomaly");
-    assert_eq!(
-        (found.kind, &*found.operations, found.subject),
-        (AnomalyKind::WrongAnswer, &[0, 1][..], 1)
-    );
+    assert_eq!(found.kind, AnomalyKind::WrongAnswer);
+    assert_eq!(found.operations, [0, 1]);
+    assert_eq!(found.subject, 1);
     assert_eq!(found.guarantee, Guarantee::Linearizability);
     assert!((2_000_000..2_300_000).contains(&found.at.as_us()), "{found:?}");
 }
@@ -51,11 +47,14 @@ fn stale_read_is_found_when_the_reply_arrives() {
 #[test]
 fn lost_write_is_found_at_the_crash() {
     let found = first("zoo local\nput x=1 expect ok\nrun 1s\ncrash S1\nrestart S1\nrun 5s").expect("an anomaly");
-    assert_eq!(
-        (found.kind, found.subject, found.guarantee),
-        (AnomalyKind::LostWrite, 0, Guarantee::Durability)
-    );
+    assert_eq!(found.kind, AnomalyKind::LostWrite);
+    assert_eq!(found.subject, 0);
+    assert_eq!(found.guarantee, Guarantee::Durability);
     assert!((1_000_000..1_200_000).contains(&found.at.as_us()), "{found:?}");
+}
+
+#[test]
+fn crash_with_a_journal_is_no_anomaly() {
     assert_eq!(
         first("zoo local journal=on\nput x=1 expect ok\nrun 1s\ncrash S1\nrestart S1\nrun 5s"),
         None
@@ -65,10 +64,11 @@ fn lost_write_is_found_at_the_crash() {
 #[test]
 fn refused_put_replaces_nothing() {
     let text = "zoo versioned\nput x=1 @0 expect ok @1\nput x=2 @0 expect refused\nrun 1s\ncrash S1";
-    assert_eq!(
-        first(text).map(|found| (found.kind, found.subject)),
-        Some((AnomalyKind::LostWrite, 0))
-    );
+
+    let found = first(text).expect("an anomaly");
+
+    assert_eq!(found.kind, AnomalyKind::LostWrite);
+    assert_eq!(found.subject, 0);
 }
 
 #[test]
@@ -80,6 +80,7 @@ fn anomaly_names_the_guarantee_that_the_store_claims() {
     ))
     .expect("an anomaly");
     assert_eq!(replicas.guarantee, Guarantee::ReadYourWrites);
+
     // This store guarantees linearizability, which implies read-your-writes.
     let single = first(&format!(
         "zoo local pipeline=split latency-min=1ms latency-max=2ms\n{reads}"

@@ -32,32 +32,45 @@ fn every_case_holds() {
             Some(format!("{}: {}", file.display(), fault(&text)?))
         })
         .collect();
-    assert!(files.len() > 2 && faults.is_empty(), "\n{}", faults.join("\n"));
+
+    assert!(files.len() > 2, "the cases are found");
+    assert!(faults.is_empty(), "\n{}", faults.join("\n"));
+}
+
+/// A late duplicate of the first put is executed again.
+const TWICE: &str = "zoo local dedupe=off\nC1: put x=1\nduplicate Request C1->S1\nhold Request C1->S1 #2\nrun 1s\n\
+                 C2: put x=2 expect ok\nrelease Request C1->S1\nrun 1s\n";
+
+fn assert_fails_with(text: &str, words: &str) {
+    let found = fault(text).unwrap_or_default();
+    assert!(found.contains(words), "{text}\n{found}");
 }
 
 #[test]
 fn violations_fail_a_schedule_unless_it_expects_them() {
-    let twice = "zoo local dedupe=off\nC1: put x=1\nduplicate Request C1->S1\nhold Request C1->S1 #2\nrun 1s\n\
-                 C2: put x=2 expect ok\nrelease Request C1->S1\nrun 1s\n";
-    let fails_with = |text: &str, words: &str| {
-        let found = fault(text).unwrap_or_default();
-        assert!(found.contains(words), "{text}\n{found}");
-    };
-    fails_with(twice, "add the line `expect invariant \"reference map\" broken`");
+    assert_fails_with(TWICE, "add the line `expect invariant \"reference map\" broken`");
     assert_eq!(
-        fault(&format!("{twice}expect invariant \"reference map\" broken")),
+        fault(&format!("{TWICE}expect invariant \"reference map\" broken")),
         None
     );
-    fails_with(
-        &format!("{twice}expect invariant \"durable prefix\" broken"),
+}
+
+#[test]
+fn expecting_an_invariant_to_break_fails_if_it_holds() {
+    assert_fails_with(
+        &format!("{TWICE}expect invariant \"durable prefix\" broken"),
         "line 9: expected invariant \"durable prefix\" broken, found invariant \"reference map\"",
     );
-    fails_with(
+    assert_fails_with(
         "zoo local\nC1: put x=1 expect ok\nexpect invariant \"reference map\" broken",
         "found all invariants hold",
     );
+}
+
+#[test]
+fn broken_guarantee_fails_a_schedule_unless_it_is_expected() {
     let kept = "zoo replicated own-writes=off\nC1: put x=1 expect ok\nC1: delete x expect ok\nC1: get x expect 1\n";
-    fails_with(kept, "if this is intended");
+    assert_fails_with(kept, "if this is intended");
     assert_eq!(fault(&format!("{kept}expect read-your-writes broken")), None);
 }
 

@@ -69,13 +69,11 @@ fn each_store_passes_its_first_runs() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_store_passes() {
     assert_pass(built_in(), effort(500, 5_000));
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_variant_passes() {
     assert_pass(VARIANTS, effort(120, 1_200));
 }

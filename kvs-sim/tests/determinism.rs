@@ -70,12 +70,14 @@ fn late_input_changes_neither_the_past_nor_later_random_choices() {
     };
     let click = Time::from_us(6_000_000);
     let before = trace(&recording);
+
     recording.record(Moment { time: click, events: 0 }, Input::HealAll);
     assert_eq!(
         trace(&recording),
         before,
         "healing without a partition has no effect, not even on later random choices"
     );
+
     recording.record(Moment { time: click, events: 0 }, Input::Crash(NodeId(0)));
     let after = trace(&recording);
     let past = |entries: &[kvs_sim::TraceEntry]| {
@@ -104,8 +106,10 @@ fn inputs_stay_in_order_after_one_that_names_more_events_than_its_instant_has() 
         assert!(replay.step(&recording, &mut ()));
     }
     assert!(replay.moment().events < 7);
+
     replay
         .act(&mut recording, Input::HealAll, &mut ())
         .expect("healing is always possible");
+
     assert!(recording.inputs().is_sorted_by_key(|(moment, _)| *moment));
 }

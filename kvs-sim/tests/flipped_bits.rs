@@ -17,16 +17,13 @@ use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Runner};
 
-use crate::support::parse_schedule;
+use crate::helpers::parse;
 
 /// The numbers of bytes. The disks are smaller, so each of their parts is hit.
 const BYTES: Range<u32> = 0..1_500;
 
+/// Tests pair each kind with a stride through `BYTES`. Strides are prime, so that they hit varying parts of records.
 const DAMAGES: [&str; 4] = ["flip-bit", "zero-file", "cut-file", "remove-file"];
-
-fn parse(text: &str) -> Schedule {
-    parse_schedule(text).unwrap_or_else(|error| panic!("{error}\n{text}"))
-}
 
 /// The marks of a run.
 #[derive(Default)]
@@ -43,7 +40,6 @@ impl Observer for Marks {
 /// A damaged server gets the lost data from the others, or stays down. No client gets a wrong reply, and no server
 /// breaks a promise.
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn servers_notice_damage_and_keep_their_promises() {
     for (store, server, expected) in [
         ("raft", "S2", LOST_ENTRIES),
@@ -60,10 +56,24 @@ fn servers_notice_damage_and_keep_their_promises() {
             let mut marks = Marks::default();
             for byte in BYTES.step_by(step) {
                 let text = format!(
-                    "zoo {store}\nrun 3s\nC1: put x=1\nrun 1s\nC1: put x=2\nrun 1s\ncrash {server}\n\
-                 {damage} {server} {byte}\n\
-                 restart {server}\nrun 1s\nC2: get x\nrun 3s\nC1: put x=3\nrun 3s\nC2: get x\nrun 3s"
+                    "zoo {store}
+                     run 3s
+                     C1: put x=1
+                     run 1s
+                     C1: put x=2
+                     run 1s
+                     crash {server}
+                     {damage} {server} {byte}
+                     restart {server}
+                     run 1s
+                     C2: get x
+                     run 3s
+                     C1: put x=3
+                     run 3s
+                     C2: get x
+                     run 3s"
                 );
+
                 let run = parse(&text).run(&mut marks);
                 assert_eq!(run.failure, None, "{text}");
                 let violation = first_violation(&run.recording, run.end, true).map(|found| found.violation);
@@ -77,16 +87,32 @@ fn servers_notice_damage_and_keep_their_promises() {
 /// S1 and S2 confirm x=2. S2's disk is damaged, S1 is down, and S3 has only x=1.
 fn raft(damage: &str, byte: u32) -> Schedule {
     parse(&format!(
-        "zoo raft clients=3\nfire Election S1\nrun 3s\nC1: put x=1\nrun 3s\ncrash S3\nC1: put x=2\nrun 3s\n\
-         expect C1 ok\n\
-         crash S1\ncrash S2\n{damage} S2 {byte}\nrestart S2\nrestart S3\nrun 5s\nC2: get x\nrun 5s\nrestart S1\n\
-         run 5s\nC3: get x\n\
-         run 9s\nexpect C3 2"
+        "zoo raft clients=3
+         fire Election S1
+         run 3s
+         C1: put x=1
+         run 3s
+         crash S3
+         C1: put x=2
+         run 3s
+         expect C1 ok
+         crash S1
+         crash S2
+         {damage} S2 {byte}
+         restart S2
+         restart S3
+         run 5s
+         C2: get x
+         run 5s
+         restart S1
+         run 5s
+         C3: get x
+         run 9s
+         expect C3 2"
     ))
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn a_damaged_raft_server_votes_for_no_log_that_lacks_confirmed_writes() {
     let bytes = |(damage, step)| BYTES.step_by(step).map(move |byte| (damage, byte));
     for (damage, byte) in DAMAGES.into_iter().zip([7, 29, 29, 211]).flat_map(bytes) {
@@ -112,6 +138,7 @@ fn flips_in_the_last_record_and_its_seal_are_not_taken_for_a_torn_write() {
         let runner = Runner::until(run.recording, run.end);
         let disk = runner.world().disk(NodeId(1));
         let bytes: usize = disk.files().filter_map(|file| disk.read(file)).map(<[u8]>::len).sum();
+
         for byte in (0..bytes - 1).step_by(11) {
             let text = format!(
                 "{before}\ncrash S2\nflip-bit S2 {byte}\nflip-bit S2 {}\n{after}",
@@ -127,10 +154,22 @@ fn flips_in_the_last_record_and_its_seal_are_not_taken_for_a_torn_write() {
 fn a_raft_server_that_ignores_damage_forgets_confirmed_writes() {
     for (option, verdict) in [("off", "broken"), ("on", "holds")] {
         let text = format!(
-            "zoo raft election-timeout=1s find-damage={option}\nfire Election S1\nrun 250ms\nC1: put x=1 expect ok\n\
-             run 300ms\ncrash S3\n\
-             C1: put x=2 expect ok\nrun 300ms\nflip-bit S2 14\ncrash S1\ncrash S2\nrestart S2\nrestart S3\nrun 5s\nC2: \
-             get x\nrun 5s\n\
+            "zoo raft election-timeout=1s find-damage={option}
+             fire Election S1
+             run 250ms
+             C1: put x=1 expect ok
+             run 300ms
+             crash S3
+             C1: put x=2 expect ok
+             run 300ms
+             flip-bit S2 14
+             crash S1
+             crash S2
+             restart S2
+             restart S3
+             run 5s
+             C2: get x
+             run 5s
              expect linearizable {verdict}"
         );
         assert_eq!(play(&parse(&text), &mut ()).failure, None, "{text}");
@@ -145,6 +184,7 @@ fn random_runs_catch_a_server_that_ignores_each_kind_of_lost_file() {
         ..RandomRuns::new(parse("zoo local journal=on find-damage=off").config)
     };
     let mut missing = BTreeSet::from(["zero-file", "cut-file", "remove-file"]);
+
     for counterexample in (0..3_000).filter_map(|seed| hunt.run(seed)) {
         for (_, input) in counterexample.recording.inputs() {
             if let Input::DamageFile { how, .. } = input {

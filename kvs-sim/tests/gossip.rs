@@ -1,21 +1,10 @@
 //! Which values a write replaces in gossip stores: all that its client has written or read, no matter which replica
 //! handled the request.
 
-use kvs_check::{Budget, Verdict};
+use kvs_check::Verdict;
 use kvs_process::store::Guarantee;
-use kvs_sim::Replay;
-use kvs_sim::check::{CheckedRun, Judge, play};
-use kvs_sim::schedule::ScheduleOutcome;
 
-use crate::support::parse_schedule;
-
-/// Runs a schedule and asserts that all its expectations hold.
-fn run(text: &str) -> ScheduleOutcome {
-    let schedule = parse_schedule(text).unwrap_or_else(|error| panic!("{text}\n{error}"));
-    let outcome = play(&schedule, &mut ());
-    assert!(outcome.failure.is_none(), "{text}\n{}", outcome.failure.unwrap());
-    outcome
-}
+use crate::helpers::{judgment, run};
 
 /// The gossip stores, with every kind of value that has a correct merge.
 const STORES: [&str; 9] = [
@@ -49,6 +38,12 @@ fn a_client_replaces_and_deletes_its_own_writes() {
                  expect convergent holds"
             ));
         }
+    }
+}
+
+#[test]
+fn a_client_reads_its_own_writes_at_once() {
+    for store in STORES {
         run(&format!(
             "zoo {store}
              C1: put k=1 expect ok
@@ -104,7 +99,10 @@ fn writes_replace_values_that_were_read_earlier() {
          C1: get k -> R2 expect none
          C1: put k=2 -> R1 expect ok
          C1: get k -> R1 expect 2");
-    // An unrelated operation of C1 times out in between.
+}
+
+#[test]
+fn client_remembers_its_reads_and_writes_after_a_timeout() {
     run("zoo replicated retries=1
          C2: put k=1 -> R1 expect ok
          C1: get k -> R1 expect 1
@@ -115,6 +113,10 @@ fn writes_replace_values_that_were_read_earlier() {
          C1: put j=2 -> R1 expect ok
          C1: get k -> R1 expect 2
          C1: get j -> R1 expect 2");
+}
+
+#[test]
+fn writes_replace_values_from_reads_of_several_keys() {
     for read in ["mget k j", "getall"] {
         run(&format!(
             "zoo replicated
@@ -194,35 +196,19 @@ fn new_owner_of_a_key_knows_earlier_writes() {
 /// With the rule off, the lost delete breaks several guarantees. Each one is reported with the operations involved.
 #[test]
 fn delete_without_effect_breaks_guarantees() {
-    let judged = |text: &str, guarantee: Guarantee| {
-        let outcome = run(text);
-        let recording = &outcome.recording;
-        let mut replay = Replay::new(recording, &mut ());
-        replay.advance_to(outcome.end, recording, &mut ());
-        let (history, inputs) = (&outcome.history, recording.inputs());
-        let run = CheckedRun::new(
-            &recording.config,
-            replay.sim().world(),
-            history,
-            history.events().len(),
-            inputs,
-        );
-        let judgments = Judge::new(&recording.config).judge(&run, Budget::PATIENT);
-        let judgment = judgments
-            .into_iter()
-            .find(|judgment| judgment.guarantee == guarantee)
-            .expect("judged");
-        match judgment.verdict {
-            Verdict::Broken(proof) => Some(proof.operations),
-            _ => None,
-        }
-    };
-    let delete = "own-writes=off\nC2: put j=1 -> R1 expect ok\nC1: put k=1 -> R1 expect ok\nC1: delete k -> R1 expect \
-                  ok\nC1: get k -> R1 expect 1";
+    let delete = "own-writes=off
+                  C2: put j=1 -> R1 expect ok
+                  C1: put k=1 -> R1 expect ok
+                  C1: delete k -> R1 expect ok
+                  C1: get k -> R1 expect 1";
     let overwrite =
         "own-writes=off\nC1: put k=1 -> R1 expect ok\nC1: put k=2 -> R1 expect ok\nC1: get k -> R1 expect {1, 2}";
-    let seen_by_another = "own-writes=off\nC1: put k=1 -> R1 expect ok\nC1: put k=2 -> R1 expect ok\nC2: get k -> R1 \
-        expect {1, 2}\nC2: get k -> R1 expect {1, 2}";
+    let seen_by_another = "own-writes=off
+                           C1: put k=1 -> R1 expect ok
+                           C1: put k=2 -> R1 expect ok
+                           C2: get k -> R1 expect {1, 2}
+                           C2: get k -> R1 expect {1, 2}";
+
     for (text, guarantee, proof) in [
         (delete, Guarantee::ReadYourWrites, Some(&[1, 2, 3][..])),
         (delete, Guarantee::CausalConsistency, Some(&[1, 2, 3])),
@@ -234,7 +220,12 @@ fn delete_without_effect_breaks_guarantees() {
         (seen_by_another, Guarantee::ReadYourWrites, None),
         (seen_by_another, Guarantee::MonotonicReads, None),
     ] {
-        let found = judged(&format!("zoo replicated {text}"), guarantee);
+        let outcome = run(&format!("zoo replicated {text}"));
+
+        let found = match judgment(&outcome, guarantee).verdict {
+            Verdict::Broken(proof) => Some(proof.operations),
+            _ => None,
+        };
         assert_eq!(found.as_deref(), proof, "{guarantee:?}\n{text}");
     }
 }
@@ -260,7 +251,10 @@ fn hybrid_clocks_lose_no_write_to_clock_skew() {
             ));
         }
     }
-    // A delete stamped by a fast clock must not remove a value that the same client wrote later.
+}
+
+#[test]
+fn with_hybrid_clocks_a_delete_from_a_fast_clock_removes_no_later_write() {
     for (timestamps, left) in [("wall-clock", "none"), ("hybrid", "new")] {
         run(&format!(
             "zoo replicated values=lww timestamps={timestamps} certificates=limited certificate-age=1s \

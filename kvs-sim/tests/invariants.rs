@@ -8,10 +8,9 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use kvs_sim::Runner;
 use kvs_sim::check::invariants::Invariants;
-use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Observer;
 
-use crate::support::parse_schedule;
+use crate::helpers::parse;
 
 const ORDERINGS: [&str; 3] = ["raft", "primary-backup", "chain"];
 
@@ -20,10 +19,6 @@ fn start(text: &str, observer: &mut dyn Observer) -> (Runner, Time) {
     let run = parse(text).run(&mut ());
     assert_eq!(run.failure, None, "{text}");
     (Runner::new(run.recording, observer), run.end)
-}
-
-fn parse(text: &str) -> Schedule {
-    parse_schedule(text).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
 /// How many times the invariants see an event.
@@ -93,6 +88,24 @@ fn a_lock_that_ends_without_a_command_violates_lock_ownership() {
     }
 }
 
+/// Returns the first violation in a run whose servers are swapped for those of `twin` when `put c` begins.
+fn violation_after_swap(text: &str, twin: &str) -> Option<&'static str> {
+    let mut invariants = Invariants::new(&parse(text).config);
+    let (mut runner, end) = start(text, &mut invariants);
+    let (mut twin, _) = start(twin, &mut ());
+    while runner.has_step_by(end) {
+        runner.step(&mut invariants);
+        twin.step(&mut ());
+        let mut operations = runner.history().operations().iter();
+        let is_swapped = operations.any(|operation| operation.op().to_string().starts_with("put c"));
+        let world = if is_swapped { twin.world() } else { runner.world() };
+        if let Err(violation) = invariants.after_step(world) {
+            return Some(violation.name());
+        }
+    }
+    None
+}
+
 #[test]
 fn a_key_that_forgets_a_rollback_is_caught() {
     for ordering in ORDERINGS {
@@ -104,26 +117,13 @@ fn a_key_that_forgets_a_rollback_is_caught() {
                  run 2s\nC2: put c=3 expect ok"
             )
         };
-        let found = ["on", "off"].map(|notes| {
-            let mut invariants = Invariants::new(&parse(&text("on")).config);
-            let ((mut runner, end), (mut twin, _)) =
-                (start(&text("on"), &mut invariants), start(&text(notes), &mut ()));
-            while runner.has_step_by(end) {
-                runner.step(&mut invariants);
-                twin.step(&mut ());
-                // From the last put on, the invariants see the servers of the twin.
-                let is_late = runner
-                    .history()
-                    .operations()
-                    .iter()
-                    .any(|it| it.op().to_string().starts_with("put c"));
-                if let Err(violation) = invariants.after_step(if is_late { twin.world() } else { runner.world() }) {
-                    return Some(violation.name());
-                }
-            }
-            None
-        });
-        assert_eq!(found, [None, Some("rollbacks stay")], "{ordering}");
+
+        assert_eq!(violation_after_swap(&text("on"), &text("on")), None, "{ordering}");
+        assert_eq!(
+            violation_after_swap(&text("on"), &text("off")),
+            Some("rollbacks stay"),
+            "{ordering}"
+        );
     }
 }
 

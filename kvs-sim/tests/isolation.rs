@@ -1,18 +1,14 @@
 //! Transactions: what clients see, and what the judge finds.
 
+use std::collections::BTreeMap;
+
 use kvs_check::Budget;
 use kvs_check::foreign::{CheckOptions, Reader};
 use kvs_process::model::{KVSOperation, Outcome};
-use kvs_sim::check::play;
+use kvs_sim::History;
 
+use crate::helpers::run;
 use crate::support::parse_schedule;
-
-/// Runs a schedule, whose expectations must hold.
-fn run(text: &str) {
-    let schedule = parse_schedule(text).unwrap_or_else(|error| panic!("{error}"));
-    let run = play(&schedule, &mut ());
-    assert_eq!(run.failure, None, "{text}");
-}
 
 #[test]
 fn transaction_commits_all_its_writes() {
@@ -95,10 +91,14 @@ const BOTH_CREATE: &str = "zoo transactions
                            C1: delete x expect ok\n";
 
 #[test]
-fn a_later_delete_hides_no_anomaly() {
+fn a_later_delete_hides_no_write_skew() {
     run(&format!(
         "{BOTH_CREATE}expect snapshot-isolation holds\nexpect strictly-serializable broken"
     ));
+}
+
+#[test]
+fn a_later_delete_hides_no_lost_update() {
     run("zoo transactions check-conflicts=off
          C1: begin
          C2: begin
@@ -170,8 +170,10 @@ fn exported_transactions_get_the_verdict_of_the_run() {
         ),
     ] {
         let schedule = parse_schedule(&text).expect("a schedule");
-        let (mut export, mut reader) = (String::new(), Reader::default());
+        let mut export = String::new();
+        let mut reader = Reader::default();
         kvs_sim::export::jepsen(&mut export, &schedule.config, &schedule.run(&mut ()).history).expect("a text");
+
         let history = reader
             .read(export.as_bytes())
             .and_then(|()| reader.finish())
@@ -179,6 +181,7 @@ fn exported_transactions_get_the_verdict_of_the_run() {
         let report = history
             .report(&CheckOptions::default(), Budget::LIVE, &mut |_| {})
             .expect("transactions");
+
         assert!(report.to_string().contains(expected), "{report}\n{export}");
     }
 }
@@ -202,6 +205,29 @@ fn other_clients_finish_what_a_dead_one_left() {
     }
 }
 
+/// Returns the sum that each committed read of all four accounts has found. An account starts with 100.
+fn sums_of_all_accounts(history: &History) -> Vec<u32> {
+    let mut balances: BTreeMap<_, Vec<u32>> = BTreeMap::new();
+    let mut sums = Vec::new();
+    for operation in history.operations() {
+        let found = balances.entry(operation.client()).or_default();
+        match (operation.op(), operation.ended.as_ref().map(|ended| &ended.outcome)) {
+            (KVSOperation::Get(_), Some(Outcome::Ok(response))) => {
+                let value = response.values().expect("a read").first();
+                found.push(value.map_or(100, |value| value.as_str().parse().expect("a balance")));
+            }
+            (_, outcome) => {
+                let is_whole = found.len() == 4 && outcome.is_some_and(Outcome::is_success);
+                if is_whole {
+                    sums.push(found.iter().sum());
+                }
+                found.clear();
+            }
+        }
+    }
+    sums
+}
+
 /// Random traffic moves money between accounts. Each read of all accounts finds the same sum, even if clients are cut
 /// off in the middle of a transfer.
 #[test]
@@ -217,21 +243,8 @@ fn bank_keeps_its_sum() {
     )
     .expect("a schedule");
     let run = schedule.run(&mut ());
-    let mut balances: std::collections::BTreeMap<_, Vec<u32>> = std::collections::BTreeMap::new();
-    let mut sums = Vec::new();
-    for operation in run.history.operations() {
-        let found = balances.entry(operation.client()).or_default();
-        match (operation.op(), operation.ended.as_ref().map(|ended| &ended.outcome)) {
-            (KVSOperation::Get(_), Some(Outcome::Ok(response))) => {
-                let value = response.values().expect("a read").first();
-                found.push(value.map_or(100, |value| value.as_str().parse().expect("a balance")));
-            }
-            (_, outcome) => {
-                let is_whole = found.len() == 4 && outcome.is_some_and(Outcome::is_success);
-                sums.extend(is_whole.then(|| found.iter().sum::<u32>()));
-                found.clear();
-            }
-        }
-    }
-    assert!(sums.len() > 10 && sums.iter().all(|sum| *sum == 400), "{sums:?}");
+
+    let sums = sums_of_all_accounts(&run.history);
+    assert!(sums.len() > 10, "{sums:?}");
+    assert!(sums.iter().all(|sum| *sum == 400), "{sums:?}");
 }

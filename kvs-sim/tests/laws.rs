@@ -23,6 +23,7 @@ fn reached(values: &str) -> Vec<Vec<StoredCrdt>> {
     ] {
         config.set(name, value).expect("an option");
     }
+
     let mut states: BTreeMap<Key, Vec<StoredCrdt>> = BTreeMap::new();
     for seed in 0..12 {
         let mut recording = Recording::new(config.clone(), seed);
@@ -50,6 +51,7 @@ fn reached(values: &str) -> Vec<Vec<StoredCrdt>> {
             }
         }
     }
+
     let states: Vec<Vec<StoredCrdt>> = states.into_values().collect();
     assert!(
         states.iter().map(Vec::len).sum::<usize>() > 200,
@@ -65,6 +67,7 @@ fn lattices_satisfy_the_laws_on_reached_states() {
             assert_eq!(check_laws(&states), Ok(()), "{values}");
         }
     }
+
     let clocks: Vec<VectorClock> = reached("mv-register")
         .into_iter()
         .flatten()
@@ -72,6 +75,10 @@ fn lattices_satisfy_the_laws_on_reached_states() {
         .take(40)
         .collect();
     assert_eq!(check_laws(&clocks), Ok(()));
+}
+
+#[test]
+fn set_union_satisfies_the_laws() {
     let sets: Vec<SetUnion<u8>> = (0..16_u8)
         .map(|bits| SetUnion((0..4).filter(|bit| bits >> bit & 1 == 1).collect()))
         .collect();
@@ -94,10 +101,8 @@ fn broken_merges_violate_the_laws_on_reached_states() {
 fn last_arrival_wins_is_not_commutative() {
     let states = [LwwWrapper(1), LwwWrapper(2)];
     let broken = check_laws(&states).unwrap_err();
-    assert_eq!(
-        (broken.law, broken.operands),
-        (Law::Commutativity, vec![LwwWrapper(1), LwwWrapper(2)])
-    );
+    assert_eq!(broken.law, Law::Commutativity);
+    assert_eq!(broken.operands, vec![LwwWrapper(1), LwwWrapper(2)]);
 }
 
 /// Three writes, each of which increments its own clock entry correctly: x at a; y at b, concurrent with x; z at a,
@@ -119,14 +124,19 @@ fn dom_pair_brings_back_a_replaced_value() {
             value: SetUnion([value].into()),
         }
     };
-    let (x, y, z) = (pair(&[a], 'x'), pair(&[b], 'y'), pair(&[a, a], 'z'));
+    let x = pair(&[a], 'x');
+    let y = pair(&[b], 'y');
+    let z = pair(&[a, a], 'z');
     let merged = |order: [&DomPair<VectorClock, SetUnion<char>>; 3]| {
         let mut state = order[0].clone();
         state.merge(order[1]);
         state.merge(order[2]);
         state
     };
-    let (one, other) = (merged([&x, &y, &z]), merged([&x, &z, &y]));
+
+    let one = merged([&x, &y, &z]);
+    let other = merged([&x, &z, &y]);
+
     assert_eq!(one.clock, other.clock);
     assert_eq!(one.value.0, ['x', 'y', 'z'].into());
     assert_eq!(other.value.0, ['y', 'z'].into());

@@ -11,12 +11,13 @@ use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
-use kvs_sim::check::{AnomalyKind, LiveCheck};
+use kvs_sim::check::{Anomaly, AnomalyKind, LiveCheck};
 use kvs_sim::explore::RandomRuns;
 use kvs_sim::world::Observer;
 use kvs_sim::{History, HistoryEvent, Replay};
 
-use crate::support::{catalog, parse_schedule};
+use crate::helpers::config;
+use crate::support::parse_schedule;
 
 /// Runs both checkers, and records the operation at which each of them first finds a wrong reply.
 struct Both {
@@ -104,7 +105,8 @@ impl Observer for Both {
             self.fed += 1;
         }
         if let Some(anomaly) = self.live.take() {
-            assert_eq!((anomaly.kind, anomaly.at), (AnomalyKind::WrongAnswer, now));
+            assert_eq!(anomaly.kind, AnomalyKind::WrongAnswer);
+            assert_eq!(anomaly.at, now);
             assert!(anomaly.operations.contains(&anomaly.subject), "{anomaly:?}");
             self.found_live.get_or_insert(anomaly.subject);
         }
@@ -112,7 +114,6 @@ impl Observer for Both {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn finds_the_same_first_wrong_reply_as_a_full_search() {
     const RUNS: u64 = 300;
     let mut broken = 0;
@@ -125,10 +126,7 @@ fn finds_the_same_first_wrong_reply_as_a_full_search() {
             &[("values", "lww"), ("replicas", "2"), ("latency-max", "400ms")],
         ),
     ] {
-        let mut config = catalog().find(store).expect("a store").config();
-        for (name, value) in options {
-            config.set(name, value).expect("an option");
-        }
+        let config = config(store, options);
         let hunt = RandomRuns {
             checks_invariants: false,
             ..RandomRuns::new(config.clone())
@@ -143,8 +141,8 @@ fn finds_the_same_first_wrong_reply_as_a_full_search() {
     assert!(broken > 50, "only {broken} runs had a wrong reply");
 }
 
-/// Runs a schedule and returns the anomalies that were found, with their times.
-fn found(text: &str) -> Vec<(AnomalyKind, Guarantee, Vec<usize>, Time)> {
+/// Runs a schedule and returns the anomalies that were found.
+fn found(text: &str) -> Vec<Anomaly> {
     let schedule = parse_schedule(text).unwrap_or_else(|error| panic!("{error}"));
     let outcome = schedule.run(&mut ());
     assert_eq!(outcome.failure, None);
@@ -157,10 +155,7 @@ fn found(text: &str) -> Vec<(AnomalyKind, Guarantee, Vec<usize>, Time)> {
         let last = inputs.last().map_or(Time::ZERO, |(moment, _)| moment.time);
         live.look_for_missing_values(replay.sim().world(), inputs);
         live.look_for_lost_writes(10, &recording.config, replay.sim().world(), last);
-        found.extend(
-            live.take()
-                .map(|found| (found.kind, found.guarantee, found.operations, found.at)),
-        );
+        found.extend(live.take());
     }
     found
 }
@@ -176,23 +171,23 @@ fn every_stale_read_is_found_with_what_it_contradicts() {
          C2: get x -> R3 expect none
          C1: get x -> R2 expect none",
     );
-    let found: Vec<_> = found
-        .into_iter()
-        .map(|(_, guarantee, operations, _)| (guarantee, operations))
-        .collect();
+
     assert_eq!(found.len(), 3, "{found:?}");
-    assert_eq!(found[0], (Guarantee::Linearizability, vec![0, 1]));
-    assert_eq!(found[2].0, Guarantee::ReadYourWrites);
+    assert_eq!(found[0].guarantee, Guarantee::Linearizability);
+    assert_eq!(found[0].operations, vec![0, 1]);
+    assert_eq!(found[2].guarantee, Guarantee::ReadYourWrites);
 }
 
 #[test]
 fn write_is_lost_with_its_last_copy() {
     let found = found("zoo local journal=off\nput x=1 expect ok\nrun 1s\ncrash S1\nrun 1s\nrestart S1\nrun 1s");
-    let [(AnomalyKind::LostWrite, Guarantee::Durability, operations, at)] = found.as_slice() else {
-        panic!("{found:?}")
-    };
-    assert_eq!(operations, &[0]);
-    assert!(*at > Time::from_us(1_000_000) && *at < Time::from_us(1_200_000), "{at}");
+
+    let [lost] = found.as_slice() else { panic!("{found:?}") };
+    assert_eq!(lost.kind, AnomalyKind::LostWrite);
+    assert_eq!(lost.guarantee, Guarantee::Durability);
+    assert_eq!(lost.operations, [0]);
+    assert!(lost.at > Time::from_us(1_000_000), "{lost:?}");
+    assert!(lost.at < Time::from_us(1_200_000), "{lost:?}");
 }
 
 #[test]
@@ -206,5 +201,6 @@ fn late_write_makes_no_wrong_reply() {
          run 1s
          C2: get x expect 1",
     );
-    assert_eq!(found, []);
+
+    assert!(found.is_empty(), "{found:?}");
 }

@@ -29,33 +29,27 @@ fn answered(history: &History, from: u64, until: u64) -> usize {
     history.operations().iter().filter(is_answered).count()
 }
 
+#[track_caller]
+fn assert_within_five_percent(found: usize, expected: usize) {
+    assert!(found.abs_diff(expected) * 20 < expected, "{found}, not {expected}");
+}
+
 #[test]
 fn open_traffic_arrives_at_its_rate() {
     let history =
         run("zoo local clients=3\nopen-traffic 200/s keys 9 reads 30% popular 50%\nrun 50s\nopen-traffic off\nsettle");
+
     let operations = history.operations();
-    let is_near =
-        |found: usize, expected: usize| assert!(found.abs_diff(expected) * 20 < expected, "{found}, not {expected}");
-    is_near(operations.len(), 10_000);
-    is_near(
-        operations.iter().filter(|operation| !operation.op().is_write()).count(),
-        3_000,
-    );
+    let reads = operations.iter().filter(|operation| !operation.op().is_write());
+    let popular = operations
+        .iter()
+        .filter(|operation| operation.op().keys()[0].as_str() == "k1");
+    let of_one_client = operations.iter().filter(|operation| operation.client() == NodeId(1));
+    assert_within_five_percent(operations.len(), 10_000);
+    assert_within_five_percent(reads.count(), 3_000);
     // Half of all requests, and a ninth of the other half.
-    is_near(
-        operations
-            .iter()
-            .filter(|operation| operation.op().keys()[0].as_str() == "k1")
-            .count(),
-        5_556,
-    );
-    is_near(
-        operations
-            .iter()
-            .filter(|operation| operation.client() == NodeId(1))
-            .count(),
-        3_333,
-    );
+    assert_within_five_percent(popular.count(), 5_556);
+    assert_within_five_percent(of_one_client.count(), 3_333);
     assert_eq!(answered(&history, 0, 60), operations.len());
 }
 
@@ -110,19 +104,19 @@ fn most_requests_a_second_follow_from_the_service_time_and_the_busiest_shard() {
             config.set("routing", "sticky").expect("an option");
             config.set("shards", &shards.to_string()).expect("an option");
         }
-        let Capacity {
-            rate,
-            bottleneck: limit,
-        } = capacity(&config).expect("requests take time");
+
+        let Capacity { rate, bottleneck } = capacity(&config).expect("requests take time");
         let mut history = History::default();
         let LoadPoint { recording, until, .. } = measure(&config, rate);
         Replay::new(&recording, &mut history).advance_to(until, &recording, &mut history);
+
+        // A server handles 200 requests a second, and the share is in thousandths.
         let expected = 200_000 / share_of_the_busiest(&config, &history);
         assert!(
             u64::from(rate).abs_diff(expected) * 50 <= expected,
             "{name}, {shards}: {rate}/s, not {expected}/s"
         );
-        assert_eq!(limit, if shards == 1 { "the server" } else { "one shard" });
+        assert_eq!(bottleneck, if shards == 1 { "the server" } else { "one shard" });
     }
 }
 
@@ -137,17 +131,20 @@ fn popular_key_keeps_its_shard_busy_and_no_other() {
     let (of_popular, others): (Vec<_>, Vec<_>) = (history.operations().iter())
         .filter(|operation| (5_000_000..15_000_000).contains(&operation.called.as_us()))
         .partition(|operation| map.shard_of(&operation.op().keys()[0]) == popular);
-    let took = |operation: &&Operation| operation.ended.as_ref().map(|ended| ended.at.since(operation.called));
-    assert!(
-        others
-            .iter()
-            .all(|operation| took(operation).is_some_and(|took| took < Span::from_ms(300)))
-    );
-    assert!(
-        of_popular
-            .iter()
-            .all(|operation| took(operation).is_none_or(|took| took > Span::from_secs(1)))
-    );
+    let took = |operation: &Operation| operation.ended.as_ref().map(|ended| ended.at.since(operation.called));
+
+    for operation in others {
+        assert!(
+            took(operation).is_some_and(|took| took < Span::from_ms(300)),
+            "{operation:?}"
+        );
+    }
+    for operation in of_popular {
+        assert!(
+            took(operation).is_none_or(|took| took > Span::from_secs(1)),
+            "{operation:?}"
+        );
+    }
 }
 
 #[test]
@@ -163,26 +160,15 @@ fn more_replicas_take_fewer_requests() {
         options
             .into_iter()
             .for_each(|(name, value)| store.set(name, value).expect("an option"));
-        let Capacity {
-            rate,
-            bottleneck: limit,
-        } = capacity(&store).expect("requests take time");
-        assert_eq!(limit, "the leader");
+
+        let Capacity { rate, bottleneck } = capacity(&store).expect("requests take time");
+        assert_eq!(bottleneck, "the leader");
+
         // The predicted limit is where replies begin to take long.
-        let [below, above] = [90, 120].map(|percent| measure(&store, rate * percent / 100));
-        let took = |point: &LoadPoint| point.latency.expect("some answers").p50;
-        assert!(
-            took(&below) < Span::from_ms(100),
-            "{replicas}: {} at {}/s",
-            took(&below),
-            below.rate
-        );
-        assert!(
-            took(&above) > Span::from_ms(500),
-            "{replicas}: {} at {}/s",
-            took(&above),
-            above.rate
-        );
+        let [below, above] =
+            [90, 120].map(|percent| measure(&store, rate * percent / 100).latency.expect("replies").p50);
+        assert!(below < Span::from_ms(100), "{replicas}: {below} below {rate}/s");
+        assert!(above > Span::from_ms(500), "{replicas}: {above} above {rate}/s");
         rate
     });
     assert!(rates[0] * 10 > rates[1] * 11, "{rates:?}");

@@ -1,5 +1,5 @@
 //! The tests of stores in the simulator.
-//! `cargo test -p kvs-sim --test sim raft -- --include-ignored` runs the tests with `raft` in their names.
+//! `cargo test -p kvs-sim --test sim raft` runs the tests with `raft` in their names.
 
 #![allow(
     clippy::expect_used,
@@ -7,7 +7,6 @@
     clippy::unwrap_used,
     reason = "a failed test panics"
 )]
-#![cfg(not(target_arch = "wasm32"))]
 
 mod allocations;
 mod anomalies;
@@ -17,6 +16,7 @@ mod default_search;
 mod determinism;
 #[path = "../../tests/support/effort.rs"]
 mod effort;
+mod exhaustive_search;
 mod explain;
 mod explore;
 mod exports;
@@ -25,6 +25,7 @@ mod file_stores;
 mod flipped_bits;
 mod gossip;
 mod guards;
+mod helpers;
 mod invariants;
 mod isolation;
 mod known;
@@ -39,6 +40,7 @@ mod mutants;
 mod paper;
 mod path;
 mod paxos;
+mod paxos_messages;
 mod primary_backup;
 mod rabia;
 mod raft_growth;
@@ -46,14 +48,20 @@ mod random_runs;
 mod reach;
 mod rig;
 mod scenario_run;
+mod scene_texts;
 mod schedule;
 mod sequential;
+mod shard_errors;
+mod shard_map;
+mod shard_routing;
 mod sharding;
 mod story;
 #[path = "../../tests/support/schedule.rs"]
 mod support;
 mod survey;
 mod telling;
+mod trace_difference;
 mod verdicts;
 mod versioned;
+mod violations;
 mod waits;

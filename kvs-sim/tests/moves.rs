@@ -6,7 +6,7 @@ use kvs_sim::check::Property;
 use kvs_sim::explore::{Counterexample, RandomRuns, first_violation, first_violation_of, shrink};
 use kvs_sim::moves::{Play, ReportedRun};
 use kvs_sim::story::Report;
-use kvs_sim::{Recording, Runner, Trace, TraceEvent};
+use kvs_sim::{Runner, Trace, TraceEvent};
 
 use crate::support::parse_schedule;
 
@@ -31,7 +31,8 @@ fn reduced_report(found: &Counterexample) -> Report {
 }
 
 fn fails_like(original: &Counterexample, play: &Play) -> bool {
-    let (recording, end) = (play.runner().recording(), play.runner().now());
+    let recording = play.runner().recording();
+    let end = play.runner().now();
     let found = match original.violation.property {
         Property::Goal(goal) => first_violation_of(goal, recording, end),
         Property::Claim(_) => first_violation(recording, end, false),
@@ -52,13 +53,20 @@ fn check_moves(original: &Counterexample, report: &Report) {
 
 /// Checks that each caption tells the requests, deliveries, reboots and elections of its step, and no others.
 fn check_captions(report: &Report) {
-    let (recording, story) = (&report.counterexample.recording, report.story.as_ref().expect("steps"));
-    let Recording { config: store, .. } = recording;
-    let (names, mut runner) = (Names::new(store), Runner::new(recording.clone(), &mut ()));
+    let recording = &report.counterexample.recording;
+    let story = report.story.as_ref().expect("steps");
+    let store = &recording.config;
+    let names = Names::new(store);
+    let mut runner = Runner::new(recording.clone(), &mut ());
     for step in &story.steps {
-        let (before, mut trace, text) = (runner.world().clone(), Trace::default(), &step.text);
+        let before = runner.world().clone();
+        let mut trace = Trace::default();
+        let text = &step.text;
         runner.advance_to(step.at.time, &mut trace);
-        let (mut calls, mut reboots, mut has_mark) = (0, 0, false);
+
+        let mut calls = 0;
+        let mut reboots = 0;
+        let mut has_mark = false;
         for entry in trace.entries().iter().filter(|entry| entry.time == step.at.time) {
             match &entry.event {
                 TraceEvent::ToOutside {
@@ -93,26 +101,23 @@ fn check_captions(report: &Report) {
                 _ => {}
             }
         }
+
         let is_elected =
             |server: &_| runner.world().node(*server).status().leads && !before.node(*server).status().leads;
-        let happened = [
-            calls,
-            reboots,
-            store.server_ids().filter(is_elected).count(),
-            has_mark.into(),
-        ];
         let count = |words: &str| text.matches(words).count();
         let told_calls = store
             .client_ids()
             .filter(|client| text.starts_with(&format!("{} sends `", names.name(*client))))
             .count();
-        let told = [
-            told_calls,
-            count(" reboots"),
+
+        assert_eq!(told_calls, calls, "{text}");
+        assert_eq!(count(" reboots"), reboots, "{text}");
+        assert_eq!(
             count("becomes the leader"),
-            count("Without the rule"),
-        ];
-        assert_eq!(told, happened, "{text}");
+            store.server_ids().filter(is_elected).count(),
+            "{text}"
+        );
+        assert_eq!(count("Without the rule"), usize::from(has_mark), "{text}");
     }
 }
 
@@ -121,11 +126,13 @@ fn a_failure_keeps_only_the_moves_that_it_needs() {
     for (schedule, moves, culprit) in [(TWO_VOTES, 4, 4), (STALE_READ, 2, 2), (LOST_WRITE, 3, 1)] {
         let found = counterexample(schedule);
         let report = reduced_report(&found);
+
         check_moves(&found, &report);
         check_captions(&report);
         let story = report.story.as_ref().expect("steps");
         let circled = story.culprit.as_ref().map(|culprit| culprit.step + 1);
-        assert_eq!((story.steps.len(), circled), (moves, Some(culprit)), "{report}");
+        assert_eq!(story.steps.len(), moves, "{report}");
+        assert_eq!(circled, Some(culprit), "{report}");
     }
 }
 
@@ -133,10 +140,8 @@ fn a_failure_keeps_only_the_moves_that_it_needs() {
 fn a_run_that_is_made_by_hand_is_told_as_it_is() {
     let found = counterexample(STALE_READ);
     let report = Report::from_run(&found);
-    assert!(
-        report.to_string().contains("R2 crashes") && report.counterexample.recording == found.recording,
-        "{report}"
-    );
+    assert!(report.to_string().contains("R2 crashes"), "{report}");
+    assert_eq!(report.counterexample.recording, found.recording, "{report}");
 }
 
 #[test]
@@ -146,14 +151,11 @@ fn a_store_with_leases_is_told_in_real_time() {
         .run(&mut ());
     let found = first_violation_of(Guarantee::Linearizability, &outcome.recording, outcome.end).expect("a stale read");
     let report = reduced_report(&found);
-    assert!(
-        report.play.is_none() && report.to_string().contains("A2's clock"),
-        "{report}"
-    );
+    assert!(report.play.is_none(), "{report}");
+    assert!(report.to_string().contains("A2's clock"), "{report}");
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn failures_of_the_search_are_told_in_moves() {
     for store in [
         "raft keep-vote=off",

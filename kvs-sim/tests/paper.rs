@@ -51,7 +51,9 @@ fn rumor(gossip: &GossipConfig, seed: u64) -> (f64, f64) {
     };
     let mut told = Told::default();
     let mut sim = Sim::new(&config, seed, &mut told);
-    let (key, value) = (Key::new("rumor").expect("short"), Value::new("x").expect("short"));
+
+    let key = Key::new("rumor").expect("short");
+    let value = Value::new("x").expect("short");
     let call = Call {
         op: KVSOperation::Put(key.clone(), value),
         to: Some(NodeId(0)),
@@ -64,6 +66,7 @@ fn rumor(gossip: &GossipConfig, seed: u64) -> (f64, f64) {
         &mut told,
     )
     .expect("it is there");
+
     let servers = |sim: &Sim| {
         let world = sim.world();
         world
@@ -80,6 +83,7 @@ fn rumor(gossip: &GossipConfig, seed: u64) -> (f64, f64) {
         }
     }
     assert!(!is_hot(&sim), "the rumor dies out");
+
     let missed = servers(&sim)
         .iter()
         .filter(|server| server.read(&key).to_string() == "none")
@@ -103,24 +107,26 @@ fn reproduce(name: &str, contacts: Contacts, cooling: Cooling, runs: u64, rows: 
             anti_entropy: false,
             ..GossipConfig::default()
         };
+
         let seen: Vec<_> = (0..runs).map(|seed| rumor(&gossip, seed)).collect();
         let mean = |of: fn(&(f64, f64)) -> f64| seen.iter().map(of).sum::<f64>() / runs as f64;
-        let (s, m) = (mean(|(s, _)| *s), mean(|(_, m)| *m));
-        println!("{name}, k = {k}: residue {s:.4} ({residue}), traffic {m:.2} ({traffic})");
+        let our_residue = mean(|(residue, _)| *residue);
+        let our_traffic = mean(|(_, traffic)| *traffic);
+
+        println!("{name}, k = {k}: residue {our_residue:.4} ({residue}), traffic {our_traffic:.2} ({traffic})");
         // The paper gives two digits, and our values are means of a few runs.
         assert!(
-            (s - residue).abs() < 0.12 * residue + 0.003,
-            "{name}, k = {k}: residue {s}, not {residue}"
+            (our_residue - residue).abs() < 0.12 * residue + 0.003,
+            "{name}, k = {k}: residue {our_residue}, not {residue}"
         );
         assert!(
-            (m - traffic).abs() < 0.06 * traffic + 0.02,
-            "{name}, k = {k}: traffic {m}, not {traffic}"
+            (our_traffic - traffic).abs() < 0.06 * traffic + 0.02,
+            "{name}, k = {k}: traffic {our_traffic}, not {traffic}"
         );
     }
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn table_1_push_feedback_counter() {
     let rows = [
         (1, 0.18, 1.74),
@@ -140,7 +146,6 @@ fn table_1_push_feedback_counter() {
 
 /// With k = 1, a site sends the rumor once, so it often dies out at its origin. The mean needs many runs.
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn table_2_push_blind_coin() {
     let rows = [
         (1, 0.96, 0.04),

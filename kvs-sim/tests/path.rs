@@ -157,6 +157,7 @@ fn delaying_any_other_message_changes_nothing() {
         let path = follow_last_call(&recording);
         let reply = reply_time(&recording, None);
         let mut runner = Runner::until(recording.clone(), path.called);
+
         let mut others = Vec::new();
         while runner.has_step_by(reply) {
             for (id, status, _) in runner.world().in_flight() {
@@ -171,6 +172,7 @@ fn delaying_any_other_message_changes_nothing() {
             }
             runner.step(&mut ());
         }
+
         for other in others {
             assert_eq!(reply_time(&recording, Some(other)), reply, "{store}: {other:?}");
             delayed += 1;
@@ -212,6 +214,7 @@ fn a_server_waits_for_its_quorum() {
             .filter_map(|step| step.answers)
             .map(|count| (count.received, count.total))
             .collect();
+
         assert_eq!(counts, expected, "{store}");
     }
 }
@@ -225,7 +228,9 @@ fn after_the_reply_the_path_goes_on_until_each_replica_has_the_write() {
         .iter()
         .filter(|step| step.urgency == Urgency::Background)
         .collect();
-    assert_eq!((path.steps_before_reply().count(), copies.len()), (2, 3));
+    assert_eq!(path.steps_before_reply().count(), 2);
+    assert_eq!(copies.len(), 3);
+
     let has_tea = |at: Time, node| {
         let runner = Runner::until(recording.clone(), at);
         runner
@@ -238,10 +243,8 @@ fn after_the_reply_the_path_goes_on_until_each_replica_has_the_write() {
             .contains("tea")
     };
     for step in copies {
-        assert!(
-            has_tea(step.end, step.to) && !has_tea(Time::from_us(step.end.as_us() - 1), step.to),
-            "{step:?}"
-        );
+        assert!(has_tea(step.end, step.to), "{step:?}");
+        assert!(!has_tea(Time::from_us(step.end.as_us() - 1), step.to), "{step:?}");
     }
 }
 

@@ -1,113 +1,22 @@
-//! Multi-Paxos: the number of messages per operation, and schedules that break an invariant if a rule is switched off.
+//! Schedules for Multi-Paxos, most of which break an invariant if a rule is switched off.
 
-use std::collections::BTreeMap;
-
-use kvs_process::store::invariant::WorldEvent;
-use kvs_process::time::Time;
+use kvs_process::process::NodeId;
+use kvs_process::status::{Ballot, EntryState, Term};
 use kvs_sim::check::Violation;
 use kvs_sim::check::invariants::Invariants;
-use kvs_sim::schedule::{Schedule, message_kinds};
-use kvs_sim::world::Observer;
+use kvs_sim::schedule::Schedule;
 use kvs_sim::{Replay, explore};
 
-use crate::support::{catalog, parse_schedule};
-
-/// Counts the sent messages of each kind.
-#[derive(Default)]
-struct Sent(BTreeMap<&'static str, u32>);
-
-impl Observer for Sent {
-    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
-        if let WorldEvent::Sent { message, .. } = event {
-            *self.0.entry(listed(&message.kind())).or_default() += 1;
-        }
-    }
-}
-
-fn sent(text: &str) -> BTreeMap<&'static str, u32> {
-    let schedule = parse_schedule(text).unwrap_or_else(|error| panic!("{error}\n{text}"));
-    let mut sent = Sent::default();
-    assert_eq!(schedule.run(&mut sent).failure, None, "{text}");
-    sent.0
-}
-
-/// Returns how many messages of each kind the lines `rest` cause, without the periodic ones.
-fn cost(head: &str, rest: &str) -> Vec<(&'static str, u32)> {
-    let head = format!("{head}\nrun 600ms\nC1: put a=1 expect ok\nrun 600ms\n");
-    let (before, after) = (sent(&head), sent(&format!("{head}{rest}\nrun 600ms\n")));
-    let at_all_times = ["IAmLeader", "Applied", "Lease", "LeaseGrant", "Truncate"];
-    let kinds = kinds_of_messages().filter(|kind| !at_all_times.contains(kind));
-    let count = |sent: &BTreeMap<_, u32>, kind| sent.get(kind).copied().unwrap_or(0);
-    let costs = kinds.map(|kind| (kind, count(&after, kind) - count(&before, kind)));
-    costs.filter(|(_, count)| *count > 0).collect()
-}
-
-const STEADY: &str = "zoo linearizable clients=3 latency-min=10ms latency-max=10ms sync-latency=1ms";
-
-#[test]
-fn with_a_stable_leader_a_write_takes_one_round_trip() {
-    let write = [
-        ("Request", 1),
-        ("Response", 4),
-        ("Propose", 1),
-        ("P2a", 3),
-        ("P2b", 3),
-        ("Decide", 3),
-    ];
-    assert_eq!(cost(STEADY, "C1: put b=2 expect ok"), write);
-    assert_eq!(cost(STEADY, "C1: get a expect 1"), write);
-    let of_five = [
-        ("Request", 1),
-        ("Response", 4),
-        ("Propose", 1),
-        ("P2a", 5),
-        ("P2b", 5),
-        ("Decide", 3),
-    ];
-    assert_eq!(cost(&format!("{STEADY} f=2"), "C1: put b=2 expect ok"), of_five);
-}
-
-#[test]
-fn reads_outside_the_log_need_fewer_messages() {
-    let read = |mode: &str| cost(&format!("{STEADY} reads={mode}"), "C1: get a expect 1");
-    let asked = [("ReadIndex", 3), ("ReadIndexReply", 3), ("ReadAt", 1)];
-    let ends = [("Request", 1), ("Response", 2)];
-    let by_leader = [("Propose", 1)];
-    assert_eq!(read("read-index"), [&ends[..], &by_leader, &asked].concat());
-    assert_eq!(read("lease"), [&ends[..], &by_leader, &asked[2..]].concat());
-    assert_eq!(read("local"), [&ends[..], &asked[2..]].concat());
-}
-
-/// C1 asks the leader, and C2 a follower. The leader's own vote is a message, because it waits for the disk.
-#[test]
-fn roles_of_one_server_need_no_messages() {
-    let together = format!("{STEADY} roles=together");
-    let (ends, round) = (
-        [("Request", 1), ("Response", 1)],
-        [("P2a", 2), ("P2b", 3), ("Decide", 2)],
-    );
-    assert_eq!(cost(&together, "C1: put b=2 expect ok"), [&ends[..], &round].concat());
-    assert_eq!(
-        cost(&together, "C2: put b=2 expect ok"),
-        [&ends[..], &[("Propose", 1)], &round].concat()
-    );
-    let leased = format!("{together} reads=lease");
-    assert_eq!(cost(&leased, "C1: get a expect 1"), ends);
-    assert_eq!(
-        cost(&leased, "C2: get a expect 1"),
-        [&ends[..], &[("Propose", 1), ("ReadAt", 1)]].concat()
-    );
-}
+use crate::support::parse_schedule;
 
 #[test]
 fn a_server_with_all_roles_shows_its_ballot_timer_and_log() {
-    use kvs_process::process::NodeId;
-    use kvs_process::status::{Ballot, EntryState, Term};
     let text = "zoo paxos roles=together\nput x=1 expect ok\nrun 1s\nhold P2b\nput x=2\nrun 300ms\nexpect R2 x = 1";
     let outcome = parse_schedule(text).expect("a schedule").run(&mut ());
     assert_eq!(outcome.failure, None);
     let mut replay = Replay::new(&outcome.recording, &mut ());
     replay.advance_to(outcome.end, &outcome.recording, &mut ());
+
     for server in 0..3 {
         let status = replay
             .sim()
@@ -116,8 +25,13 @@ fn a_server_with_all_roles_shows_its_ballot_timer_and_log() {
             .status()
             .snapshot()
             .expect("it has a role");
-        assert_eq!((status.leads, status.timer.is_some()), (server == 0, server != 0));
-        assert_eq!(status.term, Some(Term::Ballot(Ballot { num: 1, proposer_id: 1 })));
+        assert_eq!(status.leads, server == 0, "server {server}");
+        assert_eq!(status.timer.is_some(), server != 0, "server {server}");
+        assert_eq!(
+            status.term,
+            Some(Term::Ballot(Ballot { num: 1, proposer_id: 1 })),
+            "server {server}"
+        );
         let log: Vec<_> = status.log.iter().map(|entry| (entry.index, entry.state)).collect();
         assert_eq!(
             log,
@@ -125,24 +39,10 @@ fn a_server_with_all_roles_shows_its_ballot_timer_and_log() {
                 (0, EntryState::Applied),
                 (1, EntryState::Applied),
                 (2, EntryState::Accepted)
-            ]
+            ],
+            "server {server}"
         );
     }
-}
-
-#[test]
-fn waiting_requests_share_a_slot() {
-    let three = "C1: put x=1\nC2: put y=1\nC3: put z=1";
-    let slots = |options: &str| {
-        let costs = cost(&format!("{STEADY} {options}"), three);
-        costs
-            .iter()
-            .find(|(kind, _)| *kind == "Decide")
-            .map(|(_, count)| count / 3)
-    };
-    assert_eq!(slots("window=1 batch=4"), Some(2));
-    assert_eq!(slots("window=1 batch=1"), Some(3));
-    assert_eq!(slots("window=4 batch=4"), Some(3));
 }
 
 /// Returns the first invariant that a schedule breaks.
@@ -215,6 +115,7 @@ const VOTES_ACROSS_BALLOTS: &str = "
 fn votes_count_only_in_their_own_ballot() {
     let head = "zoo linearizable f=2 latency-min=10ms latency-max=10ms sync-latency=1ms i-am-leader-send=20s \
                 i-am-leader-check=60s";
+
     assert_eq!(first_violation(&format!("{head}\n{VOTES_ACROSS_BALLOTS}")), None);
     let violation = first_violation(&format!("{head} votes-by-ballot=off\n{VOTES_ACROSS_BALLOTS}"));
     assert_eq!(
@@ -228,9 +129,16 @@ fn votes_count_only_in_their_own_ballot() {
 fn acceptor_that_loses_its_disk_breaks_its_promise() {
     let text = |loss: &str| {
         format!(
-            "zoo linearizable latency-min=10ms latency-max=10ms\nrun 300ms\ncut L1 | A3 R2 R3\nC1: put k=v expect ok\n\
-             {loss}\nrestart A2\n\
-             crash L1\ncut A1 R1 | A2 A3 L2 L3 R2 R3 P1\nC2: put k=w\nrun 4s\n"
+            "zoo linearizable latency-min=10ms latency-max=10ms
+             run 300ms
+             cut L1 | A3 R2 R3
+             C1: put k=v expect ok
+             {loss}
+             restart A2
+             crash L1
+             cut A1 R1 | A2 A3 L2 L3 R2 R3 P1
+             C2: put k=w
+             run 4s"
         )
     };
     assert_eq!(first_violation(&text("crash A2")), None);
@@ -244,10 +152,21 @@ fn acceptor_that_loses_its_disk_breaks_its_promise() {
 /// A proposer that forgets its ballot number reuses it for a different command.
 #[test]
 fn reused_ballot_proposes_two_commands() {
-    let rest = "run 200ms\ncut L1 | A2 A3\nC1: put k=v\nrun 100ms\ncrash L1\ncrash P1\nrestart P1\nheal\ncut L1 | A1 \
-                L2 L3\nrestart L1\n\
-                fire CheckIAmLeader L1\nC2: put k=w\nrun 1s\n";
+    let rest = "run 200ms
+                cut L1 | A2 A3
+                C1: put k=v
+                run 100ms
+                crash L1
+                crash P1
+                restart P1
+                heal
+                cut L1 | A1 L2 L3
+                restart L1
+                fire CheckIAmLeader L1
+                C2: put k=w
+                run 1s";
     let head = "zoo linearizable latency-min=10ms latency-max=10ms i-am-leader-check=20s";
+
     assert_eq!(first_violation(&format!("{head}\n{rest}")), None);
     let violation = first_violation(&format!("{head} ballot-journal=off\n{rest}"));
     assert_eq!(
@@ -260,11 +179,27 @@ fn reused_ballot_proposes_two_commands() {
 /// from A1 and A2.
 #[test]
 fn new_leader_adopts_the_command_with_the_highest_ballot() {
-    let rest = "run 300ms\ncut L1 | A2 A3\nC1: put k=v\nrun 200ms\ncrash L1\ncrash P1\ncut A1 | L2 L3\nfire \
-                CheckIAmLeader L2\n\
-                fire CheckIAmLeader L2\nrun 500ms\nrestart P1\nC2: put k=w\nrun 3s\ncrash L2\nheal\ncut L3 | A3\n\
-                fire CheckIAmLeader L3\nfire CheckIAmLeader L3\nrun 3s\n";
+    let rest = "run 300ms
+                cut L1 | A2 A3
+                C1: put k=v
+                run 200ms
+                crash L1
+                crash P1
+                cut A1 | L2 L3
+                fire CheckIAmLeader L2
+                fire CheckIAmLeader L2
+                run 500ms
+                restart P1
+                C2: put k=w
+                run 3s
+                crash L2
+                heal
+                cut L3 | A3
+                fire CheckIAmLeader L3
+                fire CheckIAmLeader L3
+                run 3s";
     let head = "zoo linearizable latency-min=10ms latency-max=10ms batch=1 i-am-leader-check=20s";
+
     assert_eq!(first_violation(&format!("{head}\n{rest}")), None);
     let violation = first_violation(&format!("{head} adopts=any\n{rest}"));
     assert_eq!(violation.map(|violation| violation.name()), Some("chosen values stay"));
@@ -276,12 +211,23 @@ fn new_leader_adopts_the_command_with_the_highest_ballot() {
 fn ballots_with_equal_numbers_are_ordered_by_their_proposers() {
     for (old, new, other) in [("A1", "A3", "A2"), ("A3", "A1", "A2")] {
         let text = format!(
-            "zoo linearizable latency-min=10ms latency-max=10ms i-am-leader-check=20s\ncut L1 | L2 L3\ncut L2 | L3\n\
-             run 300ms\n\
-             cut L1 | {new} {other}\nC1: put k=v\nrun 100ms\ncrash L1\ncrash P1\ncut L2 | {old}\nfire CheckIAmLeader \
-             L2\nrun 300ms\n\
-             crash L2\ncut L3 | {other}\nfire CheckIAmLeader L3\nrun 300ms\n\
-             expect mark \"wins the election\" L3\n"
+            "zoo linearizable latency-min=10ms latency-max=10ms i-am-leader-check=20s
+             cut L1 | L2 L3
+             cut L2 | L3
+             run 300ms
+             cut L1 | {new} {other}
+             C1: put k=v
+             run 100ms
+             crash L1
+             crash P1
+             cut L2 | {old}
+             fire CheckIAmLeader L2
+             run 300ms
+             crash L2
+             cut L3 | {other}
+             fire CheckIAmLeader L3
+             run 300ms
+             expect mark \"wins the election\" L3"
         );
         assert_eq!(first_violation(&text), None, "{text}");
     }
@@ -290,9 +236,20 @@ fn ballots_with_equal_numbers_are_ordered_by_their_proposers() {
 /// L1 holds a lease and is cut off. If leases don't bind acceptors, they follow L2, which writes a new value.
 #[test]
 fn deposed_leader_answers_if_acceptors_ignore_leases() {
-    let rest = "run 600ms\nC1: put k=1 expect ok\nrun 100ms\ncut L1 A1 R1 | L2 L3 A2 A3 R2 R3\nfire CheckIAmLeader L2\n\
-                fire CheckIAmLeader L2\n\
-                run 200ms\ncut P1 | L1\nC1: put k=2\nrun 4s\nheal P1 | L1\ncut P1 | L2 L3\nC2: get k\nrun 4s\n";
+    let rest = "run 600ms
+                C1: put k=1 expect ok
+                run 100ms
+                cut L1 A1 R1 | L2 L3 A2 A3 R2 R3
+                fire CheckIAmLeader L2
+                fire CheckIAmLeader L2
+                run 200ms
+                cut P1 | L1
+                C1: put k=2
+                run 4s
+                heal P1 | L1
+                cut P1 | L2 L3
+                C2: get k
+                run 4s";
     let head = "zoo linearizable reads=lease lease=20s latency-min=20ms latency-max=20ms";
     let broken_in = |head: &str| {
         let schedule = parse_schedule(&format!("{head}\n{rest}")).unwrap_or_else(|error| panic!("{error}"));
@@ -300,6 +257,7 @@ fn deposed_leader_answers_if_acceptors_ignore_leases() {
         assert_eq!(run.failure, None);
         explore::first_violation(&run.recording, run.end, true).map(|found| found.violation.name())
     };
+
     assert_eq!(broken_in(head), None);
     assert_eq!(broken_in(&format!("{head} leases-bind=off")), Some("ballot lease"));
 }
@@ -317,8 +275,16 @@ fn an_acceptor_that_missed_the_election_confirms_reads() {
 /// L1 has crashed and L3 leads. L2, which only the proxy can reach, still names L1 as the leader.
 #[test]
 fn proxy_finds_the_leader_despite_a_stale_hint() {
-    let text = "zoo linearizable latency-min=10ms latency-max=10ms\nrun 300ms\nC1: put a=1 expect ok\ncrash L1\n\
-                cut L2 | L1 L3 A1 A2 A3 R1 R2 R3\nrun 5s\nC1: put k=v\nrun 8s\nexpect C1 ok\nC1: put k=w expect ok\n";
+    let text = "zoo linearizable latency-min=10ms latency-max=10ms
+                run 300ms
+                C1: put a=1 expect ok
+                crash L1
+                cut L2 | L1 L3 A1 A2 A3 R1 R2 R3
+                run 5s
+                C1: put k=v
+                run 8s
+                expect C1 ok
+                C1: put k=w expect ok";
     assert_eq!(first_violation(text), None);
 }
 
@@ -343,16 +309,4 @@ fn known_runs_with_all_rules_break_no_invariant() {
         let whole = schedule.parts().last().expect("one with the fix, or the only one");
         assert_eq!(first_violation_in(whole), None, "{name}");
     }
-}
-
-fn kinds_of_messages() -> impl Iterator<Item = &'static str> {
-    message_kinds(&catalog().get("paxos").config())
-        .into_iter()
-        .map(|kind| kind.name)
-}
-
-fn listed(kind: &str) -> &'static str {
-    kinds_of_messages()
-        .find(|listed| *listed == kind)
-        .expect("a listed kind")
 }

@@ -14,12 +14,8 @@ use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId, Server};
 use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::replication::LogCommand;
 use kvs_process::store::ClusterConfig;
-use kvs_process::store::invariant::WorldEvent;
-use kvs_process::time::Time;
-use kvs_sim::schedule::message_kinds;
-use kvs_sim::world::Observer;
 
-use crate::support::{catalog, parse_schedule};
+use crate::helpers::{run, sent_messages};
 
 /// Returns a command that differs from others by its client.
 fn command(client: u32) -> LogCommand {
@@ -57,6 +53,7 @@ fn agree(proposals: [&LogCommand; 3], rules: Parameters<'_>, luck: &mut Stream) 
     for (from, proposal) in proposals.into_iter().enumerate() {
         say(&mut envelopes, from, &SlotMessage::Proposal(proposal.clone()));
     }
+
     while !envelopes.is_empty() {
         let place = luck.choose(u32::try_from(envelopes.len()).expect("few")) as usize;
         let (from, to, said) = envelopes.swap_remove(place);
@@ -70,6 +67,7 @@ fn agree(proposals: [&LogCommand; 3], rules: Parameters<'_>, luck: &mut Stream) 
             }
         }
     }
+
     let value = decided.first().expect("one replica decides").0;
     assert!(
         decided.iter().all(|(other, _)| *other == value),
@@ -90,8 +88,10 @@ fn agree(proposals: [&LogCommand; 3], rules: Parameters<'_>, luck: &mut Stream) 
 #[test]
 fn most_agreements_take_one_or_two_phases() {
     let options = RabiaOptions::default();
-    let (q, r) = (command(1), command(2));
+    let q = command(1);
+    let r = command(2);
     let mut luck = Stream::new(1, StreamPurpose::Workload);
+
     let mut phases: BTreeMap<u32, u32> = BTreeMap::new();
     for slot in 0..20_000 {
         let rules = Parameters {
@@ -103,6 +103,7 @@ fn most_agreements_take_one_or_two_phases() {
         let (_, phase) = agree(proposals, rules, &mut luck);
         *phases.entry(phase).or_default() += 1;
     }
+
     println!("{phases:?}");
     // The expected values are per thousand, with a tolerance of 15.
     for (phase, expected) in [(1, 573), (2, 388), (3, 36), (4, 3)] {
@@ -114,113 +115,76 @@ fn most_agreements_take_one_or_two_phases() {
     }
 }
 
-/// Counts the sent messages of each kind.
-#[derive(Default)]
-struct Count(BTreeMap<&'static str, u32>);
-
-impl Observer for Count {
-    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
-        if let WorldEvent::Sent { message, .. } = event {
-            *self.0.entry(listed(&message.kind())).or_default() += 1;
-        }
-    }
-}
-
-fn run(text: &str, observer: &mut impl Observer) {
-    let schedule = parse_schedule(text).unwrap_or_else(|error| panic!("{error}\n{text}"));
-    let outcome = schedule.run(observer);
-    assert_eq!(outcome.failure, None, "{text}");
-}
-
 /// If three replicas propose the same command, each sends a proposal, a state and a vote to the two others.
 #[test]
 fn a_slot_takes_eighteen_messages_if_all_propose_the_same() {
-    let mut count = Count::default();
-    run(
-        "zoo smr latency-min=20ms latency-max=20ms\nput k=x expect ok\nrun 1s\n",
-        &mut count,
-    );
-    let of = |kind| count.0.get(kind).copied().unwrap_or(0);
-    assert_eq!([of("Proposal"), of("State"), of("Vote")], [6, 6, 6], "{:?}", count.0);
+    let sent = sent_messages("zoo smr latency-min=20ms latency-max=20ms\nput k=x expect ok\nrun 1s\n");
+
+    for kind in ["Proposal", "State", "Vote"] {
+        assert_eq!(sent[kind], 6, "{kind}");
+    }
     assert_eq!(
-        of("Forward"),
-        2,
+        sent["Forward"], 2,
         "the contacted replica forwards the request to the others"
     );
     assert_eq!(
-        of("Decision"),
+        sent["Decision"],
         6 + 3,
         "each sends its decision to the two others, and once more in reply to a late vote"
     );
 }
 
-/// A single replica with its machine.
-struct Alone(Option<Server>, RabiaOptions);
+/// The first of three replicas, which gets its messages from the test.
+struct Replica {
+    server: Server,
+    disk: Arc<Disk>,
+}
 
-impl Alone {
-    fn new(options: RabiaOptions) -> Self {
-        Self(None, options)
+impl Replica {
+    fn boot(options: RabiaOptions) -> Self {
+        let config = ClusterConfig {
+            servers: 3,
+            ..ClusterConfig::new(options)
+        };
+        let mut replica = Self {
+            server: config.protocol.build(&config, &config.server_ids().collect()).remove(0),
+            disk: Arc::new(Disk::new(Honesty::Honest)),
+        };
+        replica.step(Event::Boot);
+        replica
     }
 
-    fn hear(&mut self, from: u32, message: Message, disk: &mut Arc<Disk>) -> Vec<Effect> {
-        let (mut effects, mut luck) = (Vec::new(), Stream::new(1, StreamPurpose::Workload));
-        let mut step = |server: &mut Server, event| {
-            let (effects, clocks) = (&mut effects, ClockReadings::default());
-            server.step(
-                event,
-                Host {
-                    me: NodeId(0),
-                    incarnation: 0,
-                    clocks,
-                    effects,
-                    disk,
-                    choices: &mut luck,
-                },
-            );
+    fn step(&mut self, event: Event) -> Vec<Effect> {
+        let mut effects = Vec::new();
+        let host = Host {
+            me: NodeId(0),
+            incarnation: 0,
+            clocks: ClockReadings::default(),
+            effects: &mut effects,
+            disk: &mut self.disk,
+            choices: &mut Stream::new(1, StreamPurpose::Workload),
         };
-        let server = self.0.get_or_insert_with(|| {
-            let config = ClusterConfig {
-                servers: 3,
-                ..ClusterConfig::new(self.1.clone())
-            };
-            let mut server = config.protocol.build(&config, &config.server_ids().collect()).remove(0);
-            step(&mut server, Event::Boot);
-            server
-        });
-        let message = kvs_process::message::Message::Peer(PeerMessage::new(message, Rabia::describe));
-        step(
-            server,
-            Event::Receive {
-                from: NodeId(from),
-                message,
-            },
-        );
+        self.server.step(event, host);
         effects
     }
 
+    fn hear(&mut self, from: NodeId, message: Message) -> Vec<Effect> {
+        let message = kvs_process::message::Message::Peer(PeerMessage::new(message, Rabia::describe));
+        self.step(Event::Receive { from, message })
+    }
+
     fn rabia(&self) -> &Rabia {
-        self.0
-            .as_ref()
-            .and_then(Server::get::<ReplicatedLog<Rabia>>)
-            .expect("it has heard a message")
+        self.server
+            .get::<ReplicatedLog<Rabia>>()
+            .expect("a replica")
             .agreement()
     }
 }
 
-/// Messages too far ahead and messages from unknown nodes are ignored, so that memory stays bounded.
+/// This keeps a replica's memory bounded.
 #[test]
 fn messages_too_far_ahead_are_ignored() {
-    let mut disk = Arc::new(Disk::new(Honesty::Honest));
-    let mut replica = Alone::new(RabiaOptions::default());
-    // This boots the replica.
-    replica.hear(
-        9,
-        Message::Decision {
-            slot: 0,
-            command: LogCommand::Noop,
-        },
-        &mut disk,
-    );
+    let mut replica = Replica::boot(RabiaOptions::default());
     for message in [
         Message::State {
             slot: u64::MAX,
@@ -239,82 +203,71 @@ fn messages_too_far_ahead_are_ignored() {
         },
     ] {
         let before = replica.rabia().clone();
-        let effects = replica.hear(1, message, &mut disk);
+
+        let effects = replica.hear(NodeId(1), message.clone());
+
         assert!(
             effects
                 .iter()
                 .any(|effect| matches!(effect, Effect::Mark { mark, .. } if *mark == TOO_FAR)),
-            "{effects:?}"
+            "{message:?}: {effects:?}"
         );
-        assert_eq!(
-            (before.applied(), before.agreement()),
-            (replica.rabia().applied(), replica.rabia().agreement())
-        );
+        assert_eq!(before.applied(), replica.rabia().applied(), "{message:?}");
+        assert_eq!(before.agreement(), replica.rabia().agreement(), "{message:?}");
     }
-    let stranger = replica.hear(
-        9,
-        Message::Decision {
-            slot: 0,
-            command: LogCommand::Noop,
-        },
-        &mut disk,
-    );
-    assert!(stranger.is_empty(), "{stranger:?}");
+}
+
+#[test]
+fn messages_from_unknown_nodes_are_ignored() {
+    let mut replica = Replica::boot(RabiaOptions::default());
+    let decision = Message::Decision {
+        slot: 0,
+        command: LogCommand::Noop,
+    };
+
+    let effects = replica.hear(NodeId(9), decision);
+
+    assert!(effects.is_empty(), "{effects:?}");
     assert_eq!(replica.rabia().applied(), 0);
+}
+
+/// Returns the votes of a replica that hears a proposal, a state against it, and then a state for it.
+fn votes_after_conflicting_states(options: RabiaOptions) -> Vec<Option<bool>> {
+    let mut replica = Replica::boot(options);
+    let proposal = Message::Proposal {
+        slot: 0,
+        command: command(1),
+    };
+    let state = |value, request| Message::State {
+        slot: 0,
+        phase: 1,
+        value,
+        request,
+    };
+
+    let mut effects = replica.hear(NodeId(1), proposal);
+    effects.extend(replica.hear(NodeId(2), state(false, None)));
+    effects.extend(replica.hear(NodeId(1), state(true, Some(command(1)))));
+
+    let votes = effects.iter().filter_map(|effect| match effect {
+        Effect::Send {
+            to: NodeId(1), message, ..
+        } if let Some(Message::Vote { vote, .. }) = message.get() => Some(*vote),
+        _ => None,
+    });
+    votes.collect()
 }
 
 /// A vote depends on the first `n - f` states. Later ones don't change it.
 #[test]
 fn later_states_do_not_change_a_vote() {
-    let votes = |options: RabiaOptions| {
-        let mut disk = Arc::new(Disk::new(Honesty::Honest));
-        let mut replica = Alone::new(options);
-        let mut effects = Vec::new();
-        for (from, message) in [
-            (
-                1,
-                Message::Proposal {
-                    slot: 0,
-                    command: command(1),
-                },
-            ),
-            (
-                2,
-                Message::State {
-                    slot: 0,
-                    phase: 1,
-                    value: false,
-                    request: None,
-                },
-            ),
-            (
-                1,
-                Message::State {
-                    slot: 0,
-                    phase: 1,
-                    value: true,
-                    request: Some(command(1)),
-                },
-            ),
-        ] {
-            effects.extend(replica.hear(from, message, &mut disk));
-        }
-        let votes = effects.iter().filter_map(|effect| match effect {
-            Effect::Send {
-                to: NodeId(1), message, ..
-            } if let Some(Message::Vote { vote, .. }) = message.get() => Some(*vote),
-            _ => None,
-        });
-        votes.collect::<Vec<_>>()
+    let unfrozen = RabiaOptions {
+        votes_are_frozen: false,
+        ..RabiaOptions::default()
     };
-    assert_eq!(votes(RabiaOptions::default()), [None]);
-    assert_eq!(
-        votes(RabiaOptions {
-            votes_are_frozen: false,
-            ..RabiaOptions::default()
-        }),
-        [None, Some(true)]
-    );
+
+    assert_eq!(votes_after_conflicting_states(RabiaOptions::default()), [None]);
+    assert_eq!(votes_after_conflicting_states(unfrozen), [None, Some(true)]);
 }
 
 /// A replica that announced a request must still have it after a crash. Otherwise the other replicas could not execute
@@ -347,14 +300,5 @@ fn announced_request_survives_a_crash() {
         run 5s
         expect C3 ok
         ";
-    run(text, &mut ());
-}
-
-fn listed(kind: &str) -> &'static str {
-    let kinds = message_kinds(&catalog().get("rabia").config());
-    kinds
-        .iter()
-        .map(|listed| listed.name)
-        .find(|listed| *listed == kind)
-        .expect("a listed kind")
+    run(text);
 }

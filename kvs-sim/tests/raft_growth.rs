@@ -41,17 +41,21 @@ fn puts(value: &str) -> String {
     })
 }
 
+const HEAD: &str = "zoo raft snapshot-every=8 latency-min=1ms latency-max=1ms\nrun 2s\n";
+
 #[test]
-fn much_data_makes_neither_snapshots_frequent_nor_followers_slow() {
-    let long = "x".repeat(250);
-    let head = "zoo raft snapshot-every=8 latency-min=1ms latency-max=1ms\nrun 2s\n";
-    let little = run(&format!("{head}{}settle\n", puts("1")));
+fn little_data_makes_snapshots_frequent() {
+    let little = run(&format!("{HEAD}{}settle\n", puts("1")));
     assert!(
         little.taken >= 3 * 350 / 9,
         "with little data, a snapshot replaces 8 entries: {little:?}"
     );
+}
 
-    let full = format!("{head}{}settle\n", puts(&long));
+#[test]
+fn much_data_makes_neither_snapshots_frequent_nor_followers_slow() {
+    let long = "x".repeat(250);
+    let full = format!("{HEAD}{}settle\n", puts(&long));
     let before = run(&full);
     // Short entries: each server writes few snapshots while 350 of them replace the long values.
     let after = run(&format!("{full}{}settle\n", puts("1")));

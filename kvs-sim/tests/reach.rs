@@ -29,6 +29,14 @@ fn code(text: &str) -> impl Iterator<Item = &str> {
     code.lines().filter(|line| !line.trim_start().starts_with("//"))
 }
 
+/// Parses a line such as `const BATCH: usize = 64;`.
+fn unsigned_constant(line: &str) -> Option<(&str, u32)> {
+    let (_, rest) = line.split_once("const ")?;
+    let (name, rest) = rest.split_once(": u")?;
+    let (_, number) = rest.split_once(" = ")?;
+    Some((name, number.trim_end_matches(';').parse().ok()?))
+}
+
 /// Simulations are too short to fill a journal or a message with dozens of records. So each such limit goes through
 /// `Limits`, with which tests make it small.
 #[test]
@@ -36,6 +44,7 @@ fn limits_of_protocols_can_be_made_small() {
     /// These don't limit anything that fills up during a run.
     const OTHERS: [&str; 2] = ["JITTER_STEPS", "FANOUT_MAX"];
     let folders = ["consensus", "gossip", "sharding", "server/direct", "stores"];
+
     let mut limits = 0;
     let files = sources("kvs-core");
     for (path, text) in files
@@ -43,13 +52,9 @@ fn limits_of_protocols_can_be_made_small() {
         .filter(|(path, _)| folders.iter().any(|folder| path.starts_with(folder)))
     {
         for line in code(text) {
-            let Some((name, rest)) = line.split_once("const ").and_then(|(_, rest)| rest.split_once(": u")) else {
-                continue;
-            };
-            let number = rest
-                .split_once(" = ")
-                .and_then(|(_, number)| number.trim_end_matches(';').parse::<u32>().ok());
-            if number.is_some_and(|number| number >= 16) && !OTHERS.contains(&name) {
+            if let Some((name, 16..)) = unsigned_constant(line)
+                && !OTHERS.contains(&name)
+            {
                 // A use in a sibling file counts, unless that file has its own constant of this name.
                 let mut users = files.iter().filter(|(other, text)| {
                     other == path || (other.parent() == path.parent() && !text.contains(&format!("const {name}:")))
@@ -66,27 +71,32 @@ fn limits_of_protocols_can_be_made_small() {
     assert!(limits >= 7, "only {limits} limits are found");
 }
 
+/// Returns the text of all files directly in a folder.
+fn read_all(folder: &Path) -> String {
+    let files = fs::read_dir(folder)
+        .expect("a folder")
+        .map(|entry| entry.expect("an entry").path());
+    files
+        .filter(|path| path.is_file())
+        .map(|path| fs::read_to_string(path).expect("text"))
+        .collect::<String>()
+}
+
 #[test]
 fn every_mark_occurs_in_a_test_or_scene() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let read = |folder: PathBuf| {
-        let files = fs::read_dir(folder)
-            .expect("a folder")
-            .map(|entry| entry.expect("an entry").path());
-        files
-            .filter(|path| path.is_file())
-            .map(|path| fs::read_to_string(path).expect("text"))
-            .collect::<String>()
-    };
     let tests_and_scenes = [
         "tests",
+        "tests/commands",
+        "tests/primary_backup",
         "tests/random_runs",
         "tests/cases",
         "tests/schedules",
         "../book/src/scenes",
     ]
-    .map(|folder| read(root.join(folder)))
+    .map(|folder| read_all(&root.join(folder)))
     .concat();
+
     let mut marks = 0;
     for (path, text) in [sources("kvs-process"), sources("kvs-core")].concat() {
         for line in text.lines().filter(|line| line.contains(": Mark = Mark(")) {

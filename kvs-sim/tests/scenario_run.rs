@@ -10,7 +10,7 @@ use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::{FaultScenario, Measurements, ScenarioInputs};
 use kvs_sim::world::Observer;
-use kvs_sim::{History, Input, Recording, Replay, Trace, TraceEvent, first_difference};
+use kvs_sim::{History, Input, Recording, Replay};
 use proptest::prelude::*;
 
 use crate::support::{catalog, parse_schedule};
@@ -52,29 +52,25 @@ fn refusals(recording: &Recording) -> Vec<String> {
     refused
 }
 
+/// Returns the time, the index of the client, and the operation of each request.
+fn asked(recording: &Recording) -> Vec<(Time, u32, KVSOperation)> {
+    let servers = recording.config.servers;
+    let calls = recording.inputs().iter().filter_map(|(at, input)| match input {
+        Input::Call { client, call } => Some((at.time, client.0 - servers, call.op.clone())),
+        _ => None,
+    });
+    calls.collect()
+}
+
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn all_stores_get_the_same_requests_at_the_same_times() {
     for scenario in FaultScenario::ALL {
         let run = ScenarioInputs::new(scenario, 7);
-        let asked = |recording: &Recording| -> Vec<(Time, u32, KVSOperation)> {
-            let servers = recording.config.servers;
-            let calls = recording.inputs().iter().filter_map(|(at, input)| match input {
-                Input::Call { client, call } => Some((at.time, client.0 - servers, call.op.clone())),
-                _ => None,
-            });
-            calls.collect()
-        };
         let expected = asked(&run.recording(&config("local")));
         assert_eq!(expected.len(), run.requests());
-        assert!(
-            expected
-                .iter()
-                .map(|(_, client, _)| client)
-                .collect::<BTreeSet<_>>()
-                .len()
-                == ScenarioInputs::CLIENTS as usize
-        );
+        let clients: BTreeSet<_> = expected.iter().map(|(_, client, _)| client).collect();
+        assert_eq!(clients.len(), ScenarioInputs::CLIENTS as usize);
+
         for store in catalog().stores() {
             let recording = run.recording(&store.config());
             assert_eq!(asked(&recording), expected, "{} under {}", store.name, scenario.title());
@@ -104,6 +100,7 @@ fn every_fault_can_be_applied_and_ends() {
                 "{} with seed {seed}",
                 store.name
             );
+
             let replay = replay_until(&recording, horizon(), &mut ());
             let world = replay.sim().world();
             assert_eq!(world.cuts().count(), 0, "{} with seed {seed}", store.name);
@@ -128,6 +125,7 @@ fn partition_isolates_a_site_with_its_servers_and_client() {
     let run = runs
         .find(cuts_off_second_site)
         .expect("some seed cuts the second site off");
+
     for (name, apart, together) in [
         (
             "replicated",
@@ -155,6 +153,7 @@ fn partition_isolates_a_site_with_its_servers_and_client() {
         let node = |name: &str| names.node(name).unwrap_or_else(|| panic!("{name} is there"));
         let replay = replay_until(&recording, ScenarioInputs::FAULTS_FROM + Span::from_ms(1), &mut ());
         let is_cut = |(from, to): &(&str, &str)| replay.sim().world().is_cut(node(from), node(to));
+
         assert!(apart.iter().all(is_cut), "{name}");
         assert!(!together.iter().any(is_cut), "{name}");
     }
@@ -180,6 +179,7 @@ proptest! {
         prop_assert_eq!(&recording, &ScenarioInputs::new(scenario, seed).recording(&config));
         prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));
         prop_assert_eq!(recording.config.clients, ScenarioInputs::CLIENTS);
+
         let end = Time::ZERO + Span::from_secs(5);
         let figures = Measurements::from_recording(&recording, end);
         prop_assert_eq!(&figures, &Measurements::from_recording(&recording, end));
@@ -219,17 +219,19 @@ impl Observer for Sent {
 fn requests_and_messages_are_counted() {
     let (recording, end) = run_schedule("zoo local\nput k=a\nrun 1s\ncrash S1\nput k=b\nget k\nrun 60s\n");
     let figures = Measurements::from_recording(&recording, end);
-    let (mut sent, mut history) = (Sent::default(), History::default());
+    let mut sent = Sent::default();
+    let mut history = History::default();
     replay_until(&recording, end, &mut (&mut sent, &mut history));
+
     assert_eq!(figures.requested, 3);
     assert_eq!(figures.messages, sent.0);
     assert_eq!(figures.messages_per_ten_operations(), Some(sent.0 * 10 / 3));
+
     let first = &history.operations()[0];
     let took = first.ended.as_ref().map(|ended| ended.at.since(first.called));
-    assert_eq!(
-        figures.latency.map(|latency| (Some(latency.p50), Some(latency.p99))),
-        Some((took, took))
-    );
+    let latency = figures.latency.expect("the first request is answered");
+    assert_eq!(Some(latency.p50), took);
+    assert_eq!(Some(latency.p99), took);
 }
 
 #[test]
@@ -241,58 +243,4 @@ fn latency_includes_waiting_for_a_busy_client() {
     let last = history.operations()[2].ended.as_ref().expect("it is answered").at;
     let figures = Measurements::from_recording(&recording, end);
     assert_eq!(figures.latency.map(|latency| latency.p99), Some(last.since(Time::ZERO)));
-}
-
-fn traces(one: &Recording, other: &Recording, until: Time) -> [Trace; 2] {
-    [one, other].map(|recording| {
-        let mut trace = Trace::default();
-        replay_until(recording, until, &mut trace);
-        trace
-    })
-}
-
-#[test]
-fn first_difference_is_an_event_of_only_one_run() {
-    let (recording, end) = run_schedule("zoo replicated replicas=3\nput k=a -> R1\nrun 3s\n");
-    let [one, other] = traces(&recording, &recording, end);
-    assert_eq!(first_difference(one.entries(), other.entries()), None);
-
-    // The same run, but the first message to a server is lost.
-    let mut changed = Recording::new(recording.config.clone(), recording.seed);
-    let mut replay = Replay::new(&changed, &mut ());
-    for (_, input) in recording.inputs() {
-        replay
-            .act(&mut changed, input.clone(), &mut ())
-            .expect("it was done before");
-    }
-    let first = replay.sim().world().in_flight()[0].0;
-    let fate = kvs_sim::Fate::Drop;
-    replay
-        .act(&mut changed, Input::Message { id: first, fate }, &mut ())
-        .expect("it is in flight");
-    let [one, other] = traces(&recording, &changed, end);
-    let dropped = other
-        .entries()
-        .iter()
-        .position(|entry| matches!(entry.event, TraceEvent::Lost { .. }))
-        .expect("it is lost");
-    let difference = first_difference(&one.entries()[dropped..], &other.entries()[dropped + 1..]).expect("they differ");
-    // The first difference is the delivery of the lost message, which happens only in the original run.
-    let arrives = difference.one.expect("an event of the original run");
-    assert!(matches!(arrives.event, TraceEvent::Delivered { id, .. } if id == first));
-    assert_eq!((difference.time, difference.other), (arrives.time, None));
-}
-
-#[test]
-fn shorter_trace_differs_at_its_end() {
-    let (recording, end) = run_schedule("zoo local\nput k=a\nrun 2s\n");
-    let [trace, _] = traces(&recording, &recording, end);
-    let whole = trace.entries();
-    let (last, part) = whole.split_last().expect("there are entries");
-    let difference = first_difference(whole, part).expect("one goes on");
-    assert_eq!(
-        (difference.one, difference.other, difference.time),
-        (Some(last), None, last.time)
-    );
-    assert_eq!(first_difference(part, part), None);
 }

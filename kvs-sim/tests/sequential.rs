@@ -9,23 +9,62 @@ use proptest::prelude::*;
 
 use crate::support::parse_schedule;
 
-/// One operation: process, key, and what it does.
-type Operation = (u32, u32, StoreOp);
+#[derive(Clone, Debug)]
+struct Operation {
+    process: u32,
+    key: u32,
+    op: StoreOp,
+}
 
-fn has_order(kept: &ModelState, left: &[Operation], open: &[Operation]) -> bool {
+/// Whether all operations of `left`, and any of `open`, can follow `state` in the order of their processes.
+fn has_order(state: &ModelState, left: &[Operation], open: &[Operation]) -> bool {
     if left.is_empty() {
         return true;
     }
-    let step = |at: usize, from: &[Operation]| StoreModel::default().step(kept, &from[at].2);
-    let without = |at: usize, from: &[Operation]| [&from[..at], &from[at + 1..]].concat();
-    (0..left.len()).any(|at| {
-        let is_first = left[..at].iter().all(|(process, _, _)| *process != left[at].0);
-        is_first && step(at, left).is_some_and(|kept| has_order(&kept, &without(at, left), open))
-    }) || (0..open.len()).any(|at| {
-        // An open operation is the last of its process, so all others of that process must have happened.
-        let is_next = left.iter().all(|(process, _, _)| *process != open[at].0);
-        is_next && step(at, open).is_some_and(|kept| has_order(&kept, left, &without(at, open)))
-    })
+    for (at, next) in left.iter().enumerate() {
+        if let Some(state) = step(state, next, &left[..at])
+            && has_order(&state, &without(left, at), open)
+        {
+            return true;
+        }
+    }
+    // An open operation is the last of its process, so all others of that process must have happened.
+    open.iter()
+        .enumerate()
+        .any(|(at, next)| step(state, next, left).is_some_and(|state| has_order(&state, left, &without(open, at))))
+}
+
+/// Applies `next`, unless the model forbids it or its process has an operation in `earlier`.
+fn step(state: &ModelState, next: &Operation, earlier: &[Operation]) -> Option<ModelState> {
+    if earlier.iter().any(|other| other.process == next.process) {
+        return None;
+    }
+    StoreModel::default().step(state, &next.op)
+}
+
+fn without(operations: &[Operation], at: usize) -> Vec<Operation> {
+    [&operations[..at], &operations[at + 1..]].concat()
+}
+
+/// Whether the operations of `proof` have no order, even if the others happen at any time or never.
+fn is_valid_proof(proof: &[u32], finished: &[Operation], open: &[Operation]) -> bool {
+    const FIRST_UNUSED_PROCESS: u32 = 100;
+    let mut required = Vec::new();
+    let mut optional = Vec::new();
+    for (number, operation) in (0..).zip(finished.iter().chain(open)) {
+        let is_open = number as usize >= finished.len();
+        match (proof.contains(&number), is_open) {
+            (true, false) => required.push(operation.clone()),
+            (true, true) => optional.push(operation.clone()),
+            (false, false) if StoreModel::default().is_read(&operation.op) => {}
+            // In a process of its own, it can happen at any time.
+            (false, _) => optional.push(Operation {
+                process: FIRST_UNUSED_PROCESS + number,
+                ..operation.clone()
+            }),
+        }
+    }
+    !has_order(&StoreModel::default().initial(), &required, &optional)
 }
 
 fn operation(processes: u32) -> impl Strategy<Value = Operation> {
@@ -36,7 +75,7 @@ fn operation(processes: u32) -> impl Strategy<Value = Operation> {
         } else {
             StoreOp::read(key.into(), value)
         };
-        (process, key, op)
+        Operation { process, key, op }
     })
 }
 
@@ -50,41 +89,26 @@ proptest! {
         is_asked_often in any::<bool>(),
     ) {
         let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
-        let mut last = Verdict::Holds;
         let nothing = StoreModel::default().initial();
-        for (fed, (process, key, op)) in (1..).zip(&operations) {
+        for (fed, Operation { process, key, op }) in (1..).zip(&operations) {
             let number = check.call(*process, *key, op.clone());
             check.returned(number, op.clone());
             if is_asked_often {
-                last = check.judge(Budget::LIVE);
+                let last = check.judge(Budget::LIVE);
                 prop_assert_eq!(last.is_broken(), !has_order(&nothing, &operations[..fed], &[]));
             }
         }
         let mut open = open;
-        open.dedup_by_key(|(process, _, _)| *process);
-        for (process, key, op) in &open {
+        open.dedup_by_key(|operation| operation.process);
+        for Operation { process, key, op } in &open {
             check.call(*process, *key, op.clone());
         }
-        last = if operations.is_empty() { last } else { check.judge(Budget::LIVE) };
+
+        let last = check.judge(Budget::LIVE);
+
         prop_assert_eq!(last.is_broken(), !has_order(&nothing, &operations, &open), "{:?} {:?}", operations, open);
         if let Verdict::Broken(proof) = last {
-            // The proof must hold even if the other operations happen at any time or never.
-            let name = |at: usize| u32::try_from(at).expect("few");
-            let kept: Vec<_> = (0..operations.len())
-                .filter(|at| proof.contains(&name(*at)))
-                .map(|at| operations[at].clone())
-                .collect();
-            let mut others: Vec<_> = Vec::new();
-            for (at, (_, key, op)) in operations.iter().enumerate() {
-                if !proof.contains(&name(at)) && !StoreModel::default().is_read(op) {
-                    others.push((100 + name(at), *key, op.clone()));
-                }
-            }
-            for (at, (process, key, op)) in open.iter().enumerate() {
-                let process = if proof.contains(&name(operations.len() + at)) { *process } else { 200 + name(at) };
-                others.push((process, *key, op.clone()));
-            }
-            prop_assert!(!has_order(&nothing, &kept, &others), "{:?} of {:?}", proof, operations);
+            prop_assert!(is_valid_proof(&proof, &operations, &open), "{:?} of {:?}", proof, operations);
         }
     }
 }

@@ -10,7 +10,7 @@ use kvs_sim::{History, Replay};
 
 use crate::support::catalog;
 
-fn of(name: &str, scenario: FaultScenario) -> ScenarioRun {
+fn survey(name: &str, scenario: FaultScenario) -> ScenarioRun {
     run_scenario(
         &catalog().find(name).expect("it is in the catalog").config(),
         scenario,
@@ -18,16 +18,22 @@ fn of(name: &str, scenario: FaultScenario) -> ScenarioRun {
     )
 }
 
-/// The served time on each side, in thousandths.
-/// Returns the tenths of messages per operation and the median latency, without faults.
-fn cost_of(name: &str) -> (u64, Span) {
-    let figures = measure_cost(&catalog().find(name).expect("a store").config(), FaultScenario::Calm, 1);
-    (
-        figures.messages_per_ten_operations().expect("requests"),
-        figures.latency.expect("replies").p50,
-    )
+#[derive(Debug)]
+struct Cost {
+    messages_per_ten_operations: u64,
+    median_latency: Span,
 }
 
+/// Measures a store without faults.
+fn cost_of(name: &str) -> Cost {
+    let figures = measure_cost(&catalog().find(name).expect("a store").config(), FaultScenario::Calm, 1);
+    Cost {
+        messages_per_ten_operations: figures.messages_per_ten_operations().expect("requests"),
+        median_latency: figures.latency.expect("replies").p50,
+    }
+}
+
+/// The served time on each side, in thousandths.
 fn served(trial: &ScenarioRun) -> Vec<u32> {
     trial
         .served
@@ -37,68 +43,83 @@ fn served(trial: &ScenarioRun) -> Vec<u32> {
 }
 
 #[test]
-fn in_a_partition_gossip_serves_both_sides_and_quorums_serve_one() {
+fn in_a_partition_gossip_serves_both_sides() {
     assert!(
-        served(&of("replicated", FaultScenario::Cut))
+        served(&survey("replicated", FaultScenario::Cut))
             .iter()
             .all(|side| *side >= 980)
     );
+}
+
+#[test]
+fn in_a_partition_quorums_serve_one_side() {
     for name in ["abd", "raft", "linearizable", "smr"] {
-        let trial = of(name, FaultScenario::Cut);
+        let trial = survey(name, FaultScenario::Cut);
         let [few, rest] = served(&trial)[..] else {
             panic!("a cut has two sides")
         };
         // The majority side may have to elect a new leader first.
-        assert!(few < 100 && rest > 250, "{name}: {few} and {rest}");
+        assert!(few < 100, "{name}: {few} and {rest}");
+        assert!(rest > 250, "{name}: {few} and {rest}");
         assert_eq!(trial.level, ConsistencyLevel::Linearizable, "{name}");
     }
 }
 
 #[test]
 fn single_server_is_linearizable_but_loses_data_in_a_crash() {
-    assert_eq!(of("local", FaultScenario::Calm).level, ConsistencyLevel::Linearizable);
-    let crashed = of("local", FaultScenario::OneDown);
     assert_eq!(
-        (crashed.level, crashed.durable),
-        (ConsistencyLevel::Nothing, Some(false))
+        survey("local", FaultScenario::Calm).level,
+        ConsistencyLevel::Linearizable
     );
+    let crashed = survey("local", FaultScenario::OneDown);
+    assert_eq!(crashed.level, ConsistencyLevel::Nothing);
+    assert_eq!(crashed.durable, Some(false));
     assert!(served(&crashed)[0] < 100, "no server is up to reply");
-    // With a journal, the server recovers everything.
+}
+
+#[test]
+fn single_server_with_a_journal_survives_a_crash() {
     let mut careful = catalog().get("local").config();
     careful.set("journal", "on").expect("an option");
     let crashed = run_scenario(&careful, FaultScenario::OneDown, 1);
-    assert_eq!(
-        (crashed.level, crashed.durable),
-        (ConsistencyLevel::Linearizable, Some(true))
-    );
+    assert_eq!(crashed.level, ConsistencyLevel::Linearizable);
+    assert_eq!(crashed.durable, Some(true));
 }
 
 #[test]
 fn replication_survives_a_crash_and_costs_messages_and_latency() {
     let one = cost_of("local");
     for name in ["primary-backup", "abd", "raft", "linearizable", "smr"] {
-        let crashed = of(name, FaultScenario::OneDown);
-        assert_eq!(
-            (crashed.level, crashed.durable),
-            (ConsistencyLevel::Linearizable, Some(true)),
-            "{name}"
+        let crashed = survey(name, FaultScenario::OneDown);
+        assert_eq!(crashed.level, ConsistencyLevel::Linearizable, "{name}");
+        assert_eq!(crashed.durable, Some(true), "{name}");
+
+        let cost = cost_of(name);
+        assert!(
+            cost.messages_per_ten_operations > 3 * one.messages_per_ten_operations,
+            "{name}: {cost:?}"
         );
-        let (messages, latency) = cost_of(name);
-        assert!(messages > 3 * one.0 && latency > one.1, "{name}: {messages}, {latency}");
+        assert!(cost.median_latency > one.median_latency, "{name}: {cost:?}");
     }
 }
 
 #[test]
 fn single_server_needs_two_messages_per_operation() {
-    assert_eq!(cost_of("local").0, 20);
+    assert_eq!(cost_of("local").messages_per_ten_operations, 20);
 }
 
 #[test]
 fn a_transaction_asks_for_a_timestamp_and_then_a_shard() {
-    let (one, (messages, latency)) = (cost_of("local"), cost_of("transactions"));
+    let one = cost_of("local");
+    let cost = cost_of("transactions");
+
     assert!(
-        messages >= 2 * one.0 && latency.as_us() > one.1.as_us() * 3 / 2,
-        "{messages}, {latency}"
+        cost.messages_per_ten_operations >= 2 * one.messages_per_ten_operations,
+        "{cost:?}"
+    );
+    assert!(
+        cost.median_latency.as_us() > one.median_latency.as_us() * 3 / 2,
+        "{cost:?}"
     );
 }
 
@@ -106,6 +127,7 @@ fn a_transaction_asks_for_a_timestamp_and_then_a_shard() {
 fn gossip_is_inconsistent_in_a_partition_but_loses_nothing() {
     let replicated = catalog().get("replicated").config();
     let worst = worst_run(&replicated, FaultScenario::Cut, 1..4).expect("three runs");
+
     assert!(worst.level < ConsistencyLevel::Sequential, "{:?}", worst.level);
     assert_eq!(worst.durable, Some(true));
     assert_eq!(
@@ -117,7 +139,7 @@ fn gossip_is_inconsistent_in_a_partition_but_loses_nothing() {
 
 #[test]
 fn shown_run_has_the_reported_verdict() {
-    let trial = of("replicated", FaultScenario::Cut);
+    let trial = survey("replicated", FaultScenario::Cut);
     let mut history = History::default();
     let mut replay = Replay::new(&trial.recording, &mut history);
     replay.advance_to(Time::from_us(60_000_000), &trial.recording, &mut history);
@@ -130,6 +152,7 @@ fn shown_run_has_the_reported_verdict() {
         history.events().len(),
         recording.inputs(),
     );
+
     let judgments = Judge::new(&recording.config).judge(&run, Budget::LIVE);
     let linearizable = judgments
         .iter()
@@ -140,7 +163,7 @@ fn shown_run_has_the_reported_verdict() {
     );
     assert_eq!(
         trial,
-        of("replicated", FaultScenario::Cut),
+        survey("replicated", FaultScenario::Cut),
         "equal seeds give equal trials"
     );
 }

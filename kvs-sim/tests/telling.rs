@@ -39,11 +39,13 @@ fn a_story_tells_elections_and_the_rule_that_is_missing() {
         .iter()
         .filter(|step| step.missed_rule_line.is_some())
         .collect();
+
     let told = "Without the rule `vote-once`, S3 ignored that it had voted";
     assert!(matches!(with_rule[..], [step] if step.text.contains(told)), "{story}");
     let text = story.to_string();
     assert_eq!(text.matches("becomes the leader in term 1").count(), 2, "{story}");
-    assert!(text.contains("stores/raft/") && !text.contains("Heartbeat"), "{story}");
+    assert!(text.contains("stores/raft/"), "{story}");
+    assert!(!text.contains("Heartbeat"), "{story}");
 }
 
 #[test]
@@ -64,6 +66,7 @@ fn a_story_without_logs_tells_values_and_answers() {
         "zoo replicated\ncut R1 | R2 R3\nput x=1 -> R1 expect ok\nC2: get x -> R3\nrun 1s",
     ));
     let texts: Vec<&str> = story.steps.iter().map(|step| &*step.text).collect();
+
     let write = "A partition cuts off R1 from R2 and R3. C1 sends `put x=1` to R1. R1 now has `x = 1`, and replies \
                  `ok` to C1. C1 gets `ok`.";
     let read = "C2 sends `get x` to R3. R3 replies to C2 with no value. C2 finds no value.";
@@ -77,8 +80,8 @@ fn random_keys_and_values_get_plain_names_only_where_the_run_still_fails() {
         let words = text.split_whitespace().collect::<Vec<_>>();
         words
             .windows(2)
-            .filter(|it| matches!(it[0], "put" | "get"))
-            .map(|it| it.join(" "))
+            .filter(|pair| matches!(pair[0], "put" | "get"))
+            .map(|pair| pair.join(" "))
             .collect::<Vec<_>>()
     };
     let stale = |old, new| {
@@ -87,6 +90,7 @@ fn random_keys_and_values_get_plain_names_only_where_the_run_still_fails() {
              put k7={new} -> R1 expect ok\nrun 1ms\nget k7 -> R3 expect {old}"
         )
     };
+
     assert_eq!(ops(&stale("w9", "w4")), ["put x=1", "put x=2", "get x"]);
     // With the same value twice, the read would be right.
     assert_eq!(ops(&stale("1", "w4")), ["put k7=1", "put k7=w4", "get k7"]);
@@ -116,17 +120,17 @@ fn a_run_gets_the_keys_and_values_of_its_scene() {
 #[test]
 fn steps_end_where_a_replay_shows_them() {
     let found = two_leaders();
-    let (story, mut runner) = (Story::new(&found), Runner::new(found.recording.clone(), &mut ()));
+    let story = Story::new(&found);
+    let mut runner = Runner::new(found.recording.clone(), &mut ());
+
     let mut leaders = 0;
     for step in &story.steps {
         while runner.replay().progress() < step.progress {
             runner.step(&mut ());
         }
         leaders += step.text.matches("becomes the leader").count();
-        assert!(
-            runner.replay().progress() == step.progress && runner.world().moment() <= step.at,
-            "{story}"
-        );
+        assert_eq!(runner.replay().progress(), step.progress, "{story}");
+        assert!(runner.world().moment() <= step.at, "{story}");
         assert_eq!(
             (0..3)
                 .filter(|server| runner.world().node(NodeId(*server)).status().leads)
@@ -134,14 +138,11 @@ fn steps_end_where_a_replay_shows_them() {
             leaders
         );
     }
-    assert_eq!(
-        (story.steps.last().map(|step| step.at.time), leaders),
-        (Some(found.at), 2)
-    );
+    assert_eq!(story.steps.last().map(|step| step.at.time), Some(found.at));
+    assert_eq!(leaders, 2);
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn shrinking_removes_time_in_which_nothing_happens() {
     let mut config = catalog().find("raft").expect("a store").config();
     config.set("reads", "local").expect("an option");
@@ -151,10 +152,9 @@ fn shrinking_removes_time_in_which_nothing_happens() {
     };
     for found in (1..50).filter_map(|seed| hunt.run(seed)).take(3) {
         let small = shrink(&found, &mut |_| true);
-        let (story, events) = (
-            Story::new(&small),
-            Runner::until(small.recording.clone(), small.at).world().events(),
-        );
-        assert!(story.steps.len() <= 8 && events <= 100, "{events} events:\n{story}");
+        let story = Story::new(&small);
+        let events = Runner::until(small.recording.clone(), small.at).world().events();
+        assert!(story.steps.len() <= 8, "{events} events:\n{story}");
+        assert!(events <= 100, "{events} events:\n{story}");
     }
 }

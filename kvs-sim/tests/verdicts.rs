@@ -25,9 +25,13 @@ fn expected_verdicts_count_quiet_time() {
         );
     }
     assert_eq!(failure(&format!("{APART}run 1000s\nexpect convergent broken")), None);
-    // At once, it is too early for a verdict.
+}
+
+#[test]
+fn convergence_is_undecided_right_after_a_partition() {
     let early = failure(&format!("{APART}expect convergent broken")).expect("replicas may still become equal");
-    assert!(early.contains("line 6") && early.contains("undecided"), "{early}");
+    assert!(early.contains("line 6"), "{early}");
+    assert!(early.contains("undecided"), "{early}");
 }
 
 #[test]
@@ -64,9 +68,7 @@ fn a_schedule_and_a_replay_of_its_run_find_the_same_breach() {
     let outcome = play(&schedule, &mut ());
     let said = outcome.failure.expect("it is broken").to_string();
     let found = first_violation(&outcome.recording, outcome.end, false).expect("it is broken");
-    assert_eq!(
-        (found.violation.name(), found.at),
-        ("Eventually consistent", outcome.end)
-    );
+    assert_eq!(found.violation.name(), "Eventually consistent");
+    assert_eq!(found.at, outcome.end);
     assert!(said.ends_with(&found.summary()), "{said}");
 }

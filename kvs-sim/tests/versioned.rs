@@ -3,6 +3,7 @@
 use kvs_process::model::Outcome;
 use kvs_sim::schedule::Schedule;
 
+use crate::helpers::failure_of;
 use crate::support::parse_schedule;
 
 /// The same script gives the same replies on all engines.
@@ -30,9 +31,11 @@ fn all_engines_give_the_same_replies() {
         let ended = |operation: &kvs_sim::Operation| operation.ended.as_ref().map(|ended| ended.outcome.clone());
         outcome.history.operations().iter().map(ended).collect()
     };
+
     let memory = answers("engine=memory");
     assert_eq!(memory.len(), 10);
     assert!(memory.iter().all(Option::is_some));
+
     for engine in [
         "flat-file flat-file=append",
         "flat-file flat-file=rewrite-in-place",
@@ -55,11 +58,14 @@ fn engines_differ_only_after_a_crash() {
         schedule.config.set("engine", engine).expect("an engine");
         schedule.run(&mut ())
     };
+
     for (engine, left) in [("memory", "none"), ("flat-file", "b @2"), ("embedded", "b @2")] {
         let begun = run_on(engine, &before);
         assert_eq!(begun.failure, None, "{engine}");
+
         let failure = run_on(engine, &whole).failure;
         assert_eq!(failure.is_some(), engine == "memory", "{engine}: {failure:?}");
+
         let read = format!("{before}crash S1\nrestart S1\nC2: get x expect {left}");
         let read = parse_schedule(&read).expect("a valid schedule");
         assert_eq!(run_on(engine, &read).failure, None, "{engine}");
@@ -87,16 +93,23 @@ fn packet_loss_can_change_during_a_run_and_survives_a_crash() {
         expect S1 y = none
         packet-loss requests=0% replies=0%
         C2: put y=c @0 expect ok @1";
+
     let schedule = parse_schedule(text).expect("a valid schedule");
     let outcome = schedule.run(&mut ());
     assert_eq!(outcome.failure, None);
     let recorded = Schedule::from_recording(&outcome.recording).to_string();
     assert!(recorded.contains("packet-loss requests=100% replies=0%"), "{recorded}");
-    let elsewhere = parse_schedule("zoo replicated\npacket-loss requests=10%")
-        .expect("a valid schedule")
-        .run(&mut ());
-    let why = elsewhere.failure.expect("this store has no packet loss").to_string();
+}
+
+#[test]
+fn other_stores_refuse_packet_loss() {
+    let why = failure_of("zoo replicated\npacket-loss requests=10%");
+
     assert!(why.contains("only the network loses messages"), "{why}");
+}
+
+#[test]
+fn malformed_packet_loss_does_not_parse() {
     for (text, expected) in [
         ("packet-loss", "`requests=` or `replies=`"),
         ("packet-loss replies=7", "a percentage"),

@@ -11,8 +11,10 @@ use super::runs::{Found, first_anomaly};
 
 /// Panics if an arrow or the remedy is false.
 pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
-    let (mut runner, mut trace) = (Runner::new(found.recording.clone(), &mut ()), Trace::default());
+    let mut runner = Runner::new(found.recording.clone(), &mut ());
+    let mut trace = Trace::default();
     runner.advance_to(found.anomaly.at, &mut trace);
+
     for hop in &explanation.path {
         let is_on_link = |event: &TraceEvent| match *event {
             TraceEvent::Delivered { from, to, .. } => (from, to) == (hop.from, hop.to),
@@ -39,68 +41,74 @@ pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
                 .puts()
                 .into_iter()
                 .rfind(|(written, _)| *written == key);
+            assert_ne!(hop.from, hop.to, "{name}: {hop:?}");
             assert!(
-                hop.from != hop.to && put.is_none_or(|(_, value)| !values.contains(value)),
-                "{name}: {hop:?}"
+                put.is_none_or(|(_, value)| !values.contains(value)),
+                "{name}: the write has arrived: {hop:?}"
             );
         }
     }
+
     if let Some(remedy) = &explanation.fix {
         let about = format!("{name}: {:?}", explanation.prevention());
-        assert!(has_the_change(remedy, &runner), "{about}");
+        assert_has_the_change(remedy, &runner, &about);
         assert!(ends_as_told(found, &runner, &remedy.experiment), "{about}");
     }
 }
 
-/// Whether the replay of a remedy differs from the run in what it says.
-fn has_the_change(remedy: &Fix, run: &Runner) -> bool {
-    let (store, other) = (run.config(), &remedy.experiment.recording.config);
+/// Checks that the replay of a remedy differs from the run in what it says.
+fn assert_has_the_change(remedy: &Fix, run: &Runner, about: &str) {
+    let before = run.config();
+    let after = &remedy.experiment.recording.config;
     match &remedy.change {
-        FixKind::Option(option, value) => other.option(option.name) == Some(*value),
+        FixKind::Option(option, value) => assert_eq!(after.option(option.name), Some(*value), "{about}"),
         FixKind::Store { .. } => {
-            (store.servers, store.links, store.disks, store.load)
-                == (other.servers, other.links, other.disks, other.load)
+            assert_eq!(after.servers, before.servers, "{about}");
+            assert_eq!(after.links, before.links, "{about}");
+            assert_eq!(after.disks, before.disks, "{about}");
+            assert_eq!(after.load, before.load, "{about}");
         }
     }
 }
 
+/// Finds an operation of `run` in `replay`: the one with as many equal requests before it.
+fn same_operation<'a>(run: &Runner, index: usize, replay: &'a Runner) -> Option<&'a Operation> {
+    let operations = run.history().operations();
+    let wanted = &operations[index];
+    let is_equal = |other: &&Operation| other.client() == wanted.client() && other.op() == wanted.op();
+    let earlier = operations[..index].iter().filter(is_equal).count();
+    replay.history().operations().iter().filter(is_equal).nth(earlier)
+}
+
+fn outcome(operation: Option<&Operation>) -> Option<Outcome> {
+    Some(operation?.ended.as_ref()?.outcome.clone())
+}
+
 fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
     let replay = Runner::until(experiment.recording.clone(), experiment.at);
-    // The same request is the one with as many equal ones before it.
-    let same = |index: usize| {
-        let operations = run.history().operations();
-        let is_equal = |it: &&Operation| (it.client(), it.op()) == (operations[index].client(), operations[index].op());
-        replay
-            .history()
-            .operations()
-            .iter()
-            .filter(is_equal)
-            .nth(operations[..index].iter().filter(is_equal).count())
-    };
-    let outcome = |operation: Option<&Operation>| Some(operation?.ended.as_ref()?.outcome.clone());
     let anomaly = || first_anomaly(&experiment.recording, experiment.at);
     match &experiment.result {
         // A clerk adds the versions that it knows.
         ExperimentResult::Replies(_) if run.config().supports(OperationKind::ConditionalPut) => true,
         ExperimentResult::Replies(replies) => replies
             .iter()
-            .all(|reply| outcome(same(reply.operation)) == reply.outcome),
-        ExperimentResult::Unsent(index) => same(*index).is_none(),
+            .all(|reply| outcome(same_operation(run, reply.operation, &replay)) == reply.outcome),
+        ExperimentResult::Unsent(index) => same_operation(run, *index, &replay).is_none(),
         ExperimentResult::Recurs => false,
         ExperimentResult::Kept => {
-            let is_lost =
-                anomaly().is_some_and(|it| (it.kind, it.subject) == (AnomalyKind::LostWrite, found.anomaly.subject));
+            let is_lost = anomaly()
+                .is_some_and(|other| (other.kind, other.subject) == (AnomalyKind::LostWrite, found.anomaly.subject));
             !is_lost
-                && outcome(same(found.anomaly.subject))
+                && outcome(same_operation(run, found.anomaly.subject, &replay))
                     .as_ref()
                     .is_none_or(Outcome::is_success)
         }
         // In a long run, other operations have the same numbers.
         ExperimentResult::Gone if !is_small(&found.recording, found.anomaly.at) => {
-            anomaly().is_none_or(|it| it.guarantee != found.anomaly.guarantee)
+            anomaly().is_none_or(|other| other.guarantee != found.anomaly.guarantee)
         }
         ExperimentResult::Allowed | ExperimentResult::Converged | ExperimentResult::Gone => {
-            anomaly().is_none_or(|it| it.subject != found.anomaly.subject)
+            anomaly().is_none_or(|other| other.subject != found.anomaly.subject)
         }
     }
 }

@@ -70,9 +70,10 @@ fn config(store: &Store, luck: &mut Luck) -> ClusterConfig {
                 _ => Vec::new(),
             })
             .collect();
-        let Some((name, value)) = (!settings.is_empty()).then(|| luck.pick(&settings)) else {
+        if settings.is_empty() {
             continue;
-        };
+        }
+        let (name, value) = luck.pick(&settings);
         let mut changed = config.clone();
         if changed.set(name, &value).is_ok() && changed.validate().is_ok() {
             config = changed;
@@ -198,9 +199,11 @@ fn play(config: ClusterConfig, seed: u64, mut luck: Luck) -> Run {
         };
         run.act(Input::OpenTraffic(Some(traffic)));
     }
+
     let may_fail = !luck.one_in(8);
     // Readers write the same few values again and again.
-    let (mut values, distinct) = (0, luck.pick(&[2, 3, u32::MAX]));
+    let distinct = luck.pick(&[2, 3, u32::MAX]);
+    let mut values = 0;
     for _ in 0..luck.pick(&[10, 20, 40, 80]) {
         let pause = luck.pick(&[5, 50, 300, 1_000]);
         let pause = luck.ms(pause);
@@ -281,7 +284,8 @@ fn fault(run: &Run, luck: &mut Luck) -> Option<Input> {
     let config = &run.recording.config;
     let servers: Vec<NodeId> = config.server_ids().collect();
     let everyone: Vec<NodeId> = run.replay.sim().world().node_ids().collect();
-    let (server, other) = (luck.pick(&servers), luck.pick(&everyone));
+    let server = luck.pick(&servers);
+    let other = luck.pick(&everyone);
     let in_flight = run.replay.sim().world().in_flight();
     Some(match luck.below(33) {
         0..4 => Input::Crash(server),

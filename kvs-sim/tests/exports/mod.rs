@@ -1,9 +1,13 @@
 //! Reads the export with a small parser of its own and compares it with the original run.
 
+mod edn;
+mod expected;
 mod jepsen;
+mod read_back;
 
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
-use kvs_sim::{History, Recording};
+use kvs_sim::{History, Recording, export};
 
 use crate::support::parse_schedule;
 
@@ -124,14 +128,17 @@ fn runs() -> Vec<Run> {
     texts.iter().map(|(name, text)| Run::new(name, text)).collect()
 }
 
-fn written(write: impl FnOnce(&mut String) -> std::fmt::Result) -> String {
-    let mut text = String::new();
-    write(&mut text).expect("writing to a string succeeds");
-    text
+/// A transaction is exported as one operation. The tests of isolation cover that.
+fn runs_of_gets_and_puts() -> Vec<Run> {
+    let is_plain = |config: &ClusterConfig| !config.clients_run_transactions() && config.workload().has_keys();
+    runs()
+        .into_iter()
+        .filter(|run| is_plain(&run.recording.config))
+        .collect()
 }
 
-/// Splits a text into lines and checks that the last one is terminated.
-fn lines(text: &str) -> Vec<&str> {
-    let text = text.strip_suffix('\n').expect("it ends with the end of a line");
-    text.split('\n').collect()
+fn exported(config: &ClusterConfig, history: &History) -> String {
+    let mut text = String::new();
+    export::jepsen(&mut text, config, history).expect("writing to a string succeeds");
+    text
 }

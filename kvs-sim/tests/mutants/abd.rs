@@ -52,7 +52,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M24, ABD: a repeated write gets a new tag",
+        id: "ABD: a repeated write gets a new tag",
         kind: "abd",
         under: &[("duplication", "25%"), ("replicas", "3")],
         mix: Mix::Usual,

@@ -4,10 +4,10 @@ use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
-    // Random runs almost never trigger M17, M19, M25 and M26. Schedules in `paxos.rs` trigger them, and
-    // `model_checked.rs` finds them.
+    // Random runs almost never need `votes-by-ballot`, `ballot-journal`, `adopts` and `leases-bind`. The tests in
+    // `paxos` have schedules that do, and `model_checked.rs` finds such runs.
     Mutant {
-        id: "M16: an acceptor loses its state in a crash",
+        id: "Multi-Paxos: an acceptor loses its state in a crash",
         kind: "linearizable",
         under: &[("crash-fate", "dropped"), ("retries", "20")],
         mix: Mix::Usual,
@@ -22,7 +22,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2, 1],
     },
     Mutant {
-        id: "M16: the disks of acceptors ignore fsync",
+        id: "Multi-Paxos: the disks of acceptors ignore fsync",
         kind: "linearizable",
         under: &[("crash-fate", "dropped"), ("retries", "20"), ("sync-latency", "30ms")],
         mix: Mix::Usual,
@@ -38,7 +38,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2, 1],
     },
     Mutant {
-        id: "M18: duplicate votes count twice",
+        id: "Multi-Paxos: duplicate votes count twice",
         kind: "linearizable",
         under: &[("duplication", "25%"), ("retries", "20")],
         mix: Mix::Usual,
@@ -48,7 +48,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1, 8],
     },
     Mutant {
-        id: "M20: gaps are not filled",
+        id: "Multi-Paxos: gaps are not filled",
         kind: "linearizable",
         under: &[
             ("f", "1"),
@@ -69,7 +69,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[7, 2],
     },
     Mutant {
-        id: "M21: a new leader skips slots that look chosen",
+        id: "Multi-Paxos: a new leader skips slots that look chosen",
         kind: "linearizable",
         under: &[("loss", "25%"), ("f", "1"), ("retries", "20"), ("reads", "log")],
         mix: Mix::Usual,
@@ -79,7 +79,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[4, 1],
     },
     Mutant {
-        id: "M22: replicas execute slots in order of arrival",
+        id: "Multi-Paxos: replicas execute slots in order of arrival",
         kind: "linearizable",
         under: &[("fifo", "off"), ("retries", "20"), ("window", "16")],
         mix: Mix::Usual,
@@ -89,7 +89,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1, 1],
     },
     Mutant {
-        id: "M23: the gap buffer restarts at slot 0",
+        id: "Multi-Paxos: the gap buffer restarts at slot 0",
         kind: "linearizable",
         under: &[("fifo", "off"), ("retries", "20"), ("window", "16")],
         mix: Mix::Usual,
@@ -104,7 +104,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1, 1],
     },
     Mutant {
-        id: "M24: replicas don't deduplicate requests",
+        id: "Multi-Paxos: replicas don't deduplicate requests",
         kind: "linearizable",
         under: &[("loss", "25%"), ("retries", "20")],
         mix: Mix::Usual,
@@ -114,7 +114,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1, 1],
     },
     Mutant {
-        id: "M24: snapshots omit the client table",
+        id: "Multi-Paxos: snapshots omit the client table",
         kind: "linearizable",
         under: &[("checkpoint-frequency", "1"), ("retries", "20")],
         mix: Mix::Usual,
@@ -124,7 +124,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1, 1],
     },
     Mutant {
-        id: "M27: acceptors truncate after a single snapshot",
+        id: "Multi-Paxos: acceptors truncate after a single snapshot",
         kind: "linearizable",
         under: &[("checkpoint-frequency", "1"), ("retries", "20")],
         mix: Mix::Usual,

@@ -5,7 +5,7 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
-        id: "M1: reads from a snapshot",
+        id: "local: reads from a snapshot",
         kind: "local",
         under: &[("journal", "off")],
         mix: Mix::Usual,
@@ -15,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2],
     },
     Mutant {
-        id: "M2: requests are not deduplicated",
+        id: "local: requests are not deduplicated",
         kind: "local",
         under: &[("duplication", "25%"), ("journal", "off")],
         mix: Mix::Usual,
@@ -25,7 +25,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M3: the reply is sent before the sync",
+        id: "local: the reply is sent before the sync",
         kind: "local",
         under: &[("journal", "on"), ("crash-fate", "dropped")],
         mix: Mix::Usual,
@@ -35,7 +35,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[3],
     },
     Mutant {
-        id: "M3: the disk ignores fsync",
+        id: "local: the disk ignores fsync",
         kind: "local",
         under: &[("journal", "on"), ("crash-fate", "dropped")],
         mix: Mix::Usual,

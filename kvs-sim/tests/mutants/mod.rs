@@ -5,6 +5,7 @@ mod linearizable;
 mod local;
 mod primary_backup;
 mod raft;
+mod rare_faults;
 mod replicated;
 mod rules;
 mod searches;
@@ -15,15 +16,11 @@ mod smr;
 mod transactions;
 mod versioned;
 
-use kvs_process::store::{Fault, Faults};
-use kvs_sim::check::play;
-use kvs_sim::explore::{Counterexample, RandomRuns, Style, first_violation};
-use kvs_sim::schedule::Schedule;
+use kvs_sim::explore::Counterexample;
 
 use crate::effort::effort;
 use crate::known_seed::find_from;
 use crate::rig::{Coverage, Mix, Variety, report, simulate};
-use crate::support::parse_schedule;
 
 /// A safety option that is switched off.
 struct Mutant {
@@ -77,7 +74,7 @@ fn cases(mutant: &Mutant) -> Vec<Vec<(&'static str, &'static str)>> {
     cases
 }
 
-fn run(mutant: &Mutant, options: &[(&str, &str)], seed: u64) -> Option<Box<Counterexample>> {
+fn run(mutant: &Mutant, options: &[(&'static str, &str)], seed: u64) -> Option<Box<Counterexample>> {
     simulate(
         mutant.kind,
         seed,
@@ -111,7 +108,6 @@ fn every_disabled_safety_option_is_detected() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn enabled_safety_options_prevent_all_violations() {
     for mutant in mutants() {
         for (options, known) in cases(mutant).iter().zip(mutant.seeds) {
@@ -122,86 +118,5 @@ fn enabled_safety_options_prevent_all_violations() {
                 }
             }
         }
-    }
-}
-
-/// A leader that is slow handles replies late. If it counted its lease from then on, its followers could elect another
-/// leader meanwhile.
-#[test]
-fn overload_alone_detects_a_lease_that_lasts_too_long() {
-    let is_found = |options: &str, overload| {
-        let store = parse_schedule(&format!("zoo raft reads=lease {options}"))
-            .expect("a store")
-            .config;
-        let faults = Faults::new(if overload {
-            &[Fault::Roaming, Fault::Overload]
-        } else {
-            &[Fault::Roaming]
-        });
-        let hunt = RandomRuns {
-            faults,
-            style: Some(Style::Steady),
-            checks_progress: false,
-            ..RandomRuns::new(store)
-        };
-        (1..=60).any(|seed| hunt.run(seed).is_some())
-    };
-    let found = [
-        is_found("lease-from-request=off", true),
-        is_found("lease-from-request=off", false),
-        is_found("", true),
-    ];
-    assert_eq!(
-        found,
-        [true, false, false],
-        "without the rule, without overload, and with the rule"
-    );
-}
-
-/// These faults are too rare in random runs, or end the guarantee there, so schedules trigger them: a chain's tail
-/// that answers alone, and clock drift.
-#[test]
-fn schedules_detect_what_random_runs_miss() {
-    let texts = crate::known::schedules();
-    let parse = |text: &str| parse_schedule(text).expect("a valid schedule");
-    let scenario = |name: &str| parse(&texts[name]);
-    let violation = |schedule: &Schedule| {
-        let run = schedule.run(&mut ());
-        first_violation(&run.recording, run.end, true).map(|found| found.violation.name())
-    };
-    let violations: Vec<_> = scenario("chain_tail_reads_alone").parts().map(violation).collect();
-    assert_eq!(violations, [Some("Linearizable"), None], "without and with the rule");
-    for (name, is_broken) in [("primary_lease_is_kept", false), ("primary_lease_and_clocks", true)] {
-        let expected = format!("expect linearizable {}", if is_broken { "broken" } else { "holds" });
-        let schedule = scenario(name);
-        assert!(schedule.to_string().contains(&expected), "{name}");
-        let run = play(&schedule, &mut ());
-        assert_eq!(run.failure, None, "{name}");
-        // Clock drift ends the guarantee of a store with leases, so this is no violation.
-        assert_eq!(
-            first_violation(&run.recording, run.end, true).map(|found| found.violation.name()),
-            None,
-            "{name}"
-        );
-    }
-}
-
-/// Random runs trigger these about once in a thousand, so schedules do: a leader counts replicas of entries from
-/// earlier terms, as in figure 8 (`commit-own-term`), or changes the members before it has committed an entry of its
-/// own (`change-after-own-entry`).
-#[test]
-fn schedules_break_leader_completeness_without_the_rule() {
-    let texts = crate::known::schedules();
-    for name in ["raft_figure_8", "raft_two_majorities"] {
-        let schedule = parse_schedule(&texts[name]).expect("a valid schedule");
-        let violations = schedule.parts().map(|half| {
-            let run = half.run(&mut ());
-            first_violation(&run.recording, run.end, true).map(|found| found.violation.name())
-        });
-        assert_eq!(
-            violations.collect::<Vec<_>>(),
-            [Some("leader completeness"), None],
-            "{name}, without and with the rule"
-        );
     }
 }

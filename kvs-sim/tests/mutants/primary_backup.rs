@@ -5,7 +5,7 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
-        id: "M40: a primary answers reads alone",
+        id: "primary-backup: a primary answers reads alone",
         kind: "primary-backup",
         under: &[("views", "service"), ("replicas", "3")],
         mix: Mix::Usual,
@@ -15,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[4],
     },
     Mutant {
-        id: "M40: forwarded requests have no view number",
+        id: "primary-backup: forwarded requests have no view number",
         kind: "primary-backup",
         under: &[
             ("replicas", "3"),
@@ -38,7 +38,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[112],
     },
     Mutant {
-        id: "M40: a new primary starts without the state",
+        id: "primary-backup: a new primary starts without the state",
         kind: "primary-backup",
         under: &[("views", "external"), ("replicas", "3")],
         mix: Mix::Usual,
@@ -48,7 +48,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M40: gaps in the sequence numbers",
+        id: "primary-backup: gaps in the sequence numbers",
         kind: "primary-backup",
         under: &[
             ("views", "service"),

@@ -45,7 +45,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[332],
     },
     Mutant {
-        id: "M25, Raft: followers ignore leases",
+        id: "Raft: followers ignore leases",
         kind: "raft",
         under: &[
             ("reads", "lease"),
@@ -62,7 +62,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M24, Raft: requests are not deduplicated",
+        id: "Raft: requests are not deduplicated",
         kind: "raft",
         under: &[("duplication", "25%"), ("replicas", "3"), ("reads", "log")],
         mix: Mix::Usual,
@@ -72,7 +72,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[5],
     },
     Mutant {
-        id: "M3, Raft: the disk ignores fsync",
+        id: "Raft: the disk ignores fsync",
         kind: "raft",
         under: &[("replicas", "3"), ("crash-fate", "dropped")],
         mix: Mix::Usual,

@@ -5,7 +5,7 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
-        id: "M4: the last arrival wins",
+        id: "replicated: the last arrival wins",
         kind: "replicated",
         under: &[],
         mix: Mix::Usual,
@@ -20,7 +20,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M5: a broken merge function",
+        id: "replicated: a broken merge function",
         kind: "replicated",
         under: &[("replicas", "4"), ("anti-entropy", "on")],
         mix: Mix::Usual,
@@ -30,7 +30,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[3],
     },
     Mutant {
-        id: "M6: new rumors about a cold key are not spread",
+        id: "replicated: new rumors about a cold key are not spread",
         kind: "replicated",
         under: QUIET_RUMORS,
         mix: Mix::Usual,
@@ -40,7 +40,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M7: no anti-entropy",
+        id: "replicated: no anti-entropy",
         kind: "replicated",
         under: &[("rumors", "on"), ("counter-limit", "1"), ("direct-mail", "off")],
         mix: Mix::Usual,
@@ -50,7 +50,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2],
     },
     Mutant {
-        id: "M8: no replica keeps dormant death certificates",
+        id: "replicated: no replica keeps dormant death certificates",
         kind: "replicated",
         under: &[
             ("values", "lww"),
@@ -72,7 +72,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[56],
     },
     Mutant {
-        id: "M9: IDs of writes are reused after a crash",
+        id: "replicated: IDs of writes are reused after a crash",
         kind: "replicated",
         under: &[("values", "mv-register")],
         mix: Mix::Usual,
@@ -97,7 +97,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[13],
     },
     Mutant {
-        id: "M10: updates are applied before their dependencies",
+        id: "replicated: updates are applied before their dependencies",
         kind: "replicated",
         under: &[
             ("delivery", "causal"),
@@ -112,7 +112,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[13],
     },
     Mutant {
-        id: "M11: gossip goes into a second store",
+        id: "replicated: gossip goes into a second store",
         kind: "replicated",
         under: &[],
         mix: Mix::Usual,

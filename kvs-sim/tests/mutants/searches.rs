@@ -111,7 +111,6 @@ fn bless() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_usual_search_finds_each_option() {
     if std::env::var_os("KVS_BLESS").is_some() {
         bless();
@@ -137,10 +136,17 @@ fn search_keeps_the_promise_of_the_page() {
     };
     let by_clients = percent(|search| search.by_clients);
     let by_invariants = percent(|search| search.by_invariants);
-    assert!(
-        (58..=75).contains(&by_clients) && by_invariants >= 75,
-        "{by_clients} % and {by_invariants} %"
-    );
+
+    assert!((58..=75).contains(&by_clients), "clients notice {by_clients}%");
+    assert!(by_invariants >= 75, "invariants notice {by_invariants}%");
+}
+
+fn safety_options() -> impl Iterator<Item = &'static str> {
+    catalog()
+        .options()
+        .into_iter()
+        .filter(|option| option.group == "Safety")
+        .map(|option| option.name)
 }
 
 #[test]
@@ -151,23 +157,25 @@ fn every_safety_option_is_in_the_list() {
         .flat_map(|search| search.store.split(' ').skip(1))
         .filter_map(|option| option.split('=').next())
         .collect();
-    let safety = catalog()
-        .options()
-        .into_iter()
-        .filter(|option| option.group == "Safety")
-        .map(|option| option.name);
+
     // Without a journal, a store claims less, so the search has nothing to find.
-    let safety = safety.filter(|name| *name != "journal");
+    let safety = safety_options().filter(|name| *name != "journal");
     let missing: BTreeSet<&str> = safety
         .filter(|name| !listed.contains(name) && !HARMLESS.contains(name))
         .collect();
     assert!(missing.is_empty(), "add a line to searches.txt for each of {missing:?}");
-    assert!(searches.iter().all(|search| {
-        catalog()
+}
+
+#[test]
+fn every_line_of_the_list_names_a_store() {
+    let (_, searches) = list();
+    for search in searches {
+        let is_known = catalog()
             .stores()
             .iter()
-            .any(|store| search.store.starts_with(store.name))
-    }));
+            .any(|store| search.store.starts_with(store.name));
+        assert!(is_known, "{}", search.store);
+    }
 }
 
 /// The list also has options that the search never finds. Another test must catch these.
@@ -184,18 +192,12 @@ fn every_safety_option_is_caught_by_a_test() {
             .map(|mutant| mutant.off.0.to_owned()),
     );
     caught.extend(super::rules::RULES.into_iter().filter_map(|(_, off)| off).map(name));
-    // These tests run a schedule twice: after `{head}` alone, and with an option.
-    caught.extend(include_str!("../paxos.rs").split("{head} ").skip(1).map(name));
     // A known run expects what breaks before its fix, and tests play all of them.
     for text in crate::known::schedules().values() {
         caught.extend(text.lines().filter_map(|line| line.strip_prefix("fix ")).map(name));
     }
-    let safety = catalog()
-        .options()
-        .into_iter()
-        .filter(|option| option.group == "Safety")
-        .map(|option| option.name);
-    let missing: BTreeSet<&str> = safety.filter(|name| !caught.contains(*name)).collect();
+
+    let missing: BTreeSet<&str> = safety_options().filter(|name| !caught.contains(*name)).collect();
     assert_eq!(
         missing,
         HARMLESS.into(),

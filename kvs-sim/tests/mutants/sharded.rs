@@ -5,7 +5,7 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
-        id: "M12: clients and servers hash keys differently",
+        id: "sharded: clients and servers hash keys differently",
         kind: "sharded",
         under: &[("shards", "3")],
         mix: Mix::Usual,
@@ -15,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M13: old shard maps are not fenced off",
+        id: "sharded: old shard maps are not fenced off",
         kind: "sharded",
         under: &[("shards", "3")],
         mix: Mix::Usual,
@@ -25,7 +25,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M13: old shard maps are not fenced off, in a large store",
+        id: "sharded: old shard maps are not fenced off, in a large store",
         kind: "sharded",
         under: &[("journal", "on")],
         mix: Mix::Large,
@@ -35,7 +35,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2],
     },
     Mutant {
-        id: "M15: shards are placed on the ring by index",
+        id: "sharded: shards are placed on the ring by index",
         kind: "sharded",
         under: &[("shards", "4"), ("router", "ring")],
         mix: Mix::Usual,
@@ -45,7 +45,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M44: keys are dropped before their handoff is acknowledged",
+        id: "sharded: keys are dropped before their handoff is acknowledged",
         kind: "sharded",
         under: &[("shards", "3"), ("spares", "1"), ("loss", "25%")],
         mix: Mix::Usual,

@@ -5,7 +5,7 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
-        id: "M41: a joined clock over one of the values",
+        id: "causal: a joined clock over one of the values",
         kind: "sharded-causal",
         under: &[("replicas", "3"), ("values", "causal")],
         mix: Mix::Usual,
@@ -21,7 +21,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[39],
     },
     Mutant {
-        id: "M42: the nearest dependencies are not enough",
+        id: "causal: the nearest dependencies are not enough",
         kind: "sharded-causal",
         under: &[
             ("replicas", "3"),
@@ -61,7 +61,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[46],
     },
     Mutant {
-        id: "M3, causal: the reply is sent before the sync",
+        id: "causal: the reply is sent before the sync",
         kind: "sharded-causal",
         under: &[("journal", "on"), ("crash-fate", "dropped")],
         mix: Mix::Usual,
@@ -71,7 +71,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[6],
     },
     Mutant {
-        id: "M45: a deletion without its version",
+        id: "causal: a deletion without its version",
         kind: "sharded-causal",
         under: &[
             ("replicas", "3"),

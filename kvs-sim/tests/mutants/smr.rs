@@ -5,7 +5,7 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
-        id: "M28: replicas have private coins",
+        id: "Rabia: replicas have private coins",
         kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Usual,
@@ -15,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M29: votes without a majority are random",
+        id: "Rabia: votes without a majority are random",
         kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Usual,
@@ -25,7 +25,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M30: a vote changes with later messages",
+        id: "Rabia: a vote changes with later messages",
         kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Usual,
@@ -35,7 +35,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[3],
     },
     Mutant {
-        id: "M31: replicas agree on a bit instead of a request",
+        id: "Rabia: replicas agree on a bit instead of a request",
         kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Usual,
@@ -45,7 +45,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M32: votes are not persisted",
+        id: "Rabia: votes are not persisted",
         kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Usual,
@@ -55,7 +55,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2],
     },
     Mutant {
-        id: "M34: values expire by the local clock",
+        id: "Rabia: values expire by the local clock",
         kind: "smr",
         under: &[
             ("replicas", "3"),
@@ -70,7 +70,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[36],
     },
     Mutant {
-        id: "M34: the wall clock in the state",
+        id: "Rabia: the wall clock in the state",
         kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Usual,
@@ -80,7 +80,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M34: local reads count as uses",
+        id: "Rabia: local reads count as uses",
         kind: "smr",
         under: &[
             ("replicas", "3"),
@@ -95,7 +95,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M35: a batch stops at its first error",
+        id: "Rabia: a batch stops at its first error",
         kind: "smr",
         under: &[("replicas", "3"), ("batch", "1")],
         mix: Mix::Usual,
@@ -105,7 +105,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2],
     },
     Mutant {
-        id: "M33: stragglers don't learn decisions",
+        id: "Rabia: stragglers don't learn decisions",
         kind: "smr",
         under: &[("replicas", "3"), ("loss", "25%")],
         mix: Mix::Usual,

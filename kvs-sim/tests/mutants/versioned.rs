@@ -5,7 +5,7 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
-        id: "M36: counterexample the value after a retry counts as success",
+        id: "versioned: finding the value after a retry counts as success",
         kind: "versioned",
         under: &[("clients", "3"), ("reply-loss", "25%"), ("engine", "memory")],
         mix: Mix::Usual,
@@ -15,7 +15,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2],
     },
     Mutant {
-        id: "M37: creating a key overwrites an existing one",
+        id: "versioned: creating a key overwrites an existing one",
         kind: "versioned",
         under: &[("clients", "3"), ("engine", "memory")],
         mix: Mix::Usual,
@@ -25,7 +25,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[134],
     },
     Mutant {
-        id: "M37: a retry puts the same value again",
+        id: "versioned: a retry puts the same value again",
         kind: "versioned",
         under: &[("clients", "3"), ("engine", "memory")],
         mix: Mix::Usual,
@@ -35,7 +35,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M38: check and insert are separate steps",
+        id: "versioned: check and insert are separate steps",
         kind: "versioned",
         under: &[("clients", "3"), ("latency-max", "5ms"), ("engine", "memory")],
         mix: Mix::Usual,
@@ -75,7 +75,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2],
     },
     Mutant {
-        id: "M39: the file is rewritten in place",
+        id: "versioned: the file is rewritten in place",
         kind: "versioned",
         under: &[
             ("engine", "flat-file"),
@@ -89,7 +89,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M3, versioned: the log is not synced before the reply",
+        id: "versioned: the log is not synced before the reply",
         kind: "versioned",
         under: &[("engine", "embedded"), ("crash-fate", "dropped")],
         mix: Mix::Usual,
@@ -99,7 +99,7 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[1],
     },
     Mutant {
-        id: "M3, versioned: the disk ignores fsync",
+        id: "versioned: the disk ignores fsync",
         kind: "versioned",
         under: &[("engine", "flat-file"), ("crash-fate", "dropped")],
         mix: Mix::Usual,

@@ -1,14 +1,15 @@
 //! Counts what the random runs reach, and fails on a zero. Runs that never hit a server, or never use an option, would
 //! pass as well as those that do.
 
-use std::collections::BTreeSet;
-use std::fs;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Mutex;
+use std::{fs, thread};
 
 use kvs_process::options::OptionKind;
-use kvs_process::store::{Fault, Replication, Role};
+use kvs_process::store::{Fault, Replication, Role, Store};
 
-use super::{RUNS, run};
+use super::all_runs;
 use crate::rig::Coverage;
 use crate::rig::declared::is_safe;
 use crate::support::catalog;
@@ -23,54 +24,88 @@ const UNSAFE_MARKS: [&str; 6] = [
     "got a version conflict, and overwrote the new version unread",
 ];
 
-/// Returns what all runs have reached, or those of one kind of store.
-fn coverage(kind: Option<&'static str>) -> Vec<&'static Coverage> {
-    // From the end, while the other tests work from the beginning.
-    RUNS.iter()
-        .rev()
-        .filter(|row| kind.is_none_or(|kind| row.kind == kind))
-        .map(|row| run(row.name))
-        .collect()
+/// The runs take long, so one test makes them for all three checks.
+#[test]
+fn all_runs_pass_and_reach_each_fault_option_and_mark() {
+    let reached = check_all_runs();
+
+    assert_each_fault_hits_each_role(&reached);
+    assert_each_option_and_choice_is_used(&reached);
+    assert_each_mark_is_reached(&reached);
 }
 
-#[test]
-#[ignore = "slow: the second tier runs it"]
-fn each_fault_hits_each_role_of_each_store() {
+/// What the runs have reached, by kind of store.
+type Reached = BTreeMap<&'static str, Vec<Coverage>>;
+
+/// Makes all runs, on all cores. Panics if any fail.
+fn check_all_runs() -> Reached {
+    let queue = Mutex::new(all_runs());
+    let next_run = || queue.lock().unwrap().next();
+    let results = Mutex::new(Vec::new());
+    thread::scope(|scope| {
+        for _ in 0..thread::available_parallelism().map_or(1, usize::from) {
+            scope.spawn(|| {
+                while let Some(run) = next_run() {
+                    let result = run.check();
+                    results.lock().unwrap().push((run.kind, result));
+                }
+            });
+        }
+    });
+
+    let mut reached = Reached::new();
+    let mut failures = Vec::new();
+    for (kind, result) in results.into_inner().unwrap() {
+        match result {
+            Ok(coverage) => reached.entry(kind).or_default().push(coverage),
+            Err(failure) => failures.push(failure),
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n\n"));
+    reached
+}
+
+/// Returns the faults that can hit a server with this role.
+fn possible_faults(store: &Store, role: Role, has_disk: bool) -> Vec<Fault> {
     use Fault::{Crash, CutLink, DamagedFile, Delay, Drift, EarlyTimer, FlippedBit, Overload, Pause, Skew, Wipe};
+    let applies = |fault: &Fault| match fault {
+        FlippedBit | DamagedFile => has_disk,
+        Wipe => store.config().replication().gossips(),
+        // The clocks of clients are set instead.
+        Skew | Drift => store.name != "transactions",
+        // These have no timers.
+        EarlyTimer => {
+            !matches!(store.name, "local" | "versioned")
+                && !matches!(role, Role::Acceptor | Role::TimestampServer)
+                && (role != Role::Proxy || matches!(store.config().replication(), Replication::Log { .. }))
+        }
+        _ => true,
+    };
+    let faults = [
+        Crash,
+        Wipe,
+        FlippedBit,
+        DamagedFile,
+        Pause,
+        Overload,
+        Skew,
+        Drift,
+        EarlyTimer,
+        CutLink,
+        Delay,
+    ];
+    faults.into_iter().filter(applies).collect()
+}
+
+fn assert_each_fault_hits_each_role(reached: &Reached) {
     let mut missing = Vec::new();
     for store in catalog().stores() {
-        let all = coverage(Some(store.name));
+        let all = reached.get(store.name).map(Vec::as_slice).unwrap_or_default();
         let roles: BTreeSet<Role> = all.iter().flat_map(|coverage| &coverage.roles).copied().collect();
         assert!(!roles.is_empty(), "{} has no random runs", store.name);
         for role in roles {
             let has_disk = all.iter().any(|coverage| coverage.with_disk.contains(&role));
-            let applies = |fault: &Fault| match fault {
-                FlippedBit | DamagedFile => has_disk,
-                Wipe => store.config().replication().gossips(),
-                // The clocks of clients are set instead.
-                Skew | Drift => store.name != "transactions",
-                // These have no timers.
-                EarlyTimer => {
-                    !matches!(store.name, "local" | "versioned")
-                        && !matches!(role, Role::Acceptor | Role::TimestampServer)
-                        && (role != Role::Proxy || matches!(store.config().replication(), Replication::Log { .. }))
-                }
-                _ => true,
-            };
-            let faults = [
-                Crash,
-                Wipe,
-                FlippedBit,
-                DamagedFile,
-                Pause,
-                Overload,
-                Skew,
-                Drift,
-                EarlyTimer,
-                CutLink,
-                Delay,
-            ];
-            for fault in faults.into_iter().filter(applies) {
+            for fault in possible_faults(store, role, has_disk) {
                 if !all.iter().any(|coverage| coverage.faults.contains(&(role, fault))) {
                     missing.push(format!("{}, {}: {fault}", store.name, role.title()));
                 }
@@ -83,11 +118,10 @@ fn each_fault_hits_each_role_of_each_store() {
     assert!(missing.is_empty(), "no run had: {missing:#?}");
 }
 
-#[test]
-#[ignore = "slow: the second tier runs it"]
-fn each_option_and_each_choice_is_used() {
-    let used: BTreeSet<&(&str, String)> = coverage(None)
-        .into_iter()
+fn assert_each_option_and_choice_is_used(reached: &Reached) {
+    let used: BTreeSet<&(&str, String)> = reached
+        .values()
+        .flatten()
         .flat_map(|coverage| &coverage.settings)
         .collect();
     let mut missing = BTreeSet::new();
@@ -123,14 +157,13 @@ fn find_marks(folder: &Path, marks: &mut BTreeSet<String>) {
     }
 }
 
-#[test]
-#[ignore = "slow: the second tier runs it"]
-fn each_mark_is_reached() {
+fn assert_each_mark_is_reached(reached: &Reached) {
     let mut missing = BTreeSet::new();
     for folder in ["../kvs-process/src", "../kvs-core/src"] {
         find_marks(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder), &mut missing);
     }
     assert!(missing.len() > 50, "the marks are found");
+
     for mark in UNSAFE_MARKS {
         assert!(missing.remove(mark), "there is no mark {mark:?}");
     }
@@ -143,7 +176,12 @@ fn each_mark_is_reached() {
             .into_iter()
             .all(|option| option.mark.is_none_or(|rule| rule.0 != mark))
     });
-    let all = coverage(None);
-    missing.retain(|mark| all.iter().all(|coverage| !coverage.marks.contains(mark.as_str())));
+
+    missing.retain(|mark| {
+        reached
+            .values()
+            .flatten()
+            .all(|coverage| !coverage.marks.contains(mark.as_str()))
+    });
     assert!(missing.is_empty(), "no run had: {missing:#?}");
 }

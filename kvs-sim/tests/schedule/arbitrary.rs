@@ -139,33 +139,21 @@ fn command() -> impl Strategy<Value = BatchOperation> {
     ]
 }
 
-/// Any statement about a cluster of this size.
-fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<> {
-    let ClusterConfig { servers, clients, .. } = *config;
+fn server(config: &ClusterConfig) -> impl Strategy<Value = NodeId> + use<> {
+    (0..config.servers).prop_map(NodeId)
+}
+
+fn client(config: &ClusterConfig) -> impl Strategy<Value = NodeId> + use<> {
+    (config.servers..config.servers + config.clients).prop_map(NodeId)
+}
+
+fn node(config: &ClusterConfig) -> impl Strategy<Value = NodeId> + use<> {
+    (0..config.servers + config.clients).prop_map(NodeId)
+}
+
+fn network_statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<> {
     let kinds: Vec<_> = message_kinds(config).iter().map(|kind| kind.name).collect();
-    let nodes = servers + clients;
-    let server = (0..servers).prop_map(NodeId).boxed();
-    let client = (servers..nodes).prop_map(NodeId).boxed();
-    let node = (0..nodes).prop_map(NodeId).boxed();
-    let call = (
-        client.clone(),
-        operation(),
-        proptest::option::of(server.clone()),
-        proptest::option::of(expected()),
-    );
-    let traffic = (1..u64::MAX, 1..=1_000_u32, 0..=100_u32).prop_map(|(every, keys, reads_percent)| Traffic {
-        every: Span::from_us(every),
-        keys,
-        reads_percent,
-    });
-    let open_traffic = (1..=OpenTraffic::RATE_MAX, 1..=1_000_u32, 0..=100_u32, 0..=100_u32).prop_map(
-        |(rate, keys, reads_percent, popular_percent)| OpenTraffic {
-            rate,
-            keys,
-            reads_percent,
-            popular_percent,
-        },
-    );
+    let nodes = config.servers + config.clients;
     let changes: [(&str, &str); 5] = [
         ("loss", "2.5%"),
         ("duplication", "100%"),
@@ -179,7 +167,7 @@ fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<>
             .map(|(name, value)| (name.into(), value.into()))
             .collect()
     });
-    let network = prop_oneof![
+    prop_oneof![
         links(nodes).prop_map(Input::Cut).prop_map(Statement::Act),
         links(nodes).prop_map(Input::Heal).prop_map(Statement::Act),
         Just(Statement::Act(Input::HealAll)),
@@ -199,45 +187,52 @@ fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<>
             any::<bool>()
         )
             .prop_map(|(one, other, is_first)| {
-                let (one, other) = (Some(Probability::from_ppm(one)), other.map(Probability::from_ppm));
+                let one = Some(Probability::from_ppm(one));
+                let other = other.map(Probability::from_ppm);
                 let (requests, replies) = if is_first { (one, other) } else { (other, one) };
                 Statement::PacketLoss { requests, replies }
             }),
-    ];
-    let machines = prop_oneof![
-        server.clone().prop_map(Input::Crash).prop_map(Statement::Act),
-        server.clone().prop_map(Input::Restart).prop_map(Statement::Act),
-        server.clone().prop_map(Input::Wipe).prop_map(Statement::Act),
-        (server.clone(), any::<u32>()).prop_map(|(node, byte)| Statement::Act(Input::FlipBit { node, byte })),
+    ]
+}
+
+fn node_statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<> {
+    prop_oneof![
+        server(config).prop_map(Input::Crash).prop_map(Statement::Act),
+        server(config).prop_map(Input::Restart).prop_map(Statement::Act),
+        server(config).prop_map(Input::Wipe).prop_map(Statement::Act),
+        (server(config), any::<u32>()).prop_map(|(node, byte)| Statement::Act(Input::FlipBit { node, byte })),
         (
-            server.clone(),
+            server(config),
             prop::sample::select(FileDamage::ALL.to_vec()),
             any::<u32>()
         )
             .prop_map(|(node, how, byte)| Statement::Act(Input::DamageFile { node, how, byte })),
-        (client.clone(), proptest::option::of(server.clone()))
+        (client(config), proptest::option::of(server(config)))
             .prop_map(|(client, server)| Statement::Act(Input::Connect { client, server })),
-        server.clone().prop_map(Input::Pause).prop_map(Statement::Act),
-        server.clone().prop_map(Input::Resume).prop_map(Statement::Act),
-        (server.clone(), any::<i64>()).prop_map(|(node, offset_us)| Statement::Act(Input::Clock { node, offset_us })),
-        (server.clone(), CLOCK_SPEEDS).prop_map(|(node, percent)| Statement::Act(Input::ClockSpeed { node, percent })),
-        (server.clone(), 0..=SLOWDOWN_MAX.as_us()).prop_map(|(node, us)| Statement::Act(Input::Slow {
+        server(config).prop_map(Input::Pause).prop_map(Statement::Act),
+        server(config).prop_map(Input::Resume).prop_map(Statement::Act),
+        (server(config), any::<i64>()).prop_map(|(node, offset_us)| Statement::Act(Input::Clock { node, offset_us })),
+        (server(config), CLOCK_SPEEDS).prop_map(|(node, percent)| Statement::Act(Input::ClockSpeed { node, percent })),
+        (server(config), 0..=SLOWDOWN_MAX.as_us()).prop_map(|(node, us)| Statement::Act(Input::Slow {
             node,
             by: Span::from_us(us)
         })),
         (
             proptest::sample::select(timer_names(config)).prop_map(Into::into),
-            node.clone()
+            node(config)
         )
             .prop_map(|(timer, node)| Statement::Act(Input::Fire { timer, node })),
-        (client.clone(), server.clone(), key(), any::<bool>()).prop_map(|(client, server, prefix, is_on)| {
+        (client(config), server(config), key(), any::<bool>()).prop_map(|(client, server, prefix, is_on)| {
             Statement::Act(Input::Watch {
                 client,
                 watch: Arc::new(Watch { server, prefix, is_on }),
             })
         }),
-    ];
-    let time = prop_oneof![
+    ]
+}
+
+fn time_statement() -> impl Strategy<Value = Statement> {
+    prop_oneof![
         any::<u64>().prop_map(|us| Statement::Run(Span::from_us(us))),
         any::<u32>().prop_map(Statement::Step),
         (any::<u64>(), proptest::option::of(any::<u32>())).prop_map(|(us, events)| Statement::At {
@@ -245,16 +240,42 @@ fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<>
             events
         }),
         Just(Statement::Settle),
-    ];
-    let expectations = prop_oneof![
-        (server.clone(), key(), values()).prop_map(|(node, key, values)| Statement::ExpectStored { node, key, values }),
+    ]
+}
+
+fn expectation(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<> {
+    prop_oneof![
+        (server(config), key(), values()).prop_map(|(node, key, values)| Statement::ExpectStored { node, key, values }),
         any::<bool>().prop_map(Statement::ExpectAgree),
-        (server, any::<bool>()).prop_map(|(node, up)| Statement::ExpectUp { node, up }),
-        (client, expected()).prop_map(|(client, expected)| Statement::ExpectLast { client, expected }),
+        (server(config), any::<bool>()).prop_map(|(node, up)| Statement::ExpectUp { node, up }),
+        (client(config), expected()).prop_map(|(client, expected)| Statement::ExpectLast { client, expected }),
         (proptest::sample::select(&Guarantee::ALL[..]), any::<bool>())
             .prop_map(|(guarantee, holds)| Statement::ExpectVerdict { guarantee, holds }),
-        (text(), node).prop_map(|(mark, node)| Statement::ExpectMark { mark, node }),
-    ];
+        (text(), node(config)).prop_map(|(mark, node)| Statement::ExpectMark { mark, node }),
+    ]
+}
+
+/// Any statement about a cluster of this size.
+fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<> {
+    let call = (
+        client(config),
+        operation(),
+        proptest::option::of(server(config)),
+        proptest::option::of(expected()),
+    );
+    let traffic = (1..u64::MAX, 1..=1_000_u32, 0..=100_u32).prop_map(|(every, keys, reads_percent)| Traffic {
+        every: Span::from_us(every),
+        keys,
+        reads_percent,
+    });
+    let open_traffic = (1..=OpenTraffic::RATE_MAX, 1..=1_000_u32, 0..=100_u32, 0..=100_u32).prop_map(
+        |(rate, keys, reads_percent, popular_percent)| OpenTraffic {
+            rate,
+            keys,
+            reads_percent,
+            popular_percent,
+        },
+    );
     prop_oneof![
         call.prop_map(|(client, op, to, expect)| Statement::Call {
             client,
@@ -267,10 +288,10 @@ fn statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + use<>
         proptest::option::of(open_traffic)
             .prop_map(Input::OpenTraffic)
             .prop_map(Statement::Act),
-        network,
-        machines,
-        time,
-        expectations,
+        network_statement(config),
+        node_statement(config),
+        time_statement(),
+        expectation(config),
         text().prop_map(Statement::Say),
         (text(), answers()).prop_map(|(question, answers)| Statement::Ask { question, answers }),
     ]
@@ -305,11 +326,11 @@ fn lines(first: usize, statements: Vec<Statement>) -> (Vec<Line>, usize) {
     (statements.into_iter().map(line).collect(), next)
 }
 
-/// Any schedule: a store with some changed options, statements about it, and maybe a second half with a fix.
-pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
+/// Any store, with some changed options.
+fn config() -> impl Strategy<Value = ClusterConfig> {
     static OPTIONS: LazyLock<Vec<&OptionSpec>> = LazyLock::new(|| catalog().options());
     let turns = proptest::collection::vec((any::<Index>(), any::<Index>()), 0..6);
-    let world = (0..catalog().stores().len(), turns).prop_map(|(kind, turns)| {
+    (0..catalog().stores().len(), turns).prop_map(|(kind, turns)| {
         let mut config = catalog().stores()[kind].config();
         for (option, choice) in turns {
             let option = *option.get(&OPTIONS);
@@ -330,15 +351,21 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
             }
         }
         config
-    });
-    (world, any::<u64>()).prop_flat_map(|(config, seed)| {
+    })
+}
+
+/// Any schedule: a store with some changed options, statements about it, and maybe a second half with a fix.
+pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
+    (config(), any::<u64>()).prop_flat_map(|(config, seed)| {
         let statements = || proptest::collection::vec(statement(&config), 0..20);
         let fix = proptest::option::of((statements(), any::<Index>()));
         (statements(), fix, front()).prop_map(move |(statements, fix, front)| {
+            // The header has `zoo`, `seed` and these texts.
             let first = 3 + [&front.title, &front.rule].into_iter().flatten().count();
             let (lines, next) = lines(first, statements);
             let fixes = changeable_switches(&config);
-            let fix = fix.filter(|_| !lines.is_empty() && !fixes.is_empty());
+            let can_be_fixed = !lines.is_empty() && !fixes.is_empty();
+            let fix = if can_be_fixed { fix } else { None };
             let fixed = fix.map(|(statements, option)| {
                 let (name, value) = option.get(&fixes);
                 let mut config = config.clone();

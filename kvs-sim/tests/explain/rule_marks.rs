@@ -1,0 +1,115 @@
+//! A rule that is switched off leaves a mark where it would have applied, so that an explanation can name it.
+
+use kvs_process::time::Time;
+use kvs_sim::schedule::ScheduleOutcome;
+use kvs_sim::{Recording, Runner, Trace, TraceEvent};
+
+use super::runs;
+use crate::support::{catalog, parse_schedule};
+
+/// Stores with one rule off, and with options under which random runs need that rule.
+const WEAKENED: &[&str] = &[
+    "raft vote-once=off pre-vote=off election-timeout=100ms",
+    "raft vote-for-whole-logs=off pre-vote=off election-timeout=100ms",
+    "raft commit-own-term=off batch=1 pre-vote=off election-timeout=100ms",
+    "raft truncate-on-conflict=off duplication=25%",
+    "raft reads=local",
+    "smr reads=local",
+    "linearizable reads=local",
+    "linearizable acceptor-journal=off",
+    "linearizable gap-buffer=restarts",
+    "linearizable gap-buffer=none",
+    "primary-backup primary-reads=local",
+    "primary-backup view-fencing=off loss=25%",
+    "primary-backup resend=once loss=25%",
+    "versioned recovery=false-recovery reply-loss=25%",
+    "versioned create=overwrites",
+    "versioned retry=blind",
+    "replicated replicated-into=second-store",
+    "primary-backup state-transfer=off",
+    "abd ask-majority=off",
+    "abd read-writes-back=off",
+    "abd write-asks-first=off",
+    "local journal=on sync-before-reply=off",
+    "local pipeline=split",
+    "sharded routing=sticky fencing=off",
+    "transactions keep-timestamps=off",
+    "raft keep-vote=off",
+    "raft heed-leader=off reads=lease pre-vote=off election-timeout=100ms",
+    "raft replies-by-term=off pre-vote=off election-timeout=100ms",
+    "raft reads-start-round=off reads=read-index",
+    "linearizable ballot-journal=off",
+    "linearizable table-in-snapshot=off",
+    "linearizable leases-bind=off reads=lease",
+    "primary-backup leases-bind=off primary-reads=lease",
+    "smr persist-votes=off",
+    "smr answer-stragglers=off",
+    "replicated new-incarnation=off",
+    "replicated own-writes=off values=mv-register",
+    "replicated heed-causes=off delivery=causal loss=25%",
+    "sharded-raft map-in-log=off",
+    "raft one-change-at-a-time=off spares=2",
+    "versioned drop-copies=off duplication=25%",
+];
+
+/// Returns the option that switches the rule off in a line of [`WEAKENED`].
+fn rule_option(store: &str) -> &str {
+    store
+        .split([' ', '='])
+        .find(|word| {
+            catalog()
+                .options()
+                .into_iter()
+                .any(|option| option.name == *word && option.mark.is_some())
+        })
+        .expect("an option")
+}
+
+/// Returns the options whose marks are in a run.
+fn rules_missed(recording: Recording, until: Time) -> Vec<&'static str> {
+    let store = recording.config.clone();
+    let mut trace = Trace::default();
+    Runner::new(recording, &mut ()).advance_to(until, &mut trace);
+    let marks = trace.entries().iter().filter_map(|entry| match entry.event {
+        TraceEvent::Marked { mark, .. } => store.rule_of(mark),
+        _ => None,
+    });
+    marks.map(|option| option.name).collect()
+}
+
+#[test]
+fn a_rule_leaves_its_mark_only_if_it_is_off() {
+    for store in WEAKENED {
+        let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
+        let option = rule_option(store);
+
+        let has_mark = |seed| {
+            let (recording, until) = runs::run_of(config.clone(), seed);
+            let rules = rules_missed(recording.clone(), until);
+            let safe = config.store_defaults();
+            let mut same = Recording::new(safe, seed);
+            same.swap_tail(0, recording.inputs().into());
+            assert_eq!(rules_missed(same, until), [""; 0], "{store}, seed {seed}");
+            rules.contains(&option)
+        };
+
+        assert!((0..300).any(has_mark), "{store}");
+    }
+}
+
+/// Random runs rarely reach these rules.
+#[test]
+fn rare_rules_leave_their_marks() {
+    for (scenario, rule) in [
+        ("a_hole_left_open", "fill-holes"),
+        ("album_and_acl", "wait-for-causes"),
+        ("deleted_without_a_trace", "name-deletions"),
+        ("effect_crosses_before_the_cut", "check-dependencies"),
+        ("raft_two_majorities", "change-after-own-entry"),
+    ] {
+        let path = format!("{}/tests/schedules/{scenario}.kvs", env!("CARGO_MANIFEST_DIR"));
+        let schedule = parse_schedule(&std::fs::read_to_string(path).expect("a file")).expect("a schedule");
+        let ScheduleOutcome { recording, end, .. } = schedule.run(&mut ());
+        assert!(rules_missed(recording, end).contains(&rule), "{scenario}");
+    }
+}

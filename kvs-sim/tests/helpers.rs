@@ -1,0 +1,80 @@
+//! Runs schedules and judges their outcomes, for the tests of several topics.
+
+use std::collections::BTreeMap;
+
+use kvs_check::Budget;
+use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::{ClusterConfig, Guarantee};
+use kvs_process::time::Time;
+use kvs_sim::Replay;
+use kvs_sim::check::{CheckedRun, Judge, Judgment, play};
+use kvs_sim::schedule::{Schedule, ScheduleOutcome, message_kinds};
+use kvs_sim::world::{Observer, World};
+
+use crate::support::{catalog, parse_schedule};
+
+pub(crate) fn config(name: &str, options: &[(&str, &str)]) -> ClusterConfig {
+    let mut config = catalog().find(name).expect("it is in the catalog").config();
+    for (name, value) in options {
+        config.set(name, value).unwrap_or_else(|error| panic!("{error}"));
+    }
+    config
+}
+
+pub(crate) fn parse(text: &str) -> Schedule {
+    parse_schedule(text).unwrap_or_else(|error| panic!("{error}\n{text}"))
+}
+
+/// Runs a schedule, in which all expectations must hold.
+pub(crate) fn run(text: &str) -> ScheduleOutcome {
+    let outcome = play(&parse(text), &mut ());
+    assert_eq!(outcome.failure, None, "{text}");
+    outcome
+}
+
+/// Runs a schedule that must fail, and returns the message.
+pub(crate) fn failure_of(text: &str) -> String {
+    parse(text).run(&mut ()).failure.expect(text).to_string()
+}
+
+/// Returns the state of the cluster at the end of a run.
+pub(crate) fn world_of(outcome: &ScheduleOutcome) -> World {
+    let mut replay = Replay::new(&outcome.recording, &mut ());
+    replay.advance_to(outcome.end, &outcome.recording, &mut ());
+    replay.sim().world().clone()
+}
+
+/// Judges all guarantees at the end of a run.
+pub(crate) fn judgments(judge: &mut Judge, outcome: &ScheduleOutcome) -> Vec<Judgment> {
+    let ScheduleOutcome { recording, history, .. } = outcome;
+    let world = world_of(outcome);
+    let events = history.events().len();
+    let run = CheckedRun::new(&recording.config, &world, history, events, recording.inputs());
+    judge.judge(&run, Budget::PATIENT)
+}
+
+pub(crate) fn judgment(outcome: &ScheduleOutcome, guarantee: Guarantee) -> Judgment {
+    judgments(&mut Judge::new(&outcome.recording.config), outcome)
+        .into_iter()
+        .find(|judgment| judgment.guarantee == guarantee)
+        .expect("it is judged")
+}
+
+/// Runs a schedule, and counts the sent messages of each kind that its store lists.
+pub(crate) fn sent_messages(text: &str) -> BTreeMap<&'static str, u32> {
+    let schedule = parse(text);
+    let kinds = message_kinds(&schedule.config);
+    let mut sent = Sent(kinds.iter().map(|kind| (kind.name, 0)).collect());
+    assert_eq!(schedule.run(&mut sent).failure, None, "{text}");
+    sent.0
+}
+
+struct Sent(BTreeMap<&'static str, u32>);
+
+impl Observer for Sent {
+    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
+        if let WorldEvent::Sent { message, .. } = event {
+            *self.0.get_mut(&*message.kind()).expect("a listed kind") += 1;
+        }
+    }
+}

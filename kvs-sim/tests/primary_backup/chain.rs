@@ -1,0 +1,99 @@
+//! Chain replication under crashes, lost messages and partitions.
+
+use super::last_view;
+use crate::helpers::run;
+
+/// Section 3 of the chain replication paper: the head, middle or tail fails.
+#[test]
+fn chain_survives_a_crash_of_any_server() {
+    for (gone, chain) in [("S1", [1, 2]), ("S2", [0, 2]), ("S3", [0, 1])] {
+        let outcome = run(&format!(
+            "zoo primary-backup form=chain backups=2
+             C1: put k=1 expect ok
+             crash {gone}
+             C1: put k=2 expect ok
+             C2: get k expect 2
+             run 2s
+             expect agree
+             expect linearizable holds"
+        ));
+
+        let view = last_view(&outcome);
+        assert_eq!(view.primary, chain[0], "without {gone}");
+        assert_eq!(view.backups, chain[1..], "without {gone}");
+        assert!(view.is_acknowledged, "without {gone}");
+    }
+}
+
+#[test]
+fn restarted_head_joins_at_the_end_of_the_chain() {
+    let outcome = run("zoo primary-backup form=chain backups=2
+         C1: put k=1 expect ok
+         crash S1
+         run 2s
+         restart S1
+         run 2s
+         expect S1 k = 1
+         C1: put k=2 expect ok
+         expect S1 k = 2
+         expect agree");
+
+    let view = last_view(&outcome);
+    assert_eq!(view.number, 3);
+    assert_eq!(view.primary, 1);
+    assert_eq!(view.backups, [2, 0]);
+    assert!(view.is_acknowledged);
+}
+
+/// Each message between the servers of a chain is lost once and must be resent.
+#[test]
+fn chain_resends_lost_messages() {
+    for lost in [
+        "Replicate S1->S2",
+        "Replicate S2->S3",
+        "ReplicateAck S3->S2",
+        "ReplicateAck S2->S1",
+        "Response S3->C1",
+    ] {
+        run(&format!(
+            "zoo primary-backup form=chain backups=2
+             drop next {lost}
+             C1: put k=1 expect ok
+             run 500ms
+             expect S3 k = 1
+             C2: get k expect 1
+             expect linearizable holds"
+        ));
+    }
+}
+
+/// The head must not repeat a reply before the tail has the write: the write could still be lost.
+#[test]
+fn head_acknowledges_no_retry_before_the_tail_has_the_write() {
+    run("zoo primary-backup form=chain backups=2 retry-after=100ms
+         hold Replicate S1->S2
+         C1: put k=1
+         run 400ms
+         expect C1 pending
+         expect S1 k = 1
+         heal
+         release Replicate S1->S2
+         run 1s
+         expect C1 ok");
+}
+
+/// The tail answers reads alone only while it has a lease. Without one, it redirects clients to the head.
+#[test]
+fn tail_answers_reads_alone_only_during_its_lease() {
+    for (lease, expected) in [("5s", "old"), ("1s", "unavailable")] {
+        run(&format!(
+            "zoo primary-backup form=chain backups=2 primary-reads=lease lease={lease}
+             run 1s
+             C1: put k=old expect ok
+             cut S3 C1 | S1 S2 VS C2
+             run 2s
+             C1: get k -> S3 expect {expected}
+             expect linearizable holds"
+        ));
+    }
+}

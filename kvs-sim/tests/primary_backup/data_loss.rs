@@ -1,0 +1,95 @@
+//! What the checker reports when the servers with the state crash.
+
+use kvs_check::Verdict;
+use kvs_process::store::{Fault, Guarantee};
+use kvs_sim::check::is_stuck;
+
+use crate::helpers::{judgment, run, world_of};
+
+/// The checker distinguishes a store that is stuck by design from one with a bug.
+#[test]
+fn store_is_stuck_when_every_copy_of_the_state_is_lost() {
+    for (journal, stuck) in [("off", true), ("on", false)] {
+        let both_crash = format!(
+            "zoo primary-backup journal={journal}
+             C1: put k=1 expect ok
+             crash S1
+             crash S2
+             run 1s
+             restart S1
+             restart S2
+             run 2s"
+        );
+        let outcome = run(&both_crash);
+        assert_eq!(
+            is_stuck(&outcome.recording.config, &world_of(&outcome)),
+            stuck,
+            "journal={journal}"
+        );
+        run(&format!(
+            "{both_crash}\nC1: get k expect {}\n",
+            if stuck { "unavailable" } else { "1" }
+        ));
+    }
+}
+
+#[test]
+fn store_is_not_stuck_after_one_crash() {
+    let one_crashes = run("zoo primary-backup\ncrash S1\nrun 2s\n");
+    assert!(!is_stuck(&one_crashes.recording.config, &world_of(&one_crashes)));
+}
+
+#[test]
+fn durability_ends_when_the_last_server_with_the_state_crashes() {
+    for form in ["primary-backup", "chain"] {
+        let alone = format!(
+            "zoo primary-backup form={form} views=external
+             view all = S1
+             run 500ms
+             C1: put k=1 expect ok
+             crash S1
+             restart S1
+             view all = S1 S2 S3
+             run 60s"
+        );
+        let left_out = format!(
+            "zoo primary-backup form={form} replicas=2
+             cut VS | S2
+             run 2s
+             C1: put k=1 expect ok
+             crash S1
+             restart S1
+             heal
+             run 60s"
+        );
+
+        for text in [alone, left_out] {
+            let lost = judgment(&run(&text), Guarantee::Durability);
+            assert_eq!(lost.ended_by, [Fault::LostMemory].into(), "{text}");
+            assert!(lost.verdict.is_broken(), "{text}");
+        }
+    }
+}
+
+#[test]
+fn durability_lasts_while_another_server_has_the_state() {
+    for form in ["primary-backup", "chain"] {
+        let one_by_one = format!(
+            "zoo primary-backup form={form}
+             C1: put k=1 expect ok
+             crash S1
+             run 2s
+             restart S1
+             run 2s
+             crash S2
+             run 2s
+             restart S2
+             run 60s"
+        );
+
+        let kept = judgment(&run(&one_by_one), Guarantee::Durability);
+
+        assert_eq!(kept.ended_by.len(), 0, "{form}");
+        assert_eq!(kept.verdict, Verdict::Holds, "{form}");
+    }
+}

@@ -1,0 +1,97 @@
+//! The statements of scenes: questions, controls, tasks and other endings.
+
+use kvs_process::time::Time;
+use kvs_sim::schedule::Narration;
+
+use super::helpers::{holds, statements};
+use crate::support::parse_schedule;
+
+#[test]
+fn next_expectation_answers_a_question() {
+    let text =
+        "ask \"What?\"\nwrong \"x\": \"no\"\nright \"none\": \"yes\"\nrun 1s\nget k -> R1 expect none\nexpect agree";
+
+    let outcome = parse_schedule(text).expect("a valid schedule").run(&mut ());
+
+    let [(at, Narration::Question { shown: Some(shown), .. })] = &outcome.narration[..] else {
+        panic!("{:?}", outcome.narration)
+    };
+    assert_eq!(*at, Time::ZERO);
+    assert_eq!(shown.line, "C1: get k -> R1 expect none");
+    assert!(shown.at > Time::from_us(1_000_000), "an answer takes time");
+}
+
+const SCENE: &str = "zoo abd read-quorum=1
+names C1=Alice C2=Bob
+show quorums clocks path
+speed 1/2
+button Alice: put x=2 -> R1
+button \"Reboot\" crash R1; restart R1
+setting read-quorum \"R\" 1 to 3
+dial \"Clock\" -200 to 200 by 100 from 0: clock R2 {}ms
+cut R1 R2 | R3
+Alice: put x=1 -> R1 expect ok
+heal
+Bob: get x -> R3 expect none
+task \"Make Bob find it.\"
+goal Bob 1
+goal linearizable holds
+done \"The quorums meet.\"
+note R3 \"lacks it\"
+set read-quorum=2
+expect Bob 1
+ask \"Why?\"
+right \"R + W > N\": \"Yes.\"
+wrong \"Luck\": \"No.\"";
+
+#[test]
+fn scenes_round_trip_as_text() {
+    let scene = parse_schedule(SCENE).expect("a valid schedule");
+
+    let again = parse_schedule(&scene.to_string()).unwrap_or_else(|error| panic!("{error}\n{scene}"));
+
+    assert_eq!(again.header, scene.header);
+    assert_eq!(statements(&again), statements(&scene));
+    assert_eq!(scene.header.buttons[1].statements.len(), 2);
+    assert_eq!(scene.header.controls.len(), 2);
+}
+
+#[test]
+fn set_repeats_the_run_with_another_option() {
+    let recording = holds(SCENE);
+
+    assert_eq!(recording.config.option("read-quorum").unwrap().to_string(), "2");
+}
+
+const TWO_ENDINGS: &str = "zoo local
+say \"a\"
+put x=1 expect ok
+say \"b\"
+put x=2 expect ok
+instead
+say \"c\"
+get x expect 1";
+
+#[test]
+fn another_ending_goes_on_from_the_last_text() {
+    let schedule = parse_schedule(TWO_ENDINGS).expect("a valid schedule");
+
+    let failures: Vec<_> = schedule.parts().map(|part| part.run(&mut ()).failure).collect();
+
+    assert_eq!(failures, [None, None]);
+}
+
+#[test]
+fn another_ending_is_printed_without_the_shared_start() {
+    let printed = parse_schedule(TWO_ENDINGS).expect("a valid schedule").to_string();
+
+    assert!(
+        printed.ends_with("x=2 expect ok\ninstead\nsay \"c\"\nC1: get x expect 1\n"),
+        "{printed}"
+    );
+}
+
+#[test]
+fn fix_cannot_follow_another_ending() {
+    assert!(parse_schedule(&format!("{TWO_ENDINGS}\nfix dedupe=off")).is_err());
+}
