@@ -49,10 +49,8 @@ impl Book {
             .unwrap();
         let [out, errors] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
         let has_words = out.contains(words) || errors.contains(words);
-        assert!(
-            output.status.code() == Some(code) && has_words,
-            "expected `{words}`: {out:.2000}{errors}"
-        );
+        assert_eq!(output.status.code(), Some(code), "kvs {arguments}: {out:.2000}{errors}");
+        assert!(has_words, "expected `{words}`: {out:.2000}{errors}");
         out
     }
 }
@@ -126,7 +124,6 @@ fn each_mistake_in_a_scene_gets_its_line() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn a_suggestion_must_get_the_verdict_that_its_author_says() {
     Book::new().expect("scenes src --runs 5", 0, "no mistake");
     for (old, new, words) in [
@@ -148,7 +145,6 @@ fn a_suggestion_must_get_the_verdict_that_its_author_says() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn another_scene_refutes_a_suggestion_that_the_search_cannot() {
     let scene = SCENE.replace(RULE, "version > self.version && version != 150");
     let attack =
@@ -261,7 +257,6 @@ fn mdbook_ships_the_file_and_names_the_places_as_they_were_written() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn hunt_judges_a_file_as_cargo_does_and_its_counterexample_replays() {
     let book = Book::new().with("src/bug.rs", &STORE.replace(RULE, "true"));
     book.expect(

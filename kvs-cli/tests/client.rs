@@ -1,15 +1,14 @@
 //! `kvs` against real processes: its writes take effect, it asks all shards, and it finds the servers that are up.
 
-use std::error::Error;
 use std::io::{BufRead, BufReader};
-use std::path::Path;
 use std::process::{Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use kvs_cli::cluster::{ClusterSettings, LocalCluster};
+use kvs_cli::cluster::LocalCluster;
 
-type Result<T> = std::result::Result<T, Box<dyn Error>>;
+use crate::program::{CommandExt, kvs};
+use crate::servers::{Result, ask, launch};
 
 /// A cluster of three processes.
 struct Zoo {
@@ -20,17 +19,8 @@ struct Zoo {
 impl Zoo {
     fn start(store: &str) -> Result<Self> {
         let folder = tempfile::tempdir()?;
-        let words: Vec<String> = store.split(' ').map(str::to_owned).collect();
-        let program = Path::new(crate::KVS);
         Ok(Self {
-            cluster: LocalCluster::start(
-                program,
-                &words,
-                3,
-                folder.path(),
-                ClusterSettings::default(),
-                &kvs_core::catalog::built_in(),
-            )?,
+            cluster: launch(store, folder.path())?,
             _folder: folder,
         })
     }
@@ -58,13 +48,46 @@ impl Zoo {
         Ok(())
     }
 
+    /// Waits until a read of `key` that is sent to this process gets the `expected` reply.
+    fn wait_for_value(&self, member: usize, key: &str, expected: &str) -> Result<()> {
+        let began = Instant::now();
+        loop {
+            let reply = ask(&self.cluster.addresses()[member], &format!("get {key}"))?;
+            if reply == format!("{expected}\n") {
+                return Ok(());
+            }
+            let names = self.cluster.names(member);
+            assert!(
+                began.elapsed() < Duration::from_secs(30),
+                "{names} still replies {reply:?}, not {expected}"
+            );
+            thread::sleep(Duration::from_millis(100));
+        }
+    }
+
+    /// Waits until the store can lose any process without losing this value of `key`.
+    fn wait_for_replication(&self, key: &str, value: &str) -> Result<()> {
+        let uses_gossip = self.cluster.config().name() == "replicated";
+        if uses_gossip {
+            // A replica that has missed the rumor gets the value only by anti-entropy with a random peer.
+            for member in 0..self.cluster.size() {
+                self.wait_for_value(member, key, value)?;
+            }
+        } else {
+            // A leader or a quorum answers each read, so no reply shows whether a restarted process has caught up.
+            thread::sleep(Duration::from_secs(2));
+        }
+        Ok(())
+    }
+
     /// Kills each process in turn. Each time, the others must serve the client, and know what it wrote before.
     fn survives_any_death(mut self) -> Result<()> {
         self.expect(&[("put x 0", 0, "ok")])?;
-        // Gossip confirms a write before other replicas have it.
-        thread::sleep(Duration::from_secs(2));
+
         for member in 0..self.cluster.size() {
+            self.wait_for_replication("x", &member.to_string())?;
             self.cluster.kill(member);
+
             let names = self.cluster.names(member);
             assert_eq!(
                 self.kvs("get x")?,
@@ -77,23 +100,20 @@ impl Zoo {
                 self.kvs(&write)?.0 == 0 || self.kvs(&write)?.0 == 0,
                 "{write} after the death of {names}"
             );
+
             self.cluster.start_process(member)?;
             self.cluster.wait_for(member)?;
-            // Some stores keep all in memory: the process gets its data back from the others first.
-            thread::sleep(Duration::from_secs(2));
         }
         Ok(())
     }
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn raft_survives_the_death_of_any_process() -> Result<()> {
     Zoo::start("raft")?.survives_any_death()
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn other_stores_survive_the_death_of_any_process() -> Result<()> {
     let stores = [
         "paxos",
@@ -159,22 +179,16 @@ fn concurrent_puts_are_stored_and_can_be_deleted() -> Result<()> {
 #[test]
 fn a_delete_removes_a_value_that_its_replica_has_not_got_yet() -> Result<()> {
     let zoo = Zoo::start("gossip replicas=2")?;
-    let at = |member: usize, words: &[&str]| {
-        let output = Command::new(crate::KVS)
-            .args(words)
-            .env("KVS_SERVER", &zoo.cluster.addresses()[member])
-            .output()?;
-        Ok::<_, Box<dyn Error>>(String::from_utf8(output.stdout)?)
-    };
+    let addresses = zoo.cluster.addresses();
     zoo.cluster.cut(&[0], &[1])?;
-    assert_eq!([at(0, &["put", "k", "1"])?, at(1, &["delete", "k"])?], ["ok\n", "ok\n"]);
+
+    let put = kvs("put k 1").env("KVS_SERVER", &addresses[0]).printed();
+    let delete = kvs("delete k").env("KVS_SERVER", &addresses[1]).printed();
     zoo.cluster.heal()?;
-    let began = Instant::now();
-    while at(0, &["get", "k"])? != "none\n" {
-        assert!(began.elapsed() < Duration::from_secs(30), "the value stays");
-        thread::sleep(Duration::from_millis(100));
-    }
-    Ok(())
+
+    assert_eq!(put.stdout, "ok\n");
+    assert_eq!(delete.stdout, "ok\n");
+    zoo.wait_for_value(0, "k", "none")
 }
 
 #[test]
@@ -243,7 +257,6 @@ fn a_versioned_key_can_be_updated() -> Result<()> {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn a_read_of_all_keys_asks_every_shard() -> Result<()> {
     for store in ["sharded", "sharded-replicated", "sharded-causal"] {
         let zoo = Zoo::start(store)?;
@@ -254,7 +267,8 @@ fn a_read_of_all_keys_asks_every_shard() -> Result<()> {
         let (code, text) = zoo.kvs("--json all")?;
         let all: serde_json::Value = serde_json::from_str(&text)?;
         let found: Vec<&String> = all["items"].as_object().ok_or("there are no items")?.keys().collect();
-        assert_eq!((code, found), (0, keys.iter().collect::<Vec<_>>()), "{store}");
+        assert_eq!(code, 0, "{store}");
+        assert_eq!(found, keys.iter().collect::<Vec<_>>(), "{store}");
     }
     Ok(())
 }
@@ -274,7 +288,6 @@ fn a_transaction_is_one_command() -> Result<()> {
 
 /// A client that is killed in the middle of a transfer leaves locked keys. Others finish the transfer, or roll it back.
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn killed_clients_lose_no_money() -> Result<()> {
     let zoo = Zoo::start("transactions lock-timeout=100ms")?;
     for step in 1..=10 {
@@ -284,8 +297,9 @@ fn killed_clients_lose_no_money() -> Result<()> {
         clients.wait()?;
     }
     let (code, text) = zoo.kvs("load 2")?;
+    assert_eq!(code, 0, "{text}");
     assert!(
-        code == 0 && text.ends_with("transactions read all accounts, and found 800 there"),
+        text.ends_with("transactions read all accounts, and found 800 there"),
         "{text}"
     );
     Ok(())
@@ -297,6 +311,7 @@ fn rabia_has_batches_expiry_and_subscriptions() -> Result<()> {
     let mut watcher = zoo.command(&["subscribe", "s"]).stdout(Stdio::piped()).spawn()?;
     let mut changes = BufReader::new(watcher.stdout.take().ok_or("there is no pipe")?).lines();
     assert_eq!(changes.next().transpose()?.as_deref(), Some("subscribed"));
+
     zoo.expect(&[
         ("batch put a=1, put b=2, get a", 0, "ok, ok, 1"),
         (
@@ -313,15 +328,21 @@ fn rabia_has_batches_expiry_and_subscriptions() -> Result<()> {
         ("clear", 0, "ok"),
         ("all", 0, "nothing"),
     ])?;
+
+    // The subscriber hears only of keys with its prefix.
     assert_eq!(changes.next().transpose()?.as_deref(), Some("short = 1"));
     watcher.kill()?;
     watcher.wait()?;
+
+    // The first value was cleared, so another one has to show expiry.
     zoo.expect(&[("put short=1 --ttl 300ms", 0, "ok")])?;
     let began = Instant::now();
     while zoo.kvs("get short")?.0 != 3 {
         assert!(began.elapsed() < Duration::from_secs(30), "the value never expires");
     }
+
     let (code, text) = zoo.kvs("txn get a")?;
-    assert!(code == 2 && text.contains("this store has no transactions"), "{text}");
+    assert_eq!(code, 2, "{text}");
+    assert!(text.contains("this store has no transactions"), "{text}");
     Ok(())
 }

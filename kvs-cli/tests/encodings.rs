@@ -47,6 +47,7 @@ fn every_text_is_read_in_every_form() {
     let mut config: serde_json::Value = serde_json::from_str(include_str!("../stress.json")).expect("it is JSON");
     config["test_duration_seconds"] = 1.into();
     let init = r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
+
     for (words, text, code, piece) in [
         ("run input", schedule, 0, "é🦀"),
         ("run -", schedule, 0, "all expectations hold"),
@@ -62,10 +63,8 @@ fn every_text_is_read_in_every_form() {
         ("serve local --maelstrom lin-kv", &format!("{init}\n"), 0, "init_ok"),
     ] {
         let plain = kvs(words, text.as_bytes());
-        assert!(
-            plain.0 == Some(code) && plain.1.contains(piece),
-            "kvs {words}: {plain:?}"
-        );
+        assert_eq!(plain.0, Some(code), "kvs {words}: {plain:?}");
+        assert!(plain.1.contains(piece), "kvs {words}: {plain:?}");
         for form in forms(text) {
             assert_eq!(kvs(words, &form), plain, "kvs {words}: {form:?}");
         }
@@ -75,12 +74,15 @@ fn every_text_is_read_in_every_form() {
 #[test]
 fn other_encodings_are_refused_with_the_fix() {
     let utf32 = b"\xff\xfe\0\0z\0\0\0";
-    let (half_a_unit, half_a_pair) = (b"\xff\xfez\0o", b"\xff\xfez\0\x3e\xd8");
+    let half_a_unit = b"\xff\xfez\0o";
+    let half_a_pair = b"\xff\xfez\0\x3e\xd8";
+
     for input in [&utf32[..], half_a_unit, half_a_pair] {
         for words in ["run input", "check input", "stress input", "get x --secret input"] {
             let (code, said) = kvs(words, input);
+            assert_eq!(code, Some(2), "{words}: {said}");
             assert!(
-                code == Some(2) && said.contains("input: this is not text in UTF-8 or UTF-16"),
+                said.contains("input: this is not text in UTF-8 or UTF-16"),
                 "{words}: {said}"
             );
         }

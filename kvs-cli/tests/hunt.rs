@@ -1,32 +1,10 @@
-//! `kvs hunt` says what it has checked, and the schedule that it prints is the run of its story.
+//! `kvs hunt` finds counterexamples, and the schedule that it prints is the run of its story.
 
-use std::fs;
-use std::process::Command;
+use crate::program::{CommandExt, Printed, kvs, save};
 
-use crate::KVS;
-
+/// A store that executes a duplicated request twice.
+const MUTANT: &str = "local dedupe=off duplication=25% journal=off";
 const HANDOFF: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stores/handoff.rs");
-
-fn hunt(arguments: &[&str]) -> Command {
-    let mut command = Command::new(KVS);
-    command.arg("hunt").args(arguments);
-    command
-}
-
-fn stdout(command: &mut Command) -> String {
-    String::from_utf8(command.output().unwrap().stdout).unwrap()
-}
-
-fn stderr(command: &mut Command) -> String {
-    String::from_utf8(command.output().unwrap().stderr).unwrap()
-}
-
-/// Writes a schedule into a file, and returns its path. The file is deleted when the path is dropped.
-fn save(schedule: &str) -> tempfile::TempPath {
-    let path = tempfile::NamedTempFile::with_suffix(".kvs").unwrap().into_temp_path();
-    fs::write(&path, schedule).unwrap();
-    path
-}
 
 /// Returns the requests that the comments tell of, such as `C1: get k1`.
 fn requests_in_story(printed: &str) -> Vec<String> {
@@ -57,22 +35,20 @@ fn assert_is_one_run(printed: &str) {
     assert_eq!(requests_in_schedule(printed), requests_in_story(printed), "{printed}");
 
     let schedule = save(printed);
-    let replayed = stdout(Command::new(KVS).args(["run", "--quiet"]).arg(&schedule));
+    let replayed = kvs("run --quiet").arg(&schedule).printed().stdout;
     assert!(printed.ends_with(" broken\n"), "{printed}");
     assert!(replayed.contains("all expectations hold"), "{printed}{replayed}");
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn schedule_of_a_late_handoff_has_only_three_requests() {
-    let printed = stdout(&mut hunt(&[HANDOFF]));
+    let printed = kvs("hunt").arg(HANDOFF).printed().stdout;
 
     assert_eq!(requests_in_schedule(&printed).len(), 3, "{printed}");
     assert_is_one_run(&printed);
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn schedule_is_the_run_of_the_story() {
     for arguments in [
         ["local", "dedupe=off"],
@@ -80,7 +56,7 @@ fn schedule_is_the_run_of_the_story() {
         ["raft", "keep-vote=off"],
         ["abd", "ask-majority=off"],
     ] {
-        assert_is_one_run(&stdout(&mut hunt(&arguments)));
+        assert_is_one_run(&kvs("hunt").args(arguments).printed().stdout);
     }
 }
 
@@ -88,7 +64,7 @@ fn schedule_is_the_run_of_the_story() {
 fn timed_story_has_the_redirect_the_idle_step_and_their_true_times() {
     let store = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stores/late_opening.rs");
 
-    let printed = stdout(&mut hunt(&[store, "--faults=none", "--seed=50"]));
+    let printed = kvs("hunt --faults=none --seed=50").arg(store).printed().stdout;
 
     for expected in [
         "S2 redirects C2 to S1.",
@@ -100,48 +76,78 @@ fn timed_story_has_the_redirect_the_idle_step_and_their_true_times() {
 }
 
 #[test]
-fn run_uses_the_names_of_its_schedule_and_says_what_a_request_lacks() {
-    let schedule =
-        save("zoo paxos\nrun 3s\nisolate Acceptor2\ncrash Acceptor3\nAlice: put cart=milk\nrun 1s\nheal\nrun 1s");
+fn hunt_is_deterministic_and_its_findings_replay() {
+    let found = kvs(&format!("hunt --threads 1 {MUTANT}")).exits_with(1).stdout;
+    let found_in_parallel = kvs(&format!("hunt --threads 4 {MUTANT}")).printed().stdout;
+    assert_eq!(found, found_in_parallel);
 
-    let printed = stdout(Command::new(KVS).arg("run").arg(&schedule));
-
-    for expected in [
-        "A partition cuts off Acceptor2",
-        "Proposer1 needs 2 of 3 acceptors, but only 1 can answer. Acceptor2 is behind the wall. Acceptor3 is down.",
-        "The network heals",
-        "Alice gets `ok`.",
-    ] {
-        assert!(printed.contains(expected), "{expected} is missing in:\n{printed}");
-    }
+    let schedule = save(&found);
+    let replayed = kvs("run --quiet").arg(&schedule).printed().stdout;
+    let headline = found.lines().next().expect("a headline").trim_start_matches("# ");
+    assert!(replayed.contains(headline), "{found}{replayed}");
 }
 
 #[test]
-fn guarantee_that_an_option_ends_is_named_before_and_after_the_search() {
-    let log = stderr(&mut hunt(&["raft", "reads=local", "--runs=3"]));
+fn schedule_explains_and_expects_the_broken_claim() {
+    let found = kvs(&format!("hunt --claims-only --runs 500 {MUTANT}")).printed().stdout;
 
-    let first_line = log.lines().next().unwrap();
-    assert!(first_line.contains("`--guarantee linearizable`"), "{log}");
-    assert!(log.contains("not tested: Linearizable"), "{log}");
+    assert!(found.contains("\n# This "), "{found}");
+    assert!(found.contains(" breaks "), "{found}");
+    let last = found.lines().last().expect("several lines");
+    assert!(last.starts_with("expect "), "{last}");
+    assert!(last.ends_with(" broken"), "{last}");
+    let schedule = save(&found);
+    kvs("run --quiet").arg(&schedule).exits_with(0);
 }
 
 #[test]
-fn exhaustive_search_does_not_claim_to_check_convergence() {
-    let schedule = save("zoo gossip replicas=2\nput x=1\nget x");
+fn exhaustive_search_passes_a_store_that_ignores_duplicates() {
+    let schedule = save("zoo local clients=2\nC1: put k=1\nC2: get k\nC1: put k=2\n");
 
-    let log = stderr(hunt(&["--exhaustive"]).arg(&schedule));
+    let Printed { stdout, stderr } = kvs("hunt --exhaustive --duplicates 1").arg(&schedule).exits_with(0);
 
-    assert_eq!(log.matches("Eventually consistent").count(), 1, "{log}");
-    assert!(log.contains("not tested: Eventually consistent"), "{log}");
+    assert_eq!(stdout, "");
+    assert!(
+        stderr.contains("explored all reachable states, no violation found"),
+        "{stderr}"
+    );
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
-fn slow_check_is_undecided_and_no_hang() {
-    // In this run, the linearizability check uses up its whole budget.
-    let mut command = hunt(&["rabia", "--seed=77320032", "--runs=1"]);
+fn exhaustive_search_finds_that_one_duplicate_is_enough() {
+    let schedule = save("zoo local dedupe=off clients=2\nC1: put k=1\nC2: get k\nC1: put k=2\n");
 
-    let log = stderr(command.env("KVS_HANG_SECONDS", "0.5"));
+    kvs("hunt --exhaustive --duplicates 1").arg(&schedule).exits_with(1);
+    // In the shrunk run, a client's retry can take the place of the duplicate.
+    let Printed { stdout, stderr } = kvs("hunt --exhaustive --keep --duplicates 1")
+        .arg(&schedule)
+        .exits_with(1);
 
-    assert!(log.contains("could not be decided"), "{log}");
+    assert!(stdout.contains("\nduplicate Request "), "{stdout}");
+    assert!(stderr.contains("on one of the shortest paths"), "{stderr}");
+}
+
+#[test]
+fn correct_store_passes() {
+    kvs("hunt --runs 20 replicated").exits_with(0);
+}
+
+#[test]
+fn hunt_finds_figure_8_with_an_option_that_it_names() {
+    let found = kvs("hunt raft commit-own-term=off --runs 1000 --keep").printed().stdout;
+
+    assert!(found.contains("leader completeness"), "{found}");
+    assert!(found.contains("The search chose `batch=1`"), "{found}");
+}
+
+#[test]
+fn hunt_reads_a_schedule_from_standard_input() {
+    let schedule = "zoo gossip replicas=2\n";
+
+    let found = kvs("hunt - --guarantee linearizable")
+        .input(schedule)
+        .exits_with(1)
+        .stdout;
+
+    assert!(found.contains("replicas=2"), "{found}");
 }

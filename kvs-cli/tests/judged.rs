@@ -2,7 +2,7 @@
 //! The history of all clients is judged by the same checkers as simulated runs. At the end every key is read, so a lost
 //! write shows as a stale read.
 //!
-//! `KVS_NODE_SECONDS` sets how long the faults last for each store, `KVS_NODE_KILLS` how many kills there are at least.
+//! `KVS_NODE_SECONDS` sets how long the faults last for each store.
 
 use std::error::Error;
 use std::path::Path;
@@ -22,6 +22,8 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 /// A store with fewer servers of each role gets fewer processes.
 const PROCESSES_MAX: usize = 5;
 const CLIENTS: usize = 20;
+/// A history with fewer replies proves too little.
+const REPLIES_PER_SECOND_MIN: u64 = 20;
 /// How long a store may take to reply after a fault has ended.
 const RECOVERY: Duration = Duration::from_secs(120);
 
@@ -49,18 +51,16 @@ fn rabia_is_linearizable_under_real_faults() -> Result<()> {
 /// accounts of one moment.
 #[test]
 fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
-    let (seconds, kills) = (setting("KVS_NODE_SECONDS", 12)?, setting("KVS_NODE_KILLS", 1)?);
-    let (folder, load) = (tempfile::tempdir()?, Load::default());
+    let duration = fault_duration()?;
+    let folder = tempfile::tempdir()?;
+    let load = Load::default();
     let (mut cluster, clients, probe) = start(&["transactions", "replicas=3"], folder.path(), &load)?;
     let transfers: Vec<_> = clients.into_iter().map(Load::start_transfers).collect();
-    let faults = inflict(
-        &mut cluster,
-        &probe,
-        Instant::now() + Duration::from_secs(seconds.into()),
-        kills,
-    )?;
+
+    let faults = inflict(&mut cluster, &probe, duration)?;
     // Reads that begin after the last fault see whether it has lost anything.
-    let (healed, before) = (Instant::now(), load.total_balances().len());
+    let healed = Instant::now();
+    let before = load.total_balances().len();
     while load.total_balances().len() < before + 2 * CLIENTS {
         assert!(
             healed.elapsed() < RECOVERY,
@@ -69,6 +69,7 @@ fn transfers_keep_the_sum_under_real_faults() -> Result<()> {
         thread::sleep(Duration::from_millis(100));
     }
     drop(transfers);
+
     let sums = load.total_balances();
     assert!(sums.iter().all(|sum| *sum == sums[0]), "{faults:?}: {sums:?}");
     let isolation = load.judge_isolation(cluster.config());
@@ -100,17 +101,20 @@ fn start(store: &[&str], folder: &Path, load: &Load) -> Result<(LocalCluster, Ve
     Ok((cluster, clients, probe))
 }
 
-/// Returns a number from the environment.
-fn setting(name: &str, otherwise: u32) -> Result<u32> {
-    match std::env::var(name) {
-        Ok(text) => Ok(text.parse().map_err(|_| format!("{name}={text} is not a number"))?),
-        Err(_) => Ok(otherwise),
-    }
+fn fault_duration() -> Result<Duration> {
+    let seconds = match std::env::var("KVS_NODE_SECONDS") {
+        Ok(text) => text
+            .parse()
+            .map_err(|_| format!("KVS_NODE_SECONDS={text} is not a number"))?,
+        Err(_) => 12,
+    };
+    Ok(Duration::from_secs(seconds))
 }
 
 fn judge(store: &[&str]) -> Result<()> {
-    let (seconds, kills) = (setting("KVS_NODE_SECONDS", 12)?, setting("KVS_NODE_KILLS", 1)?);
-    let (folder, load) = (tempfile::tempdir()?, Load::default());
+    let duration = fault_duration()?;
+    let folder = tempfile::tempdir()?;
+    let load = Load::default();
     let (mut cluster, mut clients, probe) = start(store, folder.path(), &load)?;
 
     let faults = thread::scope(|scope| {
@@ -118,23 +122,24 @@ fn judge(store: &[&str]) -> Result<()> {
             let load = &load;
             scope.spawn(move || load.send(client, number));
         }
-        let until = Instant::now() + Duration::from_secs(seconds.into());
-        let faults = inflict(&mut cluster, &probe, until, kills);
+        let faults = inflict(&mut cluster, &probe, duration);
         load.stop();
         faults
     });
     let faults = faults.and_then(|faults| Ok(load.read_all(&probe, RECOVERY).map(|()| faults)?));
 
-    let (history, replies) = (load.to_jepsen(), load.replies());
+    let history = load.to_jepsen();
+    let replies = load.replies();
     match (check(&history), faults, cluster.failure()) {
-        (Ok(()), Ok(faults), None) if replies > u64::from(seconds) * 20 => {
+        (Ok(()), Ok(faults), None) if replies > duration.as_secs() * REPLIES_PER_SECOND_MIN => {
             println!("{}: linearizable: {replies} replies, {faults:?}", store.join(" "));
             Ok(())
         }
         (judged, faults, failure) => {
             let kept = folder.keep();
             std::fs::write(kept.join("history.edn"), history)?;
-            let (store, kept) = (store.join(" "), kept.display());
+            let store = store.join(" ");
+            let kept = kept.display();
             Err(format!("{store}: {judged:?}, {replies} replies, {faults:?}, {failure:?}; see {kept}").into())
         }
     }
@@ -149,12 +154,13 @@ struct Faults {
 
 /// Inflicts one fault after the other, and waits after each until the store replies. So at most one process has lost
 /// its memory at a time.
-fn inflict(cluster: &mut LocalCluster, probe: &BlockingClient, until: Instant, kills: u32) -> Result<Faults> {
+fn inflict(cluster: &mut LocalCluster, probe: &BlockingClient, duration: Duration) -> Result<Faults> {
+    let until = Instant::now() + duration;
     let seed = SystemTime::UNIX_EPOCH.elapsed()?.as_micros();
     let mut luck = Stream::new(u64::try_from(seed)?, StreamPurpose::Workload);
     let mut faults = Faults::default();
     let processes = cluster.size();
-    while Instant::now() < until || faults.kills < kills || faults.pauses == 0 || faults.cuts == 0 {
+    while Instant::now() < until || faults.kills == 0 || faults.pauses == 0 || faults.cuts == 0 {
         thread::sleep(Duration::from_millis(300 + u64::from(luck.choose(500))));
         let process = luck.choose(u32::try_from(processes)?) as usize;
         let wait = Duration::from_millis(u64::from(luck.choose(1_500)));
@@ -173,20 +179,7 @@ fn inflict(cluster: &mut LocalCluster, probe: &BlockingClient, until: Instant, k
                 faults.pauses += 1;
             }
             _ => {
-                // Cuts off a minority of the processes, in one direction or both.
-                let others = (1..processes)
-                    .map(|step| (process + step) % processes)
-                    .collect::<Vec<_>>();
-                let minority_max = u32::try_from((processes - 1) / 2)?;
-                let (more, rest) = others.split_at(luck.choose(minority_max) as usize);
-                let minority = [&[process], more].concat();
-                let directions = luck.choose(3);
-                if directions != 1 {
-                    cluster.cut(rest, &minority)?;
-                }
-                if directions != 2 {
-                    cluster.cut(&minority, rest)?;
-                }
+                cut_off_minority(cluster, process, &mut luck)?;
                 thread::sleep(wait + Duration::from_millis(500));
                 cluster.heal()?;
                 faults.cuts += 1;
@@ -196,6 +189,25 @@ fn inflict(cluster: &mut LocalCluster, probe: &BlockingClient, until: Instant, k
             .map_err(|why| format!("{why} after {faults:?}, the last of process {}", process + 1))?;
     }
     Ok(faults)
+}
+
+/// Cuts off a minority that includes `process`, in one direction or both.
+fn cut_off_minority(cluster: &LocalCluster, process: usize, luck: &mut Stream) -> Result<()> {
+    let processes = cluster.size();
+    let others = (1..processes)
+        .map(|step| (process + step) % processes)
+        .collect::<Vec<_>>();
+    let minority_max = u32::try_from((processes - 1) / 2)?;
+    let (more, rest) = others.split_at(luck.choose(minority_max) as usize);
+    let minority = [&[process], more].concat();
+    let directions = luck.choose(3);
+    if directions != 1 {
+        cluster.cut(rest, &minority)?;
+    }
+    if directions != 2 {
+        cluster.cut(&minority, rest)?;
+    }
+    Ok(())
 }
 
 /// Judges a history as `kvs check` does.

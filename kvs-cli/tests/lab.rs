@@ -1,4 +1,4 @@
-//! `kvs lab`.
+//! `kvs lab` grades students' files.
 
 use std::fs;
 use std::process::Command;
@@ -40,16 +40,21 @@ fn paxos_that_boots_with(code: &str) -> String {
 #[test]
 fn the_first_failure_is_told_in_full_and_the_others_in_a_line() {
     let (code, report) = grade("raft --only 1", &[RAFT.skeleton]);
-    assert!(code == 1 && report.matches("\nFAIL  1  ").count() == 7, "{report}");
-    assert!(
-        report.contains("failure is first_leader") && report.contains("raft.html#who-leads"),
-        "{report}"
-    );
-    assert!(
-        report.matches("The run:").count() == 1 && report.contains("0.rs: 0 of 7 tests pass"),
-        "{report}"
-    );
+    assert_eq!(code, 1, "{report}");
+    assert_eq!(report.matches("\nFAIL  1  ").count(), 7, "{report}");
+    assert!(report.contains("failure is first_leader"), "{report}");
+    assert!(report.contains("raft.html#who-leads"), "{report}");
+    assert_eq!(report.matches("The run:").count(), 1, "{report}");
+    assert!(report.contains("0.rs: 0 of 7 tests pass"), "{report}");
+}
+
+#[test]
+fn an_unknown_part_is_refused() {
     assert_eq!(grade("raft --only 7", &[RAFT.skeleton]).0, 2);
+}
+
+#[test]
+fn a_test_can_be_chosen_by_its_name() {
     assert_eq!(grade("paxos --only duel", &[SOLVED_PAXOS]).0, 0);
 }
 
@@ -60,19 +65,15 @@ fn each_file_gets_a_line_of_json() {
         "paxos --only 1 --seed 4711 --json",
         &[&writer, PAXOS.skeleton, SOLVED_PAXOS],
     );
+
     let lines: Vec<Value> = output.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-    assert!(
-        code == 2 && lines[0]["error"].as_str().unwrap().starts_with("0.rs:"),
-        "{output}"
-    );
-    assert!(
-        lines[1]["failed"] == 2 && lines[1]["tests"][1]["name"] == "majorities",
-        "{output}"
-    );
-    assert!(
-        lines[2]["passed"] == 2 && lines[2]["seed"] == 4711 && lines[2]["file"] == "2.rs",
-        "{output}"
-    );
+    assert_eq!(code, 2, "{output}");
+    assert!(lines[0]["error"].as_str().unwrap().starts_with("0.rs:"), "{output}");
+    assert_eq!(lines[1]["failed"], 2, "{output}");
+    assert_eq!(lines[1]["tests"][1]["name"], "majorities", "{output}");
+    assert_eq!(lines[2]["passed"], 2, "{output}");
+    assert_eq!(lines[2]["seed"], 4711, "{output}");
+    assert_eq!(lines[2]["file"], "2.rs", "{output}");
 }
 
 #[test]
@@ -80,24 +81,27 @@ fn a_file_can_neither_control_the_terminal_nor_forge_a_line() {
     let forger = paxos_that_boots_with("assert!(false, \"\u{1b}[2J\u{9b}\u{202e}\\npass  1  all\")");
     for arguments in ["paxos --only 1", "paxos --only 1 --json"] {
         let (_, output) = grade(arguments, &[&forger, "\u{1b}"]);
-        assert!(
-            output.contains("pass  1  all") && !output.contains("\npass"),
-            "{output:?}"
-        );
+        assert!(output.contains("pass  1  all"), "{output:?}");
+        assert!(!output.contains("\npass"), "{output:?}");
         assert!(!output.contains(['\u{1b}', '\u{9b}', '\u{202e}']), "{output:?}");
     }
 }
 
 #[test]
-fn a_file_that_is_endless_or_slow_fails() {
+fn an_endless_file_fails() {
     let (code, output) = grade("paxos --only 1", &[&paxos_that_boots_with("loop {}")]);
-    assert!(code == 1 && output.contains("doesn't end"), "{output}");
+    assert_eq!(code, 1, "{output}");
+    assert!(output.contains("doesn't end"), "{output}");
+}
 
+#[test]
+fn a_slow_file_fails() {
     // Each step is within the interpreter's limits.
     let busy = "_: Timer, cx: &mut Cx<'_>) { for _ in 0..2_000 {} cx.set_timer(Timer::Election, Span::from_ms(1));";
     let (code, output) = grade(
         "raft --timeout 1",
         &[&RAFT.skeleton.replace("timer: Timer, cx: &mut Cx<'_>) {", busy)],
     );
-    assert!(code == 1 && output.contains("used up its 1 s"), "{output}");
+    assert_eq!(code, 1, "{output}");
+    assert!(output.contains("used up its 1 s"), "{output}");
 }

@@ -2,8 +2,6 @@
 //! describes it: starts the processes, carries their messages, loses some of them, and sends requests as its clients
 //! do. `book/src/reference/node.md` has the command for Maelstrom itself.
 
-#![allow(clippy::expect_used, reason = "a failed test panics")]
-
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt::Write as _;
@@ -22,6 +20,12 @@ use serde_json::{Value, json};
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
+// Maelstrom's error codes.
+const TIMEOUT: u64 = 0;
+const TEMPORARILY_UNAVAILABLE: u64 = 11;
+const KEY_DOES_NOT_EXIST: u64 = 20;
+const PRECONDITION_FAILED: u64 = 22;
+
 /// The network of a test, with the processes that it connects.
 struct Maelstrom {
     processes: Vec<Child>,
@@ -34,9 +38,11 @@ struct Maelstrom {
 }
 
 impl Maelstrom {
-    /// Starts three processes and initialises them.
+    /// Starts three processes and initializes them.
     fn start(arguments: &[&str]) -> Result<Arc<Self>> {
-        let (mut processes, mut inputs, mut outputs) = (Vec::new(), Vec::new(), Vec::new());
+        let mut processes = Vec::new();
+        let mut inputs = Vec::new();
+        let mut outputs = Vec::new();
         for _ in 0..3 {
             let mut command = Command::new(crate::KVS);
             let mut process = command
@@ -57,6 +63,7 @@ impl Maelstrom {
             luck: Mutex::new(Stream::new(7, StreamPurpose::Network)),
             is_cut: AtomicBool::new(false),
         });
+
         for output in outputs {
             let net = Arc::downgrade(&net);
             thread::spawn(move || {
@@ -67,6 +74,7 @@ impl Maelstrom {
                 }
             });
         }
+
         let starter = net.client("c0");
         for place in 1..=3 {
             let node = format!("n{place}");
@@ -78,7 +86,8 @@ impl Maelstrom {
 
     /// Delivers a message. Between processes it may be lost.
     fn carry(&self, message: &Value) {
-        let (from, to) = (text(&message["src"]), text(&message["dest"]));
+        let from = text(&message["src"]);
+        let to = text(&message["dest"]);
         if let Some(client) = lock(&self.clients).get(to) {
             // The client may have given up.
             let _ = client.send(message["body"].clone());
@@ -180,9 +189,11 @@ fn load(client: &Client, number: usize, history: &Mutex<History>, until: Instant
         if Instant::now() > until + Duration::from_secs(if has_enough { 0 } else { 60 }) {
             return Ok(());
         }
+
         // New keys replace old ones, so that checking stays quick.
         let key = round / 20 * 2 + luck.choose(2);
-        let (from, to) = (luck.choose(4), luck.choose(4));
+        let from = luck.choose(4);
+        let to = luck.choose(4);
         let (f, value, body) = match luck.choose(3) {
             0 => ("read", Value::Null, json!({ "type": "read", "key": key })),
             1 => ("write", json!(to), json!({ "type": "write", "key": key, "value": to })),
@@ -192,19 +203,23 @@ fn load(client: &Client, number: usize, history: &Mutex<History>, until: Instant
                 json!({ "type": "cas", "key": key, "from": from, "to": to }),
             ),
         };
+
         lock(history).add(process, "invoke", f, key, &value);
         let reply = client.ask(&format!("n{}", luck.choose(3) + 1), body)?;
         let mut history = lock(history);
         match (text(&reply["type"]), reply["code"].as_u64()) {
             ("read_ok", _) => history.add(process, "ok", f, key, &reply["value"]),
             ("write_ok" | "cas_ok", _) => history.add(process, "ok", f, key, &value),
-            // The key does not exist.
-            ("error", Some(20)) if f == "read" => history.add(process, "ok", f, key, &Value::Null),
-            ("error", Some(0)) => {
+            ("error", Some(KEY_DOES_NOT_EXIST)) if f == "read" => history.add(process, "ok", f, key, &Value::Null),
+            ("error", Some(TIMEOUT)) => {
                 history.add(process, "info", f, key, &value);
-                (process, history.processes) = (history.processes, history.processes + 1);
+                // In Jepsen, a process ends with its first unknown outcome.
+                process = history.processes;
+                history.processes += 1;
             }
-            ("error", Some(11 | 20 | 22)) => history.add(process, "fail", f, key, &value),
+            ("error", Some(TEMPORARILY_UNAVAILABLE | KEY_DOES_NOT_EXIST | PRECONDITION_FAILED)) => {
+                history.add(process, "fail", f, key, &value);
+            }
             _ => return Err(format!("an unexpected reply: {reply}").into()),
         }
     }
@@ -212,7 +227,6 @@ fn load(client: &Client, number: usize, history: &Mutex<History>, until: Instant
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn lin_kv_is_linearizable_with_raft() -> Result<()> {
     const CLIENTS: usize = 6;
     let net = Maelstrom::start(&["raft", "--maelstrom", "lin-kv"])?;
@@ -220,10 +234,12 @@ fn lin_kv_is_linearizable_with_raft() -> Result<()> {
         processes: CLIENTS,
         ..History::default()
     });
+
     let until = Instant::now() + Duration::from_secs(8);
     thread::scope(|scope| {
         let clients = (0..CLIENTS).map(|number| {
-            let (client, history) = (net.client(&format!("c{}", number + 1)), &history);
+            let client = net.client(&format!("c{}", number + 1));
+            let history = &history;
             scope.spawn(move || load(&client, number, history, until))
         });
         let clients: Vec<_> = clients.collect();
@@ -235,6 +251,7 @@ fn lin_kv_is_linearizable_with_raft() -> Result<()> {
             .into_iter()
             .try_for_each(|client| client.join().expect("no client panics"))
     })?;
+
     let history = lock(&history);
     for f in ["read", "write", "cas"] {
         let successes = history.counts.get(&(f, "ok")).copied().unwrap_or(0);
@@ -244,6 +261,7 @@ fn lin_kv_is_linearizable_with_raft() -> Result<()> {
             history.counts
         );
     }
+
     let mut reader = Reader::default();
     reader.read(history.text.as_bytes())?;
     let options = CheckOptions {

@@ -7,9 +7,13 @@
     reason = "a failed test panics"
 )]
 
+mod arguments;
 mod author;
+mod bootstrap;
+mod catalog;
+mod check;
 mod client;
-mod commands;
+mod coverage;
 mod damage;
 mod data_folder;
 mod draw;
@@ -17,8 +21,14 @@ mod encodings;
 mod hunt;
 mod lab;
 mod maelstrom;
+mod mdbook;
 mod my_kvs;
-mod simulate;
+mod output;
+mod program;
+mod run;
+mod security;
+mod serve;
+mod servers;
 mod stress;
 
 /// The path of the program.

@@ -1,11 +1,12 @@
-//! The command with a user's store: the example `my_kvs`. Plain `cargo test` builds it first, and so does
+//! The command with a user's store or engine, from the examples. Plain `cargo test` builds them first, and so does
 //! `cargo build --examples`.
 
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use crate::KVS;
+use crate::servers::{Result, Server, ask, free_addresses, place_of};
 
 fn my_kvs() -> PathBuf {
     Path::new(KVS).with_file_name("examples").join("my_kvs")
@@ -23,39 +24,29 @@ fn run(program: &Path, words: &str, code: i32) -> String {
     printed
 }
 
-/// The process of `serve`. Its children end with it.
-struct Serving(Child);
-
-impl Drop for Serving {
-    fn drop(&mut self) {
-        self.0.kill().unwrap();
-        self.0.wait().unwrap();
-    }
-}
-
 #[test]
-#[ignore = "slow to compile: the second tier runs it"]
 fn a_users_store_is_listed_simulated_and_searched() {
     let run = |words, code| run(&my_kvs(), words, code);
     assert!(run("stores", 0).contains("\nrelay\n\n`kvs stores NAME`"));
     assert!(run("stores relay", 0).starts_with("relay\n\nGuarantees\n  linearizable\n"));
     let story = run("run relay replicas=2", 0);
-    assert!(story.contains("C2 reads `1`") && !story.contains("anomaly"), "{story}");
+    assert!(story.contains("C2 reads `1`"), "{story}");
+    assert!(!story.contains("anomaly"), "{story}");
     assert!(run("survey relay", 0).contains("median latency"));
     let found = run("hunt relay", 1);
-    assert!(found.contains("\nzoo relay") && found.contains("duplicate"), "{found}");
+    assert!(found.contains("\nzoo relay"), "{found}");
+    assert!(found.contains("duplicate"), "{found}");
     run("hunt relay --faults crash --runs 50", 0);
 }
 
 #[test]
-#[ignore = "slow to compile: the second tier runs it"]
 fn a_panic_of_a_users_store_is_a_finding_with_a_seed_and_a_schedule() {
-    let (picky, folder) = (my_kvs().with_file_name("picky"), tempfile::tempdir().unwrap());
+    let picky = my_kvs().with_file_name("picky");
     let found = run(&picky, "hunt picky", 1);
-    assert!(
-        found.contains("this server has crashed before") && found.contains("from seed"),
-        "{found}"
-    );
+    assert!(found.contains("this server has crashed before"), "{found}");
+    assert!(found.contains("from seed"), "{found}");
+
+    let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("found.kvs");
     std::fs::write(
         &file,
@@ -66,14 +57,13 @@ fn a_panic_of_a_users_store_is_a_finding_with_a_seed_and_a_schedule() {
 }
 
 #[test]
-#[ignore = "slow to compile: the second tier runs it"]
 fn a_users_store_runs_as_real_processes() {
     let data = tempfile::tempdir().unwrap();
     let mut serve = Command::new(my_kvs());
     serve
         .args(["serve", "relay", "--port", "0", "--json", "--data"])
         .arg(data.path());
-    let mut serving = Serving(serve.stdout(Stdio::piped()).spawn().expect("the example is built"));
+    let mut serving = Server(serve.stdout(Stdio::piped()).spawn().expect("the example is built"));
     let address = |line: String| serde_json::from_str::<serde_json::Value>(&line).unwrap()["address"].to_string();
     let lines = BufReader::new(serving.0.stdout.take().unwrap()).lines().take(3);
     let addresses: Vec<String> = lines.map(|line| address(line.unwrap()).replace('"', "")).collect();
@@ -94,4 +84,25 @@ fn a_users_store_runs_as_real_processes() {
         run(Path::new(KVS), &format!("get x --server {third}"), 2)
             .contains("runs a store that this program doesn't include")
     );
+}
+
+#[test]
+fn a_users_engine_serves_and_keeps_its_values_when_it_is_killed() -> Result<()> {
+    let folder = tempfile::tempdir()?;
+    let [address] = free_addresses()?;
+    let example = Path::new(KVS).with_file_name("examples").join("serve_my_engine");
+    let start = || Server(Command::new(&example).arg(&address).arg(folder.path()).spawn()?).wait_for(&address);
+    let server = start()?;
+    assert!(ask(&address, "put a 1111")?.starts_with("ok"));
+
+    drop(server);
+    let _server = start()?;
+
+    assert!(ask(&address, "get a")?.starts_with("1111"));
+    assert_eq!(
+        place_of(&folder.path().join("S1"), "1111")?,
+        None,
+        "no built-in engine has it"
+    );
+    Ok(())
 }

@@ -15,6 +15,7 @@ use kvs_zoo::prelude::*;
 use kvs_zoo::time::Time;
 use kvs_zoo::values::Siblings;
 use kvs_zoo::{Hunt, Testable};
+use libtest_mimic::{Arguments, Trial};
 use serde::de::DeserializeOwned;
 
 /// If this variable is set, the program is the command `kvs`.
@@ -73,6 +74,14 @@ fn records<const IS_RIGHT: bool>() -> KVSServer<Record<IS_RIGHT>, Gossip, Sticky
     KVSServer::new(Gossip::default(), Sticky)
 }
 
+fn raft() -> KVSServer<KeyValue, Raft, Leader> {
+    KVSServer::new(Raft, Leader)
+}
+
+fn gossip() -> KVSServer<Siblings, Gossip, Sticky> {
+    KVSServer::new(Gossip::default(), Sticky)
+}
+
 /// Returns the stores of the book, and two that only this test has.
 fn library() -> &'static Library {
     static LIBRARY: LazyLock<Library> = LazyLock::new(|| {
@@ -89,75 +98,84 @@ fn main() -> ExitCode {
     if env::var_os(AS_COMMAND).is_some() {
         return kvs_cli::main(library().clone());
     }
-    // `cargo test` passes its filters and flags to each test program.
-    let selects_others = |word: String| {
-        matches!(&*word, "--ignored" | "--list") || !(word.starts_with('-') || "one_verdict".contains(&word))
-    };
-    if env::args().skip(1).any(selects_others) {
-        eprintln!("one_verdict is not selected");
-        return ExitCode::SUCCESS;
-    }
-
-    let raft = KVSServer::<KeyValue, _, _>::new(Raft, Leader);
-    let gossip = KVSServer::<Siblings, _, _>::new(Gossip::default(), Sticky);
-    let linearizable = Some(Guarantee::Linearizability);
-    compare(&raft, "raft", None, None);
-    compare(
-        &raft.local_reads(),
-        "raft reads=local",
-        linearizable,
-        Some("Linearizable"),
-    );
-    compare(&gossip, "replicated routing=sticky", None, None);
-    compare(&gossip, "replicated routing=sticky", linearizable, Some("Linearizable"));
-    compare(
-        &KVSServer::<KeyValue, _, _>::new(Local, Sticky).option("dedupe", "off"),
-        "local dedupe=off",
-        None,
-        Some("reference map"),
-    );
-    compare(&kvs_book::raft::server(), "small-raft", None, None);
-    compare(
-        &kvs_book::raft::server().without_rule(kvs_book::raft::Rule::VoteOnce),
-        "small-raft vote-once=off",
-        None,
-        Some("election safety"),
-    );
-    compare(&kvs_book::merge::server(), "small-gossip", None, None);
-    compare(
-        &kvs_book::merge::server().option("anti-entropy", "off"),
-        "small-gossip anti-entropy=off",
-        None,
-        Some("Eventually consistent"),
-    );
-    compare(&kvs_book::lock::server(), "fencing", None, None);
-    compare(&records::<true>(), "records", None, None);
-    compare(&records::<false>(), "wrong-records", None, Some("commutativity"));
-    ExitCode::SUCCESS
+    libtest_mimic::run(&Arguments::from_args(), trials()).exit_code()
 }
 
-/// Searches a store in the three ways. `words` has its name and its options, and `broken` the property that it lacks.
-/// Compares the verdicts on a composed store with those on the store of the catalog that has these words.
+fn trials() -> Vec<Trial> {
+    const LINEARIZABLE: Option<Guarantee> = Some(Guarantee::Linearizability);
+    vec![
+        trial("raft_passes", || compare(&raft(), "raft", None, None)),
+        trial("raft_with_local_reads_is_not_linearizable", || {
+            let store = raft().local_reads();
+            compare(&store, "raft reads=local", LINEARIZABLE, Some("Linearizable"));
+        }),
+        trial("gossip_passes", || {
+            compare(&gossip(), "replicated routing=sticky", None, None);
+        }),
+        trial("gossip_is_not_linearizable", || {
+            let store = gossip();
+            compare(&store, "replicated routing=sticky", LINEARIZABLE, Some("Linearizable"));
+        }),
+        trial("local_without_deduplication_differs_from_a_map", || {
+            let store = KVSServer::<KeyValue, _, _>::new(Local, Sticky).option("dedupe", "off");
+            compare(&store, "local dedupe=off", None, Some("reference map"));
+        }),
+        trial("small_raft_passes", || {
+            compare(&kvs_book::raft::server(), "small-raft", None, None);
+        }),
+        trial("small_raft_that_votes_twice_breaks_election_safety", || {
+            let store = kvs_book::raft::server().without_rule(kvs_book::raft::Rule::VoteOnce);
+            compare(&store, "small-raft vote-once=off", None, Some("election safety"));
+        }),
+        trial("small_gossip_passes", || {
+            compare(&kvs_book::merge::server(), "small-gossip", None, None);
+        }),
+        trial("small_gossip_without_anti_entropy_does_not_converge", || {
+            let store = kvs_book::merge::server().option("anti-entropy", "off");
+            compare(
+                &store,
+                "small-gossip anti-entropy=off",
+                None,
+                Some("Eventually consistent"),
+            );
+        }),
+        trial("fencing_passes", || {
+            compare(&kvs_book::lock::server(), "fencing", None, None);
+        }),
+        trial("custom_crdt_passes", || {
+            compare(&records::<true>(), "records", None, None);
+        }),
+        trial("custom_crdt_that_overwrites_is_not_commutative", || {
+            compare(&records::<false>(), "wrong-records", None, Some("commutativity"));
+        }),
+    ]
+}
+
+/// Returns a trial that fails if `test` panics.
+fn trial(name: &str, test: fn()) -> Trial {
+    Trial::test(name, move || {
+        test();
+        Ok(())
+    })
+}
+
+/// Compares the API's verdict on a composed store with those of the command and the page on a store of the catalog.
+/// `words` has that store's name and options, and `broken` the property that it lacks.
 fn compare(composed: &impl Testable, words: &str, goal: Option<Guarantee>, broken: Option<&str>) {
     let words: Vec<&str> = words.split(' ').collect();
     let mut listed = library().catalog().get(words[0]).config();
     for (name, value) in words[1..].iter().map(|option| option.split_once('=').unwrap()) {
         listed.set(name, value).unwrap();
     }
+
     let of_api = in_test(&hunt(composed), goal);
-    let (of_command, name) = in_command(&words, goal);
-    assert_eq!(
-        (&of_command, name.as_deref()),
-        (&of_api, broken),
-        "the command and the API, for {words:?}"
-    );
-    let (of_page, name) = in_page(&Recording::new(listed, 1), goal);
-    assert_eq!(
-        (&of_page, name.as_deref()),
-        (&of_api, broken),
-        "the page and the API, for {words:?}"
-    );
-    println!("{words:?}: {of_api:?}");
+    let (of_command, broken_in_command) = in_command(&words, goal);
+    let (of_page, broken_in_page) = in_page(&Recording::new(listed, 1), goal);
+
+    assert_eq!(of_command, of_api, "the command and the API");
+    assert_eq!(of_page, of_api, "the page and the API");
+    assert_eq!(broken_in_command.as_deref(), broken, "the command");
+    assert_eq!(broken_in_page.as_deref(), broken, "the page");
 }
 
 fn in_test(hunt: &Hunt, goal: Option<Guarantee>) -> Verdict {

@@ -8,9 +8,26 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::check::play;
 use kvs_sim::explore::shrink;
 use kvs_sim::schedule::Statement;
-use kvs_sim::{History, Replay, export};
+use kvs_sim::{History, Recording, Replay, export};
+
+use crate::program::{CommandExt, folder_with, kvs};
 
 const CONFIG: &str = include_str!("../stress.json");
+
+/// Exports a run in Jepsen's format, and judges what is read back.
+fn assert_export_is_linearizable(recording: &Recording, engine: &str) {
+    let mut history = History::default();
+    let mut replay = Replay::new(recording, &mut history);
+    replay.advance_to(Time::ZERO + Span::from_secs(60), recording, &mut history);
+    let mut text = String::new();
+    export::jepsen(&mut text, &recording.config, &history).expect("writing to a string succeeds");
+
+    let mut reader = Reader::default();
+    reader.read(text.as_bytes()).expect("it is a history");
+    let foreign = reader.finish().expect("a complete history");
+    let judged = foreign.judge(&CheckOptions::default(), Budget::PATIENT);
+    assert_eq!(judged, Ok((ModelName::Versioned, Verdict::Holds)), "{engine}");
+}
 
 #[test]
 fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
@@ -19,26 +36,16 @@ fn stress_runs_are_linearizable_and_reproducible_on_every_engine() {
     for engine in ["memory", "flat-file", "embedded"] {
         let run = || StressRunner::new(&config, engine, 7).expect("an engine").run(|_| {});
         let report = run();
+
         assert_eq!(report.linearizable, Verdict::Holds, "{engine}");
-        assert!(report.final_values.iter().all(|(_, kept)| kept.is_some()));
+        assert!(report.final_values.iter().all(|(_, kept)| kept.is_some()), "{engine}");
         for client in &report.clients {
-            assert!(
-                client.reads > 20 && client.puts > 20 && client.refused > 0,
-                "{engine}: {client:?}"
-            );
+            assert!(client.reads > 20, "{engine}: {client:?}");
+            assert!(client.puts > 20, "{engine}: {client:?}");
+            assert!(client.refused > 0, "{engine}: {client:?}");
         }
         assert_eq!(report.clients, run().clients, "equal seeds give equal runs");
-        // The run's export in Jepsen's format gets the same verdict when it is read back.
-        let mut history = History::default();
-        let mut replay = Replay::new(&report.recording, &mut history);
-        replay.advance_to(Time::ZERO + Span::from_secs(60), &report.recording, &mut history);
-        let mut text = String::new();
-        export::jepsen(&mut text, &report.recording.config, &history).expect("writing to a string succeeds");
-        let mut reader = Reader::default();
-        reader.read(text.as_bytes()).expect("it is a history");
-        let foreign = reader.finish().expect("a complete history");
-        let judged = foreign.judge(&CheckOptions::default(), Budget::PATIENT);
-        assert_eq!(judged, Ok((ModelName::Versioned, Verdict::Holds)), "{engine}");
+        assert_export_is_linearizable(&report.recording, engine);
     }
 }
 
@@ -54,6 +61,7 @@ fn stress_run_with_false_recovery_is_not_linearizable() {
         .run(|_| {})
         .counterexample()
         .expect("it is broken");
+
     // The shrunk run is a schedule that anybody can open.
     let schedule = shrink(&found, &mut |_| true).schedule();
     let requests = schedule
@@ -61,10 +69,8 @@ fn stress_run_with_false_recovery_is_not_linearizable() {
         .iter()
         .filter(|line| matches!(line.statement, Statement::Call { .. }))
         .count();
-    assert!(
-        requests < 10 && play(&schedule, &mut ()).failure.is_none(),
-        "{schedule}"
-    );
+    assert!(requests < 10, "{schedule}");
+    assert!(play(&schedule, &mut ()).failure.is_none(), "{schedule}");
 }
 
 #[test]
@@ -85,28 +91,12 @@ fn all_configuration_errors_are_reported_with_their_paths() {
         .iter()
         .map(ToString::to_string)
         .collect();
-    let rate = "expected a rate in percent, from 0 to 100, with at most 4 decimals, not";
-    let fields = "name, keys, client_packet_loss_rate, success_sleep_ms, error_sleep_ms";
-    let all = "test_duration_seconds, server_packet_loss_rate, max_retries_server_packet_loss, clients";
-    assert_eq!(
-        mistakes,
-        [
-            format!("max_retries: unknown field: expected one of {all}"),
-            "test_duration_seconds: expected a whole number from 1 to 86400, not 0".into(),
-            format!("server_packet_loss_rate: {rate} 101"),
-            "max_retries_server_packet_loss: this field is missing".into(),
-            "clients[0].keys[1]: expected a key, not 7".into(),
-            "clients[0].keys[2]: \"x\" is listed twice".into(),
-            format!("clients[0].client_packet_loss_rate: {rate} \"1\""),
-            "clients[0].success_sleep_ms: expected a whole number from 0 to 60000, not -1".into(),
-            "clients[0].error_sleep_ms: expected a whole number from 0 to 60000, not 1.5".into(),
-            "clients[1].keys: expected 1 to 1000 items, not 0".into(),
-            format!("clients[1].client_packet_loss_rate: {rate} 0.00001"),
-            "clients[1].error_sleep_ms: this field is missing".into(),
-            "clients[1].name: another client already has the name \"a\"".into(),
-            format!("clients[2]: expected an object with {fields}, not 3"),
-        ]
-    );
+
+    insta::assert_snapshot!(mistakes.join("\n"));
+}
+
+#[test]
+fn duplicate_field_is_refused() {
     let twice = CONFIG.replace(
         "\"server_packet_loss_rate\": 2.0",
         "\"server_packet_loss_rate\": 2.0, \"server_packet_loss_rate\": 3.0",
@@ -118,8 +108,13 @@ fn all_configuration_errors_are_reported_with_their_paths() {
             .contains("`server_packet_loss_rate` is given twice at line 3"),
         "{twice:?}"
     );
+}
+
+#[test]
+fn invalid_json_is_one_error_with_its_line() {
     let broken = StressConfig::parse("{ \"clients\": [").expect_err("it is no JSON");
-    assert!(broken.len() == 1 && broken[0].message.contains("line 1"), "{broken:?}");
+    assert_eq!(broken.len(), 1, "{broken:?}");
+    assert!(broken[0].message.contains("line 1"), "{broken:?}");
 }
 
 #[test]
@@ -131,4 +126,32 @@ fn rates_are_parsed_as_percentages() {
         config.clients[0].keys,
         ["key1", "key2", "key3"].map(|name| Key::new(name).expect("short"))
     );
+}
+
+#[test]
+fn command_is_linearizable_and_reproducible_on_every_engine() {
+    let report = kvs("stress --engine all stress.json").exits_with(0).stdout;
+    let with_default_config = kvs("stress --engine all").printed().stdout;
+
+    assert_eq!(report.matches("linearizable: one order").count(), 3, "{report}");
+    assert!(report.contains("client_3"), "{report}");
+    assert_eq!(report, with_default_config, "equal seeds give equal runs");
+}
+
+#[test]
+fn command_prints_all_configuration_errors() {
+    let config = r#"{"test_duration_seconds": -1, "server_packet_loss_rate": 200, "clients": [{}]}"#;
+    let folder = folder_with(&[("wrong.json", config)]);
+
+    let errors = kvs("stress wrong.json").current_dir(&folder).exits_with(2).stderr;
+
+    assert!(errors.contains("test_duration_seconds: "), "{errors}");
+    assert!(errors.contains("server_packet_loss_rate: "), "{errors}");
+    assert!(errors.contains("max_retries_server_packet_loss: "), "{errors}");
+    assert!(errors.contains("clients[0].keys: "), "{errors}");
+}
+
+#[test]
+fn command_refuses_an_unknown_engine() {
+    kvs("stress --engine tape stress.json").exits_with(2);
 }
