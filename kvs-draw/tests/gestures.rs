@@ -7,8 +7,8 @@ use kvs_draw::player::Player;
 use kvs_draw::stage::{Intent, Interaction, Point, Stage, StageOptions, StagePart};
 use kvs_process::process::NodeId;
 
-use crate::figures::run;
 use crate::picture::{center, drag, find, texts};
+use crate::runs::run;
 use crate::support::catalog;
 
 const LAPTOP: (f64, f64) = (960.0, 480.0);
@@ -74,6 +74,7 @@ impl Reader {
 #[test]
 fn a_loop_or_a_u_cuts_off_exactly_the_node_inside_it() {
     for store in catalog().stores() {
+        // The fifth point closes the loop.
         for (size, corners) in [(LAPTOP, 5), (LAPTOP, 4), (PHONE, 5)] {
             let mut reader = Reader::new(store.name, size);
             let names: Vec<String> = reader.player.names().iter().map(String::from).collect();
@@ -138,6 +139,7 @@ fn a_slash_cuts_only_its_link() {
     let mut reader = Reader::new("replicated", LAPTOP);
     let middle = (center(&reader.picture(), "R1") + center(&reader.picture(), "R2")) * 0.5;
     reader.drag(StagePart::Ground, &[-25.0, 25.0].map(|y| middle + Point { x: 0.0, y }));
+
     assert_eq!(reader.reaches("R1"), "R3 C1 C2");
     assert_eq!(reader.player.world().cuts().count(), 2);
 }

@@ -1,16 +1,15 @@
 //! Tests of the player, the figures and the stage.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
-#![cfg(not(target_arch = "wasm32"))]
 
 #[path = "../../tests/support/drawing.rs"]
 mod drawing;
 mod figures;
 mod gestures;
-mod numbers;
 #[path = "../../tests/support/picture.rs"]
 mod picture;
 mod player;
+mod runs;
 mod stage;
 #[path = "../../tests/support/schedule.rs"]
 mod support;

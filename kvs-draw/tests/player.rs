@@ -9,6 +9,7 @@ use kvs_process::message::{Call, Traffic};
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::count_moved_keys;
+use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 use kvs_sim::{Fate, History, Input, Links, Recording, Replay, Trace, TraceEntry, TraceEvent};
@@ -16,8 +17,11 @@ use proptest::prelude::*;
 
 use crate::support::catalog;
 
-fn player(kind: usize) -> Player {
-    Player::new(Recording::new(catalog().stores()[kind].config(), 7))
+const SEED: u64 = 7;
+const OTHER_SEED: u64 = 8;
+
+fn player(store: &str) -> Player {
+    Player::new(Recording::new(catalog().get(store).config(), SEED))
 }
 
 fn put(client: u32, value: &str) -> Command {
@@ -49,37 +53,38 @@ fn look(player: &Player) -> (Time, String, Vec<TraceEntry>) {
 }
 
 /// Checks that a fresh replay to the same step has the same world, trace and history.
-fn check(player: &Player) {
+fn assert_matches_replay(player: &Player) {
     let recording = player.recording();
-    let mut seen = (History::default(), Trace::default());
-    let (history, trace) = (&mut seen.0, &mut seen.1);
-    let mut replay = Replay::new(recording, &mut (&mut *history, &mut *trace));
-    while replay.progress() < player.progress() && replay.step(recording, &mut (&mut *history, &mut *trace)) {}
+    let mut history = History::default();
+    let mut trace = Trace::default();
+    let mut replay = Replay::new(recording, &mut (&mut history, &mut trace));
+    while replay.progress() < player.progress() && replay.step(recording, &mut (&mut history, &mut trace)) {}
+
     for node in replay.sim().world().node_ids() {
         assert_eq!(
             format!("{:?}", replay.sim().world().node(node)),
             format!("{:?}", player.world().node(node))
         );
     }
+
     let told = player
         .trace()
         .iter()
         .filter(|entry| !matches!(entry.event, TraceEvent::Input(_)));
     assert!(told.eq(trace.entries()), "the trace is that of a fresh replay");
+
     let lived = &player.history().whole().expect("a short run").operations()[..history.operations().len()];
-    assert!(
-        lived
-            .iter()
-            .zip(history.operations())
-            .all(|(mine, fresh)| (mine.id, mine.called) == (fresh.id, fresh.called))
-    );
+    for (mine, fresh) in lived.iter().zip(history.operations()) {
+        assert_eq!(mine.id, fresh.id);
+        assert_eq!(mine.called, fresh.called);
+    }
     assert!(player.now() <= player.horizon());
 }
 
 #[test]
 fn a_step_back_reverts_an_event_and_a_step_forward_repeats_it() {
-    for (kind, store) in catalog().stores().iter().enumerate() {
-        let mut player = player(kind);
+    for store in catalog().stores() {
+        let mut player = player(store.name);
         apply(&mut player, put(store.config().servers, "x"));
         let mut seen = vec![look(&player)];
         for _ in 0..60 {
@@ -87,46 +92,54 @@ fn a_step_back_reverts_an_event_and_a_step_forward_repeats_it() {
             seen.push(look(&player));
         }
         seen.dedup();
+
         for before in seen.iter().rev().skip(1) {
             apply(&mut player, Command::StepBack);
-            assert_eq!(&look(&player), before);
+            assert_eq!(&look(&player), before, "{store:?}");
         }
+
         for after in seen.iter().skip(1) {
             apply(&mut player, Command::StepForward);
-            assert_eq!(&look(&player), after);
+            assert_eq!(&look(&player), after, "{store:?}");
         }
     }
 }
 
 #[test]
 fn undo_restores_the_old_branch_and_redo_the_new_one() {
-    let mut player = player(1);
+    let mut player = player("replicated");
     apply(&mut player, put(3, "x"));
     apply(&mut player, Command::Seek(Time::from_us(3_000_000)));
     let old = look(&player);
     apply(&mut player, Command::Seek(Time::from_us(40_000)));
     apply(&mut player, Command::input(Input::Crash(NodeId(0))));
+
     assert_eq!(
         player.horizon(),
         Time::from_us(40_000),
         "the discarded part does not count"
     );
+
     apply(&mut player, Command::Seek(Time::from_us(3_000_000)));
     let new = look(&player);
     assert_ne!(new, old);
+
     apply(&mut player, Command::Undo);
     assert_eq!(look(&player), old);
+
     apply(&mut player, Command::Redo);
     assert_eq!(look(&player), new);
 }
 
 #[test]
 fn a_rejected_command_changes_nothing_and_names_the_reason() {
-    let mut player = player(1);
+    let mut player = player("replicated");
     apply(&mut player, put(3, "x"));
     apply(&mut player, Command::Seek(Time::from_us(500_000)));
     apply(&mut player, Command::Seek(Time::from_us(100_000)));
-    let before = (look(&player), player.horizon(), player.recording().clone());
+    let present = look(&player);
+    let horizon = player.horizon();
+    let recording = player.recording().clone();
     let set = |name, value: &str| Command::SetOption {
         name,
         value: value.into(),
@@ -144,16 +157,20 @@ fn a_rejected_command_changes_nothing_and_names_the_reason() {
             "latency-min (9s) must not be longer than latency-max (60ms)",
         ),
     ];
+
     for (command, sentence) in refusals {
         assert_eq!(player.apply(command).expect_err(sentence).to_string(), sentence);
-        assert_eq!((look(&player), player.horizon(), player.recording().clone()), before);
+        assert_eq!(look(&player), present, "{sentence}");
+        assert_eq!(player.horizon(), horizon, "{sentence}");
+        assert_eq!(player.recording(), &recording, "{sentence}");
     }
 }
 
 #[test]
 fn time_passes_at_the_chosen_speed_and_not_at_all_while_paused() {
-    let mut player = player(1);
+    let mut player = player("replicated");
     assert!(!player.advance(1_000.0).any());
+
     apply(&mut player, Command::Play);
     let spans_us = [
         400, 1_000, 2_000, 4_000, 10_000, 20_000, 40_000, 100_000, 200_000, 400_000, 1_000_000,
@@ -192,13 +209,13 @@ fn command() -> impl Strategy<Value = Command> {
 proptest! {
     #[test]
     fn after_any_commands_the_present_equals_a_replay_of_the_recording(
-        kind in 0..2_usize,
+        store in prop_oneof![Just("local"), Just("replicated")],
         commands in proptest::collection::vec(command(), 1..40),
     ) {
-        let mut player = player(kind);
+        let mut player = player(store);
         for command in commands {
             apply(&mut player, command);
-            check(&player);
+            assert_matches_replay(&player);
         }
     }
 }
@@ -208,15 +225,16 @@ fn the_ring_marks_keys_moved_by_the_current_shard_map() {
     let mut config = catalog().get("sharded").config();
     config.set("routing", "sticky").unwrap();
     let first = config.initial_shard_map();
-    let mut player = Player::new(Recording::new(config, 7));
+    let mut player = Player::new(Recording::new(config, SEED));
     let seconds = |seconds: u64| Command::Seek(Time::from_us(seconds * 1_000_000));
     apply(&mut player, Command::input(Input::Fill(40)));
     apply(&mut player, seconds(2));
     let before = Keyspace::new(&player).expect("there are shards");
-    assert_eq!(
-        (before.epoch, before.keys.len(), before.describe_moves()),
-        (1, 40, None)
-    );
+
+    assert_eq!(before.epoch, 1);
+    assert_eq!(before.keys.len(), 40);
+    assert_eq!(before.describe_moves(), None);
+
     let joins = player
         .sim()
         .membership_change(&[NodeId(3)], true)
@@ -229,8 +247,12 @@ fn the_ring_marks_keys_moved_by_the_current_shard_map() {
     apply(&mut player, Command::input(joins));
     apply(&mut player, seconds(4));
     let after = Keyspace::new(&player).expect("there are shards");
-    assert_eq!((after.epoch, after.keys.len(), after.moved), (2, 40, wanted));
-    assert!(wanted > 0 && after.describe_moves().is_some());
+    assert_eq!(after.epoch, 2);
+    assert_eq!(after.keys.len(), 40);
+    assert_eq!(after.moved, wanted);
+    assert!(wanted > 0);
+    assert!(after.describe_moves().is_some());
+
     apply(&mut player, seconds(1));
     assert_eq!(
         Keyspace::new(&player).map(|keyspace| keyspace.epoch),
@@ -239,26 +261,46 @@ fn the_ring_marks_keys_moved_by_the_current_shard_map() {
     );
 }
 
-#[test]
-fn replaced_runs_are_restored_one_by_one() {
-    let mut player = player(1);
+/// Returns a run with three replicas, shortly after a write.
+fn after_a_write() -> Player {
+    let mut player = player("replicated");
     apply(&mut player, put(3, "x"));
     apply(&mut player, Command::Seek(Time::from_us(400_000)));
-    let first = (player.recording().clone(), player.now());
+    player
+}
+
+fn grow_to_five_servers(player: &mut Player) -> ClusterConfig {
     let mut larger = player.config().clone();
     larger.servers = 5;
-    apply(&mut player, Command::Reconfigure(Box::new(larger.clone())));
-    assert_eq!(
-        (player.config(), player.recording().seed, player.now()),
-        (&larger, 7, first.1)
-    );
+    apply(player, Command::Reconfigure(Box::new(larger.clone())));
+    larger
+}
+
+#[test]
+fn reconfiguring_keeps_the_seed_the_time_and_the_requests() {
+    let mut player = after_a_write();
+    let now = player.now();
+
+    let larger = grow_to_five_servers(&mut player);
+
+    assert_eq!(player.config(), &larger);
+    assert_eq!(player.recording().seed, SEED);
+    assert_eq!(player.now(), now);
+    let inputs = player.recording().inputs();
     assert!(
-        matches!(
-            player.recording().inputs(),
-            [(_, Input::Call { client: NodeId(5), .. })]
-        ),
+        matches!(inputs, [(_, Input::Call { client: NodeId(5), .. })]),
         "C1 has another ID"
     );
+}
+
+#[test]
+fn replaced_runs_are_restored_one_by_one() {
+    let mut player = after_a_write();
+    let first = player.recording().clone();
+    let first_time = player.now();
+
+    // Each of these commands replaces the run, except for the rejected one and the put.
+    let larger = grow_to_five_servers(&mut player);
     apply(
         &mut player,
         Command::SetOption {
@@ -272,9 +314,12 @@ fn replaced_runs_are_restored_one_by_one() {
     apply(&mut player, put(5, "y"));
     let lossy = player.recording().clone();
     apply(&mut player, Command::Restart);
-    apply(&mut player, Command::Reseed(8));
+    apply(&mut player, Command::Reseed(OTHER_SEED));
+
+    // Undo goes back one command at a time.
     apply(&mut player, Command::Undo);
-    assert!(player.recording().inputs().is_empty() && player.recording().seed == 7);
+    assert!(player.recording().inputs().is_empty());
+    assert_eq!(player.recording().seed, SEED);
     apply(&mut player, Command::Undo);
     assert_eq!(player.recording(), &lossy);
     apply(&mut player, Command::Undo);
@@ -283,33 +328,62 @@ fn replaced_runs_are_restored_one_by_one() {
         1,
         "what was done before the restart can be undone, too"
     );
+
+    // Restoring goes back one run at a time.
     apply(&mut player, Command::RestoreReplaced);
     assert_eq!(player.config(), &larger);
     apply(&mut player, Command::RestoreReplaced);
-    assert_eq!((player.recording().clone(), player.now()), first);
+    assert_eq!(player.recording(), &first);
+    assert_eq!(player.now(), first_time);
     assert!(!player.can_restore_replaced());
     assert!(!player.apply(Command::RestoreReplaced).expect("it may").any());
-    (0..2).for_each(|_| apply(&mut player, Command::Redo));
+
+    // Redo retraces both.
+    apply(&mut player, Command::Redo);
+    apply(&mut player, Command::Redo);
     assert_eq!(player.recording().config, lossy.config);
     apply(&mut player, Command::Redo);
     assert_eq!(player.recording(), &lossy, "first comes what was undone in this run");
-    (0..2).for_each(|_| apply(&mut player, Command::Redo));
-    assert!(player.recording().seed == 8 && !player.can_redo());
-    apply(&mut player, Command::Open(Box::new(first.0.clone()), first.1));
-    assert_eq!((player.recording(), player.now()), (&first.0, first.1));
+    apply(&mut player, Command::Redo);
+    apply(&mut player, Command::Redo);
+    assert_eq!(player.recording().seed, OTHER_SEED);
+    assert!(!player.can_redo());
+}
+
+#[test]
+fn opening_a_run_can_be_undone_and_an_input_then_discards_it() {
+    let other = after_a_write();
+    let mut player = player("replicated");
+    apply(&mut player, Command::Reseed(OTHER_SEED));
+
+    apply(
+        &mut player,
+        Command::Open(Box::new(other.recording().clone()), other.now()),
+    );
+    assert_eq!(player.recording(), other.recording());
+    assert_eq!(player.now(), other.now());
+
     apply(&mut player, Command::Undo);
-    assert_eq!(player.recording().seed, 8);
-    apply(&mut player, put(5, "z"));
+    assert_eq!(player.recording().seed, OTHER_SEED);
+
+    apply(&mut player, put(3, "z"));
     assert!(!player.can_redo(), "an input starts another future");
-    // Opening another run discards the replaced runs.
-    apply(&mut player, Command::Reconfigure(Box::new(larger)));
-    apply(&mut player, Command::Load(Box::new(first.0), first.1));
+}
+
+#[test]
+fn loading_a_run_discards_the_replaced_runs() {
+    let mut player = after_a_write();
+    let load = Command::Load(Box::new(player.recording().clone()), player.now());
+    grow_to_five_servers(&mut player);
+
+    apply(&mut player, load);
+
     assert!(!player.can_restore_replaced());
 }
 
 #[test]
 fn an_input_cancels_the_steps_back_that_wait_for_a_seek() {
-    let mut player = player(0);
+    let mut player = player("local");
     apply(&mut player, put(1, "a"));
     player.set_step_limit(1);
     apply(&mut player, Command::Seek(Time::from_us(1_000_000)));

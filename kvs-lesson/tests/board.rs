@@ -40,14 +40,15 @@ fn begin() -> Attempt {
 fn random_positions() -> Vec<(Attempt, Attempt)> {
     let mut positions = Vec::new();
     for seed in 1..=12 {
-        let (mut attempt, mut random) = (begin(), Stream::new(seed, StreamPurpose::Workload));
+        let mut attempt = begin();
+        let mut random = Stream::new(seed, StreamPurpose::Workload);
         while attempt.can_move() && attempt.play().moves().len() < 12 {
             let mut actions: Vec<_> = attempt.offers().into_iter().map(|offer| offer.action).collect();
             if !attempt.inbox().is_empty() && random.choose(3) > 0 {
                 actions = attempt
                     .inbox()
                     .into_iter()
-                    .map(|it| MoveInput::Message(Fate::Deliver, it.name))
+                    .map(|message| MoveInput::Message(Fate::Deliver, message.name))
                     .collect();
             }
             let before = attempt.clone();
@@ -82,39 +83,48 @@ fn server_at(drawing: &Drawing, y: f64) -> u32 {
         .unwrap()
 }
 
+fn terms(attempt: &Attempt) -> [String; 3] {
+    let world = attempt.play().runner().world();
+    [0, 1, 2].map(|server| {
+        let log = world.node(NodeId(server)).get::<ReplicatedLog<Raft>>().unwrap();
+        serde_json::to_value(log.agreement()).unwrap()["term"].to_string()
+    })
+}
+
+/// Returns the sender and receiver of each arrow, in the order of arrival.
+fn drawn_arrows(drawing: &Drawing) -> Vec<(u32, u32)> {
+    let mut arrows = Vec::new();
+    for arrow in parts(drawing).filter(|part| attribute(part, "class").starts_with("f-arrow")) {
+        let path: Vec<f64> = attribute(arrow, "d")
+            .split(['M', 'L', ' '])
+            .flat_map(str::parse)
+            .collect();
+        let [from_x, from_y, to_x, to_y] = *path.first_chunk().unwrap();
+        assert!(from_x < to_x, "a message arrives after it is sent");
+        arrows.push((to_x, (server_at(drawing, from_y), server_at(drawing, to_y))));
+    }
+    arrows.sort_by(|(one, _), (other, _)| one.total_cmp(other));
+    arrows.into_iter().map(|(_, link)| link).collect()
+}
+
+/// Returns the sender and receiver of each delivered message.
+fn deliveries(attempt: &Attempt) -> Vec<(u32, u32)> {
+    let mut delivered = Vec::new();
+    for made in attempt.play().moves() {
+        if let MoveInput::Message(_, name) = &made.action {
+            delivered.push((name.from.0, name.to.0));
+        }
+    }
+    delivered
+}
+
 #[test]
 fn cards_have_the_terms_of_raft_and_each_delivery_has_its_arrow() {
     for (_, attempt) in random_positions() {
-        let (drawing, world) = (still(&attempt), attempt.play().runner().world());
-        let raft = |server| {
-            world
-                .node(NodeId(server))
-                .get::<ReplicatedLog<Raft>>()
-                .unwrap()
-                .agreement()
-        };
-        let term = |server| serde_json::to_value(raft(server)).unwrap()["term"].clone();
-        assert_eq!(
-            texts(&drawing, "f-large"),
-            [0, 1, 2].map(|server| term(server).to_string())
-        );
+        let drawing = still(&attempt);
 
-        let (mut drawn, mut delivered) = (Vec::new(), Vec::new());
-        for arrow in parts(&drawing).filter(|part| attribute(part, "class").starts_with("f-arrow")) {
-            let path: Vec<f64> = attribute(arrow, "d")
-                .split(['M', 'L', ' '])
-                .flat_map(str::parse)
-                .collect();
-            assert!(path[0] < path[2], "a message arrives after it is sent");
-            drawn.push((path[2], (server_at(&drawing, path[1]), server_at(&drawing, path[3]))));
-        }
-        drawn.sort_by(|(one, _), (other, _)| one.total_cmp(other));
-        for made in attempt.play().moves() {
-            if let MoveInput::Message(_, name) = &made.action {
-                delivered.push((name.from.0, name.to.0));
-            }
-        }
-        assert_eq!(drawn.into_iter().map(|(_, link)| link).collect::<Vec<_>>(), delivered);
+        assert_eq!(texts(&drawing, "f-large"), terms(&attempt));
+        assert_eq!(drawn_arrows(&drawing), deliveries(&attempt));
     }
 }
 
@@ -159,6 +169,7 @@ fn undo_and_dragging_now_lead_to_the_position_before() {
             still(&dragged).description.split_once("S1:"),
             still(&before).description.split_once("S1:")
         );
+
         attempt.take(Turn::Undo(1));
         assert_eq!(attempt.board(), before.board());
     }
@@ -176,6 +187,7 @@ fn hints_win_from_any_position_and_the_rule_repels_each_of_these_attacks() {
             }
         }
         assert!(attempt.is_won());
+
         let mut store = attempt.puzzle().config.clone();
         store.set("vote-once", "on").unwrap();
         attempt.replay_with(&store);
@@ -187,9 +199,10 @@ fn hints_win_from_any_position_and_the_rule_repels_each_of_these_attacks() {
 fn the_second_vote_is_circled_and_not_the_second_leader() {
     let drawing = still(&Attempt::solved(begin().puzzle().clone()));
     let circle = parts(&drawing)
-        .find(|it| it.tag == "circle" && attribute(it, "class").contains("f-bad"))
+        .find(|part| part.tag == "circle" && attribute(part, "class").contains("f-bad"))
         .unwrap();
     let fifth = parts(&drawing).find(|part| part.text == "5").unwrap();
+
     assert_eq!(server_at(&drawing, attribute(circle, "cy").parse().unwrap()), 1);
     assert_eq!(attribute(circle, "cx"), attribute(fifth, "x"));
 }
@@ -198,6 +211,7 @@ fn the_second_vote_is_circled_and_not_the_second_leader() {
 fn a_phone_says_what_the_culprit_does_without_growing() {
     let attempt = Attempt::solved(begin().puzzle().clone());
     let drawing = attempt.board().draw(340.0, 480.0);
+
     assert_eq!(
         texts(&drawing, "f-bad").join(" "),
         format!("S2 {}", attempt.culprit().unwrap().action.unwrap())
@@ -209,10 +223,10 @@ fn a_phone_says_what_the_culprit_does_without_growing() {
 fn a_stale_read_is_circled_also_if_its_store_allows_it() {
     let text = "zoo replicated\npuzzle \"Miss it.\"\ngoal linearizable broken\nput x=1 -> R1\nget x -> R2";
     let attempt = Attempt::solved(Puzzle::new(&parse_schedule(text).unwrap()).unwrap().unwrap().into());
-    assert_eq!(
-        attempt.culprit().map(|culprit| (culprit.step, culprit.node)),
-        Some((1, NodeId(1)))
-    );
+
+    let culprit = attempt.culprit().unwrap();
+    assert_eq!(culprit.step, 1);
+    assert_eq!(culprit.node, NodeId(1));
 }
 
 #[test]
@@ -227,16 +241,16 @@ fn a_puzzle_in_which_time_would_pass_is_refused() {
         let error = parse_schedule(&format!("{TWO_VOTES}\n{line}")).unwrap_err().to_string();
         assert!(error.contains("time stands still"), "{error}");
     }
-    assert!(
-        parse_schedule("zoo raft\nallow reboot\nrun 1s")
-            .unwrap_err()
-            .to_string()
-            .contains("need a `puzzle`")
-    );
-    assert!(
-        parse_schedule("zoo raft\ncard vote")
-            .unwrap_err()
-            .to_string()
-            .contains("voted-for")
-    );
+}
+
+#[test]
+fn allowed_moves_need_a_puzzle() {
+    let error = parse_schedule("zoo raft\nallow reboot\nrun 1s").unwrap_err();
+    assert!(error.to_string().contains("need a `puzzle`"), "{error}");
+}
+
+#[test]
+fn an_unknown_field_of_a_card_is_refused_with_a_known_one() {
+    let error = parse_schedule("zoo raft\ncard vote").unwrap_err();
+    assert!(error.to_string().contains("voted-for"), "{error}");
 }

@@ -1,7 +1,6 @@
 //! Tests of the puzzles, the still pictures and the labs. Those of the book's scenes are in `book/code`.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
-#![cfg(not(target_arch = "wasm32"))]
 
 mod board;
 #[path = "../../tests/support/drawing.rs"]

@@ -1,16 +1,23 @@
 //! The game of orders against the definitions: random histories of a real store, and all permutations of each.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use kvs_draw::figure::order::draw_with_sliders;
 use kvs_draw::order::{OrderGame, OrderMove, OrderStatus};
 use kvs_draw::player::Player;
 use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
-use kvs_process::model::{KVSOperation, Outcome as Reply};
+use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::store::Guarantee;
 use kvs_sim::schedule::OrderTask;
 use kvs_sim::{History, HistoryEvent, Operation};
 
+use crate::drawing::attribute;
 use crate::support::parse_schedule;
 
+/// The number of operations in a random history.
+const OPERATIONS: usize = 6;
+
+/// A linear congruential generator, with the constants of Knuth's MMIX.
 struct Dice(u64);
 
 impl Dice {
@@ -33,7 +40,7 @@ fn random_scene(seed: u64) -> (Scene, History) {
     ];
     lines.extend(OrderTask::GUARANTEES.map(|guarantee| format!("order {} \"Find it.\": \"Yes.\"", guarantee.name())));
     lines.push("links R1 | R3 latency-max=2s".into());
-    for number in 0..6 {
+    for number in 0..OPERATIONS {
         let key = ["x", "x", "y"][dice.roll(3)];
         let request = if dice.roll(5) < 2 {
             format!("put {key}={number}")
@@ -41,6 +48,7 @@ fn random_scene(seed: u64) -> (Scene, History) {
             format!("get {key}")
         };
         lines.push(format!("C{}: {request} -> R{}", number % 3 + 1, dice.roll(3) + 1));
+        // After each round, wait longer than a round trip, so that all clients have their replies.
         lines.push(format!(
             "run {}ms",
             if number % 3 == 2 { 410 } else { 1 + dice.roll(250) }
@@ -62,7 +70,7 @@ fn scene(text: &str) -> Result<Scene, String> {
 fn value(operation: &Operation) -> Option<String> {
     match (operation.op(), &operation.ended.as_ref().unwrap().outcome) {
         (KVSOperation::Put(_, value), _) => Some(value.to_string()),
-        (_, Reply::Ok(response)) => response.values().unwrap().first().map(ToString::to_string),
+        (_, Outcome::Ok(response)) => response.values().unwrap().first().map(ToString::to_string),
         _ => panic!("no reply"),
     }
 }
@@ -71,7 +79,8 @@ fn value(operation: &Operation) -> Option<String> {
 fn keeps_rules(guarantee: Guarantee, history: &History, order: &[usize]) -> bool {
     let when = |event| history.events().iter().position(|each| *each == event);
     let must_precede = |first: usize, second: usize| {
-        let (one, other) = (&history.operations()[first], &history.operations()[second]);
+        let one = &history.operations()[first];
+        let other = &history.operations()[second];
         let in_session = one.client() == other.client() && first < second;
         match guarantee {
             Guarantee::Linearizability => when(HistoryEvent::Returned(first)) < when(HistoryEvent::Called(second)),
@@ -88,7 +97,7 @@ fn keeps_rules(guarantee: Guarantee, history: &History, order: &[usize]) -> bool
 
 /// Whether a single copy gives the same replies in this order: to all clients, or to that of one operation.
 fn explains(history: &History, order: &[usize], reader: Option<&Operation>) -> bool {
-    let mut copy = std::collections::BTreeMap::new();
+    let mut copy = BTreeMap::new();
     for operation in order.iter().map(|index| &history.operations()[*index]) {
         let held = copy.entry(operation.op().key()).or_insert(None);
         if operation.op().is_write() {
@@ -115,60 +124,55 @@ fn permutations(count: usize) -> Vec<Vec<usize>> {
 fn assert_shows_order(game: &OrderGame) {
     let root = draw_with_sliders(game, 360.0);
     let sliders = &root.children[root.children.len() - game.order().len()..];
-    let x = |bar: &usize| {
-        sliders[*bar]
-            .attributes
-            .iter()
-            .find(|(name, _)| *name == "cx")
-            .unwrap()
-            .1
-            .parse()
-            .unwrap()
-    };
-    let places: Vec<f64> = game.order().iter().map(x).collect();
-    assert!(
-        places.is_sorted() && places.iter().all(|x| (46.0..360.0).contains(x)),
-        "{places:?}"
-    );
+    let places: Vec<f64> = game
+        .order()
+        .iter()
+        .map(|bar| attribute(&sliders[*bar], "cx").parse().unwrap())
+        .collect();
+    assert!(places.is_sorted(), "{places:?}");
+    assert!(places.iter().all(|x| (46.0..360.0).contains(x)), "{places:?}");
+}
+
+fn holds_by_brute_force(guarantee: Guarantee, history: &History, orders: &[Vec<usize>]) -> bool {
+    let allowed: Vec<_> = orders
+        .iter()
+        .filter(|order| keeps_rules(guarantee, history, order))
+        .collect();
+    let exists = |reader| allowed.iter().any(|order| explains(history, order, reader));
+    match guarantee {
+        Guarantee::CausalMemory => history.operations().iter().all(|operation| exists(Some(operation))),
+        _ => exists(None),
+    }
 }
 
 #[test]
 fn the_game_the_checker_and_brute_force_agree() {
-    let (all, mut kinds) = (permutations(6), std::collections::BTreeSet::new());
+    let all = permutations(OPERATIONS);
+    let mut kinds = BTreeSet::new();
     for seed in 0..300 {
         let (scene, history) = random_scene(seed);
+
         for game in &scene.games {
-            let guarantee = game.task().guarantee;
-            let allowed: Vec<_> = all
-                .iter()
-                .filter(|order| keeps_rules(guarantee, &history, order))
-                .collect();
-            let exists = |reader| allowed.iter().any(|order| explains(&history, order, reader));
-            let holds = match guarantee {
-                Guarantee::CausalMemory => history.operations().iter().all(|operation| exists(Some(operation))),
-                _ => exists(None),
-            };
-            let (mut denied, mut shown) = (game.clone(), game.clone());
+            let holds = holds_by_brute_force(game.task().guarantee, &history, &all);
+
+            let mut denied = game.clone();
             denied.play(OrderMove::ClaimNoOrder);
+            let expected = if holds {
+                OrderStatus::Refuted
+            } else {
+                OrderStatus::Solved
+            };
+            assert_eq!(denied.status(), expected, "seed {seed}");
+
+            let mut shown = game.clone();
             shown.play(OrderMove::ShowSolution);
-            assert_eq!(
-                denied.status(),
-                if holds {
-                    OrderStatus::Refuted
-                } else {
-                    OrderStatus::Solved
-                },
-                "seed {seed}"
-            );
-            assert_eq!(
-                (shown.is_valid(), shown.status()),
-                (holds, OrderStatus::SolutionShown),
-                "seed {seed}"
-            );
+            assert_eq!(shown.is_valid(), holds, "seed {seed}");
+            assert_eq!(shown.status(), OrderStatus::SolutionShown, "seed {seed}");
             assert_shows_order(&shown);
         }
         kinds.insert(scene.games.iter().filter(|game| game.has_order()).count());
     }
+
     assert_eq!(
         kinds.len(),
         4,
@@ -176,25 +180,37 @@ fn the_game_the_checker_and_brute_force_agree() {
     );
 }
 
+fn random_move(dice: &mut Dice) -> OrderMove {
+    let bar = dice.roll(OPERATIONS);
+    // A drag can overshoot by a tenth at either end.
+    let fraction = dice.roll(120) as f64 / 100.0 - 0.1;
+    match dice.roll(3) {
+        0 => OrderMove::Drag(bar, fraction),
+        1 => OrderMove::Earlier(bar),
+        _ => OrderMove::Later(bar),
+    }
+}
+
+fn arrange_with_keys(game: &mut OrderGame, goal: &[usize]) {
+    for (position, bar) in goal.iter().enumerate() {
+        for _ in position..game.order().iter().position(|other| other == bar).unwrap() {
+            game.play(OrderMove::Earlier(*bar));
+        }
+    }
+}
+
 #[test]
 fn no_move_breaks_the_rules_and_the_keys_reach_every_order() {
-    let all = permutations(6);
+    let all = permutations(OPERATIONS);
     for seed in 0..30 {
-        let ((scene, history), mut dice) = (random_scene(seed), Dice(seed));
+        let (scene, history) = random_scene(seed);
+        let mut dice = Dice(seed);
+
         for mut game in scene.games {
             let guarantee = game.task().guarantee;
             for _ in 0..40 {
-                let (bar, fraction) = (
-                    dice.roll(6),
-                    f64::from(u8::try_from(dice.roll(120)).unwrap()) / 100.0 - 0.1,
-                );
-                game.play(
-                    [
-                        OrderMove::Drag(bar, fraction),
-                        OrderMove::Earlier(bar),
-                        OrderMove::Later(bar),
-                    ][dice.roll(3)],
-                );
+                game.play(random_move(&mut dice));
+
                 assert!(keeps_rules(guarantee, &history, game.order()), "seed {seed}: {game:?}");
                 assert_shows_order(&game);
                 if guarantee != Guarantee::CausalMemory {
@@ -206,12 +222,9 @@ fn no_move_breaks_the_rules_and_the_keys_reach_every_order() {
                 }
                 assert!(game.is_over() || !game.is_valid());
             }
+
             for goal in all.iter().filter(|order| keeps_rules(guarantee, &history, order)) {
-                for (position, bar) in goal.iter().enumerate() {
-                    for _ in position..game.order().iter().position(|other| other == bar).unwrap() {
-                        game.play(OrderMove::Earlier(*bar));
-                    }
-                }
+                arrange_with_keys(&mut game, goal);
                 assert_eq!(game.order(), goal, "seed {seed}");
             }
         }
@@ -234,6 +247,7 @@ fn a_point_leaves_its_bar_only_without_real_time() {
             game.describe_wrong_read().as_deref(),
             Some("C2 got nothing, but at that point x holds 1.")
         );
+
         game.play(OrderMove::Drag(1, 0.0));
         game.play(OrderMove::Drag(0, 1.0));
         assert_eq!(game.status(), outcome);
@@ -242,19 +256,14 @@ fn a_point_leaves_its_bar_only_without_real_time() {
 
 #[test]
 fn a_key_pushes_the_points_that_must_stay_ahead() {
-    let game = scene(&format!("{STALE}C2: get y -> R3 expect none"))
-        .unwrap()
-        .games
-        .remove(1);
-    let after = |moves: &[OrderMove]| {
-        let mut game = game.clone();
-        for action in moves {
-            game.play(*action);
-        }
-        game.order().to_vec()
-    };
-    assert_eq!(after(&[OrderMove::Earlier(2)]), [1, 2, 0]);
-    assert_eq!(after(&[OrderMove::Earlier(2), OrderMove::Later(1)]), [0, 1, 2]);
+    let mut scene = scene(&format!("{STALE}C2: get y -> R3 expect none")).unwrap();
+    let game = &mut scene.games[1];
+
+    game.play(OrderMove::Earlier(2));
+    assert_eq!(game.order(), [1, 2, 0]);
+
+    game.play(OrderMove::Later(1));
+    assert_eq!(game.order(), [0, 1, 2]);
 }
 
 #[test]
@@ -276,5 +285,9 @@ fn a_history_that_the_board_cannot_show_is_an_error() {
 fn the_lines_of_the_games_are_printed() {
     let schedule = parse_schedule(STALE).unwrap();
     assert_eq!(parse_schedule(&schedule.to_string()).unwrap().header, schedule.header);
+}
+
+#[test]
+fn a_guarantee_that_is_not_about_order_has_no_game() {
     assert!(parse_schedule(&STALE.replace("linearizable", "durable")).is_err());
 }

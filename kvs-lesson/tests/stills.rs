@@ -1,6 +1,6 @@
 //! Snapshot tests: compares the classes, positions and texts in pictures of every store with reviewed ones.
 //!
-//! `INSTA_UPDATE=always cargo test -p kvs-draw stills` regenerates them. Read the diff before you commit it.
+//! `INSTA_UPDATE=always cargo test -p kvs-lesson stills` regenerates them. Read the diff before you commit it.
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
@@ -89,6 +89,7 @@ fn pictures_match_the_approved_ones() {
         let outcome = parse_schedule(text)
             .unwrap_or_else(|error| panic!("{name}: {error}"))
             .run(&mut ());
+
         assert_eq!(outcome.failure, None, "{name}");
         let mut player = Player::new(outcome.recording.clone());
         let _changes = player.apply(Command::Seek(outcome.end)).expect("a seek");

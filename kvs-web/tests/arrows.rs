@@ -40,7 +40,6 @@ fn arrows(schedule: &str) -> Vec<String> {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn an_arrow_is_a_message_of_the_run() {
     let faults = "traffic every 50ms keys 2 reads 50%\nrun 1s\ncut ONE | OTHER\nrun 2s\nheal\ncrash ONE\nrun 2s\n\
                   restart ONE\nrun 5s\n";

@@ -40,6 +40,7 @@ fn assert_thinks(text: &str, beginning: &str) {
 fn a_client_explains_its_reasoning_only_after_a_retry() {
     assert_eq!(thought("zoo versioned\nput x=a @0"), None);
     assert_eq!(thought("zoo versioned\nput x=a @0 expect ok"), None);
+
     let lost = "zoo versioned\nhold Response S1->C1\nput x=a @0\nrun 350ms";
     assert_thinks(lost, "No reply. I can't tell whether my first request arrived");
     assert_thinks(
@@ -51,6 +52,7 @@ fn a_client_explains_its_reasoning_only_after_a_retry() {
 #[test]
 fn an_unsent_request_cannot_have_been_executed() {
     let begun = "zoo versioned request-loss=100%\nput x=a @0\n";
+
     assert_thinks(begun, "I dropped this request before sending it");
     assert_thinks(
         &format!("{begun}run 350ms"),
@@ -61,15 +63,21 @@ fn an_unsent_request_cannot_have_been_executed() {
 }
 
 #[test]
-fn every_outcome_of_a_put_is_explained() {
+fn a_conflict_after_a_retry_leaves_the_outcome_unknown() {
     let maybe = "zoo versioned\ndrop next Response S1->C1\nput x=a @0 expect unknown-closed";
     assert_thinks(
         maybe,
         "Version conflict: the key exists now. Either my first request or another client did that",
     );
+
     let second = "zoo versioned\nput x=a @0 expect ok\ndrop next Response S1->C1\nput x=b @1 expect unknown-closed";
     assert_thinks(second, "Version conflict: v1 has been replaced.");
+}
+
+#[test]
+fn a_refusal_of_a_request_that_was_sent_once_is_certain() {
     let refused = "zoo versioned\nput x=a @0 expect ok\nput x=b @0 expect refused";
+
     assert_thinks(
         refused,
         "The request was refused: the key exists now. I sent it only once",
@@ -78,16 +86,32 @@ fn every_outcome_of_a_put_is_explained() {
         "zoo versioned\nput x=a @3 expect refused",
         "The key doesn't exist, and I sent the request only once.",
     );
+}
+
+#[test]
+fn a_put_that_never_gets_a_reply_is_explained() {
     let silence = "zoo versioned reply-loss=100%\nput x=a @0 expect unknown";
     assert_thinks(silence, "I have asked ");
+}
+
+#[test]
+fn a_conflict_may_come_from_a_duplicate_in_the_network() {
     let copies = "zoo versioned assume-no-dup=off\nput x=a @0 expect ok\nput x=b @0 expect unknown-closed";
     assert_thinks(
         copies,
         "Version conflict: the key exists now. The network may have copied",
     );
+}
+
+#[test]
+fn a_client_notices_that_the_server_has_restarted() {
     let restart = "zoo versioned engine=flat-file\nput x=a @0 expect ok\nhold Request C1->S1\nput x=b @0\n\
                 crash S1\nrestart S1\nrelease Request C1->S1\nrun 90ms";
     assert_thinks(restart, "The server has restarted since my first request.");
+}
+
+#[test]
+fn false_recovery_takes_a_conflict_for_its_own_write() {
     let liar = "zoo versioned recovery=false-recovery\ndrop next Response S1->C1\nput x=a @0 expect ok";
     assert_thinks(
         liar,

@@ -2,29 +2,37 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::panic::Location;
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_process::message::Traffic;
 use kvs_process::process::SourceLine;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Recording, TraceEvent};
 use kvs_web::model::code;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::start::Start;
 
-/// Returns the name of the function in which a line is, and the line's text.
-fn read(line: SourceLine) -> (String, String) {
+/// A line of source code, and the function that it is in.
+#[derive(Debug)]
+struct Code {
+    function: String,
+    text: String,
+}
+
+fn read(line: SourceLine) -> Code {
     let SourceLine::Compiled(place) = line else {
         panic!("the line is unknown")
     };
     let source = fs::read_to_string(format!("{}/../{}", env!("CARGO_MANIFEST_DIR"), place.file())).unwrap();
     let lines: Vec<&str> = source.lines().take(place.line() as usize).collect();
     let (_, signature) = lines.iter().rev().find_map(|line| line.split_once("fn ")).unwrap();
-    (
-        signature.split(['(', '<']).next().unwrap().into(),
-        lines.last().unwrap().trim().into(),
-    )
+    Code {
+        function: signature.split(['(', '<']).next().unwrap().into(),
+        text: lines.last().unwrap().trim().into(),
+    }
 }
 
 fn at_end_of(schedule: &str) -> GuidedPlayer {
@@ -33,69 +41,82 @@ fn at_end_of(schedule: &str) -> GuidedPlayer {
 }
 
 fn function_of(run: &GuidedPlayer) -> String {
-    read(code::latest(run).unwrap().line).0
+    read(code::latest(run).unwrap().line).function
+}
+
+/// The calls that send a message.
+const SENDING: [&str; 14] = [
+    ".transmit(",
+    ".send(",
+    ".send_common(",
+    ".send_to_all(",
+    ".send_durably(",
+    ".send_append_reply(",
+    ".broadcast(",
+    "ask(",
+    ".execute(",
+    ".read(",
+    ".answer(",
+    ".reply(",
+    ".redirect(",
+    ".refuse(",
+];
+
+fn run_with_a_restart(config: ClusterConfig) -> Player {
+    let first = config.server_ids().next().unwrap();
+    let mut player = Player::new(Recording::new(config, 1));
+    let traffic = Traffic {
+        every: Span::from_ms(200),
+        keys: 3,
+        reads_percent: 50,
+    };
+    for input in [
+        Input::Traffic(Some(traffic)),
+        Input::Crash(first),
+        Input::Restart(first),
+    ] {
+        let _changes = player.apply(Command::input(input)).unwrap();
+        let _changes = player.apply(Command::Seek(player.now() + Span::from_secs(3))).unwrap();
+        player.finish_seek();
+    }
+    player
+}
+
+fn assert_sends(place: &'static Location<'static>, kind: &str) {
+    let Code { function, text } = read(SourceLine::Compiled(place));
+    assert!(
+        SENDING.iter().any(|call| text.contains(call)),
+        "{place} doesn't send {kind}: {text}"
+    );
+    assert!(!place.file().contains("context"), "{place} only forwards");
+    assert!(
+        !["send_to_all", "reply", "redirect"].contains(&&*function),
+        "{place} only forwards"
+    );
+    // The messages of clerks, and those of examples, have other names on the page.
+    if let Some((_, named)) = text.split_once(" Message::")
+        && kind != "Message"
+    {
+        assert!(named.starts_with(kind), "{place} doesn't send {kind}: {text}");
+    }
 }
 
 #[test]
 fn every_message_of_every_store_has_a_line_that_sends_it() {
-    const SENDING: [&str; 14] = [
-        ".transmit(",
-        ".send(",
-        ".send_common(",
-        ".send_to_all(",
-        ".send_durably(",
-        ".send_append_reply(",
-        ".broadcast(",
-        "ask(",
-        ".execute(",
-        ".read(",
-        ".answer(",
-        ".reply(",
-        ".redirect(",
-        ".refuse(",
-    ];
     for store in crate::library().catalog().stores() {
-        let config = store.config();
-        let first = config.server_ids().next().unwrap();
-        let mut player = Player::new(Recording::new(config, 1));
-        let traffic = Traffic {
-            every: Span::from_ms(200),
-            keys: 3,
-            reads_percent: 50,
-        };
-        for input in [
-            Input::Traffic(Some(traffic)),
-            Input::Crash(first),
-            Input::Restart(first),
-        ] {
-            let _changes = player.apply(Command::input(input)).unwrap();
-            let _changes = player.apply(Command::Seek(player.now() + Span::from_secs(3))).unwrap();
-            player.finish_seek();
-        }
+        let player = run_with_a_restart(store.config());
+
         let mut seen = BTreeSet::new();
         for entry in player.trace() {
             let TraceEvent::Sent { message, .. } = &entry.event else {
                 continue;
             };
-            let (kind, SourceLine::Compiled(place)) = (message.kind(), entry.line) else {
+            let kind = message.kind();
+            let SourceLine::Compiled(place) = entry.line else {
                 panic!("{}: {message:?} has no line", store.name)
             };
-            if !seen.insert((kind.clone(), place)) {
-                continue;
-            }
-            let (function, text) = read(entry.line);
-            assert!(
-                SENDING.iter().any(|call| text.contains(call)),
-                "{place} doesn't send {kind}: {text}"
-            );
-            assert!(!place.file().contains("context"), "{place} only forwards");
-            assert!(
-                !["send_to_all", "reply", "redirect"].contains(&&*function),
-                "{place} only forwards"
-            );
-            // The messages of clerks, and those of examples, have other names on the page.
-            if let Some((_, named)) = text.split_once(" Message::").filter(|_| kind != "Message") {
-                assert!(named.starts_with(&*kind), "{place} doesn't send {kind}: {text}");
+            if seen.insert((kind.clone(), place)) {
+                assert_sends(place, &kind);
             }
         }
         assert!(seen.len() >= 2, "{} has sent {seen:?}", store.name);
@@ -106,18 +127,16 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
 fn code_follows_a_merge_and_skips_the_gossip_after_it() {
     let mut run = at_end_of("zoo replicated values=set\nadd milk -> R1 expect ok\nrun 5s");
     let ran = code::latest(&run).unwrap();
-    assert!(read(ran.line).1.contains("store.merge("), "{:?}", read(ran.line));
-    assert!(
-        ran.description.contains(" gets ") && ran.description.contains("milk") && !ran.is_upcoming,
-        "{}",
-        ran.description
-    );
+    assert!(read(ran.line).text.contains("store.merge("), "{:?}", read(ran.line));
+    assert!(ran.description.contains(" gets "), "{}", ran.description);
+    assert!(ran.description.contains("milk"), "{}", ran.description);
+    assert!(!ran.is_upcoming, "{}", ran.description);
 
     let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
     let _changes = run.apply(Command::Play).unwrap();
     let ran = code::latest(&run).unwrap();
     assert!(ran.is_upcoming);
-    assert_eq!(read(ran.line).0, "serve");
+    assert_eq!(read(ran.line).function, "serve");
 }
 
 #[test]
@@ -131,15 +150,14 @@ fn a_figure_ends_with_the_code_of_its_last_reply() {
 fn heartbeats_are_skipped_unless_the_user_steps_to_them() {
     let mut run = at_end_of("zoo raft\nput x=1 expect ok\nrun 3s");
     assert_eq!(function_of(&run), "apply");
+
     let mut stepped = BTreeSet::new();
     for _ in 0..20 {
         let _changes = run.apply(Command::StepForward).unwrap();
         stepped.insert(function_of(&run));
     }
-    assert!(
-        stepped.contains("send_entries") && stepped.contains("on_append_entries"),
-        "{stepped:?}"
-    );
+    assert!(stepped.contains("send_entries"), "{stepped:?}");
+    assert!(stepped.contains("on_append_entries"), "{stepped:?}");
 }
 
 #[test]
@@ -156,10 +174,12 @@ fn a_selected_message_has_its_line_until_it_arrives() {
     let id = (0..100)
         .find_map(|_| run.apply(Command::StepForward).ok().and_then(|_| candidate(&run)))
         .unwrap();
+
     assert_eq!(
-        read(code::sending_line(&run.player, id).unwrap().line).0,
+        read(code::sending_line(&run.player, id).unwrap().line).function,
         "start_election"
     );
+
     let _changes = run.apply(Command::Seek(run.player.now() + Span::from_secs(1))).unwrap();
     assert!(code::sending_line(&run.player, id).is_none());
 }
@@ -168,8 +188,6 @@ fn a_selected_message_has_its_line_until_it_arrives() {
 fn only_safety_rules_that_are_off_are_named() {
     assert_eq!(code::rules_off(&at_end_of("zoo replicated journal=on replicas=5")), "");
     let rules = code::rules_off(&at_end_of("zoo raft vote-once=off"));
-    assert!(
-        rules.starts_with("vote-once=off ") && rules.lines().count() == 1,
-        "{rules}"
-    );
+    assert!(rules.starts_with("vote-once=off "), "{rules}");
+    assert_eq!(rules.lines().count(), 1, "{rules}");
 }

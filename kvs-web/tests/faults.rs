@@ -26,7 +26,7 @@ struct Reader(GuidedPlayer);
 
 impl Reader {
     fn open(store: &str) -> Self {
-        let library = crate::zoo::library();
+        let library = crate::page::library();
         let Ok(PageRoute::Run(start)) = PageRoute::parse(store, library) else {
             panic!("{store} is no run")
         };

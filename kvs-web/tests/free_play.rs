@@ -10,12 +10,13 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::{Fate, Input};
 
 use crate::drawing::attribute;
+use crate::page::{ALICE_PUTS, ALICE_READS, Page, library};
 use crate::picture::{center, drag, find, misfits_in, texts};
-use crate::zoo::{Page, library};
 
 /// The size of the stage on screens of 390 × 700, 1366 × 768 and 1920 × 1080 pixels.
-const SIZES: [(f64, f64); 3] = [(369.0, 444.0), (1022.0, 476.0), (1458.0, 740.0)];
-const OTHER_SIZES: [&str; 4] = [
+const SIZES: [(f64, f64); 3] = [(369.0, 444.0), LAPTOP, (1458.0, 740.0)];
+const LAPTOP: (f64, f64) = (1022.0, 476.0);
+const LARGER_STORES: [&str; 4] = [
     "linearizable?replicas=5&f=2",
     "replicated?replicas=12",
     "raft?replicas=5&clients=3",
@@ -41,17 +42,17 @@ impl Lecturer {
     }
 
     fn picture(&self) -> Element {
-        let run = &self.page.0;
+        let run = &self.page.run;
         Stage::new(&run.player, &run.stage_options(), self.size.0, self.size.1).draw(&self.interaction)
     }
 
     fn click(&mut self, part: StagePart) {
-        self.apply(part.intent(&self.page.0.player, &self.page.0.stage_options()));
+        self.apply(part.intent(&self.page.run.player, &self.page.run.stage_options()));
     }
 
     fn drag(&mut self, part: StagePart, points: &[Point]) {
-        let options = self.page.0.stage_options();
-        let stage = Stage::new(&self.page.0.player, &options, self.size.0, self.size.1);
+        let options = self.page.run.stage_options();
+        let stage = Stage::new(&self.page.run.player, &options, self.size.0, self.size.1);
         // The points are in the picture's coordinates, which a large stage magnifies.
         let picture = stage.draw(&self.interaction);
         let width: f64 = attribute(&picture, "viewBox")
@@ -74,13 +75,11 @@ impl Lecturer {
     /// Presses Next, and waits until the picture rests.
     fn next(&mut self) {
         self.page.apply(Command::StepForward);
-        while self.page.0.player.is_playing() {
-            let _changes = self.page.0.advance(250.0, || true).unwrap();
-        }
+        self.page.play_until_pause(250.0);
     }
 
     fn improvise(&mut self, random: &mut Stream) {
-        let player = &self.page.0.player;
+        let player = &self.page.run.player;
         let config = player.config();
         let server = NodeId(random.choose(config.servers));
         let client = NodeId(config.servers + random.choose(config.clients));
@@ -110,7 +109,7 @@ fn no_text_overlaps_or_is_cut_off_and_no_server_moves_in_random_play() {
         .stores()
         .iter()
         .map(|store| store.name)
-        .chain(OTHER_SIZES);
+        .chain(LARGER_STORES);
     let places =
         |picture: &Element| Vec::from_iter(texts(picture, "server name").iter().map(|name| center(picture, name)));
     let mut found = Vec::new();
@@ -130,39 +129,41 @@ fn no_text_overlaps_or_is_cut_off_and_no_server_moves_in_random_play() {
                 break;
             }
         }
+
         assert_eq!(places(&lecturer.picture()), first_places, "{store} at {size:?}");
     }
+
     assert!(found.is_empty(), "{}", found.join("\n"));
 }
 
 #[test]
 fn a_pause_lasts_through_faults_and_requests_until_play() {
-    let mut lecturer = Lecturer::new("raft", SIZES[1]);
+    let mut lecturer = Lecturer::new("raft", LAPTOP);
     for part in [
         StagePart::Power(NodeId(0)),
-        StagePart::Button(0),
+        StagePart::Button(ALICE_PUTS),
         StagePart::Power(NodeId(1)),
     ] {
         lecturer.click(part);
-        assert!(!lecturer.page.0.player.is_playing(), "{part:?}");
+        assert!(!lecturer.page.run.player.is_playing(), "{part:?}");
     }
 
     lecturer.page.apply(Command::TogglePlay);
     lecturer.click(StagePart::Power(NodeId(0)));
-    assert!(lecturer.page.0.player.is_playing());
+    assert!(lecturer.page.run.player.is_playing());
 }
 
 #[test]
 fn the_message_of_the_current_step_can_be_dropped_after_it_has_arrived() {
-    let mut lecturer = Lecturer::new("local", SIZES[1]);
-    lecturer.click(StagePart::Button(0));
-    assert!(!lecturer.page.0.headline().contains("now has"));
+    let mut lecturer = Lecturer::new("local", LAPTOP);
+    lecturer.click(StagePart::Button(ALICE_PUTS));
+    assert!(!lecturer.page.run.headline().contains("now has"));
     lecturer.next();
-    assert!(lecturer.page.0.headline().contains("now has"));
+    assert!(lecturer.page.run.headline().contains("now has"));
     assert_eq!(texts(&lecturer.picture(), "Berlin values"), ["tea"]);
     assert_eq!(texts(&lecturer.picture(), "message"), ["put tea"]);
 
-    let id = lecturer.page.0.player.followed().unwrap().step().unwrap().id;
+    let id = lecturer.page.run.player.followed().unwrap().step().unwrap().id;
     lecturer
         .page
         .apply(Command::input(Input::Message { id, fate: Fate::Drop }));
@@ -173,60 +174,62 @@ fn the_message_of_the_current_step_can_be_dropped_after_it_has_arrived() {
 fn the_time_bar_marks_a_new_leader_only_once_it_leads() {
     let mut page = Page::open("linearizable");
     let count = |page: &Page, ending| {
-        milestones(&page.0.player)
+        milestones(&page.run.player)
             .iter()
             .filter(|mark| mark.words.ends_with(ending))
             .count()
     };
-    let leader = page.0.player.names().node("Proposer1").unwrap();
+    let leader = page.run.player.names().node("Proposer1").unwrap();
     page.apply(Command::input(Input::Crash(leader)));
     assert_eq!([count(&page, "Proposer1 crashes"), count(&page, "leads")], [1, 1]);
 
-    page.apply(Command::Seek(page.0.player.now() + Span::from_secs(5)));
+    page.apply(Command::Seek(page.run.player.now() + Span::from_secs(5)));
     assert_eq!(count(&page, "leads"), 2);
 }
 
 #[test]
 fn a_step_after_a_rewind_is_told() {
-    let mut lecturer = Lecturer::new("local", SIZES[1]);
+    let mut lecturer = Lecturer::new("local", LAPTOP);
     lecturer.page.apply(Command::Seek(Time::ZERO + Span::from_ms(3_001)));
     lecturer.next();
-    let told = lecturer.page.0.headline();
-    assert!(told.contains("Berlin") && told.contains("Alice"), "{told}");
+    let told = lecturer.page.run.headline();
+
+    assert!(told.contains("Berlin"), "{told}");
+    assert!(told.contains("Alice"), "{told}");
 }
 
 #[test]
 fn the_time_bar_marks_a_request_that_follows_a_move_during_a_pause() {
-    let mut lecturer = Lecturer::new("replicated", SIZES[1]);
+    let mut lecturer = Lecturer::new("replicated", LAPTOP);
     lecturer.page.apply(Command::Seek(Time::ZERO + Span::from_secs(10)));
     let picture = lecturer.picture();
-    let alice = lecturer.page.0.player.names().node("Alice").unwrap();
+    let alice = lecturer.page.run.player.names().node("Alice").unwrap();
 
     lecturer.drag(
         StagePart::Node(alice),
         &["Alice", "Tokyo"].map(|name| center(&picture, name)),
     );
-    lecturer.click(StagePart::Button(0));
+    lecturer.click(StagePart::Button(ALICE_PUTS));
 
-    let marks = milestones(&lecturer.page.0.player);
+    let marks = milestones(&lecturer.page.run.player);
     let newest: Vec<&str> = marks.iter().take(3).map(|mark| mark.words.as_str()).collect();
     assert_eq!(newest, ["Alice writes", "Alice moves", "Bob writes"]);
 }
 
 #[test]
 fn a_second_request_of_a_waiting_client_is_told_after_the_failover() {
-    let mut lecturer = Lecturer::new("raft", SIZES[1]);
-    let player = &lecturer.page.0.player;
+    let mut lecturer = Lecturer::new("raft", LAPTOP);
+    let player = &lecturer.page.run.player;
     let leads = |server: &NodeId| player.world().node(*server).status().leads;
     let leader = player.config().server_ids().find(leads).unwrap();
-    lecturer.click(StagePart::Button(0));
+    lecturer.click(StagePart::Button(ALICE_PUTS));
     lecturer.click(StagePart::Power(leader));
-    lecturer.click(StagePart::Button(1));
+    lecturer.click(StagePart::Button(ALICE_READS));
 
     let mut told = Vec::new();
     for _ in 0..20 {
         lecturer.next();
-        told.push(lecturer.page.0.headline());
+        told.push(lecturer.page.run.headline());
     }
 
     let position = |words: &str| told.iter().position(|line| line.contains(words)).expect(words);
@@ -243,7 +246,7 @@ fn a_client_who_is_added_later_is_on_one_side_of_the_wall() {
         value: "3".into(),
     });
 
-    let player = &page.0.player;
+    let player = &page.run.player;
     let [carol, lima, tokyo] = ["Carol", "Lima", "Tokyo"].map(|name| player.names().node(name).unwrap());
     assert!(player.world().is_cut(carol, tokyo));
     assert!(!player.world().is_cut(carol, lima));
@@ -251,17 +254,17 @@ fn a_client_who_is_added_later_is_on_one_side_of_the_wall() {
 
 #[test]
 fn a_duplicated_request_is_told_with_what_its_server_makes_of_the_copy() {
-    let mut lecturer = Lecturer::new("local", SIZES[1]);
-    lecturer.click(StagePart::Button(0));
+    let mut lecturer = Lecturer::new("local", LAPTOP);
+    lecturer.click(StagePart::Button(ALICE_PUTS));
     lecturer.next();
-    let id = lecturer.page.0.player.followed().unwrap().step().unwrap().id;
+    let id = lecturer.page.run.player.followed().unwrap().step().unwrap().id;
 
     let fate = Fate::Duplicate;
     lecturer.page.apply(Command::input(Input::Message { id, fate }));
 
-    let step = lecturer.page.0.headline();
+    let step = lecturer.page.run.headline();
     assert!(step.contains("delivers it twice"), "{step}");
-    let conclusion = &lecturer.page.0.player.followed().unwrap().path.conclusion;
+    let conclusion = &lecturer.page.run.player.followed().unwrap().path.conclusion;
     assert!(
         conclusion.contains("gets another copy of `put cart=tea`"),
         "{conclusion}"
@@ -271,20 +274,20 @@ fn a_duplicated_request_is_told_with_what_its_server_makes_of_the_copy() {
 
 #[test]
 fn a_stall_is_told_with_the_slot_that_the_leader_is_waiting_for() {
-    let mut lecturer = Lecturer::new("linearizable", SIZES[1]);
+    let mut lecturer = Lecturer::new("linearizable", LAPTOP);
     for name in ["Acceptor1", "Acceptor2"] {
-        let acceptor = lecturer.page.0.player.names().node(name).unwrap();
+        let acceptor = lecturer.page.run.player.names().node(name).unwrap();
         lecturer.click(StagePart::Power(acceptor));
     }
 
     // Alice's put, with which the store opens, is the first after Bob's in slot 1.
-    let conclusion = &lecturer.page.0.fault.as_ref().unwrap().story.conclusion;
+    let conclusion = &lecturer.page.run.fault.as_ref().unwrap().story.conclusion;
     assert!(conclusion.contains("To commit slot 2,"), "{conclusion}");
 }
 
 #[test]
 fn values_get_their_key_once_there_is_a_second_key() {
-    let lecturer = Lecturer::new("sharded", SIZES[1]);
+    let lecturer = Lecturer::new("sharded", LAPTOP);
 
     let values = texts(&lecturer.picture(), "Lima values");
 

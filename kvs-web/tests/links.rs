@@ -2,6 +2,7 @@
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
+use kvs_draw::player::statements::parse_command;
 use kvs_lesson::share;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
@@ -42,11 +43,10 @@ fn open(attributes: &[(&str, &str)]) -> GuidedPlayer {
 fn a_link_keeps_the_names_the_figure_and_what_is_hidden() {
     let run = open(&[("schedule", STALE_READ)]);
     let again = open(&[("run", &run.link())]);
+
     assert_eq!(again.player.recording(), run.player.recording());
-    assert_eq!(
-        (again.figure, again.hidden()),
-        (Some(Figure::Time), &["R3".to_owned(), "Digest".to_owned()][..])
-    );
+    assert_eq!(again.figure, Some(Figure::Time));
+    assert_eq!(again.hidden(), ["R3", "Digest"]);
 }
 
 #[test]
@@ -56,15 +56,11 @@ fn a_schedule_ends_at_the_step_that_is_shown() {
     // Some of these steps end between the events of an instant.
     for _ in 0..40 {
         let text = run.schedule().to_string();
-        assert!(
-            !text.contains("crash") && text.contains("figure time\nhide R3 Digest\n"),
-            "{text}"
-        );
+        assert!(!text.contains("crash"), "{text}");
+        assert!(text.contains("figure time\nhide R3 Digest\n"), "{text}");
         let outcome = parse_schedule(&text).unwrap().run(&mut ());
-        assert_eq!(
-            (outcome.end, outcome.recording.inputs().len()),
-            (run.player.now(), run.player.inputs_done())
-        );
+        assert_eq!(outcome.end, run.player.now());
+        assert_eq!(outcome.recording.inputs().len(), run.player.inputs_done());
         let _changes = run.apply(Command::StepBack).unwrap();
     }
 }
@@ -91,10 +87,9 @@ fn a_new_name_changes_nothing_else() {
             value: "S1:Paris".into(),
         })
         .unwrap();
-    assert_eq!(
-        (run.player.recording().inputs(), run.player.names().iter().next()),
-        (&before[..], Some("Paris"))
-    );
+
+    assert_eq!(run.player.recording().inputs(), &before[..]);
+    assert_eq!(run.player.names().iter().next(), Some("Paris"));
 }
 
 #[test]
@@ -104,46 +99,46 @@ fn a_link_may_repeat_replay_any_number_of_times() {
     assert!(start.autoplay);
 }
 
+fn fresh_player() -> Player {
+    let (recording, _) = share::decode("replicated?seed=3", crate::library().catalog()).expect("a store");
+    Player::new(recording)
+}
+
 #[test]
 fn a_link_opens_the_exact_step() {
-    let mut player = Player::new(
-        share::decode("replicated?seed=3", crate::library().catalog())
-            .expect("a store")
-            .0,
-    );
-    let moves = kvs_draw::player::statements::parse_command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
+    let mut player = fresh_player();
+    let moves = parse_command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
     for command in [moves, Command::Seek(Time::ZERO), Command::StepBack] {
         let _changes = player.apply(command).expect("it is done");
     }
     let run = GuidedPlayer::new(player, crate::library().catalog());
-    let (player, start) = (
-        &run.player,
-        Start::parse([("run", &*run.link())], crate::library()).expect("it is one of ours"),
-    );
-    assert_eq!((start.at, start.steps_back), (Time::ZERO, 1));
+    let player = &run.player;
+    let start = Start::parse([("run", &*run.link())], crate::library()).expect("it is one of ours");
+
+    assert_eq!(start.at, Time::ZERO);
+    assert_eq!(start.steps_back, 1);
+
     let mut again = Player::new(start.recording);
     for command in [Command::Seek(start.at), Command::StepsBack(start.steps_back)] {
         let _changes = again.apply(command).expect("it is done");
     }
-    assert_eq!((again.progress(), again.now()), (player.progress(), player.now()));
+    assert_eq!(again.progress(), player.progress());
+    assert_eq!(again.now(), player.now());
 }
 
 #[test]
 fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
-    let mut player = Player::new(
-        share::decode("replicated?seed=3", crate::library().catalog())
-            .expect("a store")
-            .0,
-    );
+    let mut player = fresh_player();
     player.set_pauses_at_violations(true);
     let moves = "cut R1 | R2 R3; C1: put x=1 -> R1; run 1s; C2: get x -> R3; run 1s";
-    let moves = kvs_draw::player::statements::parse_command(&player, moves).expect("moves");
+    let moves = parse_command(&player, moves).expect("moves");
     for command in [moves, Command::Seek(Time::ZERO), Command::Play] {
         let _changes = player.apply(command).expect("it is done");
     }
     while player.is_playing() {
         let _changes = player.advance(16.0);
     }
+
     let run = GuidedPlayer::new(player, crate::library().catalog());
     let player = &run.player;
     let link = run.link();

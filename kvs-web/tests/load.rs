@@ -8,7 +8,6 @@ use kvs_web::model::work::WorkerReport;
 use kvs_web::model::work::load::load_curve;
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_store_has_a_limit_unless_its_clients_send_one_request_at_a_time() {
     for store in crate::library().catalog().stores() {
         let found = capacity(&with_service_times(&store.config()));
@@ -24,12 +23,20 @@ fn load_curve_rises_until_the_server_is_overloaded() {
     let WorkerReport::Load(curve) = &report else {
         panic!("{report:?}")
     };
-    assert_eq!((curve.limit, &*curve.limited_by), (200, "the server"));
-    let (first, last) = (&curve.points[0], &curve.points[curve.points.len() - 1]);
-    assert!(!first.is_overloaded() && last.is_overloaded());
-    let median = |point: &kvs_web::model::work::load::CurvePoint| point.latency_ms.map(|latency| latency.p50);
-    assert!(median(first) < Some(150), "{first:?}");
+
+    assert_eq!(curve.limit, 200);
+    assert_eq!(&*curve.limited_by, "the server");
+
+    let first = &curve.points[0];
+    let last = &curve.points[curve.points.len() - 1];
+    assert!(!first.is_overloaded());
+    assert!(last.is_overloaded());
+
+    let median_ms = first.latency_ms.map(|latency| latency.p50);
+    assert!(median_ms < Some(150), "{first:?}");
+
     // The point leads to its run.
     let (recording, at) = share::decode(&first.run, crate::library().catalog()).expect("a link");
-    assert_eq!((recording.inputs().len(), at), (1, Time::from_us(14_000_000)));
+    assert_eq!(recording.inputs().len(), 1);
+    assert_eq!(at, Time::from_us(14_000_000));
 }

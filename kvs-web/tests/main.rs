@@ -1,8 +1,8 @@
 //! Tests of the page that run without a browser.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
-#![cfg(not(target_arch = "wasm32"))]
 
+mod anomalies;
 mod arrows;
 mod clerks;
 mod code;
@@ -21,8 +21,10 @@ mod long_runs;
 mod names;
 mod openings;
 mod options;
+mod page;
 #[path = "../../tests/support/picture.rs"]
 mod picture;
+mod players;
 mod scene_draft;
 mod scenes;
 #[path = "../../tests/support/schedule.rs"]

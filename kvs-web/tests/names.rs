@@ -28,10 +28,9 @@ fn texts_name_the_nodes_as_the_page_shows_them() {
 fn a_schedule_from_the_page_runs_elsewhere_and_has_the_same_link() {
     let recording = on_page().run(&mut ()).recording;
     let text = Schedule::from_recording(&recording).to_string();
-    assert!(
-        text.contains("crash Tokyo") && text.contains("Bob: put x=1 -> Lima"),
-        "{text}"
-    );
+    assert!(text.contains("crash Tokyo"), "{text}");
+    assert!(text.contains("Bob: put x=1 -> Lima"), "{text}");
+
     let elsewhere = parse_schedule(&text).expect("a schedule").run(&mut ()).recording;
     assert_eq!(
         share::encode(&elsewhere, Time::ZERO),

@@ -31,10 +31,9 @@ fn the_expectations_of_each_opening_hold() {
 fn each_store_opens_with_a_caption_and_buttons_that_get_replies() {
     for store in crate::library().catalog().stores() {
         let mut run = open(store.name);
-        assert!(
-            run.caption().is_some() && run.player.config().name() == store.name,
-            "{store:?}"
-        );
+        assert!(run.caption().is_some(), "{store:?}");
+        assert_eq!(run.player.config().name(), store.name, "{store:?}");
+
         let _changes = run.apply(Command::input(Input::HealAll)).unwrap();
         for button in run.stage_options().buttons {
             assert_eq!(button.call.to, None, "{store:?}: an option can remove this server");
@@ -46,6 +45,7 @@ fn each_store_opens_with_a_caption_and_buttons_that_get_replies() {
                 "{store:?}: {button:?}"
             );
         }
+
         assert_eq!(run.caption(), None, "{store:?}: the run is the reader's");
     }
 }
@@ -62,10 +62,10 @@ fn a_link_keeps_the_buttons_of_the_story_also_with_other_options() {
     run.player.finish_seek();
     let linked = open(&run.link());
     let first = &linked.stage_options().buttons[0];
-    assert_eq!(
-        (first.client.0, first.call.op.to_string(), linked.caption()),
-        (5, "put price=10".into(), None)
-    );
+
+    assert_eq!(first.client.0, 5);
+    assert_eq!(first.call.op.to_string(), "put price=10");
+    assert_eq!(linked.caption(), None);
 }
 
 #[test]
@@ -75,6 +75,7 @@ fn a_caption_stays_until_the_reader_has_done_what_it_asks_for() {
         let _changes = run.apply(Command::input(input)).unwrap();
         assert!(run.headline().contains("power button twice"));
     }
+
     let _changes = run
         .apply(Command::input(run.stage_options().buttons[1].input(&run.player)))
         .unwrap();
@@ -93,5 +94,6 @@ fn each_experiment_of_an_opening_adds_to_the_run() {
             assert!(run.player.recording().inputs().len() > inputs, "{tried:?}");
         }
     }
+
     assert_eq!(tried, ["Three write at once", "Lose a reply", "Stress test"]);
 }

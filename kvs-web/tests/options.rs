@@ -34,6 +34,7 @@ fn changed(schedule: &str, name: &'static str, value: &str) -> Vec<String> {
 #[test]
 fn a_changed_option_repeats_the_requests_and_faults() {
     let cut = "zoo replicated\ncut R1 | R2 R3\nC1: put x=1 -> R1 expect ok\nrun 5s\nC2: get x -> R3 expect none";
+
     assert_eq!(changed(cut, "values", "lww"), ["ok", "none"]);
     assert_eq!(
         changed(cut, "replicas", "5"),

@@ -16,7 +16,7 @@ use kvs_web::model::scene_draft::{SceneDraft, preview};
 use kvs_web::model::zoo::PRESETS;
 use kvs_web::model::zoo::opening::preset_start;
 
-use crate::zoo::library;
+use crate::page::library;
 
 /// Plays in the zoo, at the pace of a person.
 struct Author(GuidedPlayer);

@@ -2,7 +2,6 @@
 
 use super::solutions::independent::server;
 
-#[ignore = "slow: the second tier runs it"]
 // ANCHOR: test
 #[test]
 fn passes_the_lab() -> Result<(), Box<dyn std::error::Error>> {

@@ -101,61 +101,61 @@ fn the_stores_of_the_chapters_pass_the_scripts() {
     assert_passes_scripts(&PAXOS, 3, &kvs_book::paxos::server().try_into().unwrap(), 1..=1);
 }
 
+/// Checks that each test of the first part has the same result for both forms of a file.
+#[track_caller]
+fn assert_same_verdicts(lab: &Lab, text: &ClusterConfig, compiled: &ClusterConfig, passes: bool) {
+    for test in lab.parts[0].tests {
+        let reason = |store| lab.grade(test, store, 1, None).err().map(|failure| failure.reason());
+        let expected = reason(compiled);
+        assert_eq!(reason(text), expected, "{}", test.name);
+        assert_eq!(expected.is_none(), passes, "{}: {expected:?}", test.name);
+    }
+}
+
 #[test]
-fn a_file_gets_the_same_verdicts_as_text_and_compiled() {
-    for (lab, text, compiled, passes) in [
-        (&RAFT, load(RAFT.skeleton), skeletons::raft::server().try_into(), false),
-        (
-            &PAXOS,
-            load(PAXOS.skeleton),
-            skeletons::paxos::server().try_into(),
-            false,
-        ),
-        (&RAFT, raft_with(&[]), solutions::planted::server().try_into(), true),
-        (&PAXOS, paxos_with(&[]), solutions::paxos::server().try_into(), true),
+fn a_skeleton_fails_for_the_same_reasons_as_text_and_compiled() {
+    for (lab, compiled) in [
+        (&RAFT, skeletons::raft::server().try_into()),
+        (&PAXOS, skeletons::paxos::server().try_into()),
     ] {
-        let compiled = compiled.unwrap();
-        for test in lab.parts[0].tests {
-            let reason = |store| lab.grade(test, store, 1, None).err().map(|failure| failure.reason());
-            assert_eq!(
-                (reason(&text), reason(&compiled).is_none()),
-                (reason(&compiled), passes),
-                "{}",
-                test.name
-            );
-        }
+        assert_same_verdicts(lab, &load(lab.skeleton), &compiled.unwrap(), false);
+    }
+}
+
+#[test]
+fn a_solution_passes_as_text_and_compiled() {
+    for (lab, text, compiled) in [
+        (&RAFT, raft_with(&[]), solutions::planted::server().try_into()),
+        (&PAXOS, paxos_with(&[]), solutions::paxos::server().try_into()),
+    ] {
+        assert_same_verdicts(lab, &text, &compiled.unwrap(), true);
     }
 }
 
 #[test]
 fn a_file_cannot_pass_by_claiming_less() {
-    for (old, new, test, words) in [
-        (
-            "Survives::AnyMinority",
-            "Survives::TransientFaults",
-            "random_crashes",
-            "must say `surviving",
-        ),
-        (
-            ".claiming(linearizable)",
-            ".without_clients()",
-            "random_crashes",
-            "without_clients",
-        ),
-        ("snapshot-after", "compact-after", "short_logs", "needs the option"),
-    ] {
-        assert_fails(&RAFT, test, &load(&replaced(INDEPENDENT, old, new)), words);
-    }
+    let fragile = replaced(INDEPENDENT, "Survives::AnyMinority", "Survives::TransientFaults");
+    assert_fails(&RAFT, "random_crashes", &load(&fragile), "must say `surviving");
+
+    let without_clients = replaced(INDEPENDENT, ".claiming(linearizable)", ".without_clients()");
+    assert_fails(&RAFT, "random_crashes", &load(&without_clients), "without_clients");
+
+    let without_option = replaced(INDEPENDENT, "snapshot-after", "compact-after");
+    assert_fails(&RAFT, "short_logs", &load(&without_option), "needs the option");
+}
+
+#[test]
+fn a_file_is_graded_with_the_cluster_and_guarantee_of_the_lab() {
     let modest = replaced(include_str!("solutions/paxos.rs"), ".claiming(linearizable)", "");
     let modest = replaced(&modest, "Servers::new(3)", "Servers::new(1).option(\"clients\", 1)");
     let store = planted(&modest, &[solutions::paxos::Change::ReadsLocally]);
+
     for test in ["stale_read", "random_crashes"] {
         assert_fails(&PAXOS, test, &store, "not linearizable");
     }
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_scripts_allow_other_correct_rafts() {
     use Change::*;
     for changes in [
@@ -177,7 +177,6 @@ fn the_scripts_allow_other_correct_rafts() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn a_part_needs_nothing_of_later_ones() {
     use Change::*;
     let mut naive = kvs_book::raft::server();
@@ -191,6 +190,7 @@ fn a_part_needs_nothing_of_later_ones() {
     ] {
         naive = naive.option(rule, "off");
     }
+
     assert_passes_scripts(&RAFT, 2, &naive.try_into().unwrap(), 1..=10);
     assert_passes_scripts(&RAFT, 3, &raft_with(&[NoDisk, NoClientTable, RefusesRetries]), 1..=1);
     assert_passes_scripts(&RAFT, 5, &raft_with(&[NoSnapshots]), 1..=1);
@@ -204,25 +204,21 @@ fn assert_passes_all(lab: &Lab, config: &ClusterConfig) {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn our_raft_passes_all_parts() {
     assert_passes_all(&RAFT, &raft_with(&[]));
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn an_independent_raft_passes_all_parts() {
     assert_passes_all(&RAFT, &load(INDEPENDENT));
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn our_paxos_passes_all_parts() {
     assert_passes_all(&PAXOS, &paxos_with(&[]));
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn raft_fails_without_any_of_its_fourteen_rules() {
     for (rule, test, words) in [
         ("majority-elects", "majority_elects", "only S2 has voted"),
@@ -251,7 +247,6 @@ fn raft_fails_without_any_of_its_fourteen_rules() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn raft_fails_with_other_mistakes_of_safety() {
     use Change::*;
     for (mistake, test, words) in [
@@ -287,7 +282,6 @@ fn raft_fails_with_other_mistakes_of_safety() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn raft_fails_on_one_server_and_with_mistakes_of_liveness() {
     use Change::*;
     for (mistake, test, words) in [
@@ -320,7 +314,6 @@ fn raft_fails_on_one_server_and_with_mistakes_of_liveness() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn paxos_fails_without_any_of_its_rules() {
     use solutions::paxos::Change::*;
     for (mistake, test, words) in [
@@ -348,10 +341,9 @@ fn a_report_tells_a_snapshot_from_a_loss() {
         .grade(named(&RAFT, "far_behind"), &store, 1, None)
         .unwrap_err()
         .to_string();
-    assert!(
-        report.contains("snapshot up to entry 2") && !report.contains("drops"),
-        "{report}"
-    );
+
+    assert!(report.contains("snapshot up to entry 2"), "{report}");
+    assert!(!report.contains("drops"), "{report}");
     assert!(
         report.contains("S1: leader in term 1, log [], committed up to 2"),
         "{report}"
@@ -368,6 +360,7 @@ fn the_instructions_list_each_test_with_its_part_and_link() {
             lab.name
         );
         let text = std::fs::read_to_string(path).unwrap().replace(".md#", ".html#");
+
         for (number, part) in (1..).zip(lab.parts) {
             let links: Vec<_> = part
                 .tests

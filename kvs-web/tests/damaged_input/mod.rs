@@ -80,8 +80,7 @@ fn check(folder: &str, property: fn(&[u8])) {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
-fn schedules() {
+fn damaged_schedules_are_rejected_or_usable() {
     for folder in [
         "tests/damaged_input/samples/schedule",
         "../kvs-sim/tests/schedules",
@@ -92,16 +91,16 @@ fn schedules() {
 }
 
 #[test]
-fn histories() {
+fn damaged_histories_are_rejected_or_usable() {
     check("tests/damaged_input/samples/foreign", properties::foreign);
 }
 
 #[test]
-fn links() {
+fn damaged_links_are_rejected_or_usable() {
     check("tests/damaged_input/samples/link", properties::link);
 }
 
 #[test]
-fn options() {
+fn damaged_options_are_rejected_or_usable() {
     check("tests/damaged_input/samples/options", properties::options);
 }

@@ -34,11 +34,8 @@ pub(super) fn schedule(data: &[u8]) {
             .collect::<Vec<_>>()
     };
     assert_eq!(statements(&again), statements(&schedule), "{printed}");
-    assert_eq!(
-        (&again.config, again.seed),
-        (&schedule.config, schedule.seed),
-        "{printed}"
-    );
+    assert_eq!(again.config, schedule.config, "{printed}");
+    assert_eq!(again.seed, schedule.seed, "{printed}");
     if is_small(&schedule.config) && schedule.lines.iter().all(is_short) && schedule.lines.len() < 100 {
         let _outcome = schedule.run(&mut ());
     }
@@ -101,7 +98,8 @@ pub(super) fn link(data: &[u8]) {
     let made = share::encode(&recording, at);
     let (again, at_again) =
         share::decode(&made, crate::library().catalog()).unwrap_or_else(|error| panic!("{error}\n{made}"));
-    assert_eq!((&again, at_again), (&recording, at), "{made}");
+    assert_eq!(again, recording, "{made}");
+    assert_eq!(at_again, at, "{made}");
     if is_small(&recording.config)
         && recording.inputs().len() < 200
         && recording.inputs().iter().all(|(_, input)| is_slow(input))

@@ -1,0 +1,117 @@
+//! Two stores side by side.
+
+mod actions;
+mod differences;
+
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
+use kvs_draw::stage::{Intent, StagePart};
+use kvs_process::process::NodeId;
+use kvs_process::store::ClusterConfig;
+use kvs_process::time::Span;
+use kvs_sim::{Input, Links, Recording};
+use kvs_web::model::compare::{ComparisonEvent, Runs, Side};
+use kvs_web::model::guide::GuidedPlayer;
+use kvs_web::model::route::PageRoute;
+use kvs_web::model::start::Start;
+
+use crate::page::library;
+
+/// A reader in front of the page.
+struct Reader(Runs);
+
+impl Reader {
+    fn open(fragment: &str) -> Self {
+        match PageRoute::parse(fragment, library()) {
+            Ok(PageRoute::Run(start)) => Self::visit(&start),
+            other => panic!("{fragment} leads to {other:?}"),
+        }
+    }
+
+    fn visit(start: &Start) -> Self {
+        let mut run = GuidedPlayer::new(Player::new(start.recording.clone()), library().catalog());
+        run.stops_at_anomalies = true;
+        let mut runs = Runs::new(run);
+        let _changes = runs.open(start).unwrap();
+        runs.finish_seek();
+        Self(runs)
+    }
+
+    fn compare_with(&mut self, store: ClusterConfig) {
+        let _changes = self.0.change_comparison(ComparisonEvent::Add(Box::new(store))).unwrap();
+    }
+
+    fn player(&self, side: Side) -> &Player {
+        &self.0.side(side).player
+    }
+
+    fn apply(&mut self, side: Side, command: Command) {
+        let _changes = self.0.apply(side, command).unwrap();
+        self.0.finish_seek();
+    }
+
+    fn node(&self, side: Side, name: &str) -> NodeId {
+        self.player(side).names().node(name).expect(name)
+    }
+
+    fn click(&mut self, side: Side, part: StagePart) {
+        let run = self.0.side(side);
+        if let Some(Intent::Apply(inputs)) = part.intent(&run.player, &run.stage_options()) {
+            self.apply(side, Command::Inputs(inputs));
+        }
+    }
+
+    /// Presses a button on the first side, and lets a second pass.
+    fn press(&mut self, button: usize) {
+        self.click(Side::First, StagePart::Button(button));
+        self.wait(Span::from_secs(1));
+    }
+
+    fn toggle_power(&mut self, side: Side, name: &str) {
+        self.click(side, StagePart::Power(self.node(side, name)));
+    }
+
+    fn draw_wall_around(&mut self, side: Side, names: &[&str]) {
+        let inside: Vec<NodeId> = names.iter().map(|name| self.node(side, name)).collect();
+        let outside = self
+            .player(side)
+            .world()
+            .node_ids()
+            .filter(|node| !inside.contains(node));
+        let wall = Links::Between(vec![outside.collect(), inside.clone()]);
+        self.apply(side, Command::input(Input::Cut(wall)));
+    }
+
+    fn wait(&mut self, span: Span) {
+        self.apply(Side::First, Command::Seek(self.player(Side::First).now() + span));
+    }
+
+    fn play(&mut self, frames: u32) {
+        for _ in 0..frames {
+            let _changes = self.0.advance(100.0, || true).unwrap();
+        }
+    }
+
+    fn names_of(&self, side: Side, matches: impl Fn(&Player, NodeId) -> bool) -> Vec<&str> {
+        let player = self.player(side);
+        let nodes = player.world().node_ids().filter(|node| matches(player, *node));
+        nodes.map(|node| player.names().name(node)).collect()
+    }
+
+    fn cut_off_from(&self, side: Side, name: &str) -> Vec<&str> {
+        let from = self.node(side, name);
+        self.names_of(side, |player, node| player.world().is_cut(from, node))
+    }
+
+    fn down(&self, side: Side) -> Vec<&str> {
+        self.names_of(side, |player, node| !player.world().is_up(node))
+    }
+
+    fn recordings(&self) -> [Recording; 2] {
+        Side::BOTH.map(|side| self.player(side).recording().clone())
+    }
+}
+
+fn store(name: &str) -> ClusterConfig {
+    library().catalog().get(name).config()
+}
