@@ -63,18 +63,19 @@ fn store<P: AsyncProcess>() -> Servers<Tokio<P>> {
 #[track_caller]
 fn assert_fails<T: std::fmt::Debug>(result: Result<T, Error>, reason: &str) {
     let error = result.unwrap_err();
-    println!("{error}");
-    assert!(error.failure().unwrap().reason().contains(reason));
+    assert!(
+        error.failure().is_some_and(|failure| failure.reason().contains(reason)),
+        "expected `{reason}`: {error}"
+    );
 }
 
 #[test]
 fn only_a_store_that_awaits_its_disk_survives_crashes() {
     let check = |hunt: Hunt| hunt.without(Fault::Duplicate).check(Guarantee::Linearizability);
     let summary = check(hunt(&store::<Primary<RIGHT>>()).runs(50)).unwrap();
-    assert!(
-        summary.answered * 3 > summary.requests && summary.served_without == Some(0),
-        "{summary}"
-    );
+    assert!(summary.answered * 3 > summary.requests, "too few replies: {summary}");
+    assert_eq!(summary.served_without, Some(0), "{summary}");
+
     assert_fails(check(hunt(&store::<Primary<NO_SYNC>>())), "not linearizable");
 }
 
@@ -96,6 +97,7 @@ fn a_copy_of_a_call_is_handled_again() {
     cluster.messages().from(NodeId(1)).to(NodeId(0)).hold().unwrap();
     assert_eq!(cluster.client("Alice").at(NodeId(1)).put("x", "1"), Err(Error::Unknown));
     cluster.messages().from(NodeId(1)).repeat().unwrap();
+
     for _ in 0..2 {
         cluster.client("Bob").at(NodeId(0)).put("x", "2").unwrap();
         cluster.messages().from(NodeId(1)).deliver().unwrap();
@@ -137,29 +139,8 @@ impl<const TEST: u8> AsyncProcess for Probe<TEST> {
 
     async fn on_request(&self, Request { id, op, .. }: Request, cx: &AsyncContext<Self>) {
         match TEST {
-            KEEPS_TIME => {
-                let (start, wall) = (Instant::now(), cx.wall_clock());
-                for _ in 0..200 {
-                    tokio::spawn(yield_now()).await.unwrap();
-                }
-                assert_eq!(cx.wall_clock(), wall, "a step lasts until all tasks wait");
-                sleep(Duration::from_millis(25)).await;
-                assert_eq!(start.elapsed(), Duration::from_millis(25));
-                assert!((Span::from_ms(24)..=Span::from_ms(36)).contains(&cx.wall_clock().since(wall)));
-            }
-            ORDERS_TIMERS => {
-                let ms = Duration::from_millis;
-                for short in 1..8 {
-                    assert!(timeout(ms(short), sleep(ms(short + 1))).await.is_err());
-                    // The task sets its second timer only when the first has fired.
-                    let task = tokio::spawn(async move {
-                        sleep(ms(1)).await;
-                        yield_now().await;
-                        sleep(ms(short)).await;
-                    });
-                    assert!(timeout(ms(short + 2), task).await.is_ok());
-                }
-            }
+            KEEPS_TIME => check_clock(cx).await,
+            ORDERS_TIMERS => check_order_of_timers().await,
             WAKES_LATE => {
                 let start = Instant::now();
                 sleep(Duration::from_secs(5)).await;
@@ -215,6 +196,33 @@ impl<const TEST: u8> Drop for Probe<TEST> {
     }
 }
 
+async fn check_clock<P: AsyncProcess>(cx: &AsyncContext<P>) {
+    let start = Instant::now();
+    let wall = cx.wall_clock();
+    for _ in 0..200 {
+        tokio::spawn(yield_now()).await.unwrap();
+    }
+    assert_eq!(cx.wall_clock(), wall, "a step lasts until all tasks wait");
+
+    sleep(Duration::from_millis(25)).await;
+    assert_eq!(start.elapsed(), Duration::from_millis(25));
+    assert!((Span::from_ms(24)..=Span::from_ms(36)).contains(&cx.wall_clock().since(wall)));
+}
+
+async fn check_order_of_timers() {
+    let ms = Duration::from_millis;
+    for short in 1..8 {
+        assert!(timeout(ms(short), sleep(ms(short + 1))).await.is_err());
+        // The task sets its second timer only when the first has fired.
+        let task = tokio::spawn(async move {
+            sleep(ms(1)).await;
+            yield_now().await;
+            sleep(ms(short)).await;
+        });
+        assert!(timeout(ms(short + 2), task).await.is_ok());
+    }
+}
+
 #[test]
 fn tokio_has_the_clock_of_its_server() {
     let summary = hunt(&store::<Probe<KEEPS_TIME>>())
@@ -239,8 +247,10 @@ fn timers_within_one_tick_fire_in_order() {
 fn no_timer_fires_during_a_pause() {
     let mut cluster = Cluster::new(&store::<Probe<WAKES_LATE>>(), Seed(1)).unwrap();
     cluster.client("Alice").at(NodeId(0)).put("x", "1").unwrap_err();
+
     cluster.pause(NodeId(0)).unwrap();
     cluster.run_for(Duration::from_secs(10)).unwrap();
+
     assert_fails(
         cluster
             .resume(NodeId(0))
@@ -253,6 +263,7 @@ fn no_timer_fires_during_a_pause() {
 fn tasks_that_never_wait_fail_the_run() {
     let mut cluster = Cluster::new(&store::<Probe<YIELDS>>(), Seed(1)).unwrap();
     assert_fails(cluster.client("Alice").get("x"), "stops the simulated clock");
+
     let mut cluster = Cluster::new(&store::<Probe<TALKS_TO_ITSELF>>(), Seed(1)).unwrap();
     assert_fails(cluster.client("Alice").get("x"), "stops the simulated clock");
 }
@@ -296,9 +307,12 @@ fn an_invariant_sees_what_an_action_has_sent() {
         }
     }
     let store = Servers::minimal(3).invariant("never called", is_never_called);
+
     let report = hunt(&store).check_invariants().unwrap_err().to_string();
+
     assert!(
-        report.starts_with("the invariant \"never called\" is broken: called") && report.contains(r#"("calls", 1)"#),
+        report.starts_with("the invariant \"never called\" is broken: called"),
         "{report}"
     );
+    assert!(report.contains(r#"("calls", 1)"#), "{report}");
 }

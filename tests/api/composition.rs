@@ -1,19 +1,12 @@
 //! Parts that fit together combine, and others get a sentence.
 
+use kvs_zoo::Summary;
 use kvs_zoo::backend::{Abd, Backend, Chain, FlatFile, Gossip, Local, PrimaryBackup, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
 use kvs_zoo::routing::{Proxy, Route, Router, Routing};
 use kvs_zoo::values::{Causal, LastWriteWins, Siblings};
 
-use crate::{fails, passes};
-
-fn invalid<T>(result: Result<T, Error>) -> String {
-    match result {
-        Err(Error::Invalid(why)) => why,
-        Err(other) => panic!("{other}"),
-        Ok(_) => panic!("it is accepted"),
-    }
-}
+use crate::{assert_starts_with, fails, invalid, passes};
 
 #[test]
 fn servers_have_the_names_that_the_docs_list() {
@@ -26,6 +19,7 @@ fn servers_have_the_names_that_the_docs_list() {
             .collect::<Vec<_>>()
             .join(" ")
     }
+
     assert_eq!(names(Local), "S1");
     assert_eq!(names::<Siblings>(Gossip::default()), "R1 R2 R3");
     assert_eq!(names::<KeyValue>(Raft), "S1 S2 S3");
@@ -62,74 +56,18 @@ fn only_causal_gossip_is_causal() {
 }
 
 #[test]
-fn mistakes_get_a_sentence() {
-    let local = KVSServer::<KeyValue, _, _>::new(Local, Sticky);
-    let new = |store| Cluster::new(&store, Seed(1));
-    assert!(
-        invalid(new(local.clone().replicas(3))).starts_with("this store has no option `replicas`; it has clients,")
-    );
-    assert!(
-        invalid(new(local.clone().option("colour", "red"))).starts_with("this store has no option `colour`; it has")
-    );
-    assert!(invalid(hunt(&local).check(Guarantee::Convergence)).starts_with("no run of this store can break"));
-
-    let mut cluster = new(local).unwrap();
-    assert_eq!(invalid(cluster.node("C1")), "there is no server C1, only S1");
-    let no_server = "there is no server NodeId(1): the last is NodeId(0)";
-    assert_eq!(invalid(cluster.crash(NodeId(1))), no_server);
-    assert_eq!(invalid(cluster.client("Alice").at(NodeId(1)).get("x")), no_server);
-    assert_eq!(invalid(cluster.restart(NodeId(0))), "the server is already up");
-    assert!(invalid(cluster.client("Alice").get(&"x".repeat(65))).starts_with("a key has at most 64 characters"));
-    (2..=8).for_each(|number| cluster.client(&format!("client {number}")).put("x", "1").unwrap());
-    assert_eq!(
-        invalid(cluster.client("Zoe").get("x")),
-        "Zoe is one client too many: a cluster has 8"
-    );
-}
-
-#[test]
 fn cluster_reports_divergence_and_stale_reads() {
     let store = KVSServer::<LastWriteWins, _, _>::new(Gossip::default(), Sticky);
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
     cluster.cut([NodeId(0)], [NodeId(1), NodeId(2)]).unwrap();
+
     cluster.client("Alice").put("x", "1").unwrap();
     assert_eq!(cluster.settle(), Err(Error::Diverged));
     assert_eq!(cluster.check(Guarantee::Linearizability), Ok(()));
+
     assert_eq!(cluster.client("Bob").get("x"), Ok(None));
-    assert!(
-        cluster
-            .check(Guarantee::Linearizability)
-            .unwrap_err()
-            .failure()
-            .is_some()
-    );
-}
-
-#[test]
-#[ignore = "slow: the second tier runs it"]
-fn failure_of_a_built_in_store_is_a_schedule_that_breaks_the_guarantee() {
-    let store = KVSServer::<KeyValue, _, _>::new(Raft, RoundRobin).local_reads();
-    let failure = fails(hunt(&store).check(Guarantee::Linearizability), "", 6);
-    let report = failure.to_string();
-    let file = report
-        .split([' ', '`'])
-        .find(|word| word.ends_with(&format!("KeyValue-Raft-{}.kvs", failure.seed().0)));
-    let text = std::fs::read_to_string(file.unwrap()).unwrap();
-    assert!(text.contains("linearizable"), "{text}");
-    assert_eq!(
-        kvs_sim::check::play(
-            &kvs_sim::schedule::Schedule::parse(&text, &kvs_core::catalog::built_in()).unwrap(),
-            &mut ()
-        )
-        .failure,
-        None
-    );
-
-    let again = hunt(&store)
-        .seed(failure.seed())
-        .runs(1)
-        .check(Guarantee::Linearizability);
-    assert_eq!(again.unwrap_err().failure(), Some(&failure));
+    let error = cluster.check(Guarantee::Linearizability).unwrap_err();
+    assert!(error.failure().is_some(), "{error}");
 }
 
 #[test]
@@ -140,6 +78,7 @@ fn router_must_choose_a_server_of_the_key() {
             NodeId(0)
         }
     }
+
     let whole = KVSServer::<Siblings, _, _>::new(Gossip::default(), First);
     passes(
         hunt(&whole)
@@ -147,6 +86,7 @@ fn router_must_choose_a_server_of_the_key() {
             .without(Fault::Crash)
             .check(Guarantee::MonotonicReads),
     );
+
     let sharded = KVSServer::<KeyValue, _, _>::new(Sharded::new(12, Local), First);
     fails(
         hunt(&sharded).without_faults().check(Guarantee::Linearizability),
@@ -155,51 +95,54 @@ fn router_must_choose_a_server_of_the_key() {
     );
 }
 
+fn search<V>(backend: impl Backend<V>, router: impl Routing) -> Result<Summary, Error> {
+    hunt(&KVSServer::new(backend, router)).runs(10).check_all()
+}
+
+#[track_caller]
+fn assert_refused<V>(backend: impl Backend<V>, router: impl Routing, reason: &str) {
+    assert_starts_with(&invalid(search(backend, router)), reason);
+}
+
 #[test]
-fn shards_and_routers_work_or_are_refused() {
-    /// Returns the reason why the store is refused. It is empty if the store keeps its guarantees in a few runs.
-    fn refusal<V>(backend: impl Backend<V>, router: impl Routing) -> String {
-        match hunt(&KVSServer::new(backend, router)).runs(10).check_all() {
-            Ok(_) => String::new(),
-            refused => invalid(refused),
-        }
-    }
+fn shards_keep_their_guarantees_behind_a_router_that_fits() {
     let gossip = Gossip::default();
-    for (why, expected) in [
-        (refusal(Sharded::new(2, Local), Proxy), ""),
-        (refusal(Sharded::new(2, Local), RoundRobin), ""),
-        (refusal::<Siblings>(Sharded::new(3, gossip), Proxy), ""),
-        (refusal::<Causal>(Sharded::new(3, gossip), Proxy), ""),
-        (refusal::<Siblings>(gossip, Proxy), "routing=proxy needs shards:"),
-        (
-            refusal::<KeyValue>(Sharded::new(2, Raft), Proxy),
-            "routing=proxy needs shards of one server or",
-        ),
-        (
-            refusal(Sharded::new(2, Abd), Proxy),
-            "routing=proxy needs shards of one server or",
-        ),
-        (
-            refusal::<Siblings>(Sharded::new(2, gossip), Leader),
-            "routing=leader needs",
-        ),
-        (refusal(Sharded::new(0, Local), Proxy), "a store has 1 to 12 shards"),
-        (
-            refusal::<Siblings>(Sharded::new(2, Sharded::new(3, gossip)), Sticky),
-            "shards don't nest",
-        ),
-        (
-            refusal::<KeyValue>(Sharded::new(2, Sharded::new(3, Raft)), Leader),
-            "shards don't nest",
-        ),
-        (
-            refusal(Sharded::new(1, Sharded::new(1, Sharded::new(1, Local))), Proxy),
-            "shards don't nest",
-        ),
-    ] {
-        assert!(
-            why.starts_with(expected) && why.is_empty() == expected.is_empty(),
-            "`{why}`, not `{expected}`"
-        );
-    }
+    search(Sharded::new(2, Local), Proxy).unwrap();
+    search(Sharded::new(2, Local), RoundRobin).unwrap();
+    search::<Siblings>(Sharded::new(3, gossip), Proxy).unwrap();
+    search::<Causal>(Sharded::new(3, gossip), Proxy).unwrap();
+}
+
+#[test]
+fn router_that_does_not_fit_the_backend_is_refused() {
+    let gossip = Gossip::default();
+    assert_refused::<Siblings>(gossip, Proxy, "routing=proxy needs shards:");
+    assert_refused::<KeyValue>(
+        Sharded::new(2, Raft),
+        Proxy,
+        "routing=proxy needs shards of one server or",
+    );
+    assert_refused(
+        Sharded::new(2, Abd),
+        Proxy,
+        "routing=proxy needs shards of one server or",
+    );
+    assert_refused::<Siblings>(Sharded::new(2, gossip), Leader, "routing=leader needs");
+}
+
+#[test]
+fn zero_shards_are_refused() {
+    assert_refused(Sharded::new(0, Local), Proxy, "a store has 1 to 12 shards");
+}
+
+#[test]
+fn nested_shards_are_refused() {
+    let gossip = Gossip::default();
+    assert_refused::<Siblings>(Sharded::new(2, Sharded::new(3, gossip)), Sticky, "shards don't nest");
+    assert_refused::<KeyValue>(Sharded::new(2, Sharded::new(3, Raft)), Leader, "shards don't nest");
+    assert_refused(
+        Sharded::new(1, Sharded::new(1, Sharded::new(1, Local))),
+        Proxy,
+        "shards don't nest",
+    );
 }

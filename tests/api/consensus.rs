@@ -1,10 +1,10 @@
-//! The standard invariants, and the runs that aim at a leader.
+//! The standard invariants of consensus, which are checked on the statuses of the servers.
 
 use kvs_process::store::ClusterConfig;
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{LogEntry, ServerRole, ServerStatus, Term};
 
-use crate::fails;
+use crate::assert_starts_with;
 
 const RIGHT: u8 = 0;
 const TWO_LEADERS: u8 = 1;
@@ -31,9 +31,21 @@ struct Scripted<const BUG: u8> {
 }
 
 impl<const BUG: u8> Scripted<BUG> {
+    fn in_term(&self, role: ServerRole, term: u32) -> ServerStatus<'_> {
+        let mut status = ServerStatus::new(role).in_term(term);
+        if BUG == BALLOT_WITHOUT {
+            status.term = Some(Term::Ballot(kvs_zoo::status::Ballot {
+                num: term,
+                proposer_id: self.me,
+            }));
+        }
+        status
+    }
+
     /// S1 commits three entries. S2 has a snapshot in place of the first one, and follows a second later.
     fn compacted_status(&self) -> ServerStatus<'_> {
-        let (old, new) = ([NodeId(0)], [NodeId(0), NodeId(1)]);
+        let old = [NodeId(0)];
+        let new = [NodeId(0), NodeId(1)];
         let mut log = vec![LogEntry::no_op(), LogEntry::custom(&Some(1)), LogEntry::members(new)];
         let status = ServerStatus::new(ServerRole::Follower);
         match BUG {
@@ -87,35 +99,30 @@ impl<const BUG: u8> Process for Scripted<BUG> {
             RANKED | RANKED_WITHOUT | RANKED_OTHER_ENTRY => return self.ranked_status(),
             _ => {}
         }
-        let (leads, term, log, applied): (bool, u32, &[u32], usize) = match (self.me, self.seconds, BUG) {
-            (0, 0, _) | (0, 1, LEADS_BEFORE_COMMIT) => (true, 1, &[1, 1], 0),
-            (0, 2.., TAKES_BACK) => (true, 1, &[1, 1], 1),
-            (0, 2.., DROPS_ENTRY) => (true, 1, &[1], 2),
-            (0, ..) => (true, 1, &[1, 1], 2),
-            (1, _, LEADS_BEFORE_COMMIT) | (1, 2.., LEADS_WITHOUT | BALLOT_WITHOUT) => (true, 2, &[1], 0),
-            (1, 2.., TWO_LEADERS | MAY_DIVERGE) => (true, 1, &[1, 1], 0),
-            (1, 2.., OTHER_ENTRY) => (false, 2, &[1, 2], 2),
-            (1, 2.., _) => (true, 2, &[1, 1, 2], 1),
-            _ => (false, 1, &[], 0),
+        let status = match (self.me, self.seconds, BUG) {
+            (0, 0, _) | (0, 1, LEADS_BEFORE_COMMIT) => self.in_term(ServerRole::Leader, 1).with_log(no_ops(&[1, 1]), 0),
+            (0, 2.., TAKES_BACK) => self.in_term(ServerRole::Leader, 1).with_log(no_ops(&[1, 1]), 1),
+            (0, 2.., DROPS_ENTRY) => self.in_term(ServerRole::Leader, 1).with_log(no_ops(&[1]), 2),
+            (0, ..) => self.in_term(ServerRole::Leader, 1).with_log(no_ops(&[1, 1]), 2),
+            (1, _, LEADS_BEFORE_COMMIT) | (1, 2.., LEADS_WITHOUT | BALLOT_WITHOUT) => {
+                self.in_term(ServerRole::Leader, 2).with_log(no_ops(&[1]), 0)
+            }
+            (1, 2.., TWO_LEADERS | MAY_DIVERGE) => self.in_term(ServerRole::Leader, 1).with_log(no_ops(&[1, 1]), 0),
+            (1, 2.., OTHER_ENTRY) => self.in_term(ServerRole::Follower, 2).with_log(no_ops(&[1, 2]), 2),
+            (1, 2.., _) => self.in_term(ServerRole::Leader, 2).with_log(no_ops(&[1, 1, 2]), 1),
+            _ => self.in_term(ServerRole::Follower, 1).with_log(no_ops(&[]), 0),
         };
-        let role = if leads {
-            ServerRole::Leader
-        } else {
-            ServerRole::Follower
-        };
-        let log = log.iter().map(|term| LogEntry::no_op().in_term(*term));
-        let mut status = ServerStatus::new(role).in_term(term).with_log(log, applied);
-        if BUG == BALLOT_WITHOUT {
-            status.term = Some(Term::Ballot(kvs_zoo::status::Ballot {
-                num: term,
-                proposer_id: self.me,
-            }));
-        }
+
         ServerStatus {
             may_diverge: BUG == MAY_DIVERGE,
             ..status
         }
     }
+}
+
+/// Returns a log with an entry of each of these terms.
+fn no_ops(terms: &[u32]) -> Vec<LogEntry> {
+    terms.iter().map(|term| LogEntry::no_op().in_term(*term)).collect()
 }
 
 /// Returns the name of the invariant that the search of the page finds broken, with its sentence.
@@ -131,169 +138,58 @@ fn violation<const BUG: u8>() -> String {
 }
 
 #[test]
-fn each_standard_invariant_can_fail() {
+fn two_leaders_of_one_term_break_election_safety() {
+    assert_starts_with(
+        &violation::<TWO_LEADERS>(),
+        "election safety: S2 leads term 1, and so does S1",
+    );
+}
+
+#[test]
+fn different_commits_at_one_index_break_state_machine_safety() {
+    assert_starts_with(
+        &violation::<OTHER_ENTRY>(),
+        "state machine safety: S2 commits entry 2 (no-op, of term 2), but S1 has",
+    );
+    assert_starts_with(
+        &violation::<OTHER_COMMAND>(),
+        "state machine safety: S2 commits entry 2 (Some(2)), but S",
+    );
+    assert_starts_with(
+        &violation::<OTHER_MEMBERS>(),
+        "state machine safety: S2 commits entry 3 (members S1 + members S1 S2), but S",
+    );
+    assert_starts_with(
+        &violation::<RANKED_OTHER_ENTRY>(),
+        "state machine safety: S2 commits entry 1 (no-op, of term 1.2), but S1",
+    );
+}
+
+#[test]
+fn committed_entry_must_stay_committed() {
+    assert_starts_with(
+        &violation::<TAKES_BACK>(),
+        "commits stay: S1 takes back its commit of entry 2",
+    );
+    assert_starts_with(&violation::<DROPS_ENTRY>(), "commits stay: S1 has dropped entry 2");
+}
+
+#[test]
+fn leader_without_a_committed_entry_breaks_leader_completeness() {
     let incomplete = "leader completeness: S2 leads term 2 without entry 2 (no-op, of term 1), which S1 has committed";
-    for (found, expected) in [
-        (
-            violation::<TWO_LEADERS>(),
-            "election safety: S2 leads term 1, and so does S1",
-        ),
-        (
-            violation::<OTHER_ENTRY>(),
-            "state machine safety: S2 commits entry 2 (no-op, of term 2), but S1 has",
-        ),
-        (
-            violation::<TAKES_BACK>(),
-            "commits stay: S1 takes back its commit of entry 2",
-        ),
-        (violation::<DROPS_ENTRY>(), "commits stay: S1 has dropped entry 2"),
-        (violation::<LEADS_WITHOUT>(), incomplete),
-        (violation::<LEADS_BEFORE_COMMIT>(), incomplete),
-        (
-            violation::<OTHER_COMMAND>(),
-            "state machine safety: S2 commits entry 2 (Some(2)), but S",
-        ),
-        (
-            violation::<OTHER_MEMBERS>(),
-            "state machine safety: S2 commits entry 3 (members S1 + members S1 S2), but S",
-        ),
-        (
-            violation::<RANKED_WITHOUT>(),
-            "leader completeness: S2 leads term 1.2 without entry 1 (no-op, of term 1.1)",
-        ),
-        (
-            violation::<RANKED_OTHER_ENTRY>(),
-            "state machine safety: S2 commits entry 1 (no-op, of term 1.2), but S1",
-        ),
-    ] {
-        assert!(found.starts_with(expected), "{found}");
-    }
+    assert_starts_with(&violation::<LEADS_WITHOUT>(), incomplete);
+    assert_starts_with(&violation::<LEADS_BEFORE_COMMIT>(), incomplete);
+    assert_starts_with(
+        &violation::<RANKED_WITHOUT>(),
+        "leader completeness: S2 leads term 1.2 without entry 1 (no-op, of term 1.1)",
+    );
 }
 
 #[test]
 fn standard_invariants_ask_for_no_more_than_a_protocol_promises() {
-    assert_eq!(
-        [
-            violation::<RIGHT>(),
-            violation::<BALLOT_WITHOUT>(),
-            violation::<MAY_DIVERGE>()
-        ],
-        ["", "", ""]
-    );
-    assert_eq!([violation::<COMPACTS>(), violation::<RANKED>()], ["", ""]);
-}
-
-/// One server, which loses its data if it is told to compact it. It never sets a timer.
-#[derive(Clone, Debug)]
-struct Compacting(KeyValue);
-
-#[derive(Clone, Debug, PartialEq)]
-struct Compact;
-
-impl Process for Compacting {
-    type Message = ();
-    type Timer = Compact;
-    type Options = ();
-
-    fn boot(_: &mut Context<'_, Self>) -> Self {
-        Self(KeyValue::default())
-    }
-
-    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
-        cx.reply(request.id, self.0.apply_command(&request.op));
-    }
-
-    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
-
-    fn on_timer(&mut self, Compact: Compact, _: &mut Context<'_, Self>) {
-        self.0 = KeyValue::default();
-    }
-
-    fn actions(&self) -> Vec<Compact> {
-        vec![Compact]
-    }
-}
-
-#[test]
-fn a_search_triggers_the_actions_of_a_process() {
-    let store = Servers::<Compacting>::new(1);
-    let failure = fails(
-        hunt(&store).without_faults().runs(10).check(Guarantee::Linearizability),
-        "not linearizable",
-        3,
-    );
-    assert!(failure.to_string().contains("Compact"), "{failure}");
-}
-
-rules! {
-    enum Rule {
-        /// Applies in term 3.
-        Used = ("used", "Used", "broke the used rule"),
-        /// Is asked, but never applies.
-        Unused = ("unused", "Unused", "broke the unused rule"),
-    }
-}
-
-/// One server that leads three terms. Of its first four entries, one goes into a snapshot, one is committed, one is
-/// replaced and one is cut off.
-#[derive(Clone, Debug)]
-struct Eventful {
-    term: u32,
-}
-
-impl Process for Eventful {
-    type Message = ();
-    type Timer = ();
-    type Options = RuleSet<Rule>;
-
-    fn boot(cx: &mut Context<'_, Self>) -> Self {
-        cx.set_timer((), Duration::from_millis(100));
-        Self { term: 0 }
-    }
-
-    fn on_request(&mut self, _: Request, _: &mut Context<'_, Self>) {}
-
-    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
-
-    fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
-        self.term += 1;
-        if !cx.rule(Rule::Used, self.term == 3) && !cx.rule(Rule::Unused, false) {
-            cx.set_timer((), Duration::from_millis(100));
-        }
-    }
-
-    fn status(&self) -> ServerStatus<'_> {
-        let entry = |term: u32| LogEntry::no_op().in_term(term);
-        let status = ServerStatus::new(ServerRole::Leader).in_term(self.term);
-        match self.term {
-            0 => ServerStatus::new(ServerRole::Follower),
-            1 => status.with_log([1; 4].map(entry), 0),
-            _ => status.with_log_after(1, [1, 2].map(entry), 2),
-        }
-    }
-}
-
-#[test]
-fn a_pass_says_what_has_happened_in_its_runs() {
-    let store = Servers::<Eventful>::new(1);
-    let summary = hunt(&store)
-        .without_faults()
-        .runs(2)
-        .check_invariants()
-        .unwrap()
-        .to_string();
-    let expected = "the runs had 6 elections and 4 dropped entries\n  rules that never applied: unused\n";
-    assert!(summary.contains(expected), "{summary}");
-
-    let store = Servers::<Compacting>::new(1);
-    let coverage = hunt(&store)
-        .without_faults()
-        .runs(10)
-        .check_assertions()
-        .unwrap()
-        .coverage;
-    assert!(
-        coverage.actions() > Some(0) && coverage.elections().is_none(),
-        "{coverage:?}"
-    );
+    assert_eq!(violation::<RIGHT>(), "");
+    assert_eq!(violation::<BALLOT_WITHOUT>(), "");
+    assert_eq!(violation::<MAY_DIVERGE>(), "");
+    assert_eq!(violation::<COMPACTS>(), "");
+    assert_eq!(violation::<RANKED>(), "");
 }

@@ -1,4 +1,4 @@
-//! Storage engines.
+//! A user's storage engine is checked against the contract of `Storage`, and under crashes.
 
 use kvs_core::storage::engine::{
     EmbeddedDbOptions, EmbeddedDbStorage, FlatFileMode, FlatFileOptions, FlatFileStorage, InMemoryStorage,
@@ -9,7 +9,7 @@ use kvs_zoo::engine::{Batch, Engine, Files, Incarnation, KeyRange, OnDisk, Stora
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::{Version, Versioned};
 
-use crate::{fails, passes};
+use crate::{assert_contains, assert_starts_with, fails, passes};
 
 const RIGHT: u8 = 0;
 const NO_SYNC: u8 = 1;
@@ -45,14 +45,10 @@ impl<const BUG: u8> Storage for File<BUG> {
     }
 
     fn scan(&self, files: &dyn Files, range: &KeyRange) -> Result<Vec<(Key, Versioned)>, StorageError> {
-        self.0.scan(
-            files,
-            &if BUG == IGNORES_RANGES {
-                KeyRange::all()
-            } else {
-                range.clone()
-            },
-        )
+        if BUG == IGNORES_RANGES {
+            return self.0.scan(files, &KeyRange::all());
+        }
+        self.0.scan(files, range)
     }
 
     fn batch(&mut self, files: &mut dyn Files, batch: &Batch) -> Result<Vec<Version>, StorageError> {
@@ -71,17 +67,30 @@ impl<const BUG: u8> Storage for File<BUG> {
 fn built_in_engines_keep_the_contract() {
     assert_eq!(check_engine(File::<RIGHT>::open), Ok(()));
     assert_eq!(
-        check_engine(|files, it| EmbeddedDbStorage::open(EmbeddedDbOptions::SMALL, files, it)),
+        check_engine(|files, incarnation| EmbeddedDbStorage::open(EmbeddedDbOptions::SMALL, files, incarnation)),
         Ok(())
     );
 }
 
 #[test]
-fn broken_contracts_are_named() {
-    let why = |result: Result<(), Error>| result.unwrap_err().to_string();
-    assert!(why(check_engine(File::<IGNORES_RANGES>::open)).contains("in a scan of KeyRange"));
-    assert!(why(check_engine(File::<NOT_ATOMIC>::open)).starts_with("the engine breaks the contract"));
-    assert!(why(check_engine(|_, it| Ok(InMemoryStorage::new(it)))).contains("in a scan after opening the store"));
+fn scan_must_keep_to_its_range() {
+    let error = check_engine(File::<IGNORES_RANGES>::open).unwrap_err();
+
+    assert_contains(&error.to_string(), "in a scan of KeyRange");
+}
+
+#[test]
+fn batch_must_be_atomic() {
+    let error = check_engine(File::<NOT_ATOMIC>::open).unwrap_err();
+
+    assert_starts_with(&error.to_string(), "the engine breaks the contract");
+}
+
+#[test]
+fn data_must_survive_reopening() {
+    let error = check_engine(|_, incarnation| Ok(InMemoryStorage::new(incarnation))).unwrap_err();
+
+    assert_contains(&error.to_string(), "in a scan after opening the store");
 }
 
 #[test]

@@ -18,7 +18,6 @@ fn output_of(example: &str) -> String {
 macro_rules! snapshots {
     ($($example:ident),*) => {$(
         #[test]
-        #[ignore = "slow to compile: the second tier runs it"]
         fn $example() {
             insta::assert_snapshot!(output_of(stringify!($example)));
         }
@@ -27,7 +26,6 @@ macro_rules! snapshots {
 
 /// A snapshot can be updated without a look at it.
 #[test]
-#[ignore = "slow to compile: the second tier runs it"]
 fn the_examples_with_a_bug_find_it() {
     for (example, words) in [
         ("cart", "the cart has lost"),

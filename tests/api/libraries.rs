@@ -6,12 +6,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use kvs_process::store::ClusterConfig;
 use kvs_sim::{Input, Recording, Runner};
-use kvs_zoo::Summary;
-use kvs_zoo::backend::Gossip;
 use kvs_zoo::disk::{SharedDisk, SyncContext};
 use kvs_zoo::prelude::*;
 
-use crate::{fails, passes};
+use crate::{assert_starts_with, fails, passes};
 
 const RIGHT: u8 = 0;
 const NO_SYNC: u8 = 1;
@@ -81,41 +79,41 @@ fn a_process_needs_neither_clone_nor_serde_and_can_keep_its_disk() {
     );
 }
 
-#[test]
-fn a_sync_through_a_shared_disk_covers_the_writes_of_earlier_steps() {
-    /// Writes when a request arrives, and replies in a later step. A get returns whether the file exists.
-    #[derive(Debug)]
-    struct Files<const SYNCS: bool>(SharedDisk);
+/// Writes when a request arrives, and replies in a later step. A get returns whether the file exists.
+#[derive(Debug)]
+struct Files<const SYNCS: bool>(SharedDisk);
 
-    impl<const SYNCS: bool> Process for Files<SYNCS> {
-        type Message = ();
-        type Timer = RequestId;
-        type Options = ();
+impl<const SYNCS: bool> Process for Files<SYNCS> {
+    type Message = ();
+    type Timer = RequestId;
+    type Options = ();
 
-        fn boot(cx: &mut Context<'_, Self>) -> Self {
-            Self(cx.shared_disk())
-        }
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        Self(cx.shared_disk())
+    }
 
-        fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
-            if op.is_write() {
-                self.0.with(|disk| disk.append("file", b"1"));
-                cx.set_timer(id, Duration::from_millis(1));
-            } else {
-                let value = self.0.with(|disk| disk.read("file").map(|_| Value::abridged("1")));
-                cx.reply(id, KVSResponse::found(value));
-            }
-        }
-
-        fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
-
-        fn on_timer(&mut self, id: RequestId, cx: &mut Context<'_, Self>) {
-            if SYNCS {
-                self.0.with(|disk| disk.sync("file"));
-            }
-            cx.when_synced().reply(id, KVSResponse::PutOk);
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
+        if op.is_write() {
+            self.0.with(|disk| disk.append("file", b"1"));
+            cx.set_timer(id, Duration::from_millis(1));
+        } else {
+            let value = self.0.with(|disk| disk.read("file").map(|_| Value::abridged("1")));
+            cx.reply(id, KVSResponse::found(value));
         }
     }
 
+    fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
+
+    fn on_timer(&mut self, id: RequestId, cx: &mut Context<'_, Self>) {
+        if SYNCS {
+            self.0.with(|disk| disk.sync("file"));
+        }
+        cx.when_synced().reply(id, KVSResponse::PutOk);
+    }
+}
+
+#[test]
+fn a_sync_through_a_shared_disk_covers_the_writes_of_earlier_steps() {
     fn survives<const SYNCS: bool>() -> bool {
         let store = Servers::<Files<SYNCS>>::minimal(1);
         let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
@@ -124,27 +122,37 @@ fn a_sync_through_a_shared_disk_covers_the_writes_of_earlier_steps() {
         cluster.restart(NodeId(0)).unwrap();
         cluster.client("Alice").get("x").unwrap().is_some()
     }
-    assert_eq!([survives::<true>(), survives::<false>()], [true, false]);
+
+    assert!(survives::<true>());
+    assert!(!survives::<false>());
+}
+
+fn put(run: &mut Runner, client: NodeId, value: &str) {
+    let op = KVSOperation::Put(Key::abridged("x"), Value::abridged(value));
+    run.call(client, op, Span::from_secs(2), &mut ()).unwrap();
+}
+
+/// Returns the memory and the disk of the first server.
+fn state(run: &Runner) -> String {
+    format!("{:?} {:?}", run.world().node(NodeId(0)), run.world().disk(NodeId(0)))
 }
 
 #[test]
 fn a_copy_of_a_world_repeats_the_steps_of_such_a_process() {
     let store = ClusterConfig::try_from(library::<RIGHT>()).unwrap();
     let client = store.client_ids().next().unwrap();
-    let put = |run: &mut Runner, value: &str| {
-        let op = KVSOperation::Put(Key::abridged("x"), Value::abridged(value));
-        run.call(client, op, Span::from_secs(2), &mut ()).unwrap();
-    };
-    let state = |run: &Runner| format!("{:?} {:?}", run.world().node(NodeId(0)), run.world().disk(NodeId(0)));
     let mut run = Runner::new(Recording::new(store, 1), &mut ());
-    put(&mut run, "1");
+    put(&mut run, client, "1");
     run.act(Input::Crash(NodeId(0)), &mut ()).unwrap();
     run.act(Input::Restart(NodeId(0)), &mut ()).unwrap();
-    put(&mut run, "2");
-    let (mut earlier, before) = (run.clone(), state(&run));
-    put(&mut run, "3");
+    put(&mut run, client, "2");
+
+    let mut earlier = run.clone();
+    let before = state(&run);
+    put(&mut run, client, "3");
     assert_eq!(state(&earlier), before);
-    put(&mut earlier, "3");
+
+    put(&mut earlier, client, "3");
     assert_eq!(state(&earlier), state(&run));
 }
 
@@ -154,65 +162,27 @@ fn a_process_that_is_not_deterministic_gets_one_sentence() {
         .check(Guarantee::Linearizability)
         .unwrap_err()
         .to_string();
-    assert!(
-        error.starts_with("your code isn't deterministic (S1 times out") && !error.contains('\n'),
-        "{error}"
-    );
-    let mut cluster = Cluster::new(&library::<OWN_RANDOMNESS>(), Seed(1)).unwrap();
-    cluster.run_for(Duration::from_secs(60)).unwrap();
-    let error = cluster.check(Guarantee::Linearizability).unwrap_err().to_string();
-    assert!(error.starts_with("your code isn't deterministic"), "{error}");
+
+    assert_starts_with(&error, "your code isn't deterministic (S1 times out");
+    assert!(!error.contains('\n'), "{error}");
 }
 
 #[test]
-fn invariants_are_checked_without_a_guarantee() {
-    #[derive(Debug)]
-    struct Mute<const LIMIT: u32>(u32);
+fn a_cluster_notices_that_a_process_is_not_deterministic() {
+    let mut cluster = Cluster::new(&library::<OWN_RANDOMNESS>(), Seed(1)).unwrap();
+    cluster.run_for(Duration::from_secs(60)).unwrap();
 
-    impl<const LIMIT: u32> Process for Mute<LIMIT> {
-        type Message = ();
-        type Timer = ();
-        type Options = ();
+    let error = cluster.check(Guarantee::Linearizability).unwrap_err().to_string();
 
-        fn boot(_cx: &mut Context<'_, Self>) -> Self {
-            Self(0)
-        }
-
-        fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {
-            self.0 += 1;
-        }
-
-        fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
-    }
-
-    impl<const LIMIT: u32> Mute<LIMIT> {
-        fn invariant(servers: &[&Self]) -> Result<(), String> {
-            if servers.iter().all(|server| server.0 < LIMIT) {
-                Ok(())
-            } else {
-                Err("too many".into())
-            }
-        }
-    }
-
-    fn check<const LIMIT: u32>() -> Result<Summary, Error> {
-        hunt(&Servers::<Mute<LIMIT>>::minimal(3).invariant("limit", Mute::invariant))
-            .runs(5)
-            .check_invariants()
-    }
-    assert!(
-        check::<1_000>()
-            .unwrap()
-            .to_string()
-            .contains("checked: invariants\n  3 servers")
-    );
-    fails(check::<2>(), "too many", 2);
+    assert!(error.starts_with("your code isn't deterministic"), "{error}");
 }
 
 #[test]
 fn a_cluster_holds_drops_and_repeats_messages() {
     let mut cluster = Cluster::new(&library::<RIGHT>(), Seed(1)).unwrap();
-    assert!(cluster.messages().drop().is_err() && cluster.leader().is_none());
+    assert!(cluster.messages().drop().is_err(), "there is no message yet");
+    assert_eq!(cluster.leader(), None);
+
     cluster.messages().to(NodeId(0)).kind("Forward").hold().unwrap();
     for value in ["1", "2"] {
         assert_eq!(
@@ -220,55 +190,12 @@ fn a_cluster_holds_drops_and_repeats_messages() {
             Err(Error::Unknown)
         );
     }
+
     cluster.messages().from(NodeId(1)).drop().unwrap();
     cluster.messages().from(NodeId(1)).repeat().unwrap();
     assert_eq!(cluster.messages().list().unwrap().len(), 2);
     assert_eq!(cluster.client("Bob").at(NodeId(0)).get("x"), Ok(None));
+
     cluster.messages().from(NodeId(1)).deliver().unwrap();
     assert_eq!(cluster.client("Bob").at(NodeId(0)).get("x"), Ok(Some("2".into())));
-}
-
-/// A list whose order depends on the order of merges.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-struct List<const SORTS: bool>(Vec<u32>);
-
-impl<const SORTS: bool> Merge for List<SORTS> {
-    fn merge(&mut self, other: &Self) -> bool {
-        let new: Vec<u32> = other.0.iter().copied().filter(|item| !self.0.contains(item)).collect();
-        self.0.extend(&new);
-        !new.is_empty()
-    }
-}
-
-impl<const SORTS: bool> Crdt for List<SORTS> {
-    type Update = u32;
-
-    fn update(&mut self, item: &u32, _replica: Replica) {
-        self.merge(&Self(vec![*item]));
-    }
-
-    fn random_update(random: &mut Random<'_>) -> u32 {
-        random.unique()
-    }
-
-    fn reading(&self) -> Option<String> {
-        let sorted: BTreeSet<_> = self.0.iter().collect();
-        Some(if SORTS {
-            format!("{sorted:?}")
-        } else {
-            format!("reads {:?}", self.0)
-        })
-    }
-}
-
-#[test]
-#[ignore = "slow: the second tier runs it"]
-fn a_crdt_is_compared_by_what_it_reads() {
-    fn check<const SORTS: bool>() -> Result<Summary, Error> {
-        hunt(&KVSServer::<List<SORTS>, _, _>::new(Gossip::default(), Sticky))
-            .runs(10)
-            .check(Guarantee::Convergence)
-    }
-    passes(check::<true>());
-    fails(check::<false>(), "= reads [", 2);
 }

@@ -22,11 +22,11 @@ const FORBIDDEN: [&str; 14] = [
 ];
 
 #[test]
-#[ignore = "needs clippy: the second tier runs it"]
 fn clippy_refuses_what_the_simulator_does_not_control() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR"));
     let body = FORBIDDEN.map(|code| format!("_ = {code};\n")).concat();
     fs::write(folder.join("store.rs"), format!("fn main() {{ {body} }}")).unwrap();
+
     let output = Command::new("clippy-driver")
         .args([
             "store.rs",
@@ -42,6 +42,7 @@ fn clippy_refuses_what_the_simulator_does_not_control() {
         .current_dir(folder)
         .output()
         .unwrap();
+
     let errors = String::from_utf8_lossy(&output.stderr);
     assert!(!errors.contains("clippy.toml"), "{errors}");
     for (line, code) in (1..).zip(FORBIDDEN) {

@@ -77,11 +77,10 @@ fn an_election_passes_without_a_request() {
     let summary = search(&election::<RIGHT>().surviving(Survives::AllBut(1)))
         .check_all()
         .unwrap();
-    assert_eq!(
-        (summary.requests, summary.with_progress, summary.served_without),
-        (0, 30, Some(2)),
-        "{summary}"
-    );
+
+    assert_eq!(summary.requests, 0, "{summary}");
+    assert_eq!(summary.with_progress, 30, "{summary}");
+    assert_eq!(summary.served_without, Some(2), "{summary}");
 }
 
 #[test]

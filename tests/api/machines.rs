@@ -1,69 +1,11 @@
-//! State machines.
-
-use std::sync::atomic::{AtomicU32, Ordering};
+//! A user's state machine runs on each replication protocol, and its mistakes are found.
 
 use kvs_zoo::Summary;
 use kvs_zoo::backend::{Backend, Chain, MultiPaxos, PrimaryBackup, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
 
-use crate::{fails, passes};
-
-const RIGHT: u8 = 0;
-const PANICS: u8 = 1;
-const FORGETS: u8 = 2;
-const USES_A_GLOBAL: u8 = 3;
-const READ_WRITES: u8 = 4;
-/// No bug: a single queue.
-pub(crate) const ONE: u8 = 5;
-
-/// A queue for each key.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Queue<const BUG: u8> {
-    items: Vec<u32>,
-    #[serde(skip)]
-    cache: u32,
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Command {
-    Push(u32),
-    Pop,
-    Peek,
-}
-
-impl<const BUG: u8> StateMachine for Queue<BUG> {
-    type Command = (char, Command);
-    type Response = Option<u32>;
-
-    fn apply_command(&mut self, (_, command): &(char, Command)) -> Option<u32> {
-        static GLOBAL: AtomicU32 = AtomicU32::new(0);
-        self.cache = u32::from(BUG == FORGETS && self.items.len() > 1);
-        match command {
-            Command::Push(_) if BUG == USES_A_GLOBAL => return Some(GLOBAL.fetch_add(1, Ordering::Relaxed)),
-            Command::Push(item) => self.items.push(*item),
-            Command::Pop if BUG == PANICS || !self.items.is_empty() => return Some(self.items.remove(0)),
-            Command::Peek if BUG == READ_WRITES => return self.items.pop(),
-            Command::Pop | Command::Peek => {}
-        }
-        self.items.first().copied()
-    }
-
-    fn random_command(random: &mut Random<'_>) -> (char, Command) {
-        let push = Command::Push(random.unique());
-        (
-            random.pick(&['a', 'b']),
-            random.pick(&[push.clone(), push, Command::Pop, Command::Peek]),
-        )
-    }
-
-    fn is_read((_, command): &(char, Command)) -> bool {
-        *command == Command::Peek
-    }
-
-    fn key((key, _): &(char, Command)) -> String {
-        if BUG == ONE { String::new() } else { key.to_string() }
-    }
-}
+use crate::queue::{Command, FORGETS, PANICS, Queue, READ_WRITES, RIGHT, USES_A_GLOBAL};
+use crate::{assert_contains, fails, passes};
 
 fn check<M: StateMachine>(backend: impl Backend<M>, runs: u32) -> Result<Summary, Error> {
     hunt(&KVSServer::new(backend, Sticky))
@@ -97,11 +39,14 @@ fn machines_move_with_their_keys_and_survive_snapshots() -> Result<(), Error> {
     for (key, item) in ('a'..='l').zip(0..) {
         cluster.client("Alice").call((key, Command::Push(item)))?;
     }
+
     cluster.join(cluster.node("B1")?)?;
     cluster.settle()?;
     let kept = cluster.contents(cluster.node("A1")?)?.len();
     let moved = cluster.contents(cluster.node("B1")?)?.len();
-    assert!(moved > 0 && kept + moved == 12, "{kept} and {moved}");
+    assert!(moved > 0, "no key has moved");
+    assert_eq!(kept + moved, 12);
+
     for server in cluster.servers() {
         cluster.crash(server)?;
         cluster.restart(server)?;
@@ -113,7 +58,6 @@ fn machines_move_with_their_keys_and_survive_snapshots() -> Result<(), Error> {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn machine_is_its_own_model() {
     let store = KVSServer::<Queue<RIGHT>, _, _>::new(Raft, Sticky);
     let check = |store| hunt(&store).check(Guarantee::Linearizability);
@@ -122,7 +66,6 @@ fn machine_is_its_own_model() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn mistakes_of_machines_are_found() {
     fails(
         check::<Queue<PANICS>>(Raft, 10),
@@ -145,44 +88,42 @@ fn mistakes_of_machines_are_found() {
 #[test]
 fn panic_fails_the_call_of_a_cluster() {
     let mut cluster = Cluster::new(&KVSServer::<Queue<PANICS>, _, _>::new(Raft, Leader), Seed(1)).unwrap();
+
     let error = cluster.client("Alice").call(('a', Command::Pop)).unwrap_err();
-    assert!(
-        error
-            .failure()
-            .is_some_and(|failure| failure.reason().contains("panicked at")),
-        "{error}"
-    );
+
+    assert_contains(error.failure().unwrap().reason(), "panicked at");
 }
 
 /// A machine that takes the operations of the built-in stores, as `KeyValue` does.
-#[test]
-fn users_key_value_machine_is_judged_like_the_built_in_one() {
-    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-    struct Mine<const IGNORES_DELETES: bool>(KeyValue);
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct Mine<const IGNORES_DELETES: bool>(KeyValue);
 
-    impl<const IGNORES_DELETES: bool> StateMachine for Mine<IGNORES_DELETES> {
-        type Command = KVSOperation;
-        type Response = KVSResponse;
+impl<const IGNORES_DELETES: bool> StateMachine for Mine<IGNORES_DELETES> {
+    type Command = KVSOperation;
+    type Response = KVSResponse;
 
-        fn apply_command(&mut self, op: &KVSOperation) -> KVSResponse {
-            match op {
-                KVSOperation::Delete(_) if IGNORES_DELETES => KVSResponse::DeleteOk,
-                _ => self.0.apply_command(op),
-            }
-        }
-
-        fn random_command(random: &mut Random<'_>) -> KVSOperation {
-            KeyValue::random_command(random)
-        }
-
-        fn stored_keys(&self) -> Vec<Key> {
-            self.0.stored_keys()
-        }
-
-        fn stored_value(&self, key: &Key) -> Option<Value> {
-            self.0.stored_value(key)
+    fn apply_command(&mut self, op: &KVSOperation) -> KVSResponse {
+        match op {
+            KVSOperation::Delete(_) if IGNORES_DELETES => KVSResponse::DeleteOk,
+            _ => self.0.apply_command(op),
         }
     }
+
+    fn random_command(random: &mut Random<'_>) -> KVSOperation {
+        KeyValue::random_command(random)
+    }
+
+    fn stored_keys(&self) -> Vec<Key> {
+        self.0.stored_keys()
+    }
+
+    fn stored_value(&self, key: &Key) -> Option<Value> {
+        self.0.stored_value(key)
+    }
+}
+
+#[test]
+fn users_key_value_machine_is_judged_like_the_built_in_one() {
     passes(check::<Mine<false>>(Raft, 15));
     fails(check::<Mine<true>>(Raft, 100), "", 4);
 }

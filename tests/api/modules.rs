@@ -12,16 +12,18 @@ use proc_macro2::{TokenStream, TokenTree};
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprLit, ItemMod, ItemUse, Lit, Meta, MetaNameValue, UseTree};
 
+use crate::assert_contains;
+
 /// A path such as `["kvs_core", "consensus", "raft"]`.
 type Names = Vec<String>;
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn no_modules_depend_on_each_other_in_a_cycle() {
     let arguments = ["metadata", "--no-deps", "--format-version=1"];
     let metadata = Command::new(env!("CARGO")).args(arguments).output().unwrap();
     let metadata: serde_json::Value = serde_json::from_slice(&metadata.stdout).unwrap();
     let packages = metadata["packages"].as_array().unwrap();
+
     let mut found = Vec::new();
     for target in packages
         .iter()
@@ -34,6 +36,7 @@ fn no_modules_depend_on_each_other_in_a_cycle() {
             found.extend(krate.cycles());
         }
     }
+
     assert!(
         found.is_empty(),
         "these modules depend on each other in a cycle:\n{}",
@@ -55,6 +58,7 @@ fn crates_side_by_side_know_nothing_of_each_other() {
         let tree = Command::new(env!("CARGO")).args(arguments).output().unwrap();
         String::from_utf8(tree.stdout).unwrap()
     };
+
     let strangers = [
         ("kvs-draw", "kvs-core"),
         ("kvs-core", "kvs-sim"),
@@ -63,9 +67,10 @@ fn crates_side_by_side_know_nothing_of_each_other() {
     ];
     for (package, unknown) in strangers {
         let crates = built_with(package);
+        assert_contains(&crates, "kvs-process");
         assert!(
-            crates.contains("kvs-process") && !crates.contains(unknown),
-            "{package} is built with:\n{crates}"
+            !crates.contains(unknown),
+            "{package} is built with {unknown}:\n{crates}"
         );
     }
 }
@@ -205,7 +210,8 @@ impl Visit<'_> for Crate {
 
     /// Finds the paths in macros and attributes, whose arguments `syn` doesn't parse.
     fn visit_token_stream(&mut self, tokens: &TokenStream) {
-        let (mut path, mut colons) = (Names::new(), 0);
+        let mut path = Names::new();
+        let mut colons = 0;
         for token in tokens.clone() {
             match token {
                 TokenTree::Punct(sign) if sign.as_char() == ':' => colons += 1,
@@ -227,7 +233,8 @@ fn joined(path: &[String], name: &impl ToString) -> Names {
 
 /// Whether the edges lead from one module to another.
 fn reaches(edges: &BTreeSet<(String, String)>, from: &str, to: &str) -> bool {
-    let (mut seen, mut open) = (BTreeSet::new(), vec![from]);
+    let mut seen = BTreeSet::new();
+    let mut open = vec![from];
     while let Some(module) = open.pop() {
         if seen.insert(module) {
             open.extend(edges.iter().filter(|edge| edge.0 == module).map(|edge| edge.1.as_str()));

@@ -1,7 +1,10 @@
 //! Stores that break no guarantee, and must not pass all the same.
 
 use kvs_zoo::Hunt;
+use kvs_zoo::backend::Local;
 use kvs_zoo::prelude::*;
+
+use crate::assert_starts_with;
 
 const FORGETS: u8 = 0;
 const REFUSES: u8 = 1;
@@ -66,12 +69,26 @@ fn the_report_has_each_note_of_its_run_once() {
         .check(Guarantee::Linearizability)
         .unwrap_err()
         .to_string();
+
     let (_, notes) = report.split_once("Your notes in this run:\n").unwrap();
     let [put, get, "", ..] = notes.lines().collect::<Vec<_>>()[..] else {
         panic!("{report}")
     };
-    assert!(
-        put.starts_with("  S1: got put") && get.starts_with("  S1: got get"),
-        "{report}"
-    );
+    assert_starts_with(put, "  S1: got put");
+    assert_starts_with(get, "  S1: got get");
+}
+
+#[test]
+fn pass_that_has_tested_nothing_is_an_error() {
+    let store = KVSServer::<KeyValue, _, _>::new(Local, Sticky);
+    for result in [
+        hunt(&store).runs(0).check(Guarantee::Linearizability).map(drop),
+        hunt(&store).requests(0).check(Guarantee::Linearizability).map(drop),
+        Cluster::new(&store, Seed(1)).unwrap().check(Guarantee::Linearizability),
+    ] {
+        assert!(
+            matches!(&result, Err(Error::Invalid(why)) if why.contains("nothing")),
+            "{result:?}"
+        );
+    }
 }

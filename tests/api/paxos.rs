@@ -2,7 +2,7 @@
 
 use kvs_zoo::prelude::*;
 
-use crate::{fails, passes};
+use crate::{assert_contains, fails, passes};
 
 /// The first claim of a name wins.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -78,20 +78,19 @@ impl Paxos {
     }
 
     fn on_vote(&mut self, from: NodeId, (name, ballot, step): (u32, Ballot, Step), cx: &mut Cx<'_>) {
-        let is_for = |round: &&mut Round| round.ballot == ballot && round.is_accepting == (step == Step::Accepted);
-        let Some(round) = self
-            .rounds
-            .get_mut(&name)
-            .filter(is_for)
-            .filter(|it| !it.voters.contains(&from))
-        else {
+        let Some(round) = self.rounds.get_mut(&name) else {
             return;
         };
+        let is_current = round.ballot == ballot && round.is_accepting == (step == Step::Accepted);
+        if !is_current || round.voters.contains(&from) {
+            return;
+        }
         round.voters.push(from);
         if let Step::Promise(Some((ballot, value))) = step
             && Some(ballot) > round.newest
         {
-            (round.newest, round.value) = (Some(ballot), value);
+            round.newest = Some(ballot);
+            round.value = value;
         }
         if round.voters.len() <= cx.servers().len() / 2 {
             return;
@@ -101,11 +100,11 @@ impl Paxos {
             self.chosen.insert(name, round.value);
             self.rounds.remove(&name);
         } else {
-            (round.is_accepting, round.voters) = (true, Vec::new());
-            cx.servers()
-                .iter()
-                .copied()
-                .for_each(|to| cx.send(to, (name, ballot, Step::Accept(round.value))));
+            round.is_accepting = true;
+            round.voters.clear();
+            for &server in cx.servers() {
+                cx.send(server, (name, ballot, Step::Accept(round.value)));
+            }
         }
     }
 }
@@ -126,31 +125,23 @@ impl Process<Owner> for Paxos {
         }
     }
 
-    fn on_request(
-        &mut self,
-        Request {
-            id, op: (name, value), ..
-        }: Request<(u32, u32)>,
-        cx: &mut Cx<'_>,
-    ) {
+    fn on_request(&mut self, Request { id, op, .. }: Request<(u32, u32)>, cx: &mut Cx<'_>) {
+        let (name, value) = op;
         if let Some(owner) = self.chosen.get(&name) {
             return cx.reply(id, *owner);
         }
         if let Some(round) = self.rounds.get_mut(&name) {
             return round.waiting.push(id);
         }
-        let (ballot, voters, waiting) = ((0, cx.me()), Vec::new(), vec![id]);
-        self.rounds.insert(
-            name,
-            Round {
-                ballot,
-                value,
-                newest: None,
-                is_accepting: false,
-                voters,
-                waiting,
-            },
-        );
+        let round = Round {
+            ballot: (0, cx.me()),
+            value,
+            newest: None,
+            is_accepting: false,
+            voters: Vec::new(),
+            waiting: vec![id],
+        };
+        self.rounds.insert(name, round);
         self.on_timer(name, cx);
     }
 
@@ -160,12 +151,16 @@ impl Process<Owner> for Paxos {
         };
         self.counter += 1;
         let ballot = (self.counter, cx.me());
-        (round.ballot, round.newest, round.is_accepting, round.voters) = (ballot, None, false, Vec::new());
+        round.ballot = ballot;
+        round.newest = None;
+        round.is_accepting = false;
+        round.voters.clear();
         self.save(cx);
-        cx.servers()
-            .iter()
-            .copied()
-            .for_each(|to| cx.durably().send(to, (name, ballot, Step::Prepare)));
+        for &server in cx.servers() {
+            cx.durably().send(server, (name, ballot, Step::Prepare));
+        }
+
+        // A random backoff lets one of several dueling proposers finish.
         let wait = 350 + cx.random_below(300);
         cx.set_timer(name, Duration::from_millis(wait.into()));
     }
@@ -176,11 +171,13 @@ impl Process<Owner> for Paxos {
             Step::Promise(_) | Step::Accepted => return self.on_vote(from, (name, ballot, step), cx),
             _ if Some(ballot) < *promised => return,
             Step::Prepare => {
-                (*promised, self.counter) = (Some(ballot), self.counter.max(ballot.0));
+                *promised = Some(ballot);
+                self.counter = self.counter.max(ballot.0);
                 Step::Promise(*vote)
             }
             Step::Accept(value) => {
-                (*promised, *vote) = (Some(ballot), Some((ballot, value)));
+                *promised = Some(ballot);
+                *vote = Some((ballot, value));
                 Step::Accepted
             }
         };
@@ -201,15 +198,11 @@ fn right_paxos_passes() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_usual_hunt_finds_what_a_restart_forgets_in_a_contested_round() {
     for rule in ["save-promises", "save-ballots"] {
         let result = hunt(&paxos().option(rule, "off")).check(Guarantee::Linearizability);
-        assert!(
-            result
-                .as_ref()
-                .is_err_and(|error| error.to_string().contains(&format!("`{rule}`")))
-        );
-        fails(result, "not linearizable", 20);
+
+        let failure = fails(result, "not linearizable", 20);
+        assert_contains(&failure.to_string(), &format!("`{rule}`"));
     }
 }

@@ -6,7 +6,7 @@ use kvs_zoo::Summary;
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{LogEntry, ServerRole, ServerStatus};
 
-use crate::fails;
+use crate::{assert_contains, assert_starts_with, fails};
 
 const RIGHT: u8 = 0;
 const LOSES_ALL_IN_COMPACTION: u8 = 1;
@@ -95,14 +95,14 @@ fn alone<const BUG: u8>(servers: Servers<Single<BUG>>) -> Servers<Single<BUG>> {
 #[test]
 fn any_number_of_threads_gives_the_same_verdict() {
     let search = hunt(&alone(servers::<RIGHT>())).runs(60);
-    let verdicts = |threads| {
-        let search = search.clone().threads(threads);
-        (
-            search.check_all().unwrap(),
-            search.check(Guarantee::Linearizability).unwrap_err(),
-        )
-    };
-    assert_eq!(verdicts(1), verdicts(7));
+    let serial = search.clone().threads(1);
+    let parallel = search.threads(7);
+
+    assert_eq!(serial.check_all().unwrap(), parallel.check_all().unwrap());
+    assert_eq!(
+        serial.check(Guarantee::Linearizability).unwrap_err(),
+        parallel.check(Guarantee::Linearizability).unwrap_err()
+    );
 }
 
 #[test]
@@ -113,7 +113,6 @@ fn a_time_ends_the_search() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn a_long_run_reaches_the_compaction() {
     let result = hunt(&alone(servers::<LOSES_ALL_IN_COMPACTION>())).runs(250).check_all();
     let report = fails(result, "not linearizable", 170).to_string();
@@ -122,24 +121,29 @@ fn a_long_run_reaches_the_compaction() {
 
 #[test]
 fn a_pass_names_what_was_not_tested() {
-    let untested = |summary: Summary| {
-        summary
-            .untested
-            .into_iter()
-            .map(|untested| untested.what)
-            .collect::<Vec<_>>()
-    };
     let summary = hunt(&alone(servers::<IGNORES_DELETES>())).runs(30).check_all().unwrap();
+
     assert!(summary.to_string().contains("with_deletes()"), "{summary}");
-    assert_eq!(untested(summary), ["progress", "deletes", "retries"]);
+    let untested: Vec<_> = summary.untested.into_iter().map(|untested| untested.what).collect();
+    assert_eq!(untested, ["progress", "deletes", "retries"]);
+}
+
+#[test]
+fn ignored_delete_is_found_once_clients_send_deletes() {
     fails(
         hunt(&alone(servers::<IGNORES_DELETES>().with_deletes())).check_all(),
         "not linearizable",
         3,
     );
+}
 
+#[test]
+fn a_search_with_progress_deletes_and_retries_leaves_nothing_untested() {
     let complete = alone(servers::<RIGHT>().with_deletes().surviving(Survives::TransientFaults)).retries(3);
-    assert_eq!(untested(hunt(&complete).runs(30).check_all().unwrap()), [""; 0]);
+
+    let summary = hunt(&complete).runs(30).check_all().unwrap();
+
+    assert!(summary.untested.is_empty(), "{summary}");
 }
 
 #[test]
@@ -149,6 +153,7 @@ fn a_retry_must_be_answered() {
             .runs(5)
             .check_all()
     }
+
     for (result, request) in [
         (check::<IGNORES_RETRIES>(), "`get"),
         (check::<IGNORES_RETRIES_OF_WRITES>(), "`put"),
@@ -174,6 +179,7 @@ fn a_failure_that_does_not_repeat_is_still_reported() {
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
     cluster.client("Alice").at(NodeId(0)).put("x", "1").unwrap();
     cluster.client("Bob").at(NodeId(1)).get("x").unwrap();
+
     for error in [
         hunt(&store).check_all().unwrap_err(),
         cluster.check(Guarantee::Linearizability).unwrap_err(),
@@ -182,14 +188,10 @@ fn a_failure_that_does_not_repeat_is_still_reported() {
         let (failure, cause) = report
             .split_once("isn't deterministic")
             .unwrap_or_else(|| panic!("{report}"));
-        assert!(
-            failure.starts_with("not linearizable") && failure.contains("sends `get"),
-            "{report}"
-        );
-        assert!(
-            cause.contains("in two replays") && cause.contains("`HashSet`"),
-            "{report}"
-        );
+        assert_starts_with(failure, "not linearizable");
+        assert_contains(failure, "sends `get");
+        assert_contains(cause, "in two replays");
+        assert_contains(cause, "`HashSet`");
     }
 }
 
@@ -201,6 +203,7 @@ fn invariants_that_never_apply_do_not_pass() {
         .check_invariants()
         .unwrap_err();
     assert!(error.to_string().starts_with("no entry was ever committed"), "{error}");
+
     let error = hunt(&alone(servers::<NEVER_ELECTS>()))
         .runs(5)
         .check_invariants()

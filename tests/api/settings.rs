@@ -1,9 +1,8 @@
-//! Settings mean the same in any order, and a pass says what was tested.
+//! Settings mean the same in any order.
 
 use std::fmt::Debug;
 
 use kvs_process::store::ClusterConfig;
-use kvs_zoo::Hunt;
 use kvs_zoo::backend::{Abd, Backend, Chain, FlatFile, Gossip, Local, MultiPaxos, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::{LastWriteWins, Siblings};
@@ -30,39 +29,6 @@ impl Process for Eager {
 
     fn on_message(&mut self, _: NodeId, op: KVSOperation, _: &mut Context<'_, Self>) {
         self.0.apply_command(&op);
-    }
-}
-
-/// Numbers its messages, and panics if one arrives after a later one.
-#[derive(Clone, Debug, Default)]
-struct Ordered {
-    sent: u32,
-    seen: BTreeMap<NodeId, u32>,
-    data: KeyValue,
-}
-
-impl Process for Ordered {
-    type Message = u32;
-    type Timer = ();
-    type Options = ();
-
-    fn boot(_: &mut Context<'_, Self>) -> Self {
-        Self::default()
-    }
-
-    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
-        self.sent += 1;
-        cx.broadcast(self.sent);
-        if cx.me() == NodeId(0) {
-            cx.reply(id, self.data.apply_command(&op));
-        } else {
-            cx.refuse(id);
-        }
-    }
-
-    fn on_message(&mut self, from: NodeId, number: u32, _: &mut Context<'_, Self>) {
-        let last = self.seen.insert(from, number).unwrap_or(0);
-        assert!(number >= last, "{number} arrives after {last}");
     }
 }
 
@@ -102,6 +68,7 @@ where
         })
     };
     let routing = build(&[]).unwrap().routing;
+
     for a in SETTINGS {
         for b in SETTINGS {
             let Some(store) = build(&[a, b]) else { continue };
@@ -115,7 +82,6 @@ where
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn any_order_of_settings_gives_the_same_store_or_an_error() {
     check_orders_of(&Servers::<Eager>::new(3).routing(RoundRobin), |store, name, value| {
         store.option(name, value)
@@ -136,9 +102,10 @@ fn any_order_of_settings_gives_the_same_store_or_an_error() {
 
 #[test]
 fn process_keeps_its_servers_whatever_else_is_set() {
-    let new = || Servers::<Eager>::new(3);
-    for (name, value) in &SETTINGS[1..7] {
-        for (store, servers) in [(new(), 3), (new().replicas(5), 5)] {
+    let three = Servers::<Eager>::new(3);
+    let network_and_disk_settings = &SETTINGS[1..7];
+    for (name, value) in network_and_disk_settings {
+        for (store, servers) in [(three.clone(), 3), (three.clone().replicas(5), 5)] {
             let store = store.option(name, value);
             assert_eq!(
                 Cluster::new(&store, Seed(1)).unwrap().servers().len(),
@@ -147,7 +114,11 @@ fn process_keeps_its_servers_whatever_else_is_set() {
             );
         }
     }
-    let store = new()
+}
+
+#[test]
+fn bug_of_replication_is_found_after_the_latency_is_set() {
+    let store = Servers::<Eager>::new(3)
         .replicas(3)
         .latency(Duration::from_millis(5), Duration::from_millis(50));
     fails(
@@ -155,53 +126,16 @@ fn process_keeps_its_servers_whatever_else_is_set() {
         "not linearizable",
         6,
     );
-    let twice = Cluster::new(&new().retries(3).retries(5), Seed(1)).err().unwrap();
+}
+
+#[test]
+fn setting_that_is_given_twice_is_refused() {
+    let store = Servers::<Eager>::new(3).retries(3).retries(5);
+
+    let twice = Cluster::new(&store, Seed(1)).err().unwrap();
+
     assert_eq!(
         twice.to_string(),
         "`retries` is given twice, as 3 and as 5: leave one out"
     );
-}
-
-#[test]
-fn summary_names_what_was_tested() {
-    let store = KVSServer::<KeyValue, _, _>::new(Abd, Sticky).replicas(5);
-    let few = hunt(&store).runs(3).without_faults();
-    let said = |hunt: Hunt| hunt.check(Guarantee::Linearizability).unwrap().to_string();
-    assert!(
-        said(few.clone()).contains("Linearizable, invariants, progress with all servers up\n  5 servers; faults: none")
-    );
-    assert!(
-        said(few.runs(20).with(Fault::Resharding).with(Fault::Pause))
-            .lines()
-            .any(|it| it.ends_with("faults: pause"))
-    );
-}
-
-#[test]
-fn pass_that_has_tested_nothing_is_an_error() {
-    let store = KVSServer::<KeyValue, _, _>::new(Local, Sticky);
-    for result in [
-        hunt(&store).runs(0).check(Guarantee::Linearizability).map(drop),
-        hunt(&store).requests(0).check(Guarantee::Linearizability).map(drop),
-        Cluster::new(&store, Seed(1)).unwrap().check(Guarantee::Linearizability),
-    ] {
-        assert!(
-            matches!(&result, Err(Error::Invalid(why)) if why.contains("nothing")),
-            "{result:?}"
-        );
-    }
-}
-
-#[test]
-fn no_fault_lets_a_message_overtake_on_a_fifo_link() {
-    let store = Servers::<Ordered>::new(3);
-    let check = |store| {
-        hunt(&store)
-            .runs(200)
-            .without(Fault::Crash)
-            .without(Fault::EarlyTimer)
-            .check(Guarantee::Linearizability)
-    };
-    fails(check(store.clone()), "arrives after", 6);
-    check(store.option("fifo", "on")).unwrap();
 }

@@ -55,6 +55,7 @@ fn each_key_of_a_fixed_shard_is_in_that_shard_only_wherever_the_client_asks() {
             .map(|server| cluster.name(server))
             .collect();
         assert_eq!(names, ["A1", "A2", "A3", "B1", "B2", "B3"]);
+
         for key in KEYS {
             cluster
                 .client("Alice")
@@ -63,9 +64,12 @@ fn each_key_of_a_fixed_shard_is_in_that_shard_only_wherever_the_client_asks() {
                 .unwrap();
         }
         cluster.settle().unwrap();
-        let (at_a, at_b) = (keys_at(&cluster, "A1"), keys_at(&cluster, "B1"));
-        assert!(!at_a.is_empty() && !at_b.is_empty(), "{at_a:?}, {at_b:?}");
+        let at_a = keys_at(&cluster, "A1");
+        let at_b = keys_at(&cluster, "B1");
+        assert!(!at_a.is_empty());
+        assert!(!at_b.is_empty());
         assert_eq!(at_a.len() + at_b.len(), KEYS.len(), "{at_a:?}, {at_b:?}");
+
         for key in KEYS {
             assert_eq!(
                 cluster.client("Bob").at(NodeId(3)).get(key),
@@ -74,6 +78,7 @@ fn each_key_of_a_fixed_shard_is_in_that_shard_only_wherever_the_client_asks() {
         }
         assert!(matches!(cluster.leave(NodeId(0)), Err(Error::Invalid(_))));
     }
+
     check(&KVSServer::new(Sharded::new(2, Abd), Sticky));
     check(&Servers::<First<true>>::new(3).shards(2));
 }
@@ -96,7 +101,8 @@ fn shards_of_the_causal_store_join_and_leave() {
         cluster.client("Alice").put(key, &format!("value-of-{key}")).unwrap();
     }
     cluster.settle().unwrap();
-    assert!(keys_at(&cluster, "CR1").is_empty() && !keys_at(&cluster, "A1").is_empty());
+    assert!(keys_at(&cluster, "CR1").is_empty());
+    assert!(!keys_at(&cluster, "A1").is_empty());
 
     for server in ["CR1", "CR2"] {
         cluster.join(cluster.node(server).unwrap()).unwrap();
@@ -105,7 +111,9 @@ fn shards_of_the_causal_store_join_and_leave() {
         cluster.leave(cluster.node(server).unwrap()).unwrap();
     }
     cluster.settle().unwrap();
-    assert!(keys_at(&cluster, "A1").is_empty() && !keys_at(&cluster, "CR1").is_empty());
+
+    assert!(keys_at(&cluster, "A1").is_empty());
+    assert!(!keys_at(&cluster, "CR1").is_empty());
     for key in KEYS {
         assert_eq!(cluster.client("Bob").get(key), Ok(Some(format!("value-of-{key}"))));
     }
@@ -115,11 +123,18 @@ fn shards_of_the_causal_store_join_and_leave() {
 #[test]
 fn named_store_has_the_options_that_were_set_as_its_defaults() {
     let server = KVSServer::new(Sharded::new(2, Abd), Sticky).replicas(5);
-    let config = server.clone().into_store(StoreInfo::named("big-abd")).unwrap().config();
-    assert_eq!(
-        (config.name(), config.servers, config.changes().count()),
-        ("big-abd", 10, 0)
-    );
+
+    let config = server.into_store(StoreInfo::named("big-abd")).unwrap().config();
+
+    assert_eq!(config.name(), "big-abd");
+    assert_eq!(config.servers, 10);
+    assert_eq!(config.changes().count(), 0);
+}
+
+#[test]
+fn store_with_an_invalid_name_is_refused() {
+    let server = KVSServer::new(Sharded::new(2, Abd), Sticky).replicas(5);
+
     assert!(matches!(
         server.into_store(StoreInfo::named("Big ABD")),
         Err(Error::Invalid(_))
@@ -138,11 +153,10 @@ fn a_site_serves_its_clients_alone_only_if_it_checks_dependencies() {
             .without_invariants()
             .check_all()
     };
+
     let summary = search(store.clone()).unwrap();
-    assert_eq!(
-        (summary.with_progress, summary.served_without),
-        (40, Some(6)),
-        "{summary}"
-    );
+    assert_eq!(summary.with_progress, 40, "{summary}");
+    assert_eq!(summary.served_without, Some(6), "{summary}");
+
     fails(search(store.option("check-dependencies", "off")), "are cut off, but", 8);
 }

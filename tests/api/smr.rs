@@ -5,20 +5,20 @@ use kvs_zoo::prelude::*;
 use kvs_zoo::smr::{BatchOperation, BatchResult, Cause, ChangeNotification, Metrics, Notice, Queued, SnapshotError};
 use kvs_zoo::values::{KVStoreError, KVStoreSMR};
 
-use crate::passes;
+use crate::{assert_contains, invalid, passes};
 
 fn cluster(backend: impl Backend<KVStoreSMR>) -> Cluster<KVStoreSMR> {
     Cluster::new(&KVSServer::new(backend, Sticky), Seed(1)).unwrap()
 }
 
-/// Returns a cluster of each protocol, with the name of one of its replicas.
-fn clusters() -> [(Cluster<KVStoreSMR>, &'static str); 5] {
+/// Returns for each protocol its name, a cluster, and the name of one of its replicas.
+fn clusters() -> [(&'static str, Cluster<KVStoreSMR>, &'static str); 5] {
     [
-        (cluster(Rabia), "N1"),
-        (cluster(Raft), "S1"),
-        (cluster(MultiPaxos), "R1"),
-        (cluster(PrimaryBackup), "S1"),
-        (cluster(Chain), "S1"),
+        ("Rabia", cluster(Rabia), "N1"),
+        ("Raft", cluster(Raft), "S1"),
+        ("MultiPaxos", cluster(MultiPaxos), "R1"),
+        ("PrimaryBackup", cluster(PrimaryBackup), "S1"),
+        ("Chain", cluster(Chain), "S1"),
     ]
 }
 
@@ -32,52 +32,61 @@ fn value(text: &str) -> Value {
 
 #[test]
 fn keys_are_listed_counted_and_cleared() -> Result<(), Error> {
-    for (mut cluster, _) in clusters() {
+    for (protocol, mut cluster, _) in clusters() {
         let mut alice = cluster.client("Alice");
         alice.put("b", "1")?;
         alice.put("a", "2")?;
-        assert_eq!(
-            (alice.exists("a")?, alice.exists("c")?, alice.size()?),
-            (true, false, 2)
-        );
-        assert_eq!(alice.list_keys()?, ["a", "b"]);
+        assert!(alice.exists("a")?, "{protocol}");
+        assert!(!alice.exists("c")?, "{protocol}");
+        assert_eq!(alice.size()?, 2, "{protocol}");
+        assert_eq!(alice.list_keys()?, ["a", "b"], "{protocol}");
+
         alice.clear()?;
-        assert_eq!((alice.exists("a")?, alice.size()?), (false, 0));
+        assert!(!alice.exists("a")?, "{protocol}");
+        assert_eq!(alice.size()?, 0, "{protocol}");
     }
     Ok(())
 }
 
 #[test]
 fn batch_deletes_atomically() -> Result<(), Error> {
-    for (mut cluster, _) in clusters() {
+    for (protocol, mut cluster, _) in clusters() {
         let mut alice = cluster.client("Alice");
         alice.put("old", "1")?;
+
         let refused = alice.batch([
             BatchOperation::Delete(key("old")),
             BatchOperation::Put(key(""), value("no key")),
         ]);
-        assert_eq!(refused, Err(Error::Refused(KVStoreError::InvalidKey)));
+        assert_eq!(refused, Err(Error::Refused(KVStoreError::InvalidKey)), "{protocol}");
         assert_eq!(
             alice.batch([BatchOperation::Get(key("old"))])?,
-            [BatchResult::success(value("1"))]
+            [BatchResult::success(value("1"))],
+            "{protocol}"
         );
+
         let results = alice.batch([
             BatchOperation::Put(key("new"), value("1")),
             BatchOperation::Delete(key("old")),
             BatchOperation::Delete(key("old")),
         ])?;
-        assert_eq!(results, [BatchResult::DONE, BatchResult::DONE, BatchResult::NotFound]);
-        assert_eq!(alice.list_keys()?, ["new"]);
+        assert_eq!(
+            results,
+            [BatchResult::DONE, BatchResult::DONE, BatchResult::NotFound],
+            "{protocol}"
+        );
+        assert_eq!(alice.list_keys()?, ["new"], "{protocol}");
     }
     Ok(())
 }
 
 #[test]
 fn values_expire_and_subscribers_get_typed_changes() -> Result<(), Error> {
-    for (mut cluster, replica) in clusters() {
+    for (protocol, mut cluster, replica) in clusters() {
         let replica = cluster.node(replica)?;
         cluster.client("Bob").at(replica).subscribe("user:")?;
         cluster.settle()?;
+
         cluster
             .client("Alice")
             .put_for("user:1", "guest", Duration::from_secs(20))?;
@@ -85,6 +94,7 @@ fn values_expire_and_subscribers_get_typed_changes() -> Result<(), Error> {
         cluster.client("Alice").put("motd", "hello")?;
         cluster.client("Alice").clear()?;
         cluster.settle()?;
+
         let mut changes = Vec::new();
         for notice in cluster.client("Bob").notifications()? {
             if let Notice::Queued(Queued::Change(published)) = notice {
@@ -109,7 +119,7 @@ fn values_expire_and_subscribers_get_typed_changes() -> Result<(), Error> {
             ),
             (Cause::Client, ChangeNotification::StoreCleared { key_count: 1 }),
         ];
-        assert_eq!(changes, expected, "{:?}", cluster.servers());
+        assert_eq!(changes, expected, "{protocol}");
     }
     Ok(())
 }
@@ -125,10 +135,12 @@ fn subscribers_hear_of_a_write_when_all_servers_have_it() -> Result<(), Error> {
         cluster.client("Bob").at(subscribed).subscribe("")?;
         cluster.settle()?;
         assert_eq!(cluster.client("Bob").notifications()?, [Notice::Subscribed]);
+
         cluster.cut([NodeId(0), NodeId(1)], [NodeId(2)])?;
         assert!(cluster.client("Alice").at(NodeId(0)).put("x", "1").is_err());
         assert_eq!(cluster.contents(subscribed)?, ["x = 1"]);
         assert_eq!(cluster.client("Bob").notifications()?, [], "{subscribed}");
+
         cluster.heal()?;
         cluster.run_for(Duration::from_secs(2))?;
         assert!(matches!(
@@ -137,6 +149,7 @@ fn subscribers_hear_of_a_write_when_all_servers_have_it() -> Result<(), Error> {
         ));
         Ok(())
     }
+
     check(PrimaryBackup, "S2")?;
     check(Chain, "S1")?;
     check(Chain, "S2")
@@ -150,6 +163,7 @@ fn values_expire_in_every_read_mode() -> Result<(), Error> {
             cluster.client("Alice").put_for(key, "1", Duration::from_secs(20))?;
             cluster.run_for(Duration::from_secs(15))?;
         }
+
         assert_eq!(cluster.client("Alice").get("x")?, None, "{mode}");
         cluster.settle()?;
         assert_eq!(cluster.client("Alice").list_keys()?, ["y"], "{mode}");
@@ -157,6 +171,7 @@ fn values_expire_in_every_read_mode() -> Result<(), Error> {
         assert_eq!(cluster.client("Alice").size()?, 0, "{mode}");
         Ok(())
     }
+
     for mode in ["read-index", "lease", "local"] {
         check(Raft, "reads", mode)?;
         check(MultiPaxos, "reads", mode)?;
@@ -172,9 +187,12 @@ fn snapshot_restores_a_store() -> Result<(), Error> {
     cluster.client("Alice").put("x", "1")?;
     cluster.settle()?;
     let mut snapshot = cluster.snapshot(NodeId(1))?;
+
     let mut restored = KVStoreSMR::default();
     assert_eq!(restored.deserialize_state(&snapshot), Ok(()));
-    assert_eq!((restored.size(), restored.get(&key("x"))), (1, Some(&value("1"))));
+    assert_eq!(restored.size(), 1);
+    assert_eq!(restored.get(&key("x")), Some(&value("1")));
+
     *snapshot.last_mut().unwrap() ^= 1;
     assert_eq!(restored.deserialize_state(&snapshot), Err(SnapshotError::Damaged));
     Ok(())
@@ -185,9 +203,11 @@ fn replicas_count_their_commands() -> Result<(), Error> {
     let mut cluster = cluster(Raft);
     let mut alice = cluster.client("Alice");
     alice.put("x", "1")?;
-    assert_eq!((alice.get("x")?.as_deref(), alice.get("y")?), (Some("1"), None));
+    assert_eq!(alice.get("x")?.as_deref(), Some("1"));
+    assert_eq!(alice.get("y")?, None);
     assert!(alice.put("", "no key").is_err());
     cluster.settle()?;
+
     assert_eq!(
         cluster.metrics(NodeId(2))?,
         Metrics {
@@ -219,5 +239,6 @@ fn it_is_linearizable_on_every_protocol() {
 #[test]
 fn shards_are_refused() {
     let store = KVSServer::<KVStoreSMR, _, _>::new(Sharded::new(2, Rabia), Sticky);
-    assert!(matches!(Cluster::new(&store, Seed(1)), Err(Error::Invalid(why)) if why.contains("can't be sharded")));
+
+    assert_contains(&invalid(Cluster::new(&store, Seed(1))), "can't be sharded");
 }

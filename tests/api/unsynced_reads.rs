@@ -90,7 +90,6 @@ fn search<const LEAKS: u8>(first_seed: u64) -> Result<Summary, Error> {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn value_that_leaks_through_another_server_is_found_from_any_seed() {
     for first_seed in (1..5_000).step_by(1_000) {
         fails(search::<VALUES>(first_seed), "not linearizable", 7);
@@ -98,13 +97,11 @@ fn value_that_leaks_through_another_server_is_found_from_any_seed() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn store_whose_answers_wait_for_the_disk_passes() {
     passes(search::<NOTHING>(1));
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn delete_that_leaks_through_another_server_is_found_from_any_seed() {
     for first_seed in (1..5_000).step_by(1_000) {
         fails(search::<DELETES>(first_seed), "not linearizable", 8);

@@ -1,6 +1,6 @@
-//! Values that merge.
+//! A user's CRDT converges under gossip, and each law that it breaks is named.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use kvs_zoo::Summary;
 use kvs_zoo::backend::{Backend, Gossip, Sharded};
@@ -73,7 +73,6 @@ fn check<V: Crdt>() -> Result<Summary, Error> {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn right_value_passes_with_every_kind_of_gossip() {
     fn check(store: &KVSServer<Counter<RIGHT>, impl Backend<Counter<RIGHT>>, impl Routing>) {
         passes(
@@ -118,154 +117,201 @@ fn users_checks_and_panics_are_failures() {
 }
 
 /// The `DomPair<VectorClock, SetUnion>` of the original KVS Zoo.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct Pair(VectorClock, BTreeSet<u32>);
+
+impl Merge for Pair {
+    fn merge(&mut self, other: &Self) -> bool {
+        let before = self.clone();
+        if self.0.happened_before(&other.0) {
+            self.1.clear();
+        }
+        if !other.0.happened_before(&self.0) {
+            self.1.extend(&other.1);
+        }
+        self.0.merge(&other.0);
+        *self != before
+    }
+}
+
+impl Crdt for Pair {
+    type Update = u32;
+
+    fn update(&mut self, value: &u32, replica: Replica) {
+        self.0.bump(replica.id);
+        self.1 = [*value].into();
+    }
+
+    fn random_update(random: &mut Random<'_>) -> u32 {
+        random.unique()
+    }
+}
+
 #[test]
 fn dominating_pair_is_not_associative() {
-    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-    struct Pair(VectorClock, std::collections::BTreeSet<u32>);
-
-    impl Merge for Pair {
-        fn merge(&mut self, other: &Self) -> bool {
-            let before = self.clone();
-            if self.0.happened_before(&other.0) {
-                self.1.clear();
-            }
-            if !other.0.happened_before(&self.0) {
-                self.1.extend(&other.1);
-            }
-            self.0.merge(&other.0);
-            *self != before
-        }
-    }
-
-    impl Crdt for Pair {
-        type Update = u32;
-
-        fn update(&mut self, value: &u32, replica: Replica) {
-            self.0.bump(replica.id);
-            self.1 = [*value].into();
-        }
-
-        fn random_update(random: &mut Random<'_>) -> u32 {
-            random.unique()
-        }
-    }
     fails(check::<Pair>(), "merge is not associative", 3);
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Set(HashSet<u32>);
+
+impl Serialize for Set {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(&self.0)
+    }
+}
+
+impl<'de> Deserialize<'de> for Set {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(Self(Vec::deserialize(deserializer)?.into_iter().collect()))
+    }
+}
+
+impl Merge for Set {
+    fn merge(&mut self, other: &Self) -> bool {
+        let before = self.0.len();
+        self.0.extend(&other.0);
+        self.0.len() > before
+    }
+}
+
+impl Crdt for Set {
+    type Update = ();
+
+    fn update(&mut self, (): &(), _replica: Replica) {
+        self.0.extend(0..50);
+    }
+
+    fn random_update(_random: &mut Random<'_>) {}
 }
 
 #[test]
 fn hash_set_is_refused_with_the_fix() {
-    #[derive(Clone, Debug, Default, PartialEq)]
-    struct Set(HashSet<u32>);
-
-    impl Serialize for Set {
-        fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-            serializer.collect_seq(&self.0)
-        }
-    }
-
-    impl<'de> Deserialize<'de> for Set {
-        fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-            Ok(Self(Vec::deserialize(deserializer)?.into_iter().collect()))
-        }
-    }
-
-    impl Merge for Set {
-        fn merge(&mut self, other: &Self) -> bool {
-            let before = self.0.len();
-            self.0.extend(&other.0);
-            self.0.len() > before
-        }
-    }
-
-    impl Crdt for Set {
-        type Update = ();
-
-        fn update(&mut self, (): &(), _replica: Replica) {
-            self.0.extend(0..50);
-        }
-
-        fn random_update(_random: &mut Random<'_>) {}
-    }
     fails(check::<Set>(), "use `BTreeMap` and `BTreeSet`", 1);
 }
 
 #[test]
-fn the_built_in_counter_goes_through_the_same_door() {
+fn built_in_counter_converges() {
     let store = KVSServer::<UpDownCounter, _, _>::new(Gossip::default(), RoundRobin);
     passes(hunt(&store).runs(10).check(Guarantee::Convergence));
+}
+
+#[test]
+fn built_in_counter_sums_the_updates_of_all_replicas() {
+    let store = KVSServer::<UpDownCounter, _, _>::new(Gossip::default(), RoundRobin);
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
+
     cluster.client("Alice").at(NodeId(0)).update("likes", 5).unwrap();
     cluster.client("Bob").at(NodeId(1)).update("likes", -2).unwrap();
     cluster.settle().unwrap();
-    assert_eq!(
-        cluster
-            .client("Bob")
-            .at(NodeId(2))
-            .value("likes")
-            .unwrap()
-            .unwrap()
-            .sum(),
-        3
-    );
+
+    let likes = cluster.client("Bob").at(NodeId(2)).value("likes").unwrap();
+    assert_eq!(likes.unwrap().sum(), 3);
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct Switch(Max<u32>);
+
+impl Merge for Switch {
+    fn merge(&mut self, other: &Self) -> bool {
+        self.0.merge(&other.0)
+    }
+}
+
+impl Crdt for Switch {
+    type Update = ();
+
+    fn update(&mut self, (): &(), _: Replica) {
+        self.0.0 += 1;
+    }
+
+    fn random_update(_: &mut Random<'_>) {}
+
+    fn strings(&self) -> Option<Vec<Value>> {
+        let position = if self.0.0.is_multiple_of(2) { "off" } else { "on" };
+        Some(vec![Value::abridged(position)])
+    }
 }
 
 #[test]
 fn a_users_value_may_return_to_an_earlier_reading() {
-    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-    struct Switch(Max<u32>);
-
-    impl Merge for Switch {
-        fn merge(&mut self, other: &Self) -> bool {
-            self.0.merge(&other.0)
-        }
-    }
-
-    impl Crdt for Switch {
-        type Update = ();
-
-        fn update(&mut self, (): &(), _: Replica) {
-            self.0.0 += 1;
-        }
-
-        fn random_update(_: &mut Random<'_>) {}
-
-        fn strings(&self) -> Option<Vec<Value>> {
-            let position = if self.0.0.is_multiple_of(2) { "off" } else { "on" };
-            Some(vec![Value::abridged(position)])
-        }
-    }
     let store = KVSServer::<Switch, _, _>::new(Gossip::default(), RoundRobin);
     passes(hunt(&store).runs(10).check(Guarantee::Convergence));
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct Latest(Max<(HybridTimestamp, ReplicaId, u32)>);
+
+impl Merge for Latest {
+    fn merge(&mut self, other: &Self) -> bool {
+        self.0.merge(&other.0)
+    }
+}
+
+impl Crdt for Latest {
+    type Update = u32;
+
+    fn update(&mut self, value: &u32, replica: Replica) {
+        self.0 = Max((replica.timestamp(), replica.id, *value));
+    }
+
+    fn random_update(random: &mut Random<'_>) -> u32 {
+        random.unique()
+    }
+
+    fn timestamp(&self) -> Option<HybridTimestamp> {
+        Some(self.0.0.0)
+    }
 }
 
 /// The built-in registers use only what a user's type can use, too.
 #[test]
 fn users_register_gets_timestamps_of_the_hybrid_clock() {
-    #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-    struct Latest(Max<(HybridTimestamp, ReplicaId, u32)>);
-
-    impl Merge for Latest {
-        fn merge(&mut self, other: &Self) -> bool {
-            self.0.merge(&other.0)
-        }
-    }
-
-    impl Crdt for Latest {
-        type Update = u32;
-
-        fn update(&mut self, value: &u32, replica: Replica) {
-            self.0 = Max((replica.timestamp(), replica.id, *value));
-        }
-
-        fn random_update(random: &mut Random<'_>) -> u32 {
-            random.unique()
-        }
-
-        fn timestamp(&self) -> Option<HybridTimestamp> {
-            Some(self.0.0.0)
-        }
-    }
     // With a timestamp from a slow wall clock, a merge with the old value would undo the update.
     let store = KVSServer::<Latest, _, _>::new(Gossip::default(), RoundRobin).journal();
     passes(hunt(&store).runs(30).check(Guarantee::Convergence));
+}
+
+/// A list whose order depends on the order of merges.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+struct List<const SORTS: bool>(Vec<u32>);
+
+impl<const SORTS: bool> Merge for List<SORTS> {
+    fn merge(&mut self, other: &Self) -> bool {
+        let new: Vec<u32> = other.0.iter().copied().filter(|item| !self.0.contains(item)).collect();
+        self.0.extend(&new);
+        !new.is_empty()
+    }
+}
+
+impl<const SORTS: bool> Crdt for List<SORTS> {
+    type Update = u32;
+
+    fn update(&mut self, item: &u32, _replica: Replica) {
+        self.merge(&Self(vec![*item]));
+    }
+
+    fn random_update(random: &mut Random<'_>) -> u32 {
+        random.unique()
+    }
+
+    fn reading(&self) -> Option<String> {
+        let sorted: BTreeSet<_> = self.0.iter().collect();
+        Some(if SORTS {
+            format!("{sorted:?}")
+        } else {
+            format!("reads {:?}", self.0)
+        })
+    }
+}
+
+#[test]
+fn a_crdt_is_compared_by_what_it_reads() {
+    fn check<const SORTS: bool>() -> Result<Summary, Error> {
+        hunt(&KVSServer::<List<SORTS>, _, _>::new(Gossip::default(), Sticky))
+            .runs(10)
+            .check(Guarantee::Convergence)
+    }
+    passes(check::<true>());
+    fails(check::<false>(), "= reads [", 2);
 }

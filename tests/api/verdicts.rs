@@ -73,10 +73,9 @@ fn runs_in_which_a_fault_ends_the_claim_are_few_and_do_not_count() {
         .runs(100)
         .check_all()
         .unwrap();
-    assert!(
-        (1..25).contains(&summary.unclaimed) && summary.runs + summary.unclaimed == 100,
-        "{summary}"
-    );
+
+    assert!((1..25).contains(&summary.unclaimed), "{summary}");
+    assert_eq!(summary.runs + summary.unclaimed, 100, "{summary}");
     let text = summary.to_string();
     assert!(
         text.starts_with(&format!("no failure in {} runs", summary.runs)),
@@ -106,6 +105,7 @@ fn shrinking_keeps_the_panic_that_the_run_had() {
             .err()
             .map(|error| error.to_string())
     };
+
     // Without its first requests, such a run often begins with a read, and has the other panic.
     let with_four_writes = (1..30)
         .filter_map(reason)
@@ -152,76 +152,4 @@ fn the_words_of_an_invariant_are_not_taken_for_the_id_of_a_node() {
     };
     let store = until_a_crash::<RIGHT>(Guarantee::Linearizability).invariant("owner", complain);
     fails(hunt(&store).check_all(), "the owner n0 is not S1", 1);
-}
-
-/// Keeps the last write of each key, and forgets a deletion after some rounds of gossip.
-#[derive(Clone, Debug, Default)]
-struct Forgetful {
-    /// The version of each key, and its value.
-    entries: BTreeMap<Key, ((u64, NodeId), Option<Value>)>,
-    /// The rounds since each deletion has arrived.
-    ages: BTreeMap<Key, u32>,
-    seen: Vec<RequestId>,
-    clock: u64,
-}
-
-impl Process for Forgetful {
-    type Message = BTreeMap<Key, ((u64, NodeId), Option<Value>)>;
-    type Timer = ();
-    type Options = ();
-
-    fn boot(cx: &mut Context<'_, Self>) -> Self {
-        cx.set_timer((), Span::from_ms(400));
-        Self::default()
-    }
-
-    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
-        let (key, value, response) = match op {
-            KVSOperation::Put(key, value) => (key, Some(value), KVSResponse::PutOk),
-            KVSOperation::Delete(key) => (key, None, KVSResponse::DeleteOk),
-            KVSOperation::Get(key) => {
-                return cx.reply(
-                    id,
-                    KVSResponse::found(self.entries.get(&key).and_then(|(_, value)| value.clone())),
-                );
-            }
-            _ => return cx.refuse(id),
-        };
-        if !self.seen.contains(&id) {
-            self.seen.push(id);
-            self.clock += 1;
-            self.ages.remove(&key);
-            self.entries.insert(key, ((self.clock, cx.me()), value));
-        }
-        cx.reply(id, response);
-    }
-
-    fn on_message(&mut self, _: NodeId, entries: Self::Message, _: &mut Context<'_, Self>) {
-        for (key, (version, value)) in entries {
-            self.clock = self.clock.max(version.0);
-            if self.entries.get(&key).is_none_or(|(own, _)| *own < version) {
-                self.ages.remove(&key);
-                self.entries.insert(key, (version, value));
-            }
-        }
-    }
-
-    fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
-        const ROUNDS_MAX: u32 = 20;
-        self.entries.retain(|key, (_, value)| {
-            let age = self.ages.entry(key.clone()).or_default();
-            *age += 1;
-            value.is_some() || *age <= ROUNDS_MAX
-        });
-        cx.broadcast(self.entries.clone());
-        cx.set_timer((), Span::from_ms(400));
-    }
-}
-
-#[test]
-#[ignore = "slow: the second tier runs it"]
-fn a_partition_outlasts_a_tombstone_in_a_run_whose_clients_stay() {
-    let claim = Claim::new(Guarantee::ReadYourWrites, &[Fault::Crash, Fault::Roaming]);
-    let store = Servers::<Forgetful>::new(3).with_deletes().claiming(claim);
-    fails(hunt(&store).check_all(), "not read your writes", 8);
 }

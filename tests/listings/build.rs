@@ -43,22 +43,24 @@ const COMPILED: [&str; 5] = ["actions", "invariant", "author_had_seen", "follows
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed={SOURCES}");
-    let (out, mut modules, mut listings) = (PathBuf::from(env::var("OUT_DIR")?), Vec::new(), Vec::new());
+    let out = PathBuf::from(env::var("OUT_DIR")?);
+    let mut modules = Vec::new();
+    let mut listings = Vec::new();
     for name in LISTINGS {
-        let (folder, copy) = (Path::new(SOURCES).join(name), out.join(name));
+        let folder = Path::new(SOURCES).join(name);
+        let copy = out.join(name);
         fs::create_dir_all(&copy)?;
         for file in fs::read_dir(&folder)? {
             let file = file?;
             fs::copy(file.path(), copy.join(file.file_name()))?;
         }
-        let (mut file, mut mutants) = (
-            syn::parse_file(&fs::read_to_string(folder.with_extension("rs"))?)?,
-            Mutants(vec![]),
-        );
+        let mut file = syn::parse_file(&fs::read_to_string(folder.with_extension("rs"))?)?;
+        let mut mutants = Mutants(vec![]);
         mutants.visit_file_mut(&mut file);
         fs::write(copy.join("mod.rs"), file.to_token_stream().to_string())?;
 
-        let (module, Mutants(changes)) = (quote::format_ident!("{name}"), mutants);
+        let module = quote::format_ident!("{name}");
+        let Mutants(changes) = mutants;
         modules.push(quote!(#[allow(warnings, clippy::all, clippy::pedantic, clippy::restriction)] mod #module;));
         listings.push(quote!((#module::store().unwrap(), vec![#(#changes),*])));
     }
@@ -83,7 +85,8 @@ struct Mutants(Vec<TokenStream>);
 impl Mutants {
     /// Returns an expression that is `mutant` while that is switched on, and else `schema`.
     fn add(&mut self, original: &Expr, mutant: &Expr, schema: &Expr) -> Expr {
-        let (number, std::ops::Range { start, end }) = (self.0.len(), original.span().byte_range());
+        let number = self.0.len();
+        let std::ops::Range { start, end } = original.span().byte_range();
         let text = quote!((#mutant)).to_string();
         self.0.push(quote!((#start..#end, #text)));
         parse_quote!((if crate::MUTANT.get() == Some(#number) { #mutant } else { #schema }))

@@ -25,7 +25,8 @@ fn read(folder: &str, file: &str) -> String {
 
 /// Returns the text of a chapter with all its parts: `raft.md`, `raft-log.md` and so on.
 fn with_parts(chapter: &str) -> String {
-    let (contents, prefix) = (read("../src", "SUMMARY.md"), chapter.replace(".md", "-"));
+    let contents = read("../src", "SUMMARY.md");
+    let prefix = chapter.replace(".md", "-");
     let files = contents.split(['(', ')']).filter(|file| *file == chapter || file.starts_with(&prefix));
     files.map(|file| read("../src", file)).collect()
 }

@@ -35,6 +35,7 @@ fn any_crash_stops_writes_until_the_server_is_back() {
         cluster.crash(down).unwrap();
         cluster.run_for(Duration::from_secs(5)).unwrap();
         assert!(cluster.client("Alice").at(up).put("seat", "Alice").is_err(), "without {down}");
+
         cluster.restart(down).unwrap();
         cluster.run_for(Duration::from_secs(1)).unwrap();
         cluster.client("Alice").at(up).put("seat", "Alice").unwrap();
@@ -59,6 +60,7 @@ fn the_later_term_wins_against_the_later_write() {
     cluster.client("Alice").at(NodeId(0)).put("city", "Paris").unwrap();
     cluster.heal().unwrap();
     cluster.run_for(Duration::from_secs(1)).unwrap();
+
     assert_eq!(cluster.client("Alice").at(NodeId(0)).get("city").unwrap().as_deref(), Some("Oslo"));
 }
 
@@ -66,6 +68,7 @@ fn the_later_term_wins_against_the_later_write() {
 fn a_replaced_leader_that_waits_for_one_confirms_no_write_but_answers_reads() {
     assert_says("copies.md", "keep a lone Berlin from confirming writes. But Berlin would still answer reads");
     let mut cluster = split(&server().option("wait-for-all", "off"));
+
     assert_eq!(cluster.client("Alice").at(NodeId(0)).get("city").unwrap().as_deref(), Some("Rome"));
     assert!(cluster.client("Alice").at(NodeId(0)).put("city", "Paris").is_err());
 }

@@ -41,7 +41,6 @@ fn play(text: &str) -> ScheduleOutcome {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn private_writes_give_read_committed() {
     assert!(!holds(&with_rules(0), ReadCommitted));
     assert!(holds(&with_rules(1), ReadCommitted));
@@ -53,14 +52,12 @@ fn three_rules_give_snapshot_isolation() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn snapshot_isolation_needs_the_snapshot_and_the_check_of_writes() {
     assert!(!holds(&with_rules(2), SnapshotIsolation));
     assert!(!holds(&with_rules(3).option("snapshot", "off"), SnapshotIsolation));
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_check_of_reads_makes_it_serializable() {
     assert!(!holds(&with_rules(3), StrictSerializability));
     assert!(holds(&server(), StrictSerializability));
@@ -72,7 +69,6 @@ fn locks_make_it_serializable_without_snapshots_and_checks() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_search_finds_each_missing_rule() {
     assert_says("transactions.md", "Switch off any rule, and it finds a failure.");
     for rule in Rule::OPTIONS {
@@ -85,15 +81,18 @@ fn the_search_finds_each_missing_rule() {
 fn the_switch_of_each_scene_prevents_its_anomaly() {
     let doctors = "C1: txn put a=1, put b=1 expect ok\nC1: begin expect ok\nC2: begin expect ok\n\
                    C1: get b expect 1\nC2: get a expect 1\n";
+
     play(&format!(
         "zoo database locks=on snapshot=off check-writes=off check-reads=off\n{doctors}\
          C1: put a=0\nrun 200ms\nexpect C1 pending\nC2: put b=0 expect refused\nC1: commit expect ok\n\
          C2: commit expect refused\nexpect S1 a = 0\nexpect S1 b = 1\n"
     ));
+
     play(&format!(
         "zoo database check-writes=off check-reads=off\n{doctors}\
          C1: put b=2\nC1: get b expect 2\nC2: get b expect 1\nC1: commit expect ok\nC2: get b expect 1\n"
     ));
+
     play(&format!(
         "zoo database check-reads=off\n{doctors}\
          C1: put a=2\nC2: put a=3\nC1: commit expect ok\nC2: commit expect refused\nexpect S1 a = 2\n"
@@ -130,6 +129,7 @@ fn the_anomaly_of_each_scene_has_its_arrows_and_its_explanation() {
         let mut player = Player::at(outcome.recording.clone(), outcome.end);
         player.finish_seek();
         let drawing = draw(Figure::Lanes, &player, &FigureOptions::new(780.0, 290.0));
+
         let texts = drawing.root.children.iter().flat_map(|layer| &layer.children).map(|part| part.text.as_str());
         let found: Vec<&str> = texts.filter(|text| ["misses", "sees", "overwritten by"].contains(text)).collect();
         assert_eq!(found, arrows, "{name}");

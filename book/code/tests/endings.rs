@@ -9,8 +9,8 @@ use kvs_sim::schedule::Schedule;
 use crate::scenes::{scenes_with, text_of};
 
 fn open(text: &str) -> Attempt {
-    let mut attempt =
-        Attempt::new(Puzzle::new(&Schedule::parse(text, crate::library().catalog()).unwrap()).unwrap().unwrap().into());
+    let schedule = Schedule::parse(text, crate::library().catalog()).unwrap();
+    let mut attempt = Attempt::new(Puzzle::new(&schedule).unwrap().unwrap().into());
     attempt.take(Turn::Reset);
     attempt
 }
@@ -44,26 +44,33 @@ fn win_with_detour(attempt: &mut Attempt, random: &mut Stream) {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone() {
     let mut random = Stream::new(1, StreamPurpose::Workload);
-    let (scenes, mut other_attacks) = (scenes_with("finish"), 0);
+    let scenes = scenes_with("finish");
+    let mut other_attacks = 0;
     for (name, text) in &scenes {
         for _ in 0..4 {
             let mut attempt = open(text);
             win_with_detour(&mut attempt, &mut random);
-            let (moves, own) = (attack(&attempt), attempt.moves_made());
+            let moves = attack(&attempt);
+            let own = attempt.moves_made();
             other_attacks += usize::from(moves != attempt.puzzle().solution);
+
             for _ in own..moves.len() {
-                assert!(attempt.is_ending() && !attempt.can_move(), "{name}");
+                assert!(attempt.is_ending(), "{name}");
+                assert!(!attempt.can_move(), "{name}");
                 attempt.take(Turn::Next);
             }
-            assert!(!attempt.is_ending() && attempt.puzzle().is_won(attempt.shown()), "{name}");
+            assert!(!attempt.is_ending(), "{name}");
+            assert!(attempt.puzzle().is_won(attempt.shown()), "{name}");
 
             attempt.take(Turn::Restore(moves.clone()));
-            assert_eq!((&attack(&attempt), attempt.moves_made()), (&moves, own), "{name}");
+            assert_eq!(attack(&attempt), moves, "{name}");
+            assert_eq!(attempt.moves_made(), own, "{name}");
+
             attempt.take(Turn::Undo(1));
-            assert!(attempt.can_move() && attack(&attempt) == moves[..own - 1], "{name}");
+            assert!(attempt.can_move(), "{name}");
+            assert_eq!(attack(&attempt), moves[..own - 1], "{name}");
         }
     }
     assert!(other_attacks >= 2 * scenes.len(), "only {other_attacks} attacks differ from the author's");
@@ -78,8 +85,10 @@ fn the_ending_goes_and_comes_with_the_switch() {
     for (value, moves, impossible) in [("on", 2, 1), ("off", 5, 0)] {
         store.set("compare-logs", value).unwrap();
         attempt.replay_with(&store);
-        assert_eq!((attack(&attempt).len(), attempt.impossible_moves()), (moves, impossible));
-        assert_eq!(attempt.is_repelled(), value == "on");
+
+        assert_eq!(attack(&attempt).len(), moves, "{value}");
+        assert_eq!(attempt.impossible_moves(), impossible, "{value}");
+        assert_eq!(attempt.is_repelled(), value == "on", "{value}");
     }
 }
 

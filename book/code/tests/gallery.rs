@@ -1,7 +1,6 @@
 //! The gallery: each of its figures holds with any seed, shows all that its original shows, and is legible.
 
 #![allow(clippy::unwrap_used, reason = "a failed test panics")]
-#![cfg(not(target_arch = "wasm32"))]
 
 use std::fs;
 
@@ -120,7 +119,7 @@ fn each_vector_clock_counts_the_writes_that_have_reached_its_server() {
     let [svg, _] = draw("vector_clocks", 1);
     for (server, expected) in [("Berlin", "[1,0,0] [1,1,0]"), ("Tokyo", "[1,0,0] [1,1,0] [1,1,1]"), ("Lima", "[0,0,1]")]
     {
-        let mut clocks: Vec<_> = row(&svg, server, 20.0).iter().map(|it| it.trim_start_matches("clock ")).collect();
+        let mut clocks: Vec<_> = row(&svg, server, 20.0).iter().map(|text| text.trim_start_matches("clock ")).collect();
         clocks.retain(|text| text.starts_with('[') && *text != "[0,0,0]");
         clocks.dedup();
         assert_eq!(clocks.join(" "), expected, "{server}");
@@ -138,7 +137,8 @@ fn no_arrow_crosses_a_text() {
                 let numbers = attribute(arrow, "d").split(['M', 'L', ' ']).filter_map(|number| number.parse().ok());
                 let ends: Vec<f64> = numbers.collect();
                 for part in (0..=500).map(|step| f64::from(step) / 500.0) {
-                    let (x, y) = (ends[0] + (ends[2] - ends[0]) * part, ends[1] + (ends[3] - ends[1]) * part);
+                    let x = ends[0] + (ends[2] - ends[0]) * part;
+                    let y = ends[1] + (ends[3] - ends[1]) * part;
                     for (text, [left, right, baseline]) in texts(&svg) {
                         let is_inside = (left..right).contains(&x) && (baseline - 9.0..baseline + 1.0).contains(&y);
                         assert!(!is_inside, "{name}: an arrow crosses `{text}` at {x}, {y}");

@@ -35,7 +35,6 @@ fn a_right_set_passes() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_bug_of_riaks_set_is_found_in_the_text_and_in_the_compiled_type() {
     assert_eq!(violation_with(WITHOUT_BUG, WITH_BUG, 100).unwrap().0, "associativity");
     let store = KVSServer::<or_set::OrSet, _, _>::new(Gossip::default(), Sticky);
@@ -44,7 +43,6 @@ fn the_bug_of_riaks_set_is_found_in_the_text_and_in_the_compiled_type() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn a_set_that_forgets_removals_after_a_while_fails() {
     let text = include_str!("lattice_files/forgetful_set.rs");
     let store = load_store("forgetful_set.rs", text, crate::library()).unwrap();
@@ -65,6 +63,7 @@ fn each_check_of_a_type_can_fail() {
         ("let before = self.clone();", "let before = self.clone(); assert!(other.items.len() < 2);", "Panic", "line"),
     ] {
         let (found, what) = violation_with(old, new, 30).expect(new);
-        assert!(found == name && what.contains(words), "{new}: {found}: {what}");
+        assert_eq!(found, name, "{new}: {found}: {what}");
+        assert!(what.contains(words), "{new}: {found}: {what}");
     }
 }

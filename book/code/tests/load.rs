@@ -40,6 +40,10 @@ fn it_is_linearizable() {
     for servers in [1, 3] {
         hunt(&server().replicas(servers)).runs(100).check(Guarantee::Linearizability).unwrap();
     }
+}
+
+#[test]
+fn it_is_linearizable_without_its_defenses() {
     assert_says("load.md", "finds nothing wrong with the shop, even with every defense switched off");
     let rules = ["shed", "deadline", "back-off", "budget", "jitter"];
     let defenseless = rules.into_iter().fold(server(), |shop, rule| shop.option(rule, "off"));
@@ -47,15 +51,18 @@ fn it_is_linearizable() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn waits() {
     let mut table = String::from("busy   mean wait   99th percentile\n");
     for rate in [50, 80, 90, 95] {
         let history = run("work=10ms shed=off deadline=off retry-after=60s", &traffic(rate, "2000s"));
         // A request spends 2 ms in the network, and 10 ms being worked on.
-        let mut waits: Vec<u64> = latencies(&history, Time::ZERO).iter().map(|it| it.as_us() - 12_000).collect();
+        let mut waits: Vec<u64> =
+            latencies(&history, Time::ZERO).iter().map(|latency| latency.as_us() - 12_000).collect();
         waits.sort_unstable();
-        let (mean, p99) = (waits.iter().sum::<u64>() / waits.len() as u64, waits[waits.len() * 99 / 100]);
+        let mean = waits.iter().sum::<u64>() / waits.len() as u64;
+        let p99 = waits[waits.len() * 99 / 100];
+
+        // The mean wait of an M/D/1 queue, in microseconds.
         let theory = u64::from(10_000 * rate / (2 * (100 - rate)));
         assert!(mean.abs_diff(theory) * 8 < theory, "{rate}: {mean} µs");
         table += &format!("{rate}%  {:7} ms  {:13} ms\n", (mean + 500) / 1_000, (p99 + 500) / 1_000);
@@ -64,7 +71,6 @@ fn waits() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn goodput() {
     let mut table = format!("{:<27}before   sale  2-6 s after  16-26 s after\n", "replies in time, a second");
     for (name, options, recovers) in [
@@ -104,8 +110,10 @@ fn jitter_serves_nearly_all_of_a_burst() {
         let history = run(&options, &(traffic(20_000, "30ms") + "open-traffic off\nrun 12s"));
         100 * latencies(&history, Time::ZERO).len() / history.operations().len()
     };
-    let (without, with) = (served_percent("off"), served_percent("on"));
-    assert!(without < 50 && with > 95, "{without} %, and with jitter {with} %");
+    let without = served_percent("off");
+    let with = served_percent("on");
+    assert!(without < 50, "{without} %, and with jitter {with} %");
+    assert!(with > 95, "{without} %, and with jitter {with} %");
 }
 
 #[test]
@@ -113,5 +121,6 @@ fn a_budget_gives_up_on_most_of_a_burst() {
     assert_says("load.md", "A tight budget would have given up on most of this crowd");
     let history = run("replicas=2 retry-after=10s", &(traffic(20_000, "30ms") + "open-traffic off\nrun 12s"));
     let served = latencies(&history, Time::ZERO).len();
-    assert!(served > 0 && 2 * served < history.operations().len(), "{served}");
+    assert!(served > 0, "{served}");
+    assert!(2 * served < history.operations().len(), "{served}");
 }

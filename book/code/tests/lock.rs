@@ -19,8 +19,12 @@ fn the_lock_runs_on_raft_and_on_paxos() {
 fn a_time_that_is_an_hour_ahead_ends_a_lease_and_blocks_the_lock() {
     let mut lock = Lock::default();
     let mut acquire = |ms| lock.apply_command(&Acquire(Time::ZERO + Span::from_ms(ms)));
-    assert_eq!([acquire(0), acquire(100), acquire(3_600_200)], [Some(1), None, Some(2)]);
-    assert_eq!([acquire(3_600_000), acquire(3_602_000)], [None, Some(3)]);
+
+    assert_eq!(acquire(0), Some(1));
+    assert_eq!(acquire(100), None);
+    assert_eq!(acquire(3_600_200), Some(2), "the wrong time ends the lease");
+    assert_eq!(acquire(3_600_000), None, "an hour later, the lock is still taken");
+    assert_eq!(acquire(3_602_000), Some(3));
 }
 
 #[test]

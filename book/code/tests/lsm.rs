@@ -31,7 +31,6 @@ fn it_is_linearizable_whatever_a_crash_does_to_unsynced_writes() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_search_finds_each_missing_rule() {
     for rule in Rule::OPTIONS {
         let text = format!("zoo small-lsm crash-fate=reordered sync-latency=200ms {}=off", rule.name);

@@ -1,8 +1,7 @@
 //! Tests what the chapters say about their stores.
-//! `cargo test -p kvs-book raft:: -- --include-ignored` runs the tests of one chapter.
+//! `cargo test -p kvs-book raft::` runs the tests of one chapter.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
-#![cfg(not(target_arch = "wasm32"))]
 
 mod anchors;
 mod claims;
@@ -11,6 +10,7 @@ mod database;
 #[path = "../../../tests/support/effort.rs"]
 mod effort;
 mod endings;
+mod first_scenes;
 mod gallery;
 #[path = "../../../tests/support/known_seed.rs"]
 #[rustfmt::skip] // It is formatted with the settings of the workspace.
@@ -24,6 +24,7 @@ mod merge;
 mod near_misses;
 mod noraft;
 mod one_server;
+mod pages;
 mod paths;
 mod paxos;
 mod pictures;

@@ -1,15 +1,13 @@
 //! The small gossip converges, its wrong merges break the laws that the chapter says, and its table is measured.
 
 use kvs_book::merge::server;
-use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
-use kvs_sim::schedule::Schedule;
+use kvs_lesson::scene::{Moments, Still, StillKind};
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::Siblings;
 
 use crate::claims::assert_says;
-use crate::scenes::text_of;
-use crate::scenes::words_in;
+use crate::scenes::{parse_scene, text_of, words_in};
 
 const CHAPTER: &str = include_str!("../../src/merge.md");
 
@@ -57,7 +55,9 @@ struct Spread {
 
 /// `start` returns a cluster in which one replica has just got the news.
 fn measure<V, P>(runs: u64, start: impl Fn(Seed) -> Cluster<V, P>) -> Spread {
-    let (mut rounds, mut missed, mut complete) = (Vec::new(), 0.0, 0);
+    let mut rounds = Vec::new();
+    let mut missed = 0.0;
+    let mut complete = 0;
     for seed in 1..=runs {
         let mut cluster = start(Seed(seed));
         let servers = cluster.servers();
@@ -99,19 +99,16 @@ fn check_rows(rows: &[(u32, u32)]) {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_table_has_the_numbers_of_40_replicas() {
     check_rows(&[(40, 1), (40, 2), (40, 3), (40, 4)]);
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_table_has_the_numbers_of_400_replicas() {
     check_rows(&[(400, 1)]);
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_printed_rumor_spreads_like_the_built_in_one() {
     let store = server().replicas(25).option("anti-entropy", "off");
     let printed = measure(100, |seed| {
@@ -120,7 +117,6 @@ fn the_printed_rumor_spreads_like_the_built_in_one() {
         cluster
     });
     let built_in = built_in(25, 1, 100);
-    println!("{printed:?}, {built_in:?}");
     assert!(printed.rounds.abs_diff(built_in.rounds) <= 1, "{printed:?}, {built_in:?}");
     assert!((printed.missed_percent - built_in.missed_percent).abs() < 4.0, "{printed:?}, {built_in:?}");
 }
@@ -147,8 +143,7 @@ fn each_higher_fanout_of_the_first_scene_reaches_more_replicas() {
 
 /// Plays a schedule, which checks its expectations. Returns its last picture as SVG.
 fn play(text: &str) -> String {
-    let schedule = Schedule::parse(text, crate::library().catalog()).unwrap();
-    let scene = Scene::new(&schedule, crate::library()).unwrap();
+    let scene = parse_scene(text);
     Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End)
 }
 

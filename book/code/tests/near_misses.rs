@@ -69,7 +69,6 @@ fn right_changes(name: &str) -> Vec<&'static str> {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_small_change_of_an_answer_fails_unless_it_is_right() {
     let mut holes = scenes_with("hole");
     holes.retain(|(name, _)| effort(name.contains("who_wins"), true));

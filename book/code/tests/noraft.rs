@@ -33,7 +33,8 @@ fn linearizable() {
     for words in ["leads term 3 without entry 1", "12. S1 gets `AskVote` from S2", "13. S2 gets `Vote`"] {
         assert!(report.contains(words), "{report}");
     }
-    assert!(!report.contains("put") && !report.contains("reboot"), "{report}");
+    assert!(!report.contains("put"), "{report}");
+    assert!(!report.contains("reboot"), "{report}");
     insta::assert_snapshot!(report);
 }
 
@@ -52,13 +53,14 @@ fn a_leader_has_all_committed_entries() {
 fn a_long_story_sums_up_its_elections_and_tells_its_last_vote_in_full() {
     let result = hunt(&v0_4::server()).replay(include_str!("stale_leader.run")).check(Guarantee::Linearizability);
     let report = result.unwrap_err().to_string();
-    let counts = ["becomes the leader", "gets `Vote` from", "sends `Vote`"].map(|words| report.matches(words).count());
-    assert_eq!(counts, [3, 3, 1], "{report}");
+
+    for (words, count) in [("becomes the leader", 3), ("gets `Vote` from", 3), ("sends `Vote`", 1)] {
+        assert_eq!(report.matches(words).count(), count, "{words}: {report}");
+    }
     assert!(report.lines().count() <= 20, "{report}");
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn invariants_see_more_than_clients() {
     const RUNS: u64 = 2_000;
     let [store, _] = stores().unwrap();
@@ -67,9 +69,11 @@ fn invariants_see_more_than_clients() {
             explore::RandomRuns { checks_invariants: watches_inside, ..explore::RandomRuns::new(store.config()) };
         (1..=RUNS).filter_map(|seed| search.run_with_observer(seed, &mut ())).count()
     });
-    assert!(inside > 10 * outside && outside > 0, "{inside}, {outside}");
+    assert!(inside > 10 * outside, "{inside}, {outside}");
+    assert!(outside > 0, "{inside}, {outside}");
     assert_says("libraries.md", "about 5 in 1,000 show the bug in 0.4.0 to clients, and 1 in 5 breaks an invariant");
-    assert!((8..=12).contains(&outside) && (360..=440).contains(&inside), "{inside}, {outside}");
+    assert!((8..=12).contains(&outside), "{inside}, {outside}");
+    assert!((360..=440).contains(&inside), "{inside}, {outside}");
     let table = format!(
         "| the search checks | runs that fail, of {RUNS} |\n|---|--:|\n\
          | only the replies to clients | {outside} |\n| also the four invariants | {inside} |"
@@ -78,7 +82,6 @@ fn invariants_see_more_than_clients() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_next_release_passes() {
     let summary = hunt(&v0_5::server()).runs(100).check(Guarantee::Linearizability).unwrap();
     insta::assert_snapshot!(summary);

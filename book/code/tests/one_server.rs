@@ -10,7 +10,6 @@ use kvs_zoo::values::KVStoreError;
 use crate::claims::{assert_says, failing_run};
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_last_scene_passes_until_a_rule_is_switched_off() {
     assert_says("one-server.md", "With all six rules on, the search finds no failure in 1,000 runs.");
     assert_eq!(failing_run("one_server/all_rules", &[]), None);
@@ -28,7 +27,6 @@ fn it_is_linearizable_whatever_a_crash_does_to_unsynced_writes() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_search_finds_each_missing_rule() {
     for rule in Rule::OPTIONS {
         let store = server().option("crash-fate", "torn").option("sync-latency", "200ms").option(rule.name, "off");
@@ -38,12 +36,12 @@ fn the_search_finds_each_missing_rule() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_search_tears_writes_and_says_so_unless_their_fate_is_fixed() {
     let store = server().option("cut-torn-end", "off");
     let check = |hunt: Hunt| hunt.check(Guarantee::Linearizability);
     let error = check(hunt(&store)).unwrap_err();
     assert!(error.to_string().contains("The search chose `crash-fate="), "{error}");
+
     let saved = error.failure().unwrap().saved_run().unwrap();
     assert!(matches!(check(hunt(&store).replay(saved)), Err(Error::Failed(_))));
 
@@ -59,10 +57,12 @@ fn a_disk_that_ignores_syncs_breaks_it() {
 
 #[test]
 fn only_the_first_of_two_equal_compare_and_sets_succeeds() {
-    let (mut server, count) = (OneServer::default(), Key::new("count").unwrap());
+    let mut server = OneServer::default();
+    let count = Key::new("count").unwrap();
     let number = |text| Value::new(text).unwrap();
     let cas = |from, to| KVSOperation::Cas(count.clone(), number(from), number(to));
     assert_eq!(server.execute(&cas("5", "6")), KVSResponse::Refused(KVStoreError::KeyNotFound));
+
     server.execute(&KVSOperation::Put(count.clone(), number("5")));
     assert_eq!(server.execute(&cas("5", "6")), KVSResponse::PutOk);
     assert_eq!(server.execute(&cas("5", "6")), KVSResponse::Refused(KVStoreError::ValueMismatch));

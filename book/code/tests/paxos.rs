@@ -10,7 +10,6 @@ use crate::claims::assert_says;
 use crate::effort::effort;
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn it_is_linearizable() {
     for replicas in [1, 3, 5] {
         let hunt = hunt(&server().replicas(replicas)).runs(60).with(Fault::EarlyTimer);
@@ -31,14 +30,12 @@ fn any_two_servers_go_on_and_the_seat_stays_sold() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_most_frequent_value_passes_with_three_servers() {
     let store = server().option("take-highest", "off").option("take-frequent", "on");
     hunt(&store).runs(100).check(Guarantee::Linearizability).unwrap();
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
     let mut config = store().unwrap().config();
     config.set("accepting-promises", "off").unwrap();
@@ -50,7 +47,6 @@ fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_search_passes_the_finished_store() {
     assert_says("paxos-store.md", "and then a thousand random runs");
     assert_says("paxos-proof.md", "The search tries a thousand runs");
@@ -61,7 +57,6 @@ fn the_search_passes_the_finished_store() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_search_soon_finds_most_missing_rules() {
     assert_says("paxos-proof.md", "the same search finds most of our mistakes so quickly");
     let is_found = |rule: &str| {

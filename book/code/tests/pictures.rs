@@ -21,6 +21,7 @@ fn a_refused_write_does_not_give_its_color_to_a_value() {
         Alice: put count=5  expect ok
         Alice: cas count=5 to 6  expect ok
         Bob: cas count=5 to 6  expect refused");
+
     let drawing = draw(Figure::Time, &player, &FigureOptions::new(780.0, 290.0));
     let hue_of = |words: &str| {
         let mut parts = drawing.root.children.iter().flat_map(|layer| &layer.children);
@@ -28,6 +29,7 @@ fn a_refused_write_does_not_give_its_color_to_a_value() {
         let (_, classes) = text.attributes.iter().find(|(name, _)| name == "class").unwrap();
         classes.split(' ').find(|class| class.starts_with("f-hue")).unwrap()
     };
+
     assert_eq!(hue_of("count=6"), hue_of("Alice"));
 }
 
@@ -37,9 +39,12 @@ fn screen_readers_get_all_siblings_of_a_server() {
         names C1=Alice C2=Bob S1=Berlin S2=Tokyo
         Alice: put cart=milk -> Berlin  expect ok
         Bob: put cart=eggs -> Berlin  expect ok");
+
     let stage = to_bare_svg(&player, &StageOptions::default(), 1_000.0, 370.0);
+
     let label = stage.split('"').find(|text| text.starts_with("Berlin, ")).unwrap();
-    assert!(label.contains("milk") && label.contains("eggs"), "{label}");
+    assert!(label.contains("milk"), "{label}");
+    assert!(label.contains("eggs"), "{label}");
 }
 
 #[test]
@@ -48,8 +53,10 @@ fn a_question_that_a_proposer_sends_to_itself_is_not_counted_as_an_answer() {
         crash S3
         links S1 | S2 latency-min=1ms latency-max=1ms
         put seat=Alice -> S1  expect ok");
+
     player.set_follows_requests(true);
     let path = player.follow_last_call(player.now()).unwrap();
+
     assert!(path.steps.iter().any(|step| step.from == step.to));
     let counts: Vec<usize> = path.steps.iter().filter_map(|step| Some(step.answers?.received)).collect();
     assert_eq!(counts, [2, 2], "each phase needs two of three");

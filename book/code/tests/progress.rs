@@ -43,7 +43,6 @@ const STORES: &[(&str, usize)] = &[
 
 /// `KVS_RUNS` sets the number of runs of each store.
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn no_correct_store_stalls() {
     let runs = std::env::var("KVS_RUNS").map_or(40, |runs| runs.parse().unwrap());
     let mut failures = Vec::new();
@@ -51,7 +50,8 @@ fn no_correct_store_stalls() {
         let hunt = RandomRuns::new(
             kvs_sim::schedule::Schedule::parse(&format!("zoo {store}"), crate::library().catalog()).unwrap().config,
         );
-        let (mut tally, mut observer) = (Tally::default(), ());
+        let mut tally = Tally::default();
+        let mut observer = ();
         for seed in 1..=runs {
             let mut run = RandomRun::new(&hunt, seed, &mut observer);
             run.play_fault_phase().unwrap();

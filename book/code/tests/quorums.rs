@@ -10,17 +10,19 @@ fn is_broken(store: &Servers<SmallQuorums>) -> bool {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn it_is_linearizable_if_quorums_overlap() {
     for (n, r, w) in [(3, 2, 2), (3, 1, 3), (3, 3, 1), (5, 3, 3)] {
         let store = server().replicas(n).option("r", r).option("w", w);
         hunt(&store).runs(100).check(Guarantee::Linearizability).unwrap();
     }
+}
+
+#[test]
+fn it_is_not_linearizable_if_quorums_do_not_overlap() {
     assert!(is_broken(&server().option("r", 1)));
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_search_finds_each_missing_rule() {
     for rule in ["count-versions", "ask-first", "break-ties"] {
         assert!(is_broken(&server().option(rule, "off")), "{rule}");
@@ -29,7 +31,6 @@ fn the_search_finds_each_missing_rule() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_last_scene_passes_and_is_slow_to_find_a_missing_write_back() {
     assert_says("quorums.md", "The search finds no failure in 1,000 runs.");
     assert_eq!(failing_run("quorums/all_rules", &[]), None);
@@ -40,7 +41,6 @@ fn the_last_scene_passes_and_is_slow_to_find_a_missing_write_back() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn reading_from_all_replicas_replaces_only_the_write_back() {
     let store = server().option("r", 3).option("read-repair", "off").option("write-back-reads", "off");
     assert!(is_broken(&store.clone().option("count-versions", "off").option("ask-first", "off")));
@@ -56,7 +56,6 @@ fn the_search_of_the_page_finds_a_slow_clock() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn it_does_not_survive_a_lost_disk() {
     let result = hunt(&server()).runs(2_000).with(Fault::Wipe).check(Guarantee::Linearizability);
     assert!(matches!(result, Err(Error::Failed(_))));

@@ -10,7 +10,6 @@ use crate::claims::assert_says;
 use crate::effort::effort;
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn it_is_linearizable() {
     for replicas in [1, 3, 5] {
         let hunt = hunt(&server().replicas(replicas)).runs(100).with(Fault::EarlyTimer);
@@ -33,7 +32,6 @@ fn clients_find_a_new_leader() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_search_of_the_page_finds_each_missing_rule() {
     const CHECKS: [&str; 5] =
         ["election safety", "state machine safety", "commits stay", "leader completeness", "Linearizable"];
@@ -48,7 +46,6 @@ fn the_search_of_the_page_finds_each_missing_rule() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_search_passes_the_finished_store() {
     assert_says("raft-repair.md", "and then a thousand random runs");
     assert_says("raft-proof.md", "it has tried a thousand short runs");
@@ -59,7 +56,6 @@ fn the_search_passes_the_finished_store() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_usual_hunt_finds_figure_8() {
     let error = hunt(&server().option("own-term", "off")).check(Guarantee::Linearizability).unwrap_err();
     assert!(error.failure().unwrap().reason().contains("without entry"), "{error}");

@@ -44,7 +44,6 @@ fn the_search_finds_each_missing_rule() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn without_request_ids_dozens_of_runs_pass() {
     let run = failing_run("shards/all_rules", &["move-request-ids"]).unwrap();
     assert!((25..100).contains(&run), "{run}");
@@ -88,7 +87,8 @@ fn with_the_check_of_dependencies_the_boss_finds_no_photo() {
 fn the_ring_places_keys_as_the_built_in_store_does() {
     for places in [1, 3, 10, 100] {
         let options = RingOptions { virtual_nodes: places, ..RingOptions::default() };
-        let (own, built_in) = (ring(4, places), RingRouter::new(options, ["S1", "S2", "S3", "S4"]));
+        let own = ring(4, places);
+        let built_in = RingRouter::new(options, ["S1", "S2", "S3", "S4"]);
         for key in keys().take(500) {
             let position = position_of(&Key::new(&key).unwrap(), HashInput::Bytes);
             assert_eq!(Some(own.server_of(&key).0), built_in.owner(position), "{key}");
@@ -98,14 +98,16 @@ fn the_ring_places_keys_as_the_built_in_store_does() {
 
 #[test]
 fn keys_move_only_to_the_server_that_joins() {
-    let (before, after) = (ring(3, 3), ring(4, 3));
+    let before = ring(3, 3);
+    let after = ring(4, 3);
     assert!(keys().all(|key| [before.server_of(&key), NodeId(3)].contains(&after.server_of(&key))));
 }
 
 #[test]
 fn many_places_even_out_the_shares() {
     let spread = |places| {
-        let (ring, mut shares) = (ring(4, places), [0; 4]);
+        let ring = ring(4, places);
+        let mut shares = [0; 4];
         for key in keys() {
             shares[ring.server_of(&key).index()] += 1;
         }
@@ -115,5 +117,6 @@ fn many_places_even_out_the_shares() {
     let (least, most) = spread(1);
     assert!(most > 2 * least, "{least} to {most}");
     let (least, most) = spread(100);
-    assert!(least > KEYS / 5 && most < KEYS * 3 / 10, "{least} to {most}");
+    assert!(least > KEYS / 5, "{least} to {most}");
+    assert!(most < KEYS * 3 / 10, "{least} to {most}");
 }

@@ -1,35 +1,14 @@
 //! No chapter shows an answer before the reader has solved its scene, or has asked for it.
 
-use std::fs;
-
 use kvs_interpreter::without_switches;
-use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::Exercise;
-use kvs_sim::schedule::Schedule;
 
-use crate::scenes::{Checked, ROOT, check_all, text_of};
+use crate::pages::{SCENE, chapters, read};
+use crate::scenes::{Checked, check_all, parse_scene, text_of};
 
 const FOLD: &str = "<details class=\"answer\"><summary>Show the answer</summary>";
-const SCENE: &str = "<kvs-zoo src=\"scenes/";
 /// Shorter lines of code, such as `return false;`, give nothing away.
 const TELLING_LENGTH: usize = 16;
-
-fn read(path: &str) -> String {
-    fs::read_to_string(format!("{ROOT}/book/src/{path}")).unwrap()
-}
-
-/// Returns the first file of each chapter, and the text of all its parts.
-fn chapters() -> Vec<(String, String)> {
-    let mut chapters: Vec<(String, String)> = Vec::new();
-    for line in read("SUMMARY.md").lines().filter(|line| !line.contains("reference/")) {
-        let Some((_, file)) = line.trim_end_matches(')').split_once("](") else { continue };
-        match chapters.last_mut() {
-            Some((_, text)) if line.starts_with(' ') => text.push_str(&read(file)),
-            _ => chapters.push((file.into(), read(file))),
-        }
-    }
-    chapters
-}
 
 /// Checks each scene that has a line with this keyword, given its name and its chapter's text above and below it.
 /// Leaves out the exercises, which may repeat their chapter.
@@ -65,8 +44,7 @@ fn included_by(line: &str) -> Option<String> {
 
 /// Returns the lines of a hole's answer that are neither in the rest of its file nor in a wrong suggestion.
 fn telling_lines(name: &str) -> Result<Vec<String>, String> {
-    let scene =
-        Scene::new(&Schedule::parse(&text_of(name), crate::library().catalog()).unwrap(), crate::library()).unwrap();
+    let scene = parse_scene(&text_of(name));
     let Exercise { hole, start, solution, .. } = Exercise::new(&scene).map_err(|error| error.to_string())?;
     let wrong = hole
         .suggestions

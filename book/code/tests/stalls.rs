@@ -80,7 +80,9 @@ impl Process for Server {
         if self.role == ServerRole::Leader {
             return self.replicate(cx);
         }
-        (self.term, self.voted_for, self.role) = (self.term + 1, Some(cx.me()), ServerRole::Candidate);
+        self.term += 1;
+        self.voted_for = Some(cx.me());
+        self.role = ServerRole::Candidate;
         self.votes.clear();
         self.save(cx);
         cx.durably().broadcast(Message::AskVote(self.term, self.end(self.log.len())));
@@ -98,7 +100,9 @@ impl Process for Server {
                 ServerRole::Leader => wait_for_leader(cx),
                 _ => {}
             }
-            (self.term, self.voted_for, self.role) = (term, None, ServerRole::Follower);
+            self.term = term;
+            self.voted_for = None;
+            self.role = ServerRole::Follower;
             self.save(cx);
         }
         match message {
@@ -149,7 +153,8 @@ impl Server {
     }
 
     fn on_append(&mut self, leader: NodeId, after: End, entries: Vec<Entry>, cx: &mut Cx<'_>) {
-        let (start, length) = (after.1, after.1 + entries.len());
+        let start = after.1;
+        let length = after.1 + entries.len();
         self.role = ServerRole::Follower;
         wait_for_leader(cx);
         if start > self.log.len() || self.end(start) != after {
@@ -201,7 +206,6 @@ fn search(mistake: Option<Mistake>) -> Option<Counterexample> {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_mistake_is_found_as_a_stall() {
     for (mistake, words) in [
         (Mistake::LeaderDoesNotCountItself, "× `Stored`"),
@@ -212,17 +216,17 @@ fn each_mistake_is_found_as_a_stall() {
         (Mistake::NeverSendsEarlierEntries, "× `Mismatch`"),
     ] {
         let found = search(Some(mistake)).unwrap_or_else(|| panic!("{mistake:?} passes"));
-        assert!(
-            found.violation.name() == "Progress" && found.summary().contains(words),
-            "{mistake:?}: {}",
-            found.summary()
-        );
+        assert_eq!(found.violation.name(), "Progress", "{mistake:?}: {}", found.summary());
+        assert!(found.summary().contains(words), "{mistake:?}: {}", found.summary());
     }
+}
+
+#[test]
+fn without_a_mistake_nothing_stalls() {
     assert_eq!(search(None).map(|found| found.summary()), None);
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_report_of_a_stall_is_short_and_shows_what_repeats() {
     PLANTED.set(Some(Mistake::RefusesAnyShorterLog));
     let error = hunt(&store()).threads(1).runs(50).check(Guarantee::Linearizability).unwrap_err();
@@ -231,7 +235,6 @@ fn the_report_of_a_stall_is_short_and_shows_what_repeats() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn a_stall_is_told_with_the_key_of_its_scene() {
     let found = explore::shrink(&search(Some(Mistake::LeaderDoesNotCountItself)).unwrap(), &mut |_| true);
     let story = [(NodeId(3), KVSOperation::Get(Key::abridged("seat")))];

@@ -69,7 +69,6 @@ fn dynamo_keeps_its_claims() {
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn dynamo_needs_strict_quorums_that_overlap_and_is_never_linearizable() {
     let usual = dynamo::server();
     for (store, goal) in [

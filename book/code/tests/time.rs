@@ -10,7 +10,6 @@ use kvs_zoo::prelude::*;
 use crate::claims::{assert_says, failing_run};
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn the_last_scene_passes_until_a_rule_is_switched_off() {
     assert_says("time.md", "With dots and causal delivery, the search finds no failure in 1,000 runs.");
     assert_eq!(failing_run("time/all_rules", &[]), None);
@@ -55,7 +54,8 @@ fn exactly_the_writes_stay_that_no_later_writer_had_seen() {
         let mut random = Stream::new(seed, StreamPurpose::Workload);
         let mut text = format!("zoo leaderless clients=3\nseed {seed}\n");
         for number in 0..30 {
-            let (client, server) = (1 + random.choose(3), 1 + random.choose(3));
+            let client = 1 + random.choose(3);
+            let server = 1 + random.choose(3);
             text += &match random.choose(6) {
                 0 => format!("heal\nisolate S{server}\n"),
                 1 | 2 => format!("C{client}: get k -> S{server}\nrun 200ms\n"),
@@ -66,7 +66,8 @@ fn exactly_the_writes_stay_that_no_later_writer_had_seen() {
         let outcome = Schedule::parse(&text, crate::library().catalog()).unwrap().run(&mut ());
         assert!(outcome.failure.is_none());
 
-        let (mut unseen, mut last_read) = (BTreeSet::new(), BTreeSet::new());
+        let mut unseen = BTreeSet::new();
+        let mut last_read = BTreeSet::new();
         let mut known = BTreeMap::<NodeId, BTreeSet<Value>>::new();
         for operation in outcome.history.operations() {
             let known = known.entry(operation.client()).or_default();

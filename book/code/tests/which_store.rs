@@ -6,7 +6,6 @@ use kvs_zoo::backend::{Abd, Chain, Gossip, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::{LastWriteWins, Siblings};
 
-#[ignore = "slow: the second tier runs it"]
 // ANCHOR: compose
 #[test]
 fn a_shop_needs_three_stores() -> Result<(), Error> {
@@ -74,7 +73,8 @@ macro_rules! row {
         };
 
         let mut cluster = start();
-        let (mut write, mut read) = (u128::MAX, u128::MAX);
+        let mut write = u128::MAX;
+        let mut read = u128::MAX;
         for _ in 0..3 {
             let before = cluster.now();
             cluster.client("Alice").put("x", "1").unwrap();

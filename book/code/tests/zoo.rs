@@ -42,8 +42,9 @@ fn on_page() -> [ClusterConfig; LINKS.len()] {
 }
 
 #[test]
-fn the_compiled_programs_are_those_of_the_page_and_have_each_part() {
-    let (mut text, mut calls) = (String::from("// `zoo.rs` has generated this file.\n"), String::new());
+fn the_compiled_programs_are_those_of_the_page() {
+    let mut text = String::from("// `zoo.rs` has generated this file.\n");
+    let mut calls = String::new();
     let stores = on_page();
     let types = stores.each_ref().map(|store| StoreType::from_config(store, crate::library().catalog()).unwrap());
     for (index, own) in types.iter().enumerate() {
@@ -53,11 +54,18 @@ fn the_compiled_programs_are_those_of_the_page_and_have_each_part() {
     }
     writeln!(text, "\nfn compiled() -> Vec<Result<ClusterConfig, kvs_zoo::Error>> {{\n    vec![\n{calls}    ]\n}}")
         .unwrap();
+
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/snapshots/copied_programs.rs");
     if std::env::var_os("KVS_BLESS").is_some() {
         std::fs::write(&file, &text).unwrap();
     }
     assert!(std::fs::read_to_string(&file).unwrap() == text, "{} is out of date", file.display());
+}
+
+#[test]
+fn the_links_have_each_part() {
+    let stores = on_page();
+    let types = stores.each_ref().map(|store| StoreType::from_config(store, crate::library().catalog()).unwrap());
 
     for slot in [TypeSlot::Values, TypeSlot::Storage, TypeSlot::Router] {
         for choice in types[0].choices(slot) {
@@ -68,7 +76,8 @@ fn the_compiled_programs_are_those_of_the_page_and_have_each_part() {
 
 #[test]
 fn each_program_builds_the_store_of_the_page() {
-    let (shown, compiled) = (on_page(), compiled());
+    let shown = on_page();
+    let compiled = compiled();
     assert_eq!(shown.len(), compiled.len());
     for ((link, shown), built) in LINKS.into_iter().zip(shown).zip(compiled) {
         let mut built = built.expect(link);

@@ -1,3 +1,5 @@
+//! The core of the language: integers, references, patterns, control flow, closures and type inference.
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::same;

@@ -1,3 +1,5 @@
+//! The interpreter's library: its versions of `std` and of the zoo's types.
+
 use std::cmp::{self, Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap, HashMap, HashSet, VecDeque};
 use std::ops::Bound;
@@ -18,15 +20,14 @@ fn each_public_function_is_in_a_case() {
     let cases = concat!(
         include_str!("library.rs"),
         include_str!("idioms.rs"),
+        include_str!("std_traits.rs"),
         include_str!("text.rs"),
         include_str!("traits.rs"),
     );
+    let files = crate::check::library().unwrap();
+
     let mut missing = vec![];
-    for function in crate::check::library()
-        .unwrap()
-        .into_iter()
-        .flat_map(|file| file.functions)
-    {
+    for function in files.into_iter().flat_map(|file| file.functions) {
         let owner = function.owner_name();
         // The book's tests run these in stores, and operators call the others.
         let is_elsewhere = matches!(owner, Some("Context" | "Disk" | "RuleSet")) || function.name == "not";
@@ -36,6 +37,7 @@ fn each_public_function_is_in_a_case() {
             missing.push(function.name);
         }
     }
+
     assert!(missing.is_empty(), "{missing:?}");
 }
 
@@ -256,6 +258,7 @@ same! { rarer_methods:
     { let v = vec![1, 2, 3]; (v[1..].into_iter().copied().max(), v.chunks_exact(2).count(), [[1]].concat()) }
     { let pair: Result<[u8; 2], _> = vec![1].try_into(); pair }
     { let mut q = VecDeque::from([2, 1, 3]); q.make_contiguous().sort(); q.range(1..).copied().collect::<Vec<_>>() }
+    { BinaryHeap::from([1, 3, 2]).pop() }
     { let mut h = BinaryHeap::from(vec![1]); h.extend([3]); h.into_iter().sum::<u8>() }
     { let mut m = BTreeMap::from([(1, 2), (3, 4)]); (m.first_entry().unwrap().remove(), m.last_entry().is_some()) }
     { const R: std::ops::RangeInclusive<u8> = 1..=3; (*R.start(), *R.end(), ('a'..='c').collect::<String>()) }

@@ -5,11 +5,14 @@ mod idioms;
 mod items;
 mod language;
 mod library;
+mod limits;
 mod mistakes;
 mod rustc;
+mod std_traits;
 mod text;
 mod traits;
 
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use std::panic::catch_unwind;
 
@@ -24,9 +27,38 @@ fn interpret(statements: &str) -> TrapResult<Vec<u8>> {
     let text = format!("fn main() -> Vec<u8> {{ let it = {{ {statements} }}; postcard::to_allocvec(&it).unwrap() }}");
     let file = File::parse(&text, SourceOrigin::Reader)?;
     // A function is added to its file after those inside it, and the reader's plain functions are checked first.
-    let main = file.functions.iter().filter(|it| it.generics.names.is_empty()).count() - 1;
+    let main = file
+        .functions
+        .iter()
+        .filter(|function| function.generics.names.is_empty())
+        .count()
+        - 1;
     let program = TypeChecker::new(&library_files()?.iter().chain([&file]).collect::<Vec<_>>())?.finish()?;
     run(&program, main, Vec::new(), &mut NoHost::default()).result?.bytes()
+}
+
+/// Returns the error message for the statements of a block.
+fn sentence(text: &str) -> String {
+    interpret(text).map_or_else(|trap| trap.error.to_string(), |_| "it runs".into())
+}
+
+/// Checks that the error message for each text has the words beside it.
+fn assert_sentences(cases: &[(&str, &str)]) {
+    let mut wrong = String::new();
+    for (text, expected) in cases {
+        let said = sentence(text);
+        if !said.contains(expected) {
+            wrong += &format!("{text:.200}\n  says: {said}\n");
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong}");
+}
+
+/// Runs `check` with a stack as small as that of a web page.
+fn on_stack_of_a_page(check: fn()) {
+    const STACK_BYTES: usize = 1 << 20;
+    let thread = std::thread::Builder::new().stack_size(STACK_BYTES).spawn(check);
+    thread.unwrap().join().unwrap();
 }
 
 /// A text, and the compiled code that encodes its value.

@@ -20,6 +20,7 @@ fn errors_of_rustc(bodies: &[&str]) -> Vec<Vec<String>> {
     for (index, body) in bodies.iter().enumerate() {
         source += &format!("mod case_{index} {{ {TYPES} fn f() {{ {body} }} }}\n");
     }
+
     let mut rustc = Command::new("rustc")
         .args([
             "--edition=2024",
@@ -38,11 +39,10 @@ fn errors_of_rustc(bodies: &[&str]) -> Vec<Vec<String>> {
         .spawn()
         .unwrap();
     rustc.stdin.take().unwrap().write_all(source.as_bytes()).unwrap();
+    let stderr = String::from_utf8(rustc.wait_with_output().unwrap().stderr).unwrap();
+
     let mut errors = vec![Vec::new(); bodies.len()];
-    for line in String::from_utf8(rustc.wait_with_output().unwrap().stderr)
-        .unwrap()
-        .lines()
-    {
+    for line in stderr.lines() {
         if let ["<anon>", number, _, message] = line.splitn(4, ':').collect::<Vec<_>>()[..] {
             errors[number.parse::<usize>().unwrap() - 1].push(message.to_string());
         }
@@ -159,7 +159,7 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
 }
 
 #[test]
-fn a_mistake_of_ownership_gets_the_words_of_rustc() {
+fn a_mistake_of_borrowing_gets_the_words_of_rustc() {
     assert_refused_alike(&[
         ("let a = node(); a.log.push(entry());", "as mutable, as "),
         ("let a = node(); a.vote = None;", "is not declared as mutable"),
@@ -200,6 +200,12 @@ fn a_mistake_of_ownership_gets_the_words_of_rustc() {
             "let a = vec![entry()]; a[0].op.into_bytes();",
             "cannot move out of index of `Vec<",
         ),
+    ]);
+}
+
+#[test]
+fn a_use_after_a_move_gets_the_words_of_rustc() {
+    assert_refused_alike(&[
         ("let a = entry(); take(a); take(a);", "use of moved value: `a`"),
         ("let a = entry(); let b = a; a.op.len();", "borrow of moved value: `a`"),
         (

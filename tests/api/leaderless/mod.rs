@@ -31,20 +31,17 @@ fn missed<R: SafetyRule, S: Testable>(without: impl Fn(&str) -> S) -> Vec<&'stat
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn both_pass_with_all_their_rules() {
     passes(hunt(&abd()).check(Guarantee::Linearizability));
     passes(hunt(&cas_paxos()).check(Guarantee::Linearizability));
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_mistake_of_abd_is_found() {
     assert_eq!(missed::<abd::Rule, _>(|rule| abd().option(rule, "off")), [""; 0]);
 }
 
 #[test]
-#[ignore = "slow: the second tier runs it"]
 fn each_mistake_of_cas_paxos_is_found() {
     assert_eq!(
         missed::<cas_paxos::Rule, _>(|rule| cas_paxos().option(rule, "off")),

@@ -1,0 +1,126 @@
+//! The scenes of the book, and helpers that load, play and search them.
+//!
+//! `KVS_SCENES=raft/,ballot` selects scenes by their paths. With `--nocapture`, the tests print each failure's story.
+
+mod blame;
+mod pictures;
+mod playing;
+mod searches;
+mod suggestions;
+
+use std::path::Path;
+use std::{env, fs};
+
+use kvs_lesson::author::{Review, SimulatedReader, link};
+use kvs_lesson::playthrough::{ExperimentAction, RuleExperiment, SceneAction, SearchState};
+use kvs_lesson::scene::Scene;
+use kvs_lesson::work::SearchJob;
+use kvs_sim::schedule::Schedule;
+use kvs_web::model::start::Start;
+
+pub(crate) const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+
+pub(crate) type Checked = Result<(), String>;
+
+/// Returns the name and the text of each scene in a folder. `KVS_SCENES=two_quorums,raft` selects those whose paths
+/// below `scenes` contain one of these words.
+fn scenes_in(folder: &Path) -> Vec<(String, String)> {
+    let selection = env::var("KVS_SCENES").unwrap_or_default();
+    let mut scenes = Vec::new();
+    for entry in fs::read_dir(folder).expect("a folder") {
+        let path = entry.expect("a file").path();
+        let whole = path.to_string_lossy();
+        let name = whole.rsplit("scenes/").next().expect("a name");
+        if name.ends_with(".kvs") && selection.split(',').any(|word| name.contains(word)) {
+            scenes.push((name.to_owned(), linked(&path)));
+        }
+    }
+    scenes.sort();
+    scenes
+}
+
+/// Checks all scenes, and then panics with the problems of all that fail.
+pub(crate) fn check_all(scenes: &[(String, String)], check: &dyn Fn(&str, &str) -> Checked) {
+    assert!(!scenes.is_empty(), "no scene matches `KVS_SCENES`");
+    let mut failures = Vec::new();
+    for (name, text) in scenes {
+        failures.extend(check(name, text).err().map(|problem| format!("{name}: {problem}")));
+    }
+    assert!(failures.is_empty(), "{} of {} scenes fail:\n{}", failures.len(), scenes.len(), failures.join("\n"));
+}
+
+fn scenes() -> Vec<(String, String)> {
+    let top = Path::new(ROOT).join("book/src/scenes");
+    let paths = fs::read_dir(&top).unwrap().map(|entry| entry.unwrap().path());
+    paths.filter(|path| path.is_dir()).chain([top]).flat_map(|folder| scenes_in(&folder)).collect()
+}
+
+/// Returns the rest of the comment that begins with these words.
+fn comment<'a>(text: &'a str, start: &str) -> Option<&'a str> {
+    text.lines().find_map(|line| line.strip_prefix(start)).map(str::trim)
+}
+
+pub(crate) fn parse_scene(text: &str) -> Scene {
+    let schedule = Schedule::parse(text, crate::library().catalog()).unwrap();
+    Scene::new(&schedule, crate::library()).unwrap()
+}
+
+/// Plays a scene to its end, and solves its tasks and puzzles.
+pub(crate) fn play_as_reader(text: &str) -> Checked {
+    Review::new(text, crate::library()).and_then(|review| review.play()).map_err(|mistake| mistake.to_string())
+}
+
+pub(crate) fn open(text: &str) -> SimulatedReader {
+    SimulatedReader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
+}
+
+pub(crate) fn text_of(name: &str) -> String {
+    linked(Path::new(&format!("{ROOT}/book/src/scenes/{name}.kvs")))
+}
+
+/// Reads a scene, and loads the files that it names.
+fn linked(path: &Path) -> String {
+    let read = |file: &str| fs::read_to_string(path.with_file_name(file)).map_err(Into::into);
+    link(&fs::read_to_string(path).unwrap(), &read, crate::library())
+        .unwrap_or_else(|why| panic!("{}: {why}", path.display()))
+}
+
+/// Returns the texts of a picture, with a space between them.
+pub(crate) fn words_in(svg: &str) -> String {
+    let texts: Vec<&str> = svg.split("</text>").filter_map(|before| before.rsplit('>').next()).collect();
+    texts.join(" ")
+}
+
+/// Returns the scenes of the same chapter that switch something off, unless they say that they are no attack.
+pub(crate) fn attacks_on(name: &str) -> Vec<String> {
+    let folder = fs::read_dir(format!("{ROOT}/book/src/scenes/{}", name.split('/').next().unwrap()));
+    let mut paths: Vec<_> = folder.unwrap().map(|entry| entry.unwrap().path()).collect();
+    paths.sort();
+    let texts = paths.iter().map(|path| fs::read_to_string(path).unwrap());
+    texts.filter(|text| text.contains("=off") && comment(text, "# no attack:").is_none()).collect()
+}
+
+/// Returns the scenes that have a line with this first word.
+pub(crate) fn scenes_with(word: &str) -> Vec<(String, String)> {
+    scenes().into_iter().filter(|(_, text)| text.contains(&format!("\n{word} "))).collect()
+}
+
+/// Like [`scenes_with`], but only those that run the servers of a compiled store.
+pub(crate) fn server_scenes_with(word: &str) -> Vec<(String, String)> {
+    scenes_with(word)
+        .into_iter()
+        .filter(|(_, text)| !text.contains("\nlattice ") && !text.contains("\nzoo \""))
+        .collect()
+}
+
+pub(crate) fn trial_of(reader: &SimulatedReader) -> &RuleExperiment {
+    reader.playthrough().experiment().expect("a listing")
+}
+
+/// Returns the outcome of a search with at most this many runs.
+pub(crate) fn search(reader: &mut SimulatedReader, runs: u32) -> SearchState {
+    reader.perform(SceneAction::Experiment(ExperimentAction::Search)).unwrap();
+    let job = SearchJob { runs, ..SearchJob::clone(trial_of(reader).job().expect("a search")) };
+    job.execute(crate::library(), &mut |report| reader.report(report));
+    trial_of(reader).search_state().expect("a search").clone()
+}

@@ -1,0 +1,39 @@
+//! What holds for every hole of the book.
+
+use kvs_lesson::workbench::{TestVerdict, WorkerTask, scene_slug};
+
+use super::{Page, check_holes};
+use crate::scenes::scenes_with;
+
+#[test]
+fn each_hole_is_plain_rust_and_has_a_name_of_its_own() {
+    let mut names = Vec::new();
+    for (name, _) in scenes_with("hole") {
+        let Page { scene, bench, .. } = Page::open(&name);
+        let text = bench.draft().text();
+
+        for word in ["cx.rule", "by_mistake", "ANCHOR"] {
+            assert!(!text.contains(word), "{name} has `{word}`");
+        }
+        assert!(!names.contains(&scene_slug(&scene)), "{name}");
+        names.push(scene_slug(&scene));
+    }
+}
+
+#[test]
+fn a_harmless_difference_fails_in_no_hole() {
+    check_holes(&|mut page| {
+        let exercise = page.bench.exercise();
+        let code = exercise.hole.suggestions[exercise.solution].code.join("\n");
+        // This differs from the book's answer, but breaks no guarantee.
+        let code = page.write(&format!("cx.disk().append(\"notes\", &[0]);\n{code}")).bench.begin_test();
+        WorkerTask::Test { code, attack: Vec::new(), scenes: Vec::new() }
+            .execute(crate::library(), &mut |reply| page.bench.receive(reply))
+            .map_err(|error| error.to_string())?;
+        if let TestVerdict::Differs(_) = page.verdict() {
+            Ok(())
+        } else {
+            Err(format!("{:.300}", format!("{:?}", page.verdict())))
+        }
+    });
+}

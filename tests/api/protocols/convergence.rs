@@ -1,0 +1,93 @@
+//! A protocol converges only if it makes up for lost messages.
+
+use kvs_zoo::Summary;
+use kvs_zoo::prelude::*;
+use kvs_zoo::time::Time;
+
+use crate::{fails, passes};
+
+/// The write with the latest timestamp wins. Servers send a write once, or all their data again and again.
+#[derive(Clone, Debug)]
+struct Spreading<const REPEATS: bool> {
+    data: BTreeMap<Key, (Time, Value)>,
+    rounds: u32,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+enum Spread {
+    Data { entries: BTreeMap<Key, (Time, Value)> },
+    Round(u32),
+    Hello,
+}
+
+impl<const REPEATS: bool> Process for Spreading<REPEATS> {
+    type Message = Spread;
+    type Timer = &'static str;
+    type Options = ();
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        if REPEATS {
+            cx.set_timer("round", Duration::from_millis(500));
+            cx.set_timer("never", Duration::from_millis(100));
+            cx.cancel_timer("never");
+        }
+        Self {
+            data: BTreeMap::new(),
+            rounds: 0,
+        }
+    }
+
+    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
+        match op {
+            KVSOperation::Get(key) => {
+                let value = self.data.get(&key).map(|(_, value)| value.clone());
+                cx.reply(id, KVSResponse::found(value));
+            }
+            KVSOperation::Put(key, value) => {
+                let message = Spread::Data {
+                    entries: [(key, (cx.wall_clock(), value))].into(),
+                };
+                self.on_message(cx.me(), message.clone(), cx);
+                cx.broadcast(message);
+                cx.reply(id, KVSResponse::PutOk);
+            }
+            _ => cx.refuse(id),
+        }
+    }
+
+    fn on_message(&mut self, _from: NodeId, message: Spread, _cx: &mut Context<'_, Self>) {
+        match message {
+            Spread::Data { entries } => {
+                for (key, entry) in entries {
+                    let mine = self.data.entry(key).or_default();
+                    *mine = entry.max(mine.clone());
+                }
+            }
+            Spread::Round(_) | Spread::Hello => self.rounds += 1,
+        }
+    }
+
+    fn on_timer(&mut self, timer: &'static str, cx: &mut Context<'_, Self>) {
+        assert_eq!(timer, "round");
+        cx.broadcast(Spread::Data {
+            entries: self.data.clone(),
+        });
+        cx.broadcast(if self.rounds == 0 {
+            Spread::Hello
+        } else {
+            Spread::Round(self.rounds)
+        });
+        cx.set_timer(timer, Duration::from_millis(500));
+    }
+}
+
+#[test]
+fn convergence_of_a_protocol_is_checked_by_reads() {
+    fn check<const REPEATS: bool>() -> Result<Summary, Error> {
+        hunt(&Servers::<Spreading<REPEATS>>::new(3))
+            .runs(40)
+            .check(Guarantee::Convergence)
+    }
+    passes(check::<true>());
+    fails(check::<false>(), "not eventually consistent", 5);
+}
