@@ -1,54 +1,16 @@
-//! Accessibility: axe-core's findings on every screen, announcements for screen readers, and the printed page.
+//! Accessibility: axe-core's findings, announcements for screen readers, print, and a layout that fits and holds still.
 
 use serde_json::{Value, json};
 
+use crate::harness::axe::assert_clean;
+use crate::harness::run::{crash, pause};
+use crate::harness::scene::{STORY, TASK, open_scene, phase};
 use crate::harness::{NARROW, Page, WIDE, browse, read, read_empty, site};
-use crate::scenes::{STORY, TASK, phase};
 use crate::webdriver::key;
-use crate::{open_scene, pause};
-
-/// The findings of axe-core that are serious or critical.
-fn findings(page: &Page) -> Vec<String> {
-    let file = std::env::var("KVS_ZOO_AXE").expect("KVS_ZOO_AXE says where axe-core is; `scripts/test e2e` sets it");
-    let axe = std::fs::read_to_string(&file).unwrap_or_else(|error| panic!("{file}: {error}"));
-    page.script(&axe);
-    // The visible text of a node is its content. Its label begins with its name and describes the content in sentences.
-    // That's intended, and so it is for a message, whose label names its kind, sender and receiver.
-    let began = "window.found = null;
-                 const isNamed = ({ element: { dataset, ariaLabel } }) => dataset.message
-                     ? / from .+ to /.test(ariaLabel) : dataset.node && ariaLabel.startsWith(dataset.node + ',');
-                 axe.run(document, { resultTypes: ['violations'], elementRef: true }).then(({ violations }) => {
-                     const left = violations.map(({ id, impact, help, nodes }) => ({ id, impact, help,
-                         nodes: id === 'label-content-name-mismatch'
-                             ? nodes.filter((node) => !isNamed(node)) : nodes }));
-                     window.found = left
-                         .filter(({ impact, nodes }) => nodes.length && (impact === 'serious' || impact === 'critical'))
-                         .map(({ id, help, nodes }) =>
-                             `${id}: ${help}: ${nodes.slice(0, 3).map(({ html }) => html).join(' ')}`);
-                 });
-                 return true";
-    page.script(began);
-    page.until("axe-core is done", "return window.found !== null");
-    let Value::Array(found) = page.script("return window.found") else {
-        panic!("axe-core said nothing")
-    };
-    found
-        .iter()
-        .map(|each| each.as_str().unwrap_or_default().to_owned())
-        .collect()
-}
-
-pub(crate) fn assert_clean(page: &Page, screen: &str) {
-    let found = findings(page);
-    assert!(found.is_empty(), "{screen}: {found:#?}");
-}
 
 /// Sends a put and executes three events, so that the picture has messages in flight.
-fn in_trouble(page: &Page) {
-    page.until(
-        "the run is shown",
-        "return document.querySelector('[data-testid=open-requests]') !== null",
-    );
+fn send_messages(page: &Page) {
+    page.shows("[data-testid=open-requests]");
     page.open_drawers();
     // The user's own store begins with a challenge that has another request.
     page.click("[data-testid=put], [data-testid=send-value]");
@@ -68,7 +30,7 @@ fn axe_finds_nothing_serious_on_any_store() {
     for store in stores.iter().filter_map(Value::as_str) {
         page.script(&format!("document.querySelector('[data-store={store}]').click()"));
         page.shows(&format!("[data-shown={store}]"));
-        in_trouble(&page);
+        send_messages(&page);
         assert_clean(&page, store);
     }
 }
@@ -117,7 +79,7 @@ fn axe_finds_nothing_serious_in_what_opens_and_in_the_dark() {
         if is_dark {
             page.in_the_dark();
         }
-        in_trouble(&page);
+        send_messages(&page);
         for dialog in ["options", "embed", "help"] {
             page.click(&format!("[data-testid=open-{dialog}]"));
             assert_clean(&page, dialog);
@@ -126,7 +88,7 @@ fn axe_finds_nothing_serious_in_what_opens_and_in_the_dark() {
         page.click(".server[data-id='0']");
         assert_clean(&page, "the menu of a server");
         page.click("[data-testid=isolate]");
-        crate::crash(&page, 2);
+        crash(&page, 2);
         assert_clean(&page, "a partition and a crash");
     }
 }
@@ -159,10 +121,8 @@ fn key_events_are_announced_and_the_whole_log_is_printed() {
     pause(&page);
 
     let log = page.text("[data-testid=log]");
-    assert!(
-        log.contains("Alice calls put x=1.") && !log.contains("gets put x=1 from"),
-        "{log}"
-    );
+    assert!(log.contains("Alice calls put x=1."), "{log}");
+    assert!(!log.contains("gets put x=1 from"), "{log}");
     page.choose("[data-testid=log-filter]", "Every message");
     page.until(
         "every message",
@@ -181,7 +141,7 @@ fn key_events_are_announced_and_the_whole_log_is_printed() {
 }
 
 /// The layout shift since the page was opened (browsers advise to stay below 0.1), and the elements that moved.
-fn jumped(page: &Page) -> (f64, String) {
+fn layout_shift(page: &Page) -> (f64, String) {
     let script = "const observer = new PerformanceObserver(() => {});
                   observer.observe({ type: 'layout-shift', buffered: true });
                   const moved = observer.takeRecords().filter(({ hadRecentInput }) => !hadRecentInput);
@@ -208,12 +168,46 @@ fn the_layout_does_not_shift_while_a_page_loads() {
             page.go("about:blank");
             page.go(&format!("{}#{fragment}", site()));
             page.until("the page is there", &format!("return {is_there}"));
-            let (jumped, elements) = jumped(&page);
+            let (shift, elements) = layout_shift(&page);
             assert!(
-                jumped < 0.01,
-                "#{fragment} at {} pixels: {jumped}: {elements}",
+                shift < 0.01,
+                "#{fragment} at {} pixels: {shift}: {elements}",
                 screen.width
             );
         }
     }
+}
+
+#[test]
+fn stores_and_dialogs_fit_a_narrow_screen() {
+    let page = browse(NARROW);
+    for store in ["sharded", "sharded-replicated", "sharded-causal"] {
+        page.open_empty(store);
+        page.click("[data-testid=put]");
+        page.choose("[data-testid=choose-figure]", "ring");
+        page.click("[data-testid=fill]");
+        let overflow = page.script("return document.documentElement.scrollWidth - innerWidth");
+        assert!(
+            overflow.as_i64().expect("a number") <= 0,
+            "{store}: {overflow} pixels too wide"
+        );
+    }
+
+    page.open_empty("replicated");
+    page.click("[data-testid=put]");
+    for open in ["open-options", "open-embed", "open-help"] {
+        page.click(&format!("[data-testid={open}]"));
+        let overflow = page.script("return document.documentElement.scrollWidth - innerWidth");
+        assert!(
+            overflow.as_i64().expect("a number") <= 0,
+            "{open}: {overflow} pixels too wide"
+        );
+    }
+
+    let small = page.script(
+        "return [...document.querySelectorAll('button, select, input')].filter(e => e.offsetParent)
+                .filter(e => { const r = e.getBoundingClientRect(); return r.height < 23.5 || r.width < 23.5 })
+                .map(e => e.outerHTML.slice(0, 80))",
+    );
+    assert_eq!(small, json!([]), "everything is large enough for a finger");
 }

@@ -1,7 +1,5 @@
 //! Two stores side by side: a gesture on one stage reaches both.
 
-use serde_json::json;
-
 use crate::harness::{LAPTOP, NARROW, Page, Screen, browse};
 
 const DIFFERENCE: &str = "[data-testid=difference]";
@@ -19,10 +17,6 @@ fn wall_around_tokyo_and_bob(page: &Page) -> Vec<[f64; 2]> {
     [-0.3, 0.1, 0.5, 1.3]
         .map(|part| [0, 1].map(|axis| from[axis] + part * (to[axis] - from[axis])))
         .into()
-}
-
-fn count(page: &Page, selector: &str) -> serde_json::Value {
-    page.script(&format!("return document.querySelectorAll({}).length", json!(selector)))
 }
 
 #[test]
@@ -55,7 +49,7 @@ fn a_copy_of_the_store_gets_other_values_and_the_address_restores_both() {
     page.reload();
 
     page.says("[data-testid=replies]", "LastWriteWins");
-    assert_eq!(count(&page, "[data-wall]"), 2);
+    assert_eq!(page.count("[data-wall]"), 2);
 }
 
 #[test]

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::embed::{alive, look, until};
+use crate::harness::element::{alive, look, until};
+use crate::harness::run::{now_us, seek};
 use crate::harness::{Page, WIDE, browse, read_empty, site};
-use crate::{now_us, seek};
 
 /// Makes the program panic when it shows something new. Browser extensions that change pages, such as translators, do
 /// the same.
@@ -49,7 +49,8 @@ fn after_a_panic_a_link_opens_the_same_run() {
     page.until("the user is told", IS_TOLD);
     assert!(page.text("[data-testid=crash]").contains("has crashed"));
     let report = report(&page);
-    assert!(report.contains("panicked at") && report.contains(&address), "{report}");
+    assert!(report.contains("panicked at"), "{report}");
+    assert!(report.contains(&address), "{report}");
     assert_eq!(
         page.script("return document.getElementById('kvs-zoo-page').inert"),
         json!(true)
@@ -59,12 +60,10 @@ fn after_a_panic_a_link_opens_the_same_run() {
     let is_new = "return document.querySelector('[data-testid=crash]') === null && \
                   document.querySelector('[data-node]') !== null";
     page.until("the page is loaded again", is_new);
-    assert_eq!((now_us(&page), page.script(shown)), (700_000, before));
+    assert_eq!(now_us(&page), 700_000);
+    assert_eq!(page.script(shown), before);
     page.click(".server[data-id='1']");
-    page.until(
-        "it works",
-        "return document.querySelector('[data-testid=popover]') !== null",
-    );
+    page.shows("[data-testid=popover]");
 }
 
 #[test]
@@ -115,12 +114,14 @@ fn after_a_panic_each_embedded_run_has_a_link() {
 fn after_a_crash_of_a_worker_the_page_goes_on() {
     let page = read_empty(WIDE, "replicated?seed=4");
     page.click("[data-testid=put]");
+
     page.script(DAMAGE_WORKERS);
     page.click("[data-testid=search]");
     page.until("the user is told", IS_TOLD);
     let text = page.text("[data-testid=crash]");
     assert!(text.contains("background worker"), "{text}");
     assert!(report(&page).contains("in a background worker"));
+
     page.script("document.querySelector('[data-testid=crash] button:last-of-type').click(); return true");
     assert_eq!(page.script(IS_TOLD), Value::Bool(false), "it can be closed");
     seek(&page, 900_000);

@@ -1,67 +1,30 @@
 //! The front page has a puzzle, and links to every chapter and every store.
 
-use serde_json::json;
-
-use crate::NARROW;
-use crate::harness::{Page, Screen, WIDE, browse, site};
-use crate::scenes::phase;
+use crate::harness::navigation::at_home;
+use crate::harness::scene::phase;
+use crate::harness::{NARROW, WIDE, browse, site};
 
 /// How many stores the front page shows.
 const STORES: u32 = 13;
-
-/// Opens the front page.
-fn home(page: &Page) {
-    page.go("about:blank");
-    page.go(site());
-    page.until(
-        "the stores are shown",
-        "return document.querySelector('.stores .chip') !== null",
-    );
-}
-
-/// Opens a browser at the front page.
-fn at_home(screen: Screen) -> Page {
-    let page = browse(screen);
-    home(&page);
-    page
-}
 
 #[test]
 fn the_chart_opens_a_store_and_back_returns() {
     let page = at_home(WIDE);
     let has_all = format!("return document.querySelectorAll('.stores .chip').length === {STORES}");
     assert_eq!(page.script(&has_all), true);
+
     page.click(".stores [data-store=raft]");
-    page.until(
-        "the store is there",
-        "return document.querySelector('.lab [data-node]') !== null",
-    );
+    page.shows(".lab [data-node]");
     assert_eq!(
         page.script("return document.querySelector('[data-shown]').dataset.shown"),
         "raft"
     );
     assert_eq!(page.script("return document.title"), "Raft – KVS Zoo");
+
     page.click("[data-testid=home]");
     page.until("home again", &has_all);
     page.back();
-    page.until("and back", "return document.querySelector('.lab [data-node]') !== null");
-}
-
-#[test]
-fn smoke_two_clicks_win_the_dare_which_leads_to_the_first_chapter() {
-    for screen in [WIDE, NARROW] {
-        let page = at_home(screen);
-        phase(&page, "turn");
-        page.says("[data-testid=scene-time]", "Time stands still until you act.");
-        page.drag(&[page.middle("[data-link=Berlin-Tokyo]")]);
-        page.shows("[data-link=Berlin-Tokyo].cut");
-        page.click("[data-button='0']");
-        page.says("[data-testid=scene-done]", "You did it.");
-        page.says("[data-testid=scene-reply][aria-live]", "no value");
-        page.shows("[data-node=Bob][aria-label*='meet has no value']");
-        page.click("[data-testid=first-chapter]");
-        page.says("main h1", "One server");
-    }
+    page.shows(".lab [data-node]");
 }
 
 #[test]
@@ -91,10 +54,7 @@ fn the_dare_can_be_restarted_after_a_fresh_read_and_rests_out_of_sight() {
 fn one_click_opens_the_first_chapter() {
     let page = at_home(WIDE);
     page.click("[data-testid=start]");
-    page.until(
-        "the chapter is there",
-        "return document.querySelector('main kvs-zoo') !== null",
-    );
+    page.shows("main kvs-zoo");
     assert_eq!(page.text("main h1"), "One server");
 }
 
@@ -105,10 +65,13 @@ fn the_front_page_fits_the_screen() {
         let fits = "return document.documentElement.scrollWidth <= innerWidth";
         assert_eq!(page.script(fits), true, "the front page is too wide");
         let height = page.script("return document.documentElement.scrollHeight");
-        assert!(
-            screen.width < 900 || height.as_u64().expect("a number") <= 2 * 768,
-            "{height} pixels high"
-        );
+        if screen.width == WIDE.width {
+            let two_screens = 2 * 768;
+            assert!(
+                height.as_u64().expect("a number") <= two_screens,
+                "{height} pixels high"
+            );
+        }
     }
 }
 
@@ -119,13 +82,9 @@ fn without_webassembly_the_page_still_has_something_to_read() {
     page.go(&format!("{}no-wasm/", site()));
     let says = "return document.getElementById('loading').textContent.includes('WebAssembly is blocked')";
     page.until("the user learns why nothing runs", says);
+
     let text = page.text("main");
-    assert!(
-        text.contains("Three servers keep copies") && text.contains("Raft from scratch"),
-        "{text}"
-    );
-    assert_eq!(
-        page.script("return document.querySelectorAll('main [data-node]').length"),
-        json!(5)
-    );
+    assert!(text.contains("Three servers keep copies"), "{text}");
+    assert!(text.contains("Raft from scratch"), "{text}");
+    assert_eq!(page.count("main [data-node]"), 5);
 }

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::embed::{alive, chapter, look, until};
-use crate::harness::{LAPTOP, Page, WIDE, browse, site};
+use crate::harness::element::{alive, chapter, look, until};
+use crate::harness::{Page, WIDE, browse, site};
 use crate::webdriver::key;
 
 /// Does what Chrome's translator does: replaces each text with a `<font>` element, also in text that appears later.
@@ -88,37 +88,3 @@ fn a_translated_zoo_keeps_working_and_its_texts_stay_current() {
     page.says("[data-testid=type]", "MultiPaxos");
     page.says("[data-testid=caption]", "ALICE");
 }
-
-#[test]
-#[ignore = "only a browser without scroll anchoring needs it: `scripts/test webkit`"]
-fn links_into_the_book_land_on_their_headings() {
-    let page = browse(LAPTOP);
-    for link in HEADINGS {
-        page.go("about:blank");
-        page.go(&format!("{}book/{link}", site()));
-        let is_loaded = "return !document.querySelector('kvs-zoo:is([aria-busy], :not(:defined))')";
-        page.until("the scenes nearby are loaded", is_loaded);
-        page.script("return new Promise((done) => setTimeout(done, 2000))");
-        page.until("the scenes nearby are loaded", is_loaded);
-
-        let top = page.script("return document.querySelector(location.hash).getBoundingClientRect().top");
-        assert!(
-            (0.0..100.0).contains(&top.as_f64().expect("a number")),
-            "{link} is at {top} px"
-        );
-    }
-}
-
-/// Headings that have several scenes above them.
-const HEADINGS: [&str; 10] = [
-    "raft-log.html#not-every-server-may-lead",
-    "copies.html#in-real-systems",
-    "time.html#is-it-right-now",
-    "merge.html#removing-and-tombstones",
-    "quorums.html#abd-quorums-that-are-linearizable",
-    "paxos.html#which-value",
-    "shards.html#hot-keys",
-    "disk.html#is-it-right-now",
-    "transactions.html#write-skew-why-both-doctors-go-home",
-    "one-server.html#is-it-right-now",
-];

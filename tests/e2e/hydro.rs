@@ -1,10 +1,9 @@
 //! The page of `examples/hydro`.
 
+use crate::harness::run::{answer, seek};
 use crate::harness::{WIDE, read_empty};
-use crate::{answer, seek};
 
 #[test]
-#[ignore = "`scripts/test hydro` builds its page first"]
 fn a_write_reaches_only_the_servers_that_are_not_cut_off() {
     let page = read_empty(WIDE, "hydro?seed=1");
     page.toggle_link("Berlin-Lima");

@@ -2,17 +2,14 @@
 
 use serde_json::json;
 
+use crate::harness::run::{now_us, pause};
+use crate::harness::scene::{STORY, TASK, open_scene, phase};
 use crate::harness::{Page, WIDE, browse, read_empty, site};
-use crate::scenes::{STORY, TASK, phase};
 use crate::webdriver::key;
-use crate::{now_us, open_scene, pause};
 
 /// Focuses a control and presses Enter.
 fn enter(page: &Page, selector: &str) {
-    page.until(
-        selector,
-        &format!("return document.querySelector({}) !== null", json!(selector)),
-    );
+    page.shows(selector);
     page.script(&format!("document.querySelector({}).focus()", json!(selector)));
     page.press(key::ENTER);
 }
@@ -25,6 +22,8 @@ fn has_focus(page: &Page, selector: &str) {
 #[test]
 fn the_focus_stays_in_the_panel_whose_button_vanishes_or_is_disabled() {
     let page = read_empty(WIDE, "replicated?seed=1");
+
+    // The menu of a server.
     enter(&page, ".server[data-id='2']");
     has_focus(&page, "[data-testid=crash]");
     page.press(key::ESCAPE);
@@ -35,6 +34,7 @@ fn the_focus_stays_in_the_panel_whose_button_vanishes_or_is_disabled() {
     page.shows("[data-node=Lima].down");
     has_focus(&page, ".server[data-id='2']");
 
+    // A button that gets disabled, and the menu of a message.
     enter(&page, "[data-testid=undo]");
     has_focus(&page, ".transport");
     enter(&page, "[data-testid=put]");
@@ -43,6 +43,7 @@ fn the_focus_stays_in_the_panel_whose_button_vanishes_or_is_disabled() {
     page.press(key::ESCAPE);
     has_focus(&page, "[data-message]");
 
+    // The explanation of a stale read, and the comparison with its fix.
     enter(&page, "[data-testid=get-Tokyo]");
     page.resume_time();
     enter(&page, "[data-testid=why]");
@@ -54,6 +55,7 @@ fn the_focus_stays_in_the_panel_whose_button_vanishes_or_is_disabled() {
     enter(&page, "[data-testid=rewind]");
     has_focus(&page, "[data-testid=play]");
 
+    // A drawer.
     enter(&page, "[data-testid=open-options]");
     has_focus(&page, "[data-drawer=options]");
     page.press(key::ESCAPE);
@@ -85,6 +87,7 @@ fn a_task_is_done_and_a_question_is_answered_by_keys() {
     has_focus(&page, "[data-node=Berlin]");
     page.press(key::DOWN);
     has_focus(&page, "[data-power='0']");
+
     enter(&page, "[data-node=Berlin]");
     enter(&page, "[data-testid=isolate]");
     enter(&page, "[data-button='0']");

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::access::assert_clean;
-use crate::embed::{look, until};
+use crate::harness::axe::assert_clean;
+use crate::harness::element::{look, until};
 use crate::harness::{LAPTOP, Page, browse, site};
 
 const STATUS: &str = "#progress [role=status]";
@@ -84,6 +84,7 @@ fn the_wins_of_two_tabs_add_up_and_the_front_page_leads_back() {
     let first = page.go_in_new_tab(&address("disk.html"));
     play(&page, "everywhere", &["soy"]);
     assert_eq!(mark_with_answer(&page, "everywhere"), "✓ Solved");
+
     page.show_tab(&first);
     play(&page, "delete", &["Show me"]);
     assert_eq!(mark_with_answer(&page, "delete"), Value::Null);
@@ -102,10 +103,7 @@ fn the_wins_of_two_tabs_add_up_and_the_front_page_leads_back() {
     let top = "document.querySelector('[src$=\"/filters.kvs\"][data-live]')?.getBoundingClientRect().top";
     page.until("the last scene is in sight", &format!("return Math.abs({top}) < 200"));
     assert_eq!(mark_with_answer(&page, "everywhere"), "✓ Solved");
-    assert_eq!(
-        page.script("return document.querySelectorAll('.answer[open]').length"),
-        3
-    );
+    assert_eq!(page.count(".answer[open]"), 3);
 }
 
 #[test]
@@ -123,7 +121,8 @@ fn a_hole_is_solved_by_a_right_suggestion_and_not_by_a_wrong_one_or_by_the_books
         page.go(&address(file));
         play(&page, scene, &["Show suggestions", wrong]);
         until(&page, scene, "it fails", "find('[data-verdict=fails]') !== null");
-        assert_eq!(look(&page, scene, "it.nextElementSibling.open"), false);
+        assert_eq!(look(&page, scene, "it.nextElementSibling.open"), false, "{scene}");
+
         play(&page, scene, &["Show suggestions", "Show the book's answer"]);
         until(
             &page,
@@ -131,7 +130,8 @@ fn a_hole_is_solved_by_a_right_suggestion_and_not_by_a_wrong_one_or_by_the_books
             "it passes",
             "find('[data-verdict=alike], [data-verdict=passes]') !== null",
         );
-        assert_eq!(mark_with_answer(&page, scene), Value::Null);
+        assert_eq!(mark_with_answer(&page, scene), Value::Null, "{scene}");
+
         play(&page, scene, &["Show suggestions", right]);
         until(&page, scene, "it is solved", "'solved' in it.dataset");
     }
@@ -191,6 +191,8 @@ fn an_exported_file_undoes_starting_over_and_no_import_loses_anything() {
     page.script(&format!("localStorage.clear(); Object.assign(localStorage, {all})"));
     page.script("URL.createObjectURL = (blob) => { window.exported = blob; return 'javascript:' }");
     page.click("[name=export]");
+
+    // Starting over needs a confirmation, and keeps files and the entries of other sites.
     for (answer, left) in [
         (false, &all),
         (true, &json!({ "kvs-zoo/file/7": "old", "other": "site" })),
@@ -200,8 +202,10 @@ fn an_exported_file_undoes_starting_over_and_no_import_loses_anything() {
         assert_eq!(saved(&page), *left);
     }
 
+    // An imported file gets a new number if its own is taken. Further imports change nothing.
     page.script("localStorage['kvs-zoo/file/7'] = 'new'");
-    (all["kvs-zoo/file/7"], all["kvs-zoo/file/8"]) = ("new".into(), "old".into());
+    all["kvs-zoo/file/7"] = "new".into();
+    all["kvs-zoo/file/8"] = "old".into();
     let file = |last| format!("JSON.stringify({{ format, entries: [['kvs-zoo/place', ''], {last}] }})");
     page.script("window.format = 'kvs-zoo progress 1'");
     for (text, words) in [
@@ -231,15 +235,17 @@ fn with_a_damaged_full_or_blocked_storage_a_win_still_opens_its_answer() {
     // The sidebar of mdBook logs an error without a storage, but works.
     let watch = "({ error }) => { if (!error.stack.includes('/toc')) window.failure = error.stack; }";
     page.prepare_pages(&format!("addEventListener('error', {watch})"));
+
     for trouble in [damaged, full, blocked] {
         page.prepare_pages(trouble);
         page.go(&address("disk.html#go-on"));
         page.reload();
         play(&page, "everywhere", &["soy"]);
         let mark = mark_with_answer(&page, "everywhere");
-        assert_eq!(mark.to_string().contains("can't save"), trouble != damaged);
-        assert_eq!(page.script("return window.failure"), Value::Null);
+        assert_eq!(mark.to_string().contains("can't save"), trouble != damaged, "{trouble}");
+        assert_eq!(page.script("return window.failure"), Value::Null, "{trouble}");
     }
+
     page.go(&address("index.html"));
     page.click("[name=export]");
     page.says(STATUS, "Storage is blocked");

@@ -1,58 +1,10 @@
 //! Pages that are open during a release, and pages opened after it. Each must get all its files from one build.
 
-use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::embed::{alive, look, until};
-use crate::harness::{Page, Site, WIDE, browse, built};
-
-/// Releases the built page into a folder as `RELEASING.md` says: over the last release, of which nothing is deleted.
-/// The checksums in all names begin with `release`, a hexadecimal digit, as if all contents had changed.
-pub(crate) fn release(release: u8, folder: &Path) {
-    let files = std::fs::read_dir(built())
-        .expect("the build")
-        .map(|file| file.expect("a file"));
-    let files: Vec<(String, Vec<u8>)> = files
-        .filter(|file| file.file_name() != "book")
-        .map(|file| {
-            (
-                file.file_name().into_string().expect("a name"),
-                std::fs::read(file.path()).expect("a file"),
-            )
-        })
-        .collect();
-    let sums: Vec<String> = files
-        .iter()
-        .filter_map(|(name, _)| checksum(name).map(str::to_owned))
-        .collect();
-    let rename = |mut text: Vec<u8>| {
-        for place in 1..text.len() {
-            if text[place - 1] == b'-' && sums.iter().any(|sum| text[place..].starts_with(sum.as_bytes())) {
-                text[place] = release;
-            }
-        }
-        text
-    };
-    std::fs::create_dir_all(folder).expect("a folder");
-    for (name, contents) in files {
-        let name = String::from_utf8(rename(name.into_bytes())).expect("a name");
-        std::fs::write(folder.join(name), rename(contents)).expect("it is written");
-    }
-}
-
-/// Returns the checksum in the name of a file; None if the name is the same in all releases.
-fn checksum(name: &str) -> Option<&str> {
-    let (_, end) = name.rsplit_once('-')?;
-    let sum = end.split(['.', '_']).next()?;
-    (sum.len() >= 8 && sum.bytes().all(|byte| byte.is_ascii_hexdigit())).then_some(sum)
-}
-
-/// An empty folder for the releases of one test.
-pub(crate) fn folder(name: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    let _was_there = std::fs::remove_dir_all(&folder);
-    folder
-}
+use crate::harness::element::{alive, look, until};
+use crate::harness::release::{Folder, release};
+use crate::harness::{Page, Site, WIDE, browse};
 
 /// The releases of all files that a window has fetched.
 const FETCHED: &str = ".performance.getEntriesByType('resource')
@@ -86,13 +38,13 @@ fn return_until_clean(page: &Page, site: &Site) -> bool {
 #[test]
 fn a_chapter_opened_before_a_release_keeps_working() {
     let page = browse(WIDE);
-    let folder = folder("chapter");
-    release(b'a', &folder);
-    let book = Site::open(folder.clone());
+    let folder = Folder::new("chapter");
+    release(b'a', &folder.path);
+    let book = Site::open(folder.path.clone());
     let chapter = format!("{}a/chapter/chapter.html", book.address);
     page.go(&chapter);
     alive(&page, "first");
-    release(b'b', &folder);
+    release(b'b', &folder.path);
 
     // Another element, a scene, and a worker, which starts when there is much to check.
     page.script("document.getElementById('far').scrollIntoView(); return true");
@@ -119,6 +71,7 @@ fn a_chapter_opened_before_a_release_keeps_working() {
     let before = page.go_in_new_tab(&chapter);
     alive(&page, "first");
     assert_eq!(fetched(&page).len(), 1);
+
     // The frame's page is new to this browser, while `kvs-zoo.js` is cached.
     page.go(&format!("{}a/chapter/frames.html", book.address));
     let frame = "document.getElementById('frame').contentWindow";
@@ -133,9 +86,9 @@ fn a_chapter_opened_before_a_release_keeps_working() {
 #[test]
 fn the_page_never_mixes_two_releases() {
     let page = browse(WIDE);
-    let folder = folder("page");
-    release(b'a', &folder);
-    let own = Site::open(folder.clone());
+    let folder = Folder::new("page");
+    release(b'a', &folder.path);
+    let own = Site::open(folder.path.clone());
     let is_shown = "return document.querySelector('[data-node]') !== null";
     page.go(&format!("{}#replicated", own.address));
     page.until("the page is shown", is_shown);
@@ -143,12 +96,13 @@ fn the_page_never_mixes_two_releases() {
         "its files are kept",
         "return navigator.serviceWorker.controller !== null",
     );
-    release(b'b', &folder);
+    release(b'b', &folder.path);
 
     // The front page fetches its texts.
     page.click("[data-testid=home]");
     page.shows(".stores .chip");
     assert_eq!(fetched(&page), "a");
+
     let before = page.go_in_new_tab(&format!("{}#raft", own.address));
     page.until("the page is shown again", is_shown);
     assert_eq!(fetched(&page), "b", "the browser's cache still has the old index.html");
@@ -159,6 +113,7 @@ fn the_page_never_mixes_two_releases() {
     page.go("about:blank");
     page.show_tab(&before);
     assert!(return_until_clean(&page, &own), "the old release is still in the cache");
+
     own.close();
     page.go("about:blank");
     page.go(&format!("{}#raft", own.address));

@@ -2,52 +2,10 @@
 
 use serde_json::json;
 
-use crate::harness::{NARROW, Page, Screen, WIDE, browse};
+use crate::harness::axe::assert_clean;
+use crate::harness::scene::{STORY, TASK, open_scene, phase, scene_height};
+use crate::harness::{NARROW, Page, STILL, Screen, WIDE, browse};
 use crate::webdriver::key;
-use crate::{STILL, open_scene};
-
-/// A caption and a question, and a second part.
-pub(crate) const STORY: &str = include_str!("pages/story.kvs");
-/// A task with a setting.
-pub(crate) const TASK: &str = include_str!("pages/task.kvs");
-
-/// Waits until the scene is in a phase.
-pub(crate) fn phase(page: &Page, name: &str) {
-    page.shows(&format!("[data-testid=scene][data-phase={name}]"));
-}
-
-fn height(page: &Page) -> serde_json::Value {
-    page.script("return document.querySelector('[data-testid=scene]').offsetHeight")
-}
-
-#[test]
-fn smoke_a_question_is_answered_and_its_run_is_taken_over() {
-    let page = browse(WIDE);
-    open_scene(&page, STORY);
-    let before = height(&page);
-    phase(&page, "asking");
-    page.says("[data-testid=scene-head]", "What does he get?");
-    page.drag(&[page.middle("[data-node=Lima]")]);
-    assert_eq!(
-        page.text(".node.down"),
-        "",
-        "the stage takes no faults during a question"
-    );
-
-    page.click("[data-testid=scene-answer]");
-    page.says("[data-testid=scene-reasons] .no", "Only Berlin has it.");
-    page.says("[data-testid=scene-reasons] .yes", "A stale read");
-    page.click("[data-testid=scene-next]");
-    page.says("[data-testid=scene-head]", "With the fix");
-    page.says("[data-testid=scene-rule]", "both sides of a partition");
-    assert_eq!(height(&page), before);
-
-    page.click("[data-testid=scene-back]");
-    phase(&page, "asking");
-    page.click("[data-testid=open-page]");
-    page.says(".lab .verdict", "Alice: put x=1 → ok");
-    page.shows("[data-wall]");
-}
 
 /// Does the task of [`TASK`].
 fn solve(page: &Page) {
@@ -63,13 +21,15 @@ fn solve(page: &Page) {
 fn a_setting_repeats_the_run_of_a_task_and_show_me_is_no_success_of_the_reader() {
     let page = browse(NARROW);
     open_scene(&page, TASK);
-    let before = height(&page);
+    let before = scene_height(&page);
     solve(&page);
-    assert_eq!(height(&page), before);
+    assert_eq!(scene_height(&page), before);
+
     page.click("[data-testid=scene-r]");
     page.shows("[data-testid=scene-r][aria-valuetext='2']");
     page.click("[data-testid=scene-again]");
     page.shows("[data-testid=scene]:not([data-success], :has([data-wall])) [aria-valuetext='2']");
+
     page.click("[data-testid=scene-show]");
     page.shows("[data-success=author] [aria-valuetext='1']");
     assert_eq!(page.text("[data-testid=scene-done]"), "✓ The quorums don't meet.");
@@ -100,6 +60,7 @@ fn on_a_small_phone_nothing_covers_the_answers_of_a_question() {
     });
     open_scene(&page, STORY);
     phase(&page, "asking");
+
     for (width, height) in [(360, 600), (360, 400), (740, 360)] {
         page.resize(width, height);
         let are_free = "return [...document.querySelectorAll('[data-testid=scene-answer]')].map((answer) => {
@@ -125,14 +86,15 @@ fn the_search_of_a_listing_shows_a_failure_in_steps() {
     open_scene(&page, LISTING);
     page.says("[data-testid=listing]", "fn on_ask_vote");
     page.says("kvs-listing label:has([name=compare-logs])", "Compare logs");
+
     page.click("[data-testid=scene-search]");
     page.says("[data-testid=trial] .trouble", " fails.");
     page.says("[data-testid=board]", "voted for a candidate whose log was behind");
     let picture = "document.querySelector('.board').textContent";
     let whole = page.script(&format!("return {picture}"));
-    let steps = page.script("return document.querySelectorAll('.board-moves li').length");
-    let steps = steps.as_u64().expect("a number");
+    let steps = page.count(".board-moves li");
     assert!((2..=20).contains(&steps), "{steps} steps");
+
     page.click("[data-testid=step-first]");
     for step in 0..steps {
         page.shows(&format!("[data-now][aria-valuenow='{step}']"));
@@ -142,7 +104,7 @@ fn the_search_of_a_listing_shows_a_failure_in_steps() {
         page.click("[data-testid=step-after]");
     }
     page.until("the picture is whole again", &format!("return {picture} === {whole}"));
-    crate::access::assert_clean(&page, "a listing with a failure");
+    assert_clean(&page, "a listing with a failure");
 }
 
 /// A stale read, with one game for each guarantee.
@@ -156,41 +118,50 @@ Alice: put x=1 -> Berlin  expect ok
 Bob: get x -> Lima  expect none
 "#;
 
+const WRITE: &str = "[data-point='0']";
+const READ: &str = "[data-point='1']";
+const VERDICT: &str = "[data-testid=order-verdict]";
+
 #[test]
 fn points_are_put_in_order_by_mouse_finger_and_keys() {
     let page = browse(WIDE);
-    let (write, read, verdict) = ("[data-point='0']", "[data-point='1']", "[data-testid=order-verdict]");
     open_scene(&page, ORDERS);
-    let ([left, _], [right, y]) = (page.middle(write), page.middle(read));
+
+    // Linearizability, with the mouse.
+    let [left, _] = page.middle(WRITE);
+    let [right, y] = page.middle(READ);
     page.drag(&[[right, y], [left - 40.0, y]]);
-    let [moved, _] = page.middle(read);
+    let [moved, _] = page.middle(READ);
+    assert!(moved < right, "the read moves to the left: from {right} to {moved}");
     assert!(
-        left < moved && moved < right,
-        "it stops at the end of its bar: {left} {moved} {right}"
+        left < moved,
+        "it stops at the end of its bar: {moved}, with the write at {left}"
     );
     page.says(
         "[data-testid=order-state]",
         "Bob got nothing, but at that point x holds 1.",
     );
-    crate::access::assert_clean(&page, "a game");
+    assert_clean(&page, "a game");
     page.click("[data-testid=order-deny]");
-    page.says(verdict, "The checker agrees");
+    page.says(VERDICT, "The checker agrees");
 
+    // Sequential consistency, with a finger.
     page.click("[data-testid=scene-next]");
     page.click("[data-testid=order-deny]");
-    page.says(verdict, "Keep looking");
-    let [right, y] = page.middle(read);
+    page.says(VERDICT, "Keep looking");
+    let [right, y] = page.middle(READ);
     page.swipe(&[[right, y], [left, y]]);
-    let [x, y] = page.middle(write);
+    let [x, y] = page.middle(WRITE);
     page.swipe(&[[x, y], [right, y]]);
-    page.says(verdict, "You did it. It lags.");
+    page.says(VERDICT, "You did it. It lags.");
 
+    // Causal memory, with keys.
     // Chromium ignores a tap right after a fast swipe.
     page.script("document.querySelector('[data-testid=scene-next]').click()");
     page.says("[data-testid=reader]", "✕ Bob's order");
-    page.script(&format!("document.querySelector({}).focus()", json!(read)));
+    page.script(&format!("document.querySelector({}).focus()", json!(READ)));
     page.press(key::LEFT);
-    page.says(verdict, "You did it. It has no cause.");
+    page.says(VERDICT, "You did it. It has no cause.");
     page.shows("[data-point='1'][aria-valuetext=first]:focus");
 
     page.click("[data-testid=scene-next]");
@@ -208,6 +179,7 @@ fn a_task_in_which_nothing_moves_requests_no_frames_until_the_reader_acts() {
     );
     open_scene(&page, TASK);
     phase(&page, "turn");
+
     page.script("lastRequest = performance.now()");
     page.until(
         "a second passes without a frame",

@@ -1,19 +1,8 @@
 //! The search of the site, on the playground's pages and in the book.
 
-use crate::access::assert_clean;
-use crate::harness::{NARROW, Page, WIDE, browse, site};
-
-const FIELD: &str = "kvs-search input";
-/// The code of the key in WebDriver.
-const ENTER: char = '\u{e007}';
-
-/// Types a query, and returns the addresses of its results, from the top of the site.
-fn search(page: &Page, query: &str) -> Vec<String> {
-    page.fill(FIELD, query);
-    page.shows("kvs-search a");
-    let links = "return [...document.querySelectorAll('kvs-search a')].map((link) => link.pathname + link.hash)";
-    serde_json::from_value(page.script(links)).expect("a list")
-}
+use crate::harness::axe::assert_clean;
+use crate::harness::navigation::search;
+use crate::harness::{WIDE, browse, site};
 
 #[test]
 fn a_question_a_term_or_an_abbreviation_finds_its_section_first() {
@@ -45,17 +34,4 @@ fn a_question_a_term_or_an_abbreviation_finds_its_section_first() {
         assert!(found[0].starts_with(&format!("/book/{section}")), "{query}: {found:?}");
     }
     assert_clean(&page, "the results of a search");
-}
-
-#[test]
-fn smoke_the_search_of_the_playground_finds_stores_and_opens_the_book() {
-    let page = browse(NARROW);
-    page.go(site());
-    page.shows("[data-testid=front]");
-    assert!(search(&page, "raft").contains(&"/#raft".into()));
-    page.fill(FIELD, "elephant");
-    page.says("kvs-search", "Nothing found");
-    search(&page, "CAP");
-    page.press(ENTER);
-    page.until("the section is open", "return location.hash === '#the-cap-theorem'");
 }

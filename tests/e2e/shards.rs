@@ -1,7 +1,7 @@
 //! Sharded stores: servers join and leave with a click, and the ring shows which keys move.
 
+use crate::harness::run::seek;
 use crate::harness::{Page, WIDE, read_empty};
-use crate::seek;
 
 fn moves(page: &Page) -> String {
     page.text("[data-testid=moves]")
@@ -13,6 +13,7 @@ fn a_joining_server_takes_over_about_a_quarter_of_the_keys() {
     page.click("[data-testid=fill]");
     seek(&page, 12_000_000);
     assert_eq!(moves(&page), "120 keys, each with one owner.");
+
     page.click("[data-testid=join-S4]");
     seek(&page, 16_000_000);
     let said = moves(&page);
@@ -21,10 +22,9 @@ fn a_joining_server_takes_over_about_a_quarter_of_the_keys() {
         .nth(3)
         .and_then(|word| word.parse().ok())
         .expect("a number");
-    assert!(
-        said.starts_with("Shard map 2: ") && (15..=45).contains(&moved),
-        "{said}"
-    );
+    assert!(said.starts_with("Shard map 2: "), "{said}");
+    assert!((15..=45).contains(&moved), "{said}");
+
     // Each key is a line of length 0.
     let marked = "return [...document.querySelectorAll('.own .f-moved')]
         .reduce((sum, dots) => sum + (dots.getAttribute('d') ?? '').split('h0').length - 1, 0)";

@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
+use crate::harness::run::{now_us, open_run};
 use crate::harness::{Page, WIDE, browse};
-use crate::{now_us, open_run};
 
 const LINK: &str = "return document.querySelector('[data-testid=link]').value";
 
@@ -15,9 +15,13 @@ fn the_run_holds_still_when_share_opens() {
     page.click("[data-testid=open-share]");
     page.shows("[data-testid=play][aria-label^=Play]");
     page.shows("[data-testid=link]");
-    let before = (now_us(&page), page.script(LINK));
+    let then = now_us(&page);
+    let link = page.script(LINK);
+
     page.script("return new Promise((done) => setTimeout(done, 500))");
-    assert_eq!((now_us(&page), page.script(LINK)), before);
+
+    assert_eq!(now_us(&page), then);
+    assert_eq!(page.script(LINK), link);
 }
 
 /// Clicks a button that saves a file. Returns what `read` makes of its `name` and its `blob`.
@@ -37,22 +41,25 @@ fn embed_saves_the_steps_as_svg_and_as_png() {
     let svg = "const svg = new DOMParser().parseFromString(await blob.text(), 'image/svg+xml').documentElement;
         const has = (words) => [...svg.querySelectorAll('text')].some((text) => text.textContent.includes(words));
         window.height = Number(svg.getAttribute('height'));
-        return [name, svg.localName, svg.querySelector('.cluster') !== null, has('early'), has('late')]";
+        return { name, root: svg.localName, hasCluster: svg.querySelector('.cluster') !== null,
+            values: ['early', 'late'].filter(has) }";
     let png = "const image = await createImageBitmap(blob);
         const canvas = new OffscreenCanvas(image.width, image.height).getContext('2d');
         canvas.drawImage(image, 0, 0);
         const colors = new Set(new Uint32Array(canvas.getImageData(0, 0, image.width, image.height).data.buffer));
-        return [name, blob.type, image.width, image.height === 2 * height, colors.size > 50]";
+        return { name, type: blob.type, width: image.width,
+            isTwiceAsHigh: image.height === 2 * height, hasColors: colors.size > 50 }";
     let page = browse(WIDE);
     open_run(&page, "zoo local\nput x=early expect ok\nat 2s\nput x=late expect ok");
     page.click("[data-testid=open-embed]");
+
     assert_eq!(
         saved(&page, "save-svg", svg),
-        json!(["scene.svg", "svg", true, true, true])
+        json!({ "name": "scene.svg", "root": "svg", "hasCluster": true, "values": ["early", "late"] })
     );
     assert_eq!(
         saved(&page, "save-png", png),
-        json!(["scene.png", "image/png", 1440, true, true])
+        json!({ "name": "scene.png", "type": "image/png", "width": 1440, "isTwiceAsHigh": true, "hasColors": true })
     );
 }
 
@@ -66,6 +73,7 @@ fn embed_gives_the_tag_of_the_zoo_with_its_run() {
         "[data-testid=zoo-tag]",
         r#"<kvs-zoo preset="primary-backup"></kvs-zoo>"#,
     );
+
     page.click("[data-testid=embed] .heading button");
     page.click("[data-button='1']");
     page.click("[data-testid=open-embed]");

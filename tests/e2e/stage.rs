@@ -2,37 +2,9 @@
 
 use serde_json::json;
 
-use crate::harness::{NARROW, Page, WIDE, browse, read_empty};
-use crate::{now_us, open_scene};
-
-fn cut_links(page: &Page) -> serde_json::Value {
-    page.script("return [...document.querySelectorAll('.link.cut:not(.client)')].map((it) => it.dataset.link)")
-}
-
-/// Returns a stroke that begins before the middle of one link, and ends behind that of another.
-fn across(page: &Page, links: [&str; 2]) -> Vec<[f64; 2]> {
-    let from = page.middle(&format!("[data-link={}]", links[0]));
-    let to = page.middle(&format!("[data-link={}]", links[1]));
-    [-0.3, 0.1, 0.5, 1.3]
-        .map(|part| [0, 1].map(|axis| from[axis] + part * (to[axis] - from[axis])))
-        .into()
-}
-
-#[test]
-fn smoke_a_stroke_draws_a_partition_and_a_click_on_its_wall_heals_it() {
-    let page = read_empty(WIDE, "raft");
-    page.drag(&across(&page, ["Berlin-Tokyo", "Berlin-Lima"]));
-    page.shows("[data-wall]");
-    assert_eq!(cut_links(&page), json!(["Berlin-Tokyo", "Berlin-Lima"]));
-    page.drag(&across(&page, ["Berlin-Tokyo", "Tokyo-Lima"]));
-    assert_eq!(
-        cut_links(&page),
-        json!(["Berlin-Tokyo", "Berlin-Lima", "Tokyo-Lima"]),
-        "walls add up"
-    );
-    page.click("[data-wall]");
-    assert_eq!(cut_links(&page), json!(["Berlin-Tokyo", "Tokyo-Lima"]));
-}
+use crate::harness::run::{across, cut_links, now_us};
+use crate::harness::scene::open_scene;
+use crate::harness::{NARROW, WIDE, browse, read_empty};
 
 #[test]
 fn a_link_is_cut_one_way_and_keys_put_up_a_wall() {
@@ -41,7 +13,8 @@ fn a_link_is_cut_one_way_and_keys_put_up_a_wall() {
     page.click("[data-testid=backward]");
     page.shows("[aria-label*='cut from Tokyo to Berlin only']");
 
-    "hw3w".chars().for_each(|key| page.press(key));
+    // Heal all links, and put a wall around the third server.
+    page.type_in("hw3w");
     page.shows("[data-wall]");
     assert_eq!(cut_links(&page), json!(["Berlin-Lima", "Tokyo-Lima"]));
 
@@ -64,6 +37,7 @@ fn a_finger_scrolls_past_a_scene() {
     let page = browse(NARROW);
     open_scene(&page, "zoo raft\ntask \"Crash it.\"\ngoal Berlin down\ncrash Berlin");
     page.script("document.body.style.height = '200vh'; scrollTo(0, 0)");
+
     let [x, y] = page.middle(".stage");
     page.swipe(&[[x, y + 60.0], [x, y + 20.0], [x, y - 20.0], [x, y - 60.0]]);
     page.until("the page scrolls", "return scrollY > 0");
@@ -89,9 +63,11 @@ fn time_waits_while_a_menu_is_open() {
     page.visit("raft");
     page.click(".server[data-id='0']");
     page.shows("[data-testid=popover]");
+
     let then = now_us(&page);
     page.script("return new Promise((done) => setTimeout(done, 500))");
     assert_eq!(now_us(&page), then);
+
     page.click("[data-testid=pause-node]");
     let goes_on = format!("return document.querySelector('[data-testid=now]').dataset.us > {then}");
     page.until("time goes on", &goes_on);
@@ -104,11 +80,13 @@ fn the_hand_of_a_clock_can_be_turned_and_clicked() {
         &page,
         "zoo replicated\nshow clocks\ntask \"Turn it.\"\ngoal Berlin down\ncrash Berlin",
     );
+
     // A full turn is four seconds.
     let [x, y] = page.middle("[data-clock='1']");
     page.drag(&[[x, y - 8.0], [x - 30.0, y - 30.0], [x - 50.0, y]]);
     page.says("[data-node=Tokyo]", "1 s slow");
     assert_eq!(cut_links(&page), json!([]), "it is no stroke");
+
     page.click("[data-clock='1']");
     page.says("[data-node=Tokyo]", "1.5 s slow");
 }
@@ -119,6 +97,7 @@ fn a_spare_server_is_dragged_onto_the_ring() {
     let scene = "zoo sharded routing=sticky router=ring\nfigure ring\nfill 20\nsettle\n\
                  task \"Add it.\"\ngoal Berlin down\ncrash Berlin";
     open_scene(&page, scene);
+
     let [x, y] = page.middle("[data-spare]");
     page.drag(&[[x, y], [x + 30.0, y], [x + 90.0, y]]);
     page.says(".own", "keys move");

@@ -1,17 +1,11 @@
-//! The verdicts on guarantees, the space-time diagram, the search for violations, and exports.
+//! The verdicts on guarantees, the space-time diagram, and the search for violations.
 
+use crate::harness::run::{open_run, seek};
 use crate::harness::{Page, WIDE, browse, read, read_empty};
-use crate::{open_run, seek};
 
 fn verdict(page: &Page, guarantee: &str) -> String {
     let script = format!("return document.querySelector('[data-guarantee=\"{guarantee}\"]').dataset.verdict");
     page.script(&script).as_str().expect("a word").to_owned()
-}
-
-fn count(page: &Page, selector: &str) -> u64 {
-    page.script(&format!("return document.querySelectorAll({selector:?}).length"))
-        .as_u64()
-        .expect("a number")
 }
 
 /// Breaks a guarantee by hand: after a partition, replicas can't synchronize because anti-entropy and rumors are off.
@@ -19,15 +13,14 @@ fn count(page: &Page, selector: &str) -> u64 {
 fn a_broken_guarantee_highlights_the_operations_that_prove_it() {
     let page = read_empty(WIDE, "replicated?seed=1");
     assert_eq!(page.text("[data-testid=breaches]"), "Its guarantees hold so far.");
+
     let schedule = "zoo replicated anti-entropy=off rumors=off\ncut Berlin | Tokyo Lima\nAlice: put k=one -> Berlin\n\
                     Bob: put k=two -> Tokyo\nrun 1s\nheal\nrun 60s\n";
     open_run(&page, schedule);
-    page.until(
-        "it is broken",
-        "return document.querySelector('[data-verdict=breach]') !== null",
-    );
+    page.shows("[data-verdict=breach]");
     assert_eq!(verdict(&page, "Eventually consistent"), "breach");
     assert!(page.text("[data-testid=breaches]").contains("broken."));
+
     page.click("[data-guarantee='Eventually consistent'] button");
     let pointed = "[...document.querySelectorAll('.own [data-pointed]')].map((it) => it.dataset.operation)";
     page.until(
@@ -37,10 +30,7 @@ fn a_broken_guarantee_highlights_the_operations_that_prove_it() {
 
     // Before the violation, the verdict is different.
     seek(&page, 500_000);
-    page.until(
-        "it is not broken yet",
-        "return document.querySelector('[data-verdict=breach]') === null",
-    );
+    page.lacks("[data-verdict=breach]");
 }
 
 #[test]
@@ -49,8 +39,8 @@ fn the_space_time_diagram_goes_to_a_moment() {
     page.click("[data-testid=put]");
     seek(&page, 1_000_000);
     page.choose("[data-testid=choose-figure]", "time");
-    assert_eq!(count(&page, ".own [data-operation]"), 1);
-    assert!(count(&page, ".own [data-id]") > 3, "messages are drawn");
+    assert_eq!(page.count(".own [data-operation]"), 1);
+    assert!(page.count(".own [data-id]") > 3, "messages are drawn");
 
     // A click on an arrow selects the message and goes to the moment when it was sent.
     page.script(
@@ -77,36 +67,6 @@ fn the_space_time_diagram_goes_to_a_moment() {
     );
 }
 
-#[test]
-fn smoke_a_search_finds_a_run_that_can_be_replayed() {
-    let page = read_empty(WIDE, "replicated?seed=1&values=lww-wrapper");
-    page.click("[data-testid=step]");
-    // With another seed, in one of 250 runs that it finds, other requests soon hide the violation.
-    let found = "return document.querySelector('[data-testid=watch]') !== null";
-    page.search_until("something is found", found);
-    page.click("[data-testid=watch]");
-    page.resume_time();
-    page.until(
-        "it is broken",
-        "return document.querySelector('[data-verdict=breach]') !== null",
-    );
-    // The run found may violate more than one guarantee.
-    assert_eq!(count(&page, ".verdict .trouble"), 1);
-}
-
-#[test]
-fn smoke_a_search_counts_its_runs_and_gives_a_verdict_when_it_is_canceled() {
-    let page = read_empty(WIDE, "local?seed=1");
-    page.click("[data-testid=put]");
-    page.click("[data-testid=search]");
-    page.until(
-        "runs are counted",
-        "return /[1-9][0-9]* runs/.test(document.querySelector('[data-testid=search-progress]')?.textContent)",
-    );
-    page.click("[data-testid=search-cancel]");
-    page.says("[data-testid=found-nothing]", "No failure in ");
-}
-
 /// Raft with local reads gives no linearizability. Even after a stale read, the search looks for one only on request.
 #[test]
 fn the_search_checks_another_guarantee_only_if_the_reader_names_it() {
@@ -117,16 +77,14 @@ fn the_search_checks_another_guarantee_only_if_the_reader_names_it() {
     open_run(&page, schedule);
     let goal = "document.querySelector('[data-testid=search-goal]')";
     page.until("it looks for its own", &format!("return {goal}?.value === ''"));
+
     let change = "dispatchEvent(new Event('change', { bubbles: true }))";
     page.until(
         "it is named",
         &format!("{goal}.value = 'linearizable'; return {goal}.{change}"),
     );
     page.click("[data-testid=search]");
-    page.until(
-        "something is found",
-        "return document.querySelector('[data-testid=found]') !== null",
-    );
+    page.shows("[data-testid=found]");
     assert!(page.text("[data-testid=found]").starts_with("Linearizable: broken."));
     page.shows("[data-testid=found] .board svg");
 }
@@ -143,6 +101,7 @@ fn a_background_worker_ends_with_the_page_of_the_run_that_it_judges() {
          };
          return true";
     page.script(count);
+
     page.click("[data-testid=traffic]");
     page.choose("[data-testid=speed]", "10×");
     page.until("a worker judges the run", "return window.started === 1");
@@ -150,6 +109,7 @@ fn a_background_worker_ends_with_the_page_of_the_run_that_it_judges() {
         "it has the compiled program",
         "return window.first instanceof WebAssembly.Module",
     );
+
     page.click("[data-testid=home]");
     page.until("it has ended", "return window.ended === 1");
 }

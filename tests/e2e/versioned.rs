@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
+use crate::harness::run::{answer, seek};
 use crate::harness::{Page, WIDE, read_empty};
-use crate::{answer, seek};
 
 fn slide(page: &Page, slider: &str, percent: u32) {
     let script = format!(
@@ -49,6 +49,8 @@ fn unsynced_data_is_shown_and_lost_in_a_power_cut() {
 #[test]
 fn sliders_set_the_packet_loss_and_the_clerk_explains_its_retries() {
     let page = read_empty(WIDE, "versioned");
+
+    // All replies are lost.
     slide(&page, "loss-replies", 100);
     page.click("[data-testid=put]");
     seek(&page, 350_000);
@@ -57,6 +59,8 @@ fn sliders_set_the_packet_loss_and_the_clerk_explains_its_retries() {
         thought.contains("I can't tell whether my first request arrived"),
         "{thought}"
     );
+
+    // The reply to a retry arrives.
     slide(&page, "loss-replies", 0);
     seek(&page, 1_000_000);
     assert!(answer(&page).starts_with("unknown, but final"), "{}", answer(&page));
@@ -65,6 +69,8 @@ fn sliders_set_the_packet_loss_and_the_clerk_explains_its_retries() {
         thought.contains("Either my first request or another client did that"),
         "{thought}"
     );
+
+    // All requests are lost.
     slide(&page, "loss-requests", 100);
     page.click("[data-testid=get]");
     seek(&page, 1_010_000);

@@ -107,6 +107,7 @@ impl Driver {
         let port = address.port();
         let process = Command::new(program)
             .arg(format!("--port={port}"))
+            .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn();
         let mut process =

@@ -2,9 +2,10 @@
 
 use serde_json::json;
 
-use crate::access::assert_clean;
-use crate::harness::{LAPTOP, NARROW, Page, browse, site};
-use crate::open_scene;
+use crate::harness::axe::assert_clean;
+use crate::harness::editor::EDITOR;
+use crate::harness::scene::open_scene;
+use crate::harness::{LAPTOP, NARROW, browse, site};
 use crate::webdriver::key;
 
 const LONG_LOG: &str = include_str!("../../book/src/scenes/raft/long_log.kvs");
@@ -14,61 +15,18 @@ const OLD_IDS: &str = include_str!("../../book/src/scenes/one_server/old_ids.kvs
 const GIFT: &str = include_str!("../../book/src/scenes/calm/gift.kvs");
 const COUNTER: &str = include_str!("../../book/src/scenes/merge/counter.kvs");
 
-pub(crate) const EDITOR: &str = "document.querySelector('kvs-editor')?.shadowRoot";
-
-impl Page {
-    /// Waits until some parts of the editor have these words.
-    pub(crate) fn editor_says(&self, selector: &str, words: &str) {
-        let parts = format!("[...{EDITOR}?.querySelectorAll({}) ?? []]", json!(selector));
-        let has_words = format!(
-            "return {parts}.some((part) => part.textContent.includes({}))",
-            json!(words)
-        );
-        self.until(&format!("{selector} of the editor says `{words}`"), &has_words);
-    }
-
-    pub(crate) fn type_in(&self, text: &str) {
-        for key in text.chars() {
-            self.press(key);
-        }
-    }
-
-    /// Replaces the text of the hole.
-    fn write(&self, code: &str) {
-        self.editor_says(".hole", "");
-        self.script(&format!("{EDITOR}.querySelector('.cm-content').focus()"));
-        self.press_with_control('a');
-        self.type_in(code);
-        self.editor_says(".hole", code);
-    }
-
-    pub(crate) fn verdict_is(&self, kind: &str) {
-        self.shows(&format!("[data-verdict={kind}]:not(.stale)"));
-        self.until(
-            "the run is small",
-            "return !document.querySelector('[data-verdict]').innerText.includes('…')",
-        );
-    }
-
-    pub(crate) fn copy_link(&self) -> String {
-        let clipboard = "{ value: { writeText: async (text) => { window.link = text; } } }";
-        self.script(&format!("Object.defineProperty(navigator, 'clipboard', {clipboard})"));
-        self.click("[data-testid=more]");
-        self.click("[data-testid=share-code]");
-        self.says(".bench-drawer", "copied");
-        self.click("[data-testid=more]");
-        self.script("return window.link").as_str().expect("a link").into()
-    }
-}
-
 #[test]
 fn with_keys_alone_a_rule_is_typed_refuted_and_stepped_through() {
     let page = browse(LAPTOP);
     open_scene(&page, LONG_LOG);
+
+    // The editor completes names and marks mistakes.
     page.write("if theirs.");
     page.editor_says(".cm-completionLabel", "length");
     page.type_in("length < end().length { return; }");
     page.says("[data-testid=code-error]", "self.end");
+
+    // A rule that compares only lengths is refuted.
     page.write("if theirs.length < self.end().length { return; }");
     page.press_with_control(key::ENTER);
     page.verdict_is("fails");
@@ -140,6 +98,7 @@ fn a_rule_that_only_differs_is_not_called_wrong_and_is_kept_only_if_the_reader_c
     page.says("[data-verdict=differs]", "No failure found so far");
     page.shows(".bench-picture circle.f-now");
     page.says("[data-testid=fate]", "Different code can still be right");
+
     page.click("[data-testid=accept-rule]");
     page.until(
         "the choice is made",
@@ -152,6 +111,7 @@ fn starting_over_outlasts_a_reload_and_loses_no_text() {
     let page = browse(LAPTOP);
     open_scene(&page, TWO_VOTES);
     page.write("let mine = 2;");
+
     page.click("[data-testid=more]");
     page.click("[data-testid=reset-code]");
     page.reload();
@@ -160,6 +120,7 @@ fn starting_over_outlasts_a_reload_and_loses_no_text() {
         page.script(&format!("return {EDITOR}.textContent.includes('let mine')")),
         false
     );
+
     page.click("[data-testid=fix-it]");
     page.click("[data-testid=more]");
     page.says(".bench-drawer", "let mine = 2;");
@@ -177,11 +138,14 @@ fn no_tab_link_or_suggestion_costs_the_reader_a_text_or_a_win() {
         page.click(target);
     }
     page.says("[data-testid=scene-done]", "You did it");
+
+    // A second tab has the win, and shares a text of its own.
     let first_tab = page.go_in_new_tab(&page.address());
     page.says("[data-testid=scene-done]", "You did it");
     page.write("let friend = 1;");
     let link = page.copy_link();
 
+    // Each text that a suggestion or a link replaces is kept.
     page.show_tab(&first_tab);
     page.write("let mine = 2;");
     page.reload();
@@ -250,6 +214,7 @@ fn a_replica_climbs_out_of_the_green_region_which_follows_the_typed_question() {
         "[data-verdict=fails]",
         "Now that its value is 3 milk, it retracts its answer",
     );
+
     page.write("cart.milk >= 2");
     page.press_with_control(key::ENTER);
     page.verdict_is("passes");
@@ -267,6 +232,7 @@ fn a_count_that_stops_at_fifteen_fails_in_a_diagram_of_real_gossip() {
         fn merge(mine: &Count, theirs: &Count) -> Count { [0, 1, 2].map(|i| mine[i].max(theirs[i])) }
         fn total(count: &Count) -> u32 { count.iter().sum() }",
     );
+
     page.click("[data-testid=test-code]");
     page.says("[data-verdict=fails]", "has heard of 16");
     page.says("[data-testid=run]", "Berlin");
@@ -292,6 +258,7 @@ fn on_a_phone_a_skipped_attack_is_offered_and_its_failure_comes_into_view() {
     page.click("[data-testid=fix-it]");
     page.says("[data-testid=show-attack]", "Show the attack");
     page.click("[data-testid=suggestions]");
+
     page.script("document.body.style.paddingBottom = '100vh'; scrollTo(0, 400)");
     page.script("document.querySelector('[data-testid=suggestion]').click()");
     page.verdict_is("fails");
@@ -303,15 +270,13 @@ fn on_a_phone_a_skipped_attack_is_offered_and_its_failure_comes_into_view() {
     ] {
         page.until(&format!("{part} is in view"), &is_in_view(part));
     }
+
     let cards = page
         .script("return document.querySelector('[data-figure=cards]').textContent")
         .to_string();
-    assert!(
-        ["tea", "milk", "Alice", "A dashed entry"]
-            .iter()
-            .all(|words| cards.contains(words)),
-        "{cards}"
-    );
+    for words in ["tea", "milk", "Alice", "A dashed entry"] {
+        assert!(cards.contains(words), "{words} in {cards}");
+    }
 }
 
 #[test]
@@ -325,6 +290,7 @@ fn a_long_failure_runs_downward_on_a_small_laptop_and_no_label_covers_its_circle
     for part in ["[data-figure=names] text", "circle.f-thick.f-bad"] {
         page.until(&format!("{part} is in view"), &is_in_view(part));
     }
+
     let covering = "const circle = document.querySelector('.bench-picture circle.f-thick').getBBox();
         return [...document.querySelectorAll('.bench-picture .f-plate')].map((label) => label.getBBox())
             .filter(({ x, width }) => x < circle.x + circle.width && circle.x < x + width)

@@ -1,27 +1,10 @@
 //! The Workshop: its cluster, its search and a lab, and that no text is lost or freezes the tab.
 
-use serde_json::json;
-
-use crate::access::assert_clean;
-use crate::harness::{LAPTOP, NARROW, Page, browse, site};
+use crate::harness::axe::assert_clean;
+use crate::harness::{LAPTOP, NARROW, browse, site};
 use crate::webdriver::key;
-use crate::workbench::EDITOR;
 
 const STORE: &str = include_str!("../../kvs-lesson/templates/store.rs");
-
-impl Page {
-    /// Replaces all that can be edited: the whole file, or the text of a hole.
-    pub(crate) fn paste(&self, text: &str) {
-        self.editor_says(".cm-line", "");
-        let content = format!("{EDITOR}.querySelector('.cm-content')");
-        self.script(&format!("{content}.focus()"));
-        self.press_with_control('a');
-        let input = json!({ "inputType": "insertText", "data": text });
-        self.script(&format!(
-            "{content}.dispatchEvent(new InputEvent('beforeinput', {input}))"
-        ));
-    }
-}
 
 #[test]
 fn the_first_store_is_broken_by_hand_and_by_the_search() {
@@ -68,6 +51,7 @@ fn several_mistakes_are_marked_at_once_and_so_is_a_test_that_fails() {
     page.paste(&STORE.replace("let response", "first();\nsecond(); let response"));
     page.says("[data-testid=code-error]", "function first");
     page.says("[data-testid=code-error]", "function second");
+
     page.paste(&format!("{STORE}#[test] fn adds() {{ assert_eq!(1 + 1, 3) }}"));
     page.says("[data-testid=code-error]", "with 2 on the left and 3 on the right");
 }
@@ -97,9 +81,11 @@ fn on_a_phone_a_failed_test_of_a_lab_opens_with_its_demand() {
     page.go(&format!("{}#workshop/raft-lab", site()));
     page.click("[data-testid=test-code]");
     page.verdict_is("fails");
+
     page.click("[data-testid=run-tab]");
     page.shows("[data-testid=demand] a[href^='book/raft.html#']");
     page.says(".bench-picture", "Berlin");
+
     page.click("[data-testid=to-parts]");
     page.shows("[data-testid=parts] .failed");
     assert_eq!(

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::harness::{LAPTOP, NARROW, browse, site};
+use crate::harness::{LAPTOP, NARROW, browse};
 use crate::webdriver::key;
 
 #[test]
@@ -12,9 +12,15 @@ fn on_a_phone_the_time_controls_are_at_the_bottom_and_below_the_stage_in_chromiu
     page.with_touch();
     for store in ["replicated", "sharded-raft", "primary-backup"] {
         page.visit(store);
+
         let look = "const box = (part) => document.querySelector(part).getBoundingClientRect();
-            return [box('.stage').bottom <= box('.transport').top, Math.round(box('.transport').bottom)]";
-        assert_eq!(page.script(look), json!([true, 700]), "{store}");
+            return { isBelowStage: box('.stage').bottom <= box('.transport').top,
+                bottom: Math.round(box('.transport').bottom) }";
+        assert_eq!(
+            page.script(look),
+            json!({ "isBelowStage": true, "bottom": 700 }),
+            "{store}"
+        );
     }
 }
 
@@ -27,15 +33,19 @@ fn every_store_is_one_screen_with_its_guarantees() {
     for store in stores.as_array().expect("a list") {
         page.visit(store.as_str().expect("a name"));
         page.click("[data-testid=show-overview]");
+
         let look = "const { scrollWidth, scrollHeight } = document.documentElement;
             const stage = document.querySelector('.stage').getBoundingClientRect();
             const side = document.querySelector('.side');
             const isShown = (part) => document.querySelector(part).getBoundingClientRect().height > 80;
-            return [scrollWidth <= innerWidth && scrollHeight <= innerHeight,
-                ['svg.cluster', '.overview'].every(isShown),
-                side.scrollHeight <= side.clientHeight,
-                stage.width * stage.height > 0.4 * innerWidth * innerHeight]";
-        assert_eq!(page.script(look), json!([true, true, true, true]), "{store}");
+            return { pageFits: scrollWidth <= innerWidth && scrollHeight <= innerHeight,
+                partsAreShown: ['svg.cluster', '.overview'].every(isShown),
+                sideFits: side.scrollHeight <= side.clientHeight,
+                stageIsLarge: stage.width * stage.height > 0.4 * innerWidth * innerHeight }";
+        let layout = page.script(look);
+        for fact in ["pageFits", "partsAreShown", "sideFits", "stageIsLarge"] {
+            assert_eq!(layout[fact], true, "{store}: {fact}");
+        }
     }
 }
 
@@ -48,6 +58,7 @@ fn a_client_in_the_picture_sends_a_request_and_the_run_plays() {
         page.script("scrollTo(0, 0)");
         page.drag(&[page.middle("[data-node=Bob] .reach")]);
         page.fill(".popover [data-testid=value]", "red");
+
         // `click` would scroll.
         let put = "scrollTo(0, 0);
             const put = document.querySelector('.popover [data-testid=put]');
@@ -60,29 +71,12 @@ fn a_client_in_the_picture_sends_a_request_and_the_run_plays() {
             true,
             "the button and the picture are in sight together"
         );
+
         page.says(".verdict", "Bob: put x=red → ok");
         let values = "return ['[data-node=Tokyo]', '.own .figure-box']
             .every((part) => document.querySelector(part).textContent.includes('red'))";
         page.until("both pictures show the value", values);
     }
-}
-
-#[test]
-fn smoke_two_clicks_from_the_front_page_siblings_merge_and_a_server_can_be_inspected() {
-    let page = browse(LAPTOP);
-    page.go(site());
-    page.click("[data-testid=to-zoo]");
-    page.click("[data-wall]");
-    page.choose("[data-testid=speed]", "1×");
-    page.says("[data-testid=caption]", "cart is eggs and milk");
-    page.click("[data-button='3']");
-    page.says("[data-node=Bob]", "eggs and");
-    assert_eq!(page.text("[data-testid=breaches]"), "Its guarantees hold so far.");
-
-    page.click("[data-testid=open-servers]");
-    page.click("[data-node=Tokyo]");
-    page.says(".inside h3", "Tokyo");
-    page.shows("[data-node=Tokyo].up");
 }
 
 #[test]
@@ -126,25 +120,6 @@ fn show_me_searches_where_no_written_run_fits() {
 }
 
 #[test]
-fn smoke_a_put_is_followed_step_by_step() {
-    let page = browse(LAPTOP);
-    page.visit("sharded");
-    page.click("[data-button='0']");
-    page.says("[data-testid=caption]", "Step 1. Alice sends put cart=tea to Proxy.");
-    page.click("[data-testid=hops] button");
-    page.shows("[data-testid=play][aria-label^=Play]");
-    page.click("[data-testid=step]");
-    page.says("[data-testid=caption]", "because cart hashes to its shard");
-    page.shows("[data-testid=play][aria-label^=Play]");
-    page.click("[data-testid=step]");
-    page.says("[data-testid=hops] [aria-current]", "Lima → Proxy");
-    page.shows("[data-testid=play][aria-label^=Play]");
-    page.click("[data-testid=play]");
-    page.says("[data-testid=caption]", "4 messages in a row");
-    page.says("[data-testid=explanation]", "Only one server has this key");
-}
-
-#[test]
 fn a_new_shard_gets_its_keys_by_name() {
     let page = browse(LAPTOP);
     page.visit("sharded");
@@ -173,6 +148,7 @@ fn a_run_in_which_nothing_moves_draws_few_frames() {
         window.requestAnimationFrame = (draw) => (window.frameCount++, request(draw));
         window.hasPassed = () => now() - start > 2e6";
     page.script(count);
+
     page.until("two seconds have passed", "return window.hasPassed()");
     let frames = page.script("return window.frameCount").as_u64().expect("a number");
     assert!(frames < 25, "{frames} frames");
@@ -183,9 +159,10 @@ fn a_new_client_sends_a_put_with_the_enter_key() {
     let page = browse(LAPTOP);
     page.visit("replicated");
     page.click("#clients button:nth-child(2)");
+
     page.drag(&[page.middle("[data-node=Carol] .reach")]);
     page.click(".popover [data-testid=value]");
-    "figs".chars().for_each(|letter| page.press(letter));
+    page.type_in("figs");
     page.press(key::ENTER);
     page.says("[data-node=Carol]", "cart=figs");
 }

@@ -1,308 +1,25 @@
-//! The test harness: serves the built page, starts a browser, and acts like a user.
-//!
-//! The browser is Chromium, unless `KVS_ZOO_BROWSER` is `firefox` or `webkit`.
+//! A page in a browser, on which a test acts like a user.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
-use std::io::{BufRead, BufReader, Write};
-use std::net::{TcpListener, TcpStream};
-use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::webdriver::{Driver, Session, key};
+use super::browser::Browser;
+use super::server::site;
+use crate::webdriver::{Session, key};
 
 /// The longest wait for the page before a test fails.
-const TIMEOUT: Duration = Duration::from_secs(120);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(120);
 /// The time between two looks at a page that a test waits for.
 const POLL: Duration = Duration::from_millis(30);
-
-/// The size of the browser window, and a setting of the system.
-#[derive(Clone, Copy)]
-pub(crate) struct Screen {
-    pub(crate) width: u32,
-    pub(crate) height: u32,
-    /// Whether the user prefers reduced motion.
-    pub(crate) is_still: bool,
-}
-
-/// A desktop.
-pub(crate) const WIDE: Screen = Screen {
-    width: 1280,
-    height: 900,
-    is_still: false,
-};
-
-/// A window in which the page is about 1366 × 768 pixels: the browser's own bars take the rest.
-pub(crate) const LAPTOP: Screen = Screen {
-    width: 1366,
-    height: 910,
-    ..WIDE
-};
-
-/// A small phone.
-pub(crate) const NARROW: Screen = Screen {
-    width: 360,
-    height: 740,
-    is_still: false,
-};
-
-/// A page in a browser. Dropping it closes the browser.
-pub(crate) struct Page {
-    session: Session,
-}
 
 /// A tab of the browser.
 pub(crate) struct Tab(Value);
 
-/// Opens a browser at an address fragment of the playground.
-pub(crate) fn read(screen: Screen, fragment: &str) -> Page {
-    let page = browse(screen);
-    page.open(fragment);
-    page
-}
-
-/// Like [`read`], but with an empty cluster whose time is stopped: see [`Page::open_empty`].
-pub(crate) fn read_empty(screen: Screen, link: &str) -> Page {
-    let page = browse(screen);
-    page.open_empty(link);
-    page
-}
-
-/// Opens a browser.
-pub(crate) fn browse(screen: Screen) -> Page {
-    let session = match Browser::chosen() {
-        Browser::Chromium => {
-            let program = std::env::var("CHROMEDRIVER").unwrap_or_else(|_| "chromedriver".into());
-            Session::start(Driver::start(&program), &chromium(screen))
-        }
-        Browser::Firefox => Session::start(Driver::start("geckodriver"), &firefox(screen)),
-        Browser::WebKit => {
-            let session = Session::start(Driver::start_silent("WebKitWebDriver"), &json!({}));
-            session.post(
-                "window/rect",
-                &json!({ "width": screen.width, "height": screen.height }),
-            );
-            session
-        }
-    };
-    Page { session }
-}
-
-/// Whether the tests can control the browser through its developer tools.
-pub(crate) fn has_devtools() -> bool {
-    Browser::chosen() == Browser::Chromium
-}
-
-#[derive(PartialEq)]
-enum Browser {
-    Chromium,
-    Firefox,
-    WebKit,
-}
-
-impl Browser {
-    fn chosen() -> Self {
-        match std::env::var("KVS_ZOO_BROWSER").as_deref() {
-            Ok("firefox") => Self::Firefox,
-            Ok("webkit") => Self::WebKit,
-            _ => Self::Chromium,
-        }
-    }
-}
-
-fn firefox(screen: Screen) -> Value {
-    let args = [
-        "-headless".into(),
-        format!("-width={}", screen.width),
-        format!("-height={}", screen.height),
-    ];
-    // A page that is kept for the Back button would count as an open page, and keep its release.
-    let preferences =
-        json!({ "ui.prefersReducedMotion": i32::from(screen.is_still), "browser.sessionhistory.max_total_viewers": 0 });
-    json!({ "browserName": "firefox", "moz:firefoxOptions": { "args": args, "prefs": preferences } })
-}
-
-fn chromium(screen: Screen) -> Value {
-    let size = format!("--window-size={},{}", screen.width, screen.height);
-    let mut args = vec![
-        "--headless=new",
-        "--no-sandbox",
-        "--disable-gpu",
-        "--disable-dev-shm-usage",
-        &size,
-    ];
-    args.extend([
-        "--disable-background-networking",
-        "--disable-component-update",
-        "--disable-sync",
-        "--no-first-run",
-    ]);
-    if screen.is_still {
-        args.push("--force-prefers-reduced-motion");
-    }
-    let mut options = json!({ "args": args });
-    // A desktop window can't be as narrow as a phone, so emulate one.
-    if screen.width < 500 {
-        options["mobileEmulation"] =
-            json!({ "deviceMetrics": { "width": screen.width, "height": screen.height, "pixelRatio": 2.0 } });
-    }
-    json!({ "browserName": "chrome", "timeouts": { "script": TIMEOUT.as_millis() }, "goog:chromeOptions": options })
-}
-
-/// The address of the built page. This process serves it until it ends.
-pub(crate) fn site() -> &'static str {
-    static SITE: OnceLock<Site> = OnceLock::new();
-    &SITE.get_or_init(|| Site::open(built())).address
-}
-
-/// A server for a built page, with an address of its own. Browsers may cache all its files for a year.
-pub(crate) struct Site {
-    pub(crate) address: String,
-    is_gone: Arc<AtomicBool>,
-}
-
-impl Site {
-    pub(crate) fn open(dist: PathBuf) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
-        let address = listener.local_addr().expect("an address");
-        let is_gone = Arc::new(AtomicBool::new(false));
-        let closed = is_gone.clone();
-        // One thread per connection and one connection per request, so that no request blocks another.
-        thread::spawn(move || {
-            for stream in listener.incoming().flatten().filter(|_| !closed.load(Ordering::SeqCst)) {
-                let dist = dist.clone();
-                thread::spawn(move || answer(&dist, &stream));
-            }
-        });
-        Self {
-            address: format!("http://{address}/"),
-            is_gone,
-        }
-    }
-
-    /// Stops answering requests.
-    pub(crate) fn close(&self) {
-        self.is_gone.store(true, Ordering::SeqCst);
-    }
-}
-
-/// The folder of the built page.
-pub(crate) fn built() -> PathBuf {
-    let usual = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../dist");
-    let dist = std::env::var_os("KVS_ZOO_DIST").map_or(usual, PathBuf::from);
-    assert!(
-        dist.join("index.html").exists(),
-        "there is no built page; `scripts/test e2e` builds one"
-    );
-    dist
-}
-
-/// The content security policy of a strict book.
-const STRICT: &str = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self'; \
-                      connect-src 'self'; frame-src 'self'; base-uri 'none'; form-action 'none'";
-
-/// A policy that blocks WebAssembly, as some companies do.
-const NO_WASM: &str = "script-src 'self'";
-
-/// Maps a request path to a file and its content security policy. `/no-wasm/` has the built page without WebAssembly.
-/// `/a/chapter/` has the test pages, with the built page in `kvs/` below. `/other/` is the book of another author in
-/// `KVS_ZOO_BOOK`. All other paths are in the built page.
-fn find(dist: &Path, path: &str) -> (PathBuf, Option<&'static str>) {
-    let file = |folder: PathBuf, path: &str| {
-        let path = if path.is_empty() || path.ends_with('/') {
-            format!("{path}index.html")
-        } else {
-            path.to_owned()
-        };
-        folder.join(path)
-    };
-    if let Some(page) = path.strip_prefix("/a/chapter/") {
-        return match page.strip_prefix("kvs/") {
-            Some(path) => (file(dist.into(), path), Some(STRICT)),
-            None => (
-                file(Path::new(env!("CARGO_MANIFEST_DIR")).join("pages"), page),
-                Some(STRICT),
-            ),
-        };
-    }
-    if let Some(path) = path.strip_prefix("/no-wasm/") {
-        return (file(dist.into(), path), Some(NO_WASM));
-    }
-    if let (Some(page), Ok(book)) = (path.strip_prefix("/other/"), std::env::var("KVS_ZOO_BOOK")) {
-        return (file(book.into(), page), None);
-    }
-    (file(dist.into(), path.trim_start_matches('/')), None)
-}
-
-/// The address of a page that consists of the README's HTML.
-pub(crate) const README_PAGE: &str = "/a/chapter/readme.html";
-
-fn readme_page() -> String {
-    let (_, rest) = include_str!("../../README.md")
-        .split_once("```html")
-        .expect("the README has a tag");
-    format!("<!doctype html>{}", rest.split_once("```").expect("its block ends").0)
-}
-
-/// Answers one request for a file.
-fn answer(dist: &Path, mut stream: &TcpStream) -> std::io::Result<()> {
-    let head = BufReader::new(stream)
-        .lines()
-        .take_while(|line| line.as_ref().is_ok_and(|line| !line.is_empty()));
-    let head = head.collect::<std::io::Result<Vec<String>>>()?;
-    let request = head.first().map(String::as_str).unwrap_or_default();
-    let path = request
-        .split(' ')
-        .nth(1)
-        .unwrap_or_default()
-        .split(['?', '#'])
-        .next()
-        .unwrap_or_default();
-    let (file, policy) = find(dist, path);
-    let kind = match file.extension().and_then(std::ffi::OsStr::to_str) {
-        Some("html") => "text/html; charset=utf-8",
-        Some("js") => "text/javascript",
-        Some("css") => "text/css",
-        Some("svg") => "image/svg+xml",
-        Some("wasm") => "application/wasm",
-        _ => "application/octet-stream",
-    };
-    let policy = policy.map_or_else(String::new, |policy| format!("Content-Security-Policy: {policy}\r\n"));
-    let content = if path == README_PAGE {
-        Ok(readme_page().into_bytes())
-    } else {
-        std::fs::read(file)
-    };
-    let (status, body) = content.map_or(("404 Not Found", Vec::new()), |body| ("200 OK", body));
-    let tag = {
-        let mut hasher = DefaultHasher::new();
-        body.hash(&mut hasher);
-        format!("\"{:x}\"", hasher.finish())
-    };
-    let is_known = head
-        .iter()
-        .any(|line| line.to_lowercase() == format!("if-none-match: {tag}"));
-    let status = if is_known { "304 Not Modified" } else { status };
-    let cached = if status.starts_with("404") {
-        "no-store"
-    } else {
-        "max-age=31536000"
-    };
-    write!(
-        stream,
-        "HTTP/1.1 {status}\r\n{policy}Content-Type: {kind}\r\nContent-Length: {}\r\nCache-Control: {cached}\r\nETag: \
-         {tag}\r\n\
-         Connection: close\r\n\r\n",
-        body.len()
-    )?;
-    if !is_known {
-        stream.write_all(&body)?;
-    }
-    stream.flush()
+/// A page in a browser. Dropping it closes the browser.
+pub(crate) struct Page {
+    pub(super) session: Session,
 }
 
 impl Page {
@@ -440,6 +157,12 @@ impl Page {
         self.press_together(&[key]);
     }
 
+    pub(crate) fn type_in(&self, text: &str) {
+        for key in text.chars() {
+            self.press(key);
+        }
+    }
+
     /// Presses a key while Ctrl is down.
     pub(crate) fn press_with_control(&self, key: char) {
         self.press_together(&[key::CONTROL, key]);
@@ -473,6 +196,12 @@ impl Page {
             selector,
             &format!("return document.querySelector({}) !== null", json!(selector)),
         );
+    }
+
+    /// Waits until the page has no such element.
+    pub(crate) fn lacks(&self, selector: &str) {
+        let script = format!("return document.querySelector({}) === null", json!(selector));
+        self.until(&format!("{selector} is gone"), &script);
     }
 
     /// Waits until the text of an element contains some words.
@@ -587,6 +316,12 @@ impl Page {
     pub(crate) fn text(&self, selector: &str) -> String {
         let script = format!("return document.querySelector({})?.innerText ?? ''", json!(selector));
         self.script(&script).as_str().unwrap_or_default().to_owned()
+    }
+
+    /// The number of elements that a selector matches.
+    pub(crate) fn count(&self, selector: &str) -> u64 {
+        let script = format!("return document.querySelectorAll({}).length", json!(selector));
+        self.script(&script).as_u64().expect("a number")
     }
 
     /// The current address.
