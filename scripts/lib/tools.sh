@@ -6,9 +6,11 @@
 trunk_version=0.21.14
 wasm_pack_version=0.15.1
 mdbook_version=0.5.4
+nextest_version=0.9.132
 # The oldest versions that work. conda-forge has these.
 oldest_wasm_pack_version=0.14.0
 oldest_mdbook_version=0.5.2
+oldest_nextest_version=0.9.100
 geckodriver_version=0.37.1
 cargo_deny_version=0.19.0
 
@@ -34,6 +36,7 @@ plan_serving_tools() {
 
 # What the tests and a release build need as well.
 plan_test_tools() {
+    at_least "$(version_of cargo-nextest)" "$oldest_nextest_version" || plan_tool "cargo-nextest@$nextest_version"
     at_least "$(version_of wasm-pack)" "$oldest_wasm_pack_version" || plan_tool "wasm-pack@$wasm_pack_version"
     plan_path_link wasm-pack
     if ! user_has_exactly wasm-opt "$binaryen_version"; then
@@ -80,6 +83,7 @@ conda_package() {
     trunk) say "trunk>=$trunk_version" ;;
     wasm-pack) say "wasm-pack>=$oldest_wasm_pack_version" ;;
     mdbook) say "mdbook>=$oldest_mdbook_version" ;;
+    cargo-nextest) say "cargo-nextest>=$oldest_nextest_version" ;;
     geckodriver | cargo-deny) say "$1" ;;
     *) return 1 ;;
     esac
