@@ -35,4 +35,7 @@ jobs:
           - publish
     steps:
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/cache
+        with:
+          key: ${{ matrix.step }}
       - run: scripts/test ${{ matrix.step }}

@@ -23,6 +23,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/cache
       - run: scripts/test
 
   tier2:
@@ -30,6 +31,7 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
+      - uses: ./.github/actions/cache
       - run: scripts/test tier2
         env:
           KVS_ZOO_SITE: https://${{ github.repository_owner }}.github.io/${{ github.event.repository.name }}/
