@@ -12,8 +12,6 @@
 //! [profile.dev]
 //! debug = false # These two lines shorten the first build a lot.
 //! lto = "off"
-//!
-//! [profile.dev.package."*"]
 //! opt-level = 1 # Searches get several times faster.
 //! ```
 //!
