@@ -63,12 +63,24 @@ impl Playthrough {
         }
     }
 
+    /// Whether the current run has only captions: no question, task or setting.
+    fn is_only_a_story(&self) -> bool {
+        let mut texts = self.current_part().passages.iter().map(|passage| &passage.text);
+        let asks_reader = texts.any(|text| matches!(text, PassageText::Ask(_) | PassageText::Task(_)));
+        !asks_reader && self.scene.header.controls.is_empty()
+    }
+
     /// Whether `figure` currently matters more than the stage.
     fn prefers_figure(&self, figure: Figure) -> bool {
         let buttons = &self.scene.header.buttons;
         let has_stage_buttons = buttons
             .iter()
             .any(|button| matches!(button.statements[..], [Statement::Call { .. }]));
+
+        // The stage shows logs and keys, too, along with the faults and replies that a story's captions tell of.
+        if matches!(figure, Figure::Logs | Figure::Ring) && self.is_only_a_story() {
+            return false;
+        }
 
         // The reader operates these figures with the controls below them, so the stage is only needed if there are
         // request buttons on it.
@@ -84,16 +96,6 @@ impl Playthrough {
         // A scene with buttons and a single caption is meant for free play on the stage.
         let has_single_passage = self.current_part().last_index() == FIRST_PASSAGE;
         if has_stage_buttons && has_single_passage && self.text_above().question.is_none() {
-            return false;
-        }
-
-        // The cards on the stage show the logs, too, along with the faults and replies that captions tell of.
-        let has_question = self
-            .current_part()
-            .passages
-            .iter()
-            .any(|passage| matches!(passage.text, PassageText::Ask(_)));
-        if figure == Figure::Logs && !has_question {
             return false;
         }
 
