@@ -73,6 +73,7 @@ fn history(random: &mut Random) -> Vec<Operation> {
         if !matches!(request, Request::Read(_)) && !random.one_in(4) {
             store[key as usize] = new;
         }
+        // Each of these ends has a chance of 1 in 12.
         let end = [End::Fail, End::Info, End::Never]
             .get(random.index(12))
             .copied()
@@ -131,5 +132,8 @@ fn sequential_consistency_agrees_with_brute_force() {
         assert_eq!(verdict, expected, "seed {seed}: {all:?}");
         counts[usize::from(holds)] += 1;
     }
-    assert!(counts.iter().all(|count| *count > seeds().end / 10), "{counts:?}");
+    assert!(
+        counts.iter().all(|count| *count > seeds().end / 10),
+        "too few of one verdict: {counts:?}"
+    );
 }

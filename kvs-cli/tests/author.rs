@@ -103,7 +103,6 @@ fn each_mistake_in_a_scene_gets_its_line() {
         ),
         ("| true", "| true\nattack \"none.kvs\"", "9:1: src/none.kvs: "),
         ("version + 1", "edition + 1", "12:1: "),
-        ("+ 1\n", "+ 1\nalso \"u64\" -> \"u8\"", "13:1: the file has no `u64`"),
         ("button Bob: get", "# get", "15:1: a reader can't make move 4"),
         (
             "goal linearizable broken",

@@ -8,5 +8,11 @@ fn store_lists_its_messages_and_timers() {
 
     assert!(text.contains("\n  RequestVote "), "{text}");
     assert!(text.contains("\n  Election, "), "{text}");
+}
+
+#[test]
+fn unsharded_store_lists_no_handoff() {
+    let text = kvs("stores raft").exits_with(0).stdout;
+
     assert!(!text.contains("Handoff"), "{text}");
 }

@@ -12,7 +12,8 @@ fn read_of(value: &str) -> String {
     format!("{{:process 1 :type :invoke :f :read}}\n{{:process 1 :type :ok :f :read :value {value}}}\n")
 }
 
-/// Runs `kvs check` in a folder with sample histories, and checks its exit code.
+/// Runs `kvs check` in a folder with sample histories, and checks its exit code: 0 for a pass, 1 for a violation, and
+/// 2 for an error or no verdict.
 #[track_caller]
 fn check(words: &str, code: i32) -> Printed {
     let write_skew = "{:type :ok :value [[:r :x nil] [:w :y 1]]} {:type :ok :value [[:r :y nil] [:w :x 1]]}";

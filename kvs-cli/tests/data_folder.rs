@@ -136,7 +136,7 @@ fn a_damaged_record_stops_only_its_own_node() -> Result<()> {
 
     let (_cluster, addresses) = start_cluster("raft", data.path())?;
 
-    assert_eq!(addresses.split(',').count(), 2);
+    assert_eq!(addresses.split(',').count(), 2, "S2 and S3 should serve: {addresses}");
     Ok(())
 }
 

@@ -1,7 +1,8 @@
 //! `kvs draw` turns a schedule into a picture.
 
-use crate::program::{CommandExt, Printed, kvs};
+use crate::program::{CommandExt, Printed, assert_contains, assert_lacks, kvs};
 
+/// In a picture, R1 is called Berlin and R3 is called Lima. The line `fix` begins the second part.
 const STORY: &str = r#"figure time
 hide R3
 say "First step."
@@ -19,45 +20,53 @@ fn draw(options: &str, schedule: &str) -> String {
 }
 
 #[test]
-fn picture_has_the_direction_and_the_names_of_the_page() {
+fn stage_at_the_end_shows_only_the_visible_servers_and_the_last_note() {
     let stage = draw("--show stage --at end", STORY);
-    assert!(stage.contains(">Berlin<"));
-    assert!(stage.contains(">late<"));
-    assert!(!stage.contains(">Lima<"));
-    assert!(!stage.contains(">early<"));
-    assert!(!stage.contains("data-figure=\"time\""));
+    assert_contains(&stage, ">Berlin<");
+    assert_contains(&stage, ">late<");
+    assert_lacks(&stage, ">Lima<");
+    assert_lacks(&stage, ">early<");
+    assert_lacks(&stage, "data-figure=\"time\"");
 }
 
 #[test]
 fn default_picture_is_the_figure_of_the_schedule() {
     let figure = draw("--width 375", STORY);
-    assert!(figure.contains("viewBox=\"0 0 375 "));
-    assert!(figure.contains("data-figure=\"time\""));
-    assert!(!figure.contains("class=\"cluster"));
+    assert_contains(&figure, "viewBox=\"0 0 375 ");
+    assert_contains(&figure, "data-figure=\"time\"");
+    assert_lacks(&figure, "class=\"cluster");
 }
 
 #[test]
 fn stage_and_figure_can_be_combined() {
     let both = draw("--show stage,time", STORY);
-    assert!(both.contains("class=\"cluster"));
-    assert!(both.contains("data-figure=\"time\""));
+    assert_contains(&both, "class=\"cluster");
+    assert_contains(&both, "data-figure=\"time\"");
 }
 
 #[test]
-fn moments_and_parts_can_be_chosen() {
-    assert!(!draw("--show stage --at 500ms", STORY).contains(">late<"));
-    assert!(draw("--part 2", STORY).contains("x=fixed"));
-    assert!(!draw("", STORY).contains("x=fixed"));
+fn moment_can_be_chosen() {
+    assert_lacks(&draw("--show stage --at 500ms", STORY), ">late<");
+}
+
+#[test]
+fn part_can_be_chosen() {
+    assert_contains(&draw("--part 2", STORY), "x=fixed");
+    assert_lacks(&draw("", STORY), "x=fixed");
 }
 
 #[test]
 fn stage_is_drawn_step_by_step() {
     let steps = draw("--show stage --steps", STORY);
     let places = [">First step.<", ">early<", ">Second step.<", ">late<"].map(|text| steps.find(text).expect(text));
-    assert!(places.is_sorted());
+    assert!(places.is_sorted(), "out of order: {places:?}");
+}
+
+#[test]
+fn only_the_stage_has_steps_by_default() {
     // The stage shows only the present, and the diagram the whole story.
-    assert_eq!(draw("--show stage", STORY), steps);
-    assert!(!draw("", STORY).contains(">First step.<"));
+    assert_eq!(draw("--show stage", STORY), draw("--show stage --steps", STORY));
+    assert_lacks(&draw("", STORY), ">First step.<");
 }
 
 #[test]

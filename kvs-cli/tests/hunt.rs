@@ -76,10 +76,15 @@ fn timed_story_has_the_redirect_the_idle_step_and_their_true_times() {
 }
 
 #[test]
-fn hunt_is_deterministic_and_its_findings_replay() {
+fn any_number_of_threads_gives_the_same_finding() {
     let found = kvs(&format!("hunt --threads 1 {MUTANT}")).exits_with(1).stdout;
     let found_in_parallel = kvs(&format!("hunt --threads 4 {MUTANT}")).printed().stdout;
     assert_eq!(found, found_in_parallel);
+}
+
+#[test]
+fn finding_replays_with_the_same_headline() {
+    let found = kvs(&format!("hunt --threads 1 {MUTANT}")).exits_with(1).stdout;
 
     let schedule = save(&found);
     let replayed = kvs("run --quiet").arg(&schedule).printed().stdout;

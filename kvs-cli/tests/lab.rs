@@ -50,12 +50,14 @@ fn the_first_failure_is_told_in_full_and_the_others_in_a_line() {
 
 #[test]
 fn an_unknown_part_is_refused() {
-    assert_eq!(grade("raft --only 7", &[RAFT.skeleton]).0, 2);
+    let (code, output) = grade("raft --only 7", &[RAFT.skeleton]);
+    assert_eq!(code, 2, "{output}");
 }
 
 #[test]
 fn a_test_can_be_chosen_by_its_name() {
-    assert_eq!(grade("paxos --only duel", &[SOLVED_PAXOS]).0, 0);
+    let (code, output) = grade("paxos --only duel", &[SOLVED_PAXOS]);
+    assert_eq!(code, 0, "{output}");
 }
 
 #[test]
@@ -78,6 +80,7 @@ fn each_file_gets_a_line_of_json() {
 
 #[test]
 fn a_file_can_neither_control_the_terminal_nor_forge_a_line() {
+    // The message clears the screen, begins a control sequence, reverses the text, and adds a line like the grader's.
     let forger = paxos_that_boots_with("assert!(false, \"\u{1b}[2J\u{9b}\u{202e}\\npass  1  all\")");
     for arguments in ["paxos --only 1", "paxos --only 1 --json"] {
         let (_, output) = grade(arguments, &[&forger, "\u{1b}"]);

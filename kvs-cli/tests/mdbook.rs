@@ -66,8 +66,10 @@ fn blocks_are_found_wherever_markdown_has_them() {
         "<!--\n```\n-->\n",
     ] {
         let error = preprocess(&format!("{before}{wrong}")).unwrap_err();
+        // The `get` is the second line of the block.
+        let line = before.lines().count() + 2;
         assert!(
-            error.contains(&format!("inner.md:{}:1: expected 1", before.lines().count() + 2)),
+            error.contains(&format!("inner.md:{line}:1: expected 1")),
             "{before}: {error}"
         );
     }

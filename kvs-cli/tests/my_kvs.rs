@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use crate::KVS;
+use crate::program::assert_contains;
 use crate::servers::{Result, Server, ask, free_addresses, place_of};
 
 fn my_kvs() -> PathBuf {
@@ -25,18 +26,38 @@ fn run(program: &Path, words: &str, code: i32) -> String {
 }
 
 #[test]
-fn a_users_store_is_listed_simulated_and_searched() {
-    let run = |words, code| run(&my_kvs(), words, code);
-    assert!(run("stores", 0).contains("\nrelay\n\n`kvs stores NAME`"));
-    assert!(run("stores relay", 0).starts_with("relay\n\nGuarantees\n  linearizable\n"));
-    let story = run("run relay replicas=2", 0);
+fn a_users_store_is_listed() {
+    assert_contains(&run(&my_kvs(), "stores", 0), "\nrelay\n\n`kvs stores NAME`");
+}
+
+#[test]
+fn a_users_store_is_described() {
+    let text = run(&my_kvs(), "stores relay", 0);
+    assert!(text.starts_with("relay\n\nGuarantees\n  linearizable\n"), "{text}");
+}
+
+#[test]
+fn a_users_store_is_simulated() {
+    let story = run(&my_kvs(), "run relay replicas=2", 0);
     assert!(story.contains("C2 reads `1`"), "{story}");
     assert!(!story.contains("anomaly"), "{story}");
-    assert!(run("survey relay", 0).contains("median latency"));
-    let found = run("hunt relay", 1);
+}
+
+#[test]
+fn a_users_store_is_surveyed() {
+    assert_contains(&run(&my_kvs(), "survey relay", 0), "median latency");
+}
+
+#[test]
+fn a_search_finds_that_a_duplicate_breaks_a_users_store() {
+    let found = run(&my_kvs(), "hunt relay", 1);
     assert!(found.contains("\nzoo relay"), "{found}");
     assert!(found.contains("duplicate"), "{found}");
-    run("hunt relay --faults crash --runs 50", 0);
+}
+
+#[test]
+fn a_users_store_passes_a_search_with_only_crashes() {
+    run(&my_kvs(), "hunt relay --faults crash --runs 50", 0);
 }
 
 #[test]
@@ -79,11 +100,12 @@ fn a_users_store_runs_as_real_processes() {
     };
     assert_eq!(insist(format!("put x 1 --server {second}")), "ok\n");
     assert_eq!(insist(format!("get x --server {third}")), "1\n");
-    assert!(run(&my_kvs(), &format!("txn get x --server {third}"), 2).contains("no transactions"));
-    assert!(
-        run(Path::new(KVS), &format!("get x --server {third}"), 2)
-            .contains("runs a store that this program doesn't include")
+    assert_contains(
+        &run(&my_kvs(), &format!("txn get x --server {third}"), 2),
+        "no transactions",
     );
+    let refusal = run(Path::new(KVS), &format!("get x --server {third}"), 2);
+    assert_contains(&refusal, "runs a store that this program doesn't include");
 }
 
 #[test]
@@ -93,12 +115,14 @@ fn a_users_engine_serves_and_keeps_its_values_when_it_is_killed() -> Result<()> 
     let example = Path::new(KVS).with_file_name("examples").join("serve_my_engine");
     let start = || Server(Command::new(&example).arg(&address).arg(folder.path()).spawn()?).wait_for(&address);
     let server = start()?;
-    assert!(ask(&address, "put a 1111")?.starts_with("ok"));
+    let reply = ask(&address, "put a 1111")?;
+    assert!(reply.starts_with("ok"), "{reply}");
 
     drop(server);
     let _server = start()?;
 
-    assert!(ask(&address, "get a")?.starts_with("1111"));
+    let reply = ask(&address, "get a")?;
+    assert!(reply.starts_with("1111"), "{reply}");
     assert_eq!(
         place_of(&folder.path().join("S1"), "1111")?,
         None,

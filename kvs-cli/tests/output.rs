@@ -75,7 +75,7 @@ fn errors_are_json_too() {
 }
 
 #[test]
-fn colors_are_off_in_a_pipe_and_with_no_color() {
+fn a_pipe_gets_colors_only_if_they_are_forced_and_no_color_is_unset() {
     let has_colors = |variables: &[&str]| {
         let variables = variables.iter().map(|name| (name, "1"));
         kvs("run local").envs(variables).printed().stdout.contains('\u{1b}')

@@ -72,3 +72,13 @@ pub(crate) fn save(schedule: &str) -> tempfile::TempPath {
     fs::write(&path, schedule).unwrap();
     path
 }
+
+#[track_caller]
+pub(crate) fn assert_contains(text: &str, words: &str) {
+    assert!(text.contains(words), "expected `{words}` in:\n{text}");
+}
+
+#[track_caller]
+pub(crate) fn assert_lacks(text: &str, words: &str) {
+    assert!(!text.contains(words), "unexpected `{words}` in:\n{text}");
+}

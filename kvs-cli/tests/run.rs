@@ -15,7 +15,11 @@ fn openings_run_as_they_say() {
 
     let report = kvs("run").args(&stores).exits_with(0).stdout;
 
-    assert_eq!(report.matches("all expectations hold").count(), stores.len());
+    assert_eq!(
+        report.matches("all expectations hold").count(),
+        stores.len(),
+        "{report}"
+    );
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Checks that each message of the built-in stores has a color and a meaning.
+//! Checks that each message of the built-in stores is listed as a kind, with a meaning.
 
 use kvs_core::storage::smr::subscriptions;
 use kvs_core::stores::{abd, paxos, primary_backup, rabia, raft};
@@ -7,7 +7,9 @@ use kvs_process::message::{Message, MessageKind, sharding};
 use strum::VariantNames;
 
 fn names(kinds: &[MessageKind]) -> Vec<&str> {
-    assert!(kinds.iter().all(|kind| !kind.meaning.is_empty()));
+    for kind in kinds {
+        assert!(!kind.meaning.is_empty(), "{} has no meaning", kind.name);
+    }
     kinds.iter().map(|kind| kind.name).collect()
 }
 
@@ -27,6 +29,15 @@ fn each_protocol_lists_all_its_kinds() {
             "{store}"
         );
     }
+}
+
+#[test]
+fn subscriptions_list_all_their_kinds() {
     assert_eq!(names(subscriptions::KINDS), subscriptions::Message::VARIANTS);
-    assert!(names(Message::common_kinds()).ends_with(sharding::Message::VARIANTS));
+}
+
+#[test]
+fn common_kinds_end_with_those_of_sharding() {
+    let common = names(Message::common_kinds());
+    assert!(common.ends_with(sharding::Message::VARIANTS), "{common:?}");
 }

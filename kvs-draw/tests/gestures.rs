@@ -81,7 +81,9 @@ fn a_loop_or_a_u_cuts_off_exactly_the_node_inside_it() {
             for name in &names {
                 reader.drag(StagePart::Ground, &reader.outline(name)[..corners]);
                 assert_eq!(reader.reaches(name), "", "{name} of {}", store.name);
-                assert_eq!(reader.player.world().cuts().count(), 2 * (names.len() - 1));
+                // Each link is cut in both directions.
+                let cuts = reader.player.world().cuts().count();
+                assert_eq!(cuts, 2 * (names.len() - 1), "{name} of {}", store.name);
                 let _changes = reader.player.apply(Command::Undo).unwrap();
             }
         }
@@ -141,11 +143,11 @@ fn a_slash_cuts_only_its_link() {
     reader.drag(StagePart::Ground, &[-25.0, 25.0].map(|y| middle + Point { x: 0.0, y }));
 
     assert_eq!(reader.reaches("R1"), "R3 C1 C2");
-    assert_eq!(reader.player.world().cuts().count(), 2);
+    assert_eq!(reader.player.world().cuts().count(), 2, "one cut in each direction");
 }
 
 #[test]
-fn a_click_on_a_server_only_looks_at_it_or_picks_it() {
+fn a_click_on_a_server_opens_its_menu() {
     let mut reader = Reader::new("replicated replicas=4", LAPTOP);
     let stage = Stage::new(&reader.player, &reader.options, LAPTOP.0, LAPTOP.1);
     let gestures = &mut reader.interaction.gestures;
@@ -153,6 +155,13 @@ fn a_click_on_a_server_only_looks_at_it_or_picks_it() {
         gestures.click(&stage, StagePart::Node(NodeId(0))),
         Some(Intent::OpenMenu(Selection::Node(NodeId(0))))
     );
+}
+
+#[test]
+fn picked_servers_are_cut_off_unless_they_are_clicked_again() {
+    let mut reader = Reader::new("replicated replicas=4", LAPTOP);
+    let stage = Stage::new(&reader.player, &reader.options, LAPTOP.0, LAPTOP.1);
+    let gestures = &mut reader.interaction.gestures;
 
     gestures.start_picking();
     for server in [0, 1, 2, 1] {

@@ -1,4 +1,4 @@
-//! A puzzle and its picture, played at random: cards and arrows say what has happened, Undo undoes, and hints win.
+//! Puzzles: which schedules make one, what its board shows, and how Undo and hints work.
 
 use kvs_core::server::ReplicatedLog;
 use kvs_core::stores::raft::Raft;
@@ -186,12 +186,12 @@ fn hints_win_from_any_position_and_the_rule_repels_each_of_these_attacks() {
                 Some(Hint::NoWay) | None => break,
             }
         }
-        assert!(attempt.is_won());
+        assert!(attempt.is_won(), "{}", still(&attempt).description);
 
         let mut store = attempt.puzzle().config.clone();
         store.set("vote-once", "on").unwrap();
         attempt.replay_with(&store);
-        assert!(attempt.is_repelled());
+        assert!(attempt.is_repelled(), "{}", still(&attempt).description);
     }
 }
 
@@ -201,6 +201,7 @@ fn the_second_vote_is_circled_and_not_the_second_leader() {
     let circle = parts(&drawing)
         .find(|part| part.tag == "circle" && attribute(part, "class").contains("f-bad"))
         .unwrap();
+    // An exchange takes two moves, so S3's request reaches S2 in the fifth.
     let fifth = parts(&drawing).find(|part| part.text == "5").unwrap();
 
     assert_eq!(server_at(&drawing, attribute(circle, "cy").parse().unwrap()), 1);
@@ -232,7 +233,7 @@ fn a_stale_read_is_circled_also_if_its_store_allows_it() {
 #[test]
 fn a_puzzle_whose_solution_misses_its_goal_is_refused() {
     let schedule = parse_schedule(&TWO_VOTES.replace("vote-once=off", "")).unwrap();
-    assert_eq!(Puzzle::new(&schedule).unwrap_err().line, 6);
+    assert_eq!(Puzzle::new(&schedule).unwrap_err().line, 6, "the line with `puzzle`");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The game of orders against the definitions: random histories of a real store, and all permutations of each.
+//! The game of orders: how a schedule sets it up, its moves, and its verdicts, which are compared with brute force.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -130,6 +130,7 @@ fn assert_shows_order(game: &OrderGame) {
         .map(|bar| attribute(&sliders[*bar], "cx").parse().unwrap())
         .collect();
     assert!(places.is_sorted(), "{places:?}");
+    // The names take the first 46 pixels.
     assert!(places.iter().all(|x| (46.0..360.0).contains(x)), "{places:?}");
 }
 
@@ -220,7 +221,7 @@ fn no_move_breaks_the_rules_and_the_keys_reach_every_order() {
                         "seed {seed}"
                     );
                 }
-                assert!(game.is_over() || !game.is_valid());
+                assert!(game.is_over() || !game.is_valid(), "seed {seed}: {game:?}");
             }
 
             for goal in all.iter().filter(|order| keeps_rules(guarantee, &history, order)) {
@@ -270,7 +271,10 @@ fn a_key_pushes_the_points_that_must_stay_ahead() {
 fn the_still_picture_has_the_solution_of_the_last_game() {
     let scene = scene(STALE).unwrap();
     let svg = Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End);
-    assert!(svg.contains("The order: C2 reads x = nothing. C1 writes x = 1."));
+    assert!(
+        svg.contains("The order: C2 reads x = nothing. C1 writes x = 1."),
+        "{svg}"
+    );
 }
 
 #[test]

@@ -65,7 +65,7 @@ fn no_text_can_end_a_block_of_markdown() {
         BlockKind::Scene,
     );
 
-    assert_eq!(html.lines().count(), 1);
+    assert_eq!(html.lines().count(), 1, "{html}");
 }
 
 #[test]

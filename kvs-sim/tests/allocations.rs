@@ -35,15 +35,22 @@ impl Process for Player {
 
 #[test]
 fn simulator_allocates_once_for_each_event_in_steady_state() {
-    let players = vec![Server::new::<Player, _>(().into(), (0..50).map(NodeId).collect()).into(); 50];
+    const PLAYERS: u32 = 50;
+    const WARM_UP_EVENTS: u32 = 10_000;
+    const EVENTS: u32 = 100_000;
+    let players =
+        vec![Server::new::<Player, _>(().into(), (0..PLAYERS).map(NodeId).collect()).into(); PLAYERS as usize];
     let mut world = World::new(players, 1, LinkOptions::default(), DiskOptions::default(), &mut ());
     let mut deliver = |events: u32| (0..events).for_each(|_| assert!(world.step(&mut ())));
-    deliver(10_000);
+    deliver(WARM_UP_EVENTS);
 
-    let counted = allocation_counter::measure(|| deliver(100_000));
+    let counted = allocation_counter::measure(|| deliver(EVENTS));
 
-    assert_eq!(counted.count_total, 100_000, "{counted:?}");
+    assert_eq!(counted.count_total, u64::from(EVENTS), "{counted:?}");
+}
 
+#[test]
+fn counter_counts_a_single_allocation() {
     let control = allocation_counter::measure(|| drop(std::hint::black_box(vec![1])));
-    assert_eq!(control.count_total, 1, "the counter must be able to count");
+    assert_eq!(control.count_total, 1);
 }

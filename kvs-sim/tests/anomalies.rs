@@ -15,15 +15,14 @@ fn every_known_run_that_breaks_a_guarantee_has_an_anomaly() {
         let run = parse_schedule(&text).expect("a valid schedule").run(&mut ());
         let breaks = run.verdicts.iter().any(|expected| !expected.holds);
         let anomaly = Anomaly::first(&run.recording, run.end, Budget::LIVE);
-        println!("{}{name}: {anomaly:?}", if breaks { "* " } else { "" });
-        assert!(anomaly.is_some() || !breaks, "{name}");
+        assert!(anomaly.is_some() || !breaks, "{name} has no anomaly");
         if let Some(anomaly) = anomaly {
             assert!(anomaly.operations.contains(&anomaly.subject), "{name}: {anomaly:?}");
             assert!(anomaly.at <= run.end, "{name}: {anomaly:?}");
             found += 1;
         }
     }
-    assert!(found >= 58, "{found} anomalies");
+    assert!(found >= 58, "too few anomalies: {found}");
 }
 
 fn first(text: &str) -> Option<Anomaly> {
@@ -71,19 +70,22 @@ fn refused_put_replaces_nothing() {
     assert_eq!(found.subject, 0);
 }
 
+const MISSED_OWN_WRITE: &str = "C1: put x=1 expect ok\nC1: get x expect none";
+
 #[test]
-fn anomaly_names_the_guarantee_that_the_store_claims() {
-    // The client doesn't see its own write: read-your-writes is the weakest guarantee that forbids this.
-    let reads = "C1: put x=1 expect ok\nC1: get x expect none";
+fn anomaly_names_the_weakest_guarantee_that_forbids_it() {
     let replicas = first(&format!(
-        "zoo sharded-replicated values=mv-register routing=round-robin\n{reads}"
+        "zoo sharded-replicated values=mv-register routing=round-robin\n{MISSED_OWN_WRITE}"
     ))
     .expect("an anomaly");
     assert_eq!(replicas.guarantee, Guarantee::ReadYourWrites);
+}
 
+#[test]
+fn anomaly_names_the_guarantee_that_the_store_claims() {
     // This store guarantees linearizability, which implies read-your-writes.
     let single = first(&format!(
-        "zoo local pipeline=split latency-min=1ms latency-max=2ms\n{reads}"
+        "zoo local pipeline=split latency-min=1ms latency-max=2ms\n{MISSED_OWN_WRITE}"
     ))
     .expect("an anomaly");
     assert_eq!(single.guarantee, Guarantee::Linearizability);

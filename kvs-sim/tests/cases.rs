@@ -1,5 +1,5 @@
 //! Schedules for bugs that other systems reported. Each must hold here, and fails without the rule that prevents the
-//! bug.
+//! bug. Also tests what makes such a schedule fail: an unexpected verdict, or an impossible statement.
 
 use std::fs;
 use std::path::Path;
@@ -33,7 +33,7 @@ fn every_case_holds() {
         })
         .collect();
 
-    assert!(files.len() > 2, "the cases are found");
+    assert!(files.len() > 2, "too few cases: {files:?}");
     assert!(faults.is_empty(), "\n{}", faults.join("\n"));
 }
 

@@ -6,7 +6,7 @@ mod recordings;
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 use kvs_sim::world::Moment;
-use kvs_sim::{Input, Replay, Trace, TraceHash};
+use kvs_sim::{Input, Recording, Replay, Trace, TraceEntry, TraceHash};
 use recordings::{END, Fixed};
 
 #[test]
@@ -24,12 +24,13 @@ fn recorded_runs_keep_their_fingerprints() {
 
 #[test]
 fn step_size_does_not_change_a_run() {
+    const UNEVEN_CHUNK: Span = Span::from_us(37_001);
     for Fixed { name, recording, hash } in recordings::all() {
         let mut found = TraceHash::default();
         let mut replay = Replay::new(&recording, &mut found);
         let mut time = Time::ZERO;
         while time < END {
-            time += Span::from_us(37_001);
+            time += UNEVEN_CHUNK;
             replay.advance_to(time.min(END), &recording, &mut found);
         }
         assert_eq!(found.digest(), hash, "{name}, in chunks");
@@ -60,44 +61,55 @@ fn cloned_replay_continues_like_the_original() {
     }
 }
 
+/// After the last input of each recorded run. All partitions have healed by then.
+const LATE: Moment = Moment {
+    time: Time::from_us(6_000_000),
+    events: 0,
+};
+
+fn recording_of(store: &str) -> Recording {
+    let mut all = recordings::all().into_iter().map(|run| run.recording);
+    all.find(|recording| recording.config.name() == store).expect(store)
+}
+
+fn trace(recording: &Recording) -> Vec<TraceEntry> {
+    let mut trace = Trace::default();
+    Replay::new(recording, &mut trace).advance_to(END, recording, &mut trace);
+    trace.entries().to_vec()
+}
+
 #[test]
-fn late_input_changes_neither_the_past_nor_later_random_choices() {
-    let Fixed { mut recording, .. } = recordings::all().into_iter().nth(4).expect("a run");
-    let trace = |recording: &kvs_sim::Recording| {
-        let mut trace = Trace::default();
-        Replay::new(recording, &mut trace).advance_to(END, recording, &mut trace);
-        trace.entries().to_vec()
-    };
-    let click = Time::from_us(6_000_000);
+fn input_without_effect_does_not_change_later_random_choices() {
+    let mut recording = recording_of("sharded-causal");
     let before = trace(&recording);
 
-    recording.record(Moment { time: click, events: 0 }, Input::HealAll);
-    assert_eq!(
-        trace(&recording),
-        before,
-        "healing without a partition has no effect, not even on later random choices"
-    );
+    recording.record(LATE, Input::HealAll);
 
-    recording.record(Moment { time: click, events: 0 }, Input::Crash(NodeId(0)));
-    let after = trace(&recording);
-    let past = |entries: &[kvs_sim::TraceEntry]| {
-        entries
-            .iter()
-            .filter(|entry| entry.time < click)
-            .cloned()
-            .collect::<Vec<_>>()
-    };
-    assert_eq!(past(&after), past(&before));
-    assert_ne!(after, before);
+    assert_eq!(trace(&recording), before);
+}
+
+#[test]
+fn late_input_does_not_change_the_past() {
+    let mut recording = recording_of("sharded-causal");
+    let mut before = trace(&recording);
+
+    recording.record(LATE, Input::Crash(NodeId(0)));
+
+    let mut after = trace(&recording);
+    assert_ne!(after, before, "the crash has no effect");
+    before.retain(|entry| entry.time < LATE.time);
+    after.retain(|entry| entry.time < LATE.time);
+    assert_eq!(after, before);
 }
 
 #[test]
 fn inputs_stay_in_order_after_one_that_names_more_events_than_its_instant_has() {
-    let Fixed { mut recording, .. } = recordings::all().into_iter().nth(4).expect("a run");
+    const TOO_MANY_EVENTS: u32 = 7;
+    let mut recording = recording_of("sharded-causal");
     recording.record(
         Moment {
-            time: Time::from_us(6_000_001),
-            events: 7,
+            time: LATE.time + Span::from_us(1),
+            events: TOO_MANY_EVENTS,
         },
         Input::HealAll,
     );
@@ -105,11 +117,12 @@ fn inputs_stay_in_order_after_one_that_names_more_events_than_its_instant_has() 
     while replay.inputs_done() < recording.inputs().len() {
         assert!(replay.step(&recording, &mut ()));
     }
-    assert!(replay.moment().events < 7);
+    assert!(replay.moment().events < TOO_MANY_EVENTS, "{:?}", replay.moment());
 
     replay
         .act(&mut recording, Input::HealAll, &mut ())
         .expect("healing is always possible");
 
-    assert!(recording.inputs().is_sorted_by_key(|(moment, _)| *moment));
+    let inputs = recording.inputs();
+    assert!(inputs.is_sorted_by_key(|(moment, _)| *moment), "{inputs:?}");
 }

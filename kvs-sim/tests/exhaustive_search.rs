@@ -53,7 +53,7 @@ fn every_run_of_a_small_single_server_is_linearizable() {
 
     assert!(explored.is_complete, "{explored:?}");
     assert!(explored.found.is_none(), "{explored:?}");
-    assert!(explored.states > 500, "{}", explored.states);
+    assert!(explored.states > 500, "too few states: {}", explored.states);
 }
 
 /// A single server with an invariant that forbids answering two clients in this order.
@@ -153,22 +153,26 @@ fn leaving_out_redundant_orders_misses_no_state() {
 
         let all = search(AllOrders(first.clone()), limits, |_| None::<()>, &mut |_| true);
         let fewer = search(first, limits, |_| None::<()>, &mut |_| true);
-        println!(
-            "{store}: {} states, {} steps, {} of them needed",
-            all.states, all.steps, fewer.steps
-        );
 
         assert!(all.is_complete, "{store}");
         assert!(fewer.is_complete, "{store}");
         assert_eq!(all.states, fewer.states, "{store}");
-        assert!(fewer.steps < all.steps, "{store}");
+        assert!(
+            fewer.steps < all.steps,
+            "{store}: {} of {} steps",
+            fewer.steps,
+            all.steps
+        );
     }
 }
 
-/// A late duplicate breaks this store: one duplicated message is enough, and without duplicates nothing breaks.
+fn two_writes_and_two_reads() -> [(NodeId, Call); 4] {
+    [put(1, "k", "1", 0), put(2, "k", "2", 0), get(2, "k", 0), get(2, "k", 0)]
+}
+
 #[test]
 fn without_dedupe_one_duplicate_breaks_linearizability() {
-    let calls = [put(1, "k", "1", 0), put(2, "k", "2", 0), get(2, "k", 0), get(2, "k", 0)];
+    let calls = two_writes_and_two_reads();
     let without_dedupe = config("local", &[("dedupe", "off")]);
     let found = explore(
         &without_dedupe,
@@ -187,8 +191,14 @@ fn without_dedupe_one_duplicate_breaks_linearizability() {
         .unwrap_or_else(|error| panic!("{error}\n{text}"))
         .run(&mut ());
     assert!(first_violation(&again.recording, found.at, true).is_some(), "{text}");
+}
+
+#[test]
+fn without_duplicates_dedupe_is_not_needed() {
+    let calls = two_writes_and_two_reads();
+    let without_dedupe = config("local", &[("dedupe", "off")]);
 
     let without = explore(&without_dedupe, &calls, Bounds::default(), &mut |_| true);
-    assert!(without.is_complete);
-    assert!(without.found.is_none());
+    assert!(without.is_complete, "{without:?}");
+    assert!(without.found.is_none(), "{without:?}");
 }

@@ -82,7 +82,7 @@ fn tiny_runs_have_only_the_faults_of_their_search() {
         .collect();
 
     assert_eq!(faults, delays.faults);
-    assert!((1..=400).all(|seed| crashes.tiny_runs(seed).is_none()));
+    assert_eq!((1..=400).find(|seed| crashes.tiny_runs(*seed).is_some()), None);
 }
 
 #[test]
@@ -98,7 +98,7 @@ fn disabled_safety_options_are_detected_and_shrunk_runs_replay() {
             inputs(&small)
         );
 
-        assert_eq!(small.violation.name(), found.violation.name());
+        assert_eq!(small.violation.name(), found.violation.name(), "{name} {options:?}");
         let whole = Schedule::from_recording(&found.recording).to_string();
         assert_eq!(parse_schedule(&whole).err(), None, "{whole}");
         assert!(inputs(&small) <= 12, "{}", Schedule::from_recording(&small.recording));
@@ -134,7 +134,7 @@ fn a_shrunk_run_lists_calls_in_the_order_in_which_they_begin() {
             compared += 1;
         }
     }
-    assert!(compared > 20, "{compared}");
+    assert!(compared > 20, "too few calls: {compared}");
 }
 
 /// Shrinks a run whose only relevant part is a crash after a write of `y`. Returns the result, the time of its crash,

@@ -233,7 +233,7 @@ fn delete_without_effect_breaks_guarantees() {
 /// With hybrid logical clocks, a write gets a later timestamp than everything its client has seen, even if the
 /// replica's clock is slow.
 #[test]
-fn hybrid_clocks_lose_no_write_to_clock_skew() {
+fn clock_skew_loses_a_write_only_without_hybrid_clocks() {
     let lost_and_kept = [("wall-clock", "old", "broken"), ("hybrid", "new", "holds")];
     for (timestamps, left, durable) in lost_and_kept {
         for (offset, first) in [("-5s", "C2"), ("-5s", "C1"), ("-3600s", "C1")] {
@@ -254,7 +254,7 @@ fn hybrid_clocks_lose_no_write_to_clock_skew() {
 }
 
 #[test]
-fn with_hybrid_clocks_a_delete_from_a_fast_clock_removes_no_later_write() {
+fn delete_from_a_fast_clock_removes_a_later_write_only_without_hybrid_clocks() {
     for (timestamps, left) in [("wall-clock", "none"), ("hybrid", "new")] {
         run(&format!(
             "zoo replicated values=lww timestamps={timestamps} certificates=limited certificate-age=1s \

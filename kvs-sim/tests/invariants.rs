@@ -81,10 +81,8 @@ fn a_lock_that_ends_without_a_command_violates_lock_ownership() {
         let store = format!("zoo transactions shards=1 replicas=3 ordering={ordering}");
         let text = format!("{store}\nrun 3s\nC1: put a=1 expect ok\nrun 1s");
         assert_eq!(violations(&text, &store, AS_IT_WAS).first(), None, "{text}");
-        assert!(
-            violations(&text, &store, without_commits).contains(&"lock ownership"),
-            "{text}"
-        );
+        let found = violations(&text, &store, without_commits);
+        assert!(found.contains(&"lock ownership"), "{ordering}: {found:?}");
     }
 }
 
@@ -161,8 +159,10 @@ fn a_read_of_a_value_that_no_client_has_written_is_caught() {
         } if request.op.is_write() => 0,
         _ => 1,
     };
-    assert!(!violations(text, "zoo local", AS_IT_WAS).contains(&"reads return written values"));
-    assert!(violations(text, "zoo local", without_puts).contains(&"reads return written values"));
+    let real = violations(text, "zoo local", AS_IT_WAS);
+    let distorted = violations(text, "zoo local", without_puts);
+    assert!(!real.contains(&"reads return written values"), "{real:?}");
+    assert!(distorted.contains(&"reads return written values"), "{distorted:?}");
 }
 
 #[test]

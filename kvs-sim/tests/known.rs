@@ -20,6 +20,6 @@ pub(crate) fn schedules() -> BTreeMap<String, String> {
             );
         }
     }
-    assert!(schedules.len() > 100, "the schedules are found");
+    assert!(schedules.len() > 100, "too few schedules: {}", schedules.len());
     schedules
 }

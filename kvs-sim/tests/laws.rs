@@ -12,6 +12,10 @@ use kvs_sim::{Input, Recording, Replay};
 
 use crate::support::catalog;
 
+// Associativity is a law about triples, so the samples must stay small.
+const STATES_PER_KEY_MAX: usize = 25;
+const CLOCKS_MAX: usize = 40;
+
 /// Returns the distinct states of each key that replicas reach while clients write over slow links.
 fn reached(values: &str) -> Vec<Vec<StoredCrdt>> {
     let mut config = catalog().find("replicated").expect("a store").config();
@@ -45,7 +49,7 @@ fn reached(values: &str) -> Vec<Vec<StoredCrdt>> {
             }) {
                 let key = Key::new(&format!("{key} {seed}")).expect("short");
                 let known = states.entry(key).or_default();
-                if known.len() < 25 && !known.contains(stored) {
+                if known.len() < STATES_PER_KEY_MAX && !known.contains(stored) {
                     known.push(stored.clone());
                 }
             }
@@ -53,10 +57,8 @@ fn reached(values: &str) -> Vec<Vec<StoredCrdt>> {
     }
 
     let states: Vec<Vec<StoredCrdt>> = states.into_values().collect();
-    assert!(
-        states.iter().map(Vec::len).sum::<usize>() > 200,
-        "many states are reached"
-    );
+    let count: usize = states.iter().map(Vec::len).sum();
+    assert!(count > 200, "too few states of {values}: {count}");
     states
 }
 
@@ -72,13 +74,14 @@ fn lattices_satisfy_the_laws_on_reached_states() {
         .into_iter()
         .flatten()
         .map(|state| state.context())
-        .take(40)
+        .take(CLOCKS_MAX)
         .collect();
     assert_eq!(check_laws(&clocks), Ok(()));
 }
 
 #[test]
 fn set_union_satisfies_the_laws() {
+    // All subsets of four elements.
     let sets: Vec<SetUnion<u8>> = (0..16_u8)
         .map(|bits| SetUnion((0..4).filter(|bit| bits >> bit & 1 == 1).collect()))
         .collect();

@@ -1,4 +1,4 @@
-//! The incremental checker must find the first wrong reply at the same operation as a search over the whole history.
+//! The incremental checker finds wrong replies and lost writes as they happen, and agrees with a full search.
 
 #![allow(clippy::cast_possible_truncation, reason = "a few hundred")]
 

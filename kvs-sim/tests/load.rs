@@ -80,7 +80,10 @@ fn faults_do_not_change_which_requests_arrive() {
 #[test]
 fn server_answers_at_most_one_request_per_service_time() {
     let history = run("zoo local request-time=5ms retries=0 retry-after=60s\nopen-traffic 300/s\nrun 20s");
-    assert!(answered(&history, 5, 15).abs_diff(2_000) <= 40);
+
+    // Ten seconds have room for 2,000 requests of 5 ms.
+    let answers = answered(&history, 5, 15);
+    assert!(answers.abs_diff(2_000) <= 40, "{answers} answers");
 }
 
 /// The share of requests for the busiest shard, in thousandths.
@@ -171,10 +174,10 @@ fn more_replicas_take_fewer_requests() {
         assert!(above > Span::from_ms(500), "{replicas}: {above} above {rate}/s");
         rate
     });
-    assert!(rates[0] * 10 > rates[1] * 11, "{rates:?}");
+    assert!(rates[0] * 10 > rates[1] * 11, "at most 10% apart: {rates:?}");
 }
 
-/// The answers in ten seconds, long after a spike of two seconds.
+/// The answers in ten seconds, long after a spike of two seconds. About 1,200 requests arrive in that time.
 fn answered_after_a_spike(options: &str) -> usize {
     let traffic =
         ["120/s\nrun 5s", "600/s\nrun 2s", "120/s\nrun 40s"].map(|traffic| format!("\nopen-traffic {traffic}"));
@@ -187,8 +190,14 @@ fn answered_after_a_spike(options: &str) -> usize {
 
 #[test]
 fn retries_keep_a_server_overloaded_after_a_spike() {
-    assert!(answered_after_a_spike("") < 100);
+    let answers = answered_after_a_spike("");
+    assert!(answers < 100, "too many answers: {answers}");
+}
+
+#[test]
+fn server_recovers_from_a_spike_without_retries_or_with_a_short_queue() {
     for option in ["retries=0", "queue-limit=20"] {
-        assert!(answered_after_a_spike(option) > 1_100, "{option}");
+        let answers = answered_after_a_spike(option);
+        assert!(answers > 1_100, "{option}: too few answers: {answers}");
     }
 }

@@ -92,7 +92,7 @@ fn merge_explains_how_it_settles_concurrent_writes() {
 }
 
 #[test]
-fn client_says_that_it_waits_for_a_lock() {
+fn client_says_that_it_waits_only_if_its_key_is_locked() {
     let locked = "run 2s\nbegin expect ok\nget x expect none\nput x=1\nhold Request C1->T1\ncommit\nrun 1s";
 
     assert!(is_marked(

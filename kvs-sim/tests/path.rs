@@ -129,7 +129,7 @@ fn delaying_a_message_of_the_path_delays_the_reply() {
             for seed in 1..=SEEDS {
                 let case = format!("{store}, seed {seed}, {request}");
                 let (critical, _) = check_against_run(&run(store, seed, request), &case);
-                assert!(critical >= 2, "{case}");
+                assert!(critical >= 2, "{case}: too few critical messages: {critical}");
             }
         }
     }
@@ -142,11 +142,11 @@ fn under_faults_a_timer_takes_up_the_slack() {
         for seed in 1..=SEEDS {
             let case = format!("{store}, seed {seed}, {fault}");
             let (critical, slack) = check_against_run(&run(store, seed, &format!("{fault}; put cart=tea")), &case);
-            assert!(critical >= 1, "{case}");
+            assert!(critical >= 1, "{case}: no message is critical");
             all_slack += slack;
         }
     }
-    assert!(all_slack > 0);
+    assert!(all_slack > 0, "no message has slack");
 }
 
 #[test]
@@ -178,7 +178,7 @@ fn delaying_any_other_message_changes_nothing() {
             delayed += 1;
         }
     }
-    assert!(delayed > 50, "{delayed}");
+    assert!(delayed > 50, "too few delayed messages: {delayed}");
 }
 
 #[test]
@@ -229,7 +229,7 @@ fn after_the_reply_the_path_goes_on_until_each_replica_has_the_write() {
         .filter(|step| step.urgency == Urgency::Background)
         .collect();
     assert_eq!(path.steps_before_reply().count(), 2);
-    assert_eq!(copies.len(), 3);
+    assert_eq!(copies.len(), 3, "{copies:?}");
 
     let has_tea = |at: Time, node| {
         let runner = Runner::until(recording.clone(), at);

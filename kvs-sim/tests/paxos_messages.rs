@@ -21,7 +21,7 @@ fn cost(head: &str, rest: &str) -> Vec<(&'static str, u32)> {
 const STEADY: &str = "zoo linearizable clients=3 latency-min=10ms latency-max=10ms sync-latency=1ms";
 
 #[test]
-fn with_a_stable_leader_a_write_takes_one_round_trip() {
+fn with_a_stable_leader_an_operation_takes_one_round_trip() {
     let write = [
         ("Request", 1),
         ("Response", 4),
@@ -47,13 +47,14 @@ fn with_a_stable_leader_a_write_takes_one_round_trip() {
 #[test]
 fn reads_outside_the_log_need_fewer_messages() {
     let read = |mode: &str| cost(&format!("{STEADY} reads={mode}"), "C1: get a expect 1");
-    let asked = [("ReadIndex", 3), ("ReadIndexReply", 3), ("ReadAt", 1)];
+    let asked = [("ReadIndex", 3), ("ReadIndexReply", 3)];
+    let read_at = [("ReadAt", 1)];
     let ends = [("Request", 1), ("Response", 2)];
     let by_leader = [("Propose", 1)];
 
-    assert_eq!(read("read-index"), [&ends[..], &by_leader, &asked].concat());
-    assert_eq!(read("lease"), [&ends[..], &by_leader, &asked[2..]].concat());
-    assert_eq!(read("local"), [&ends[..], &asked[2..]].concat());
+    assert_eq!(read("read-index"), [&ends[..], &by_leader, &asked, &read_at].concat());
+    assert_eq!(read("lease"), [&ends[..], &by_leader, &read_at].concat());
+    assert_eq!(read("local"), [&ends[..], &read_at].concat());
 }
 
 /// C1 asks the leader, and C2 a follower. The leader's own vote is a message, because it waits for the disk.
@@ -77,14 +78,15 @@ fn roles_of_one_server_need_no_messages() {
 }
 
 #[test]
-fn waiting_requests_share_a_slot() {
+fn requests_share_a_slot_only_if_they_wait_and_fit_in_a_batch() {
+    const DECIDES_PER_SLOT: u32 = 3;
     let three = "C1: put x=1\nC2: put y=1\nC3: put z=1";
     let slots = |options: &str| {
         let costs = cost(&format!("{STEADY} {options}"), three);
         costs
             .iter()
             .find(|(kind, _)| *kind == "Decide")
-            .map(|(_, count)| count / 3)
+            .map(|(_, count)| count / DECIDES_PER_SLOT)
     };
 
     assert_eq!(slots("window=1 batch=4"), Some(2));

@@ -1,4 +1,4 @@
-//! Rabia: the phases and messages of an agreement, and schedules that fail without one of the rules.
+//! Rabia: the phases and messages of an agreement, and what a replica ignores or must remember.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -87,13 +87,14 @@ fn agree(proposals: [&LogCommand; 3], rules: Parameters<'_>, luck: &mut Stream) 
 /// and 3.6 % three.
 #[test]
 fn most_agreements_take_one_or_two_phases() {
+    const RUNS: u32 = 20_000;
     let options = RabiaOptions::default();
     let q = command(1);
     let r = command(2);
     let mut luck = Stream::new(1, StreamPurpose::Workload);
 
     let mut phases: BTreeMap<u32, u32> = BTreeMap::new();
-    for slot in 0..20_000 {
+    for slot in 0..RUNS.into() {
         let rules = Parameters {
             options: &options,
             replicas: 3,
@@ -104,10 +105,9 @@ fn most_agreements_take_one_or_two_phases() {
         *phases.entry(phase).or_default() += 1;
     }
 
-    println!("{phases:?}");
     // The expected values are per thousand, with a tolerance of 15.
     for (phase, expected) in [(1, 573), (2, 388), (3, 36), (4, 3)] {
-        let found = phases.get(&phase).copied().unwrap_or(0) / 20;
+        let found = phases.get(&phase).copied().unwrap_or(0) * 1_000 / RUNS;
         assert!(
             found.abs_diff(expected) <= 15,
             "phase {phase}: {found} of 1000, not {expected}; {phases:?}"
@@ -261,12 +261,16 @@ fn votes_after_conflicting_states(options: RabiaOptions) -> Vec<Option<bool>> {
 /// A vote depends on the first `n - f` states. Later ones don't change it.
 #[test]
 fn later_states_do_not_change_a_vote() {
+    assert_eq!(votes_after_conflicting_states(RabiaOptions::default()), [None]);
+}
+
+#[test]
+fn without_frozen_votes_a_later_state_causes_a_second_vote() {
     let unfrozen = RabiaOptions {
         votes_are_frozen: false,
         ..RabiaOptions::default()
     };
 
-    assert_eq!(votes_after_conflicting_states(RabiaOptions::default()), [None]);
     assert_eq!(votes_after_conflicting_states(unfrozen), [None, Some(true)]);
 }
 

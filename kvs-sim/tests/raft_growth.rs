@@ -9,6 +9,11 @@ use kvs_sim::world::Observer;
 
 use crate::support::parse_schedule;
 
+const SERVERS: u32 = 3;
+const KEYS: u32 = 350;
+const SNAPSHOT_EVERY: u32 = 8;
+const LONG_VALUE_BYTES: usize = 250;
+
 /// Counts snapshots that servers take, and those that they send.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Snapshots {
@@ -33,40 +38,54 @@ fn run(text: &str) -> Snapshots {
     snapshots
 }
 
-/// Returns puts of 350 keys with this value.
+/// Returns puts of all keys with this value.
 fn puts(value: &str) -> String {
-    (0..350).fold(String::new(), |mut lines, key| {
+    (0..KEYS).fold(String::new(), |mut lines, key| {
         writeln!(lines, "put k{key}={value} expect ok").expect("memory");
         lines
     })
 }
 
-const HEAD: &str = "zoo raft snapshot-every=8 latency-min=1ms latency-max=1ms\nrun 2s\n";
-
-#[test]
-fn little_data_makes_snapshots_frequent() {
-    let little = run(&format!("{HEAD}{}settle\n", puts("1")));
-    assert!(
-        little.taken >= 3 * 350 / 9,
-        "with little data, a snapshot replaces 8 entries: {little:?}"
-    );
+/// Returns a schedule that starts a cluster and fills it with this value.
+fn filled_with(value: &str) -> String {
+    let store = format!("zoo raft snapshot-every={SNAPSHOT_EVERY} latency-min=1ms latency-max=1ms");
+    format!("{store}\nrun 2s\n{}settle\n", puts(value))
 }
 
 #[test]
-fn much_data_makes_neither_snapshots_frequent_nor_followers_slow() {
-    let long = "x".repeat(250);
-    let full = format!("{HEAD}{}settle\n", puts(&long));
-    let before = run(&full);
-    // Short entries: each server writes few snapshots while 350 of them replace the long values.
-    let after = run(&format!("{full}{}settle\n", puts("1")));
-    assert!(after.taken - before.taken <= 3 * 3, "{before:?}, {after:?}");
+fn little_data_makes_snapshots_frequent() {
+    let Snapshots { taken, .. } = run(&filled_with("1"));
 
-    // The others replace the entries that S3 lacks with a snapshot. They still have them.
-    let lag = format!(
-        "{full}isolate S3\n{0}{0}heal\nrun 5s\nexpect S3 k349 = {long}\n",
-        puts(&long)
-    );
-    let after = run(&lag);
-    assert!(after.taken > before.taken, "{before:?}, {after:?}");
+    // A snapshot replaces at least `SNAPSHOT_EVERY` entries. The bound allows for one more.
+    let taken_min = SERVERS * KEYS / (SNAPSHOT_EVERY + 1);
+    assert!(taken >= taken_min, "too few snapshots: {taken} of {taken_min}");
+}
+
+#[test]
+fn much_data_makes_snapshots_rare() {
+    const PER_SERVER_MAX: u32 = 3;
+    let full = filled_with(&"x".repeat(LONG_VALUE_BYTES));
+    let before = run(&full);
+
+    let after = run(&format!("{full}{}settle\n", puts("1")));
+
+    let taken = after.taken - before.taken;
+    assert!(taken <= SERVERS * PER_SERVER_MAX, "too many snapshots: {taken}");
+}
+
+#[test]
+fn with_much_data_a_lagging_follower_catches_up_without_a_snapshot() {
+    let long = "x".repeat(LONG_VALUE_BYTES);
+    let full = filled_with(&long);
+    let before = run(&full);
+    let missed = puts(&long).repeat(2);
+    let last = KEYS - 1;
+
+    let after = run(&format!(
+        "{full}isolate S3\n{missed}heal\nrun 5s\nexpect S3 k{last} = {long}\n"
+    ));
+
+    // The others replace the entries that S3 lacks with a snapshot, but keep them in memory.
+    assert!(after.taken > before.taken, "no new snapshot: {before:?}, {after:?}");
     assert_eq!(after.sent, before.sent);
 }

@@ -19,7 +19,7 @@ fn sources(name: &str) -> Vec<(PathBuf, String)> {
             }
         }
     }
-    assert!(files.len() > 10, "the sources are found");
+    assert!(files.len() > 10, "too few sources in {name}: {}", files.len());
     files
 }
 
@@ -43,6 +43,7 @@ fn unsigned_constant(line: &str) -> Option<(&str, u32)> {
 fn limits_of_protocols_can_be_made_small() {
     /// These don't limit anything that fills up during a run.
     const OTHERS: [&str; 2] = ["JITTER_STEPS", "FANOUT_MAX"];
+    const LARGE_LIMIT: u32 = 16;
     let folders = ["consensus", "gossip", "sharding", "server/direct", "stores"];
 
     let mut limits = 0;
@@ -52,7 +53,7 @@ fn limits_of_protocols_can_be_made_small() {
         .filter(|(path, _)| folders.iter().any(|folder| path.starts_with(folder)))
     {
         for line in code(text) {
-            if let Some((name, 16..)) = unsigned_constant(line)
+            if let Some((name, LARGE_LIMIT..)) = unsigned_constant(line)
                 && !OTHERS.contains(&name)
             {
                 // A use in a sibling file counts, unless that file has its own constant of this name.
@@ -117,5 +118,5 @@ fn every_mark_occurs_in_a_test_or_scene() {
             marks += 1;
         }
     }
-    assert!(marks >= 7, "the marks are found");
+    assert!(marks >= 7, "too few marks: {marks}");
 }

@@ -18,7 +18,7 @@ fn scenes() -> Vec<(String, String)> {
         .map(|path| (path.display().to_string(), fs::read_to_string(&path).expect("text")))
         .collect();
     scenes.sort();
-    assert!(scenes.len() >= 12, "the scenes are found");
+    assert!(scenes.len() >= 12, "too few scenes: {}", scenes.len());
     scenes
 }
 
@@ -67,11 +67,8 @@ fn texts(schedule: &Schedule) -> Vec<(&'static str, &str)> {
     texts
 }
 
-/// Texts are in plain English: sentences are short and name who acts.
 #[test]
-fn sentences_are_short_and_name_who_acts() {
-    const WORDS_MAX: usize = 25;
-    const NO_ONE: [&str; 4] = ["whoever", "somebody", "nobody", "anybody"];
+fn texts_are_well_formed() {
     for (name, text) in scenes() {
         let schedule = parse(&text);
         for (part, text) in texts(&schedule) {
@@ -81,7 +78,17 @@ fn sentences_are_short_and_name_who_acts() {
                 0,
                 "{name}: a bold term has no closing `**`: {text:?}"
             );
+        }
+    }
+}
 
+/// Texts are in plain English: sentences are short and name who acts.
+#[test]
+fn sentences_are_short_and_name_who_acts() {
+    const WORDS_MAX: usize = 25;
+    const NO_ONE: [&str; 4] = ["whoever", "somebody", "nobody", "anybody"];
+    for (name, text) in scenes() {
+        for (_, text) in texts(&parse(&text)) {
             let small = text.to_lowercase();
             let mut words = small.split(|character: char| !character.is_alphanumeric());
             assert!(
@@ -96,17 +103,25 @@ fn sentences_are_short_and_name_who_acts() {
     }
 }
 
-/// Scenes call their clients by names, and no answer is "Nothing", which can mean no value or no reply.
 #[test]
-fn scenes_have_people_and_unambiguous_answers() {
+fn scenes_call_their_clients_by_names() {
     for (name, text) in scenes() {
         let schedule = parse(&text);
-        for (part, text) in texts(&schedule) {
+        for (_, text) in texts(&schedule) {
             let mut words = text.split(|character: char| !character.is_alphanumeric());
             assert!(
                 !words.any(|word| ["C1", "C2", "C3"].contains(&word)),
                 "{name}: add `names C1=Alice`: {text:?}"
             );
+        }
+    }
+}
+
+/// "Nothing" can mean no value or no reply.
+#[test]
+fn no_answer_is_the_word_nothing() {
+    for (name, text) in scenes() {
+        for (part, text) in texts(&parse(&text)) {
             assert_ne!(
                 (part, text),
                 ("answer", "Nothing"),

@@ -1,13 +1,10 @@
-//! Tests the checker for sequential consistency against a brute-force search over all orders.
+//! The checker for sequential consistency, tested against a brute-force search and a textbook history.
 
 use kvs_check::model::{Model, ModelState, StoreModel, StoreOp};
 use kvs_check::sequential::SequentialConsistency;
 use kvs_check::{Budget, Verdict};
-use kvs_sim::check::play;
 use proptest::collection::vec;
 use proptest::prelude::*;
-
-use crate::support::parse_schedule;
 
 #[derive(Clone, Debug)]
 struct Operation {
@@ -67,16 +64,42 @@ fn is_valid_proof(proof: &[u32], finished: &[Operation], open: &[Operation]) -> 
     !has_order(&StoreModel::default().initial(), &required, &optional)
 }
 
-fn operation(processes: u32) -> impl Strategy<Value = Operation> {
-    (0..processes, 0..2_u32, 0..3_u64, 0..3).prop_map(|(process, key, value, kind)| {
+fn write(process: u32, key: u32, value: Option<u64>) -> Operation {
+    let op = StoreOp::write(key.into(), value);
+    Operation { process, key, op }
+}
+
+fn read(process: u32, key: u32, value: Option<u64>) -> Operation {
+    let op = StoreOp::read(key.into(), value);
+    Operation { process, key, op }
+}
+
+/// Operations of three processes on two keys. A third of them are writes.
+fn operation() -> impl Strategy<Value = Operation> {
+    (0..3_u32, 0..2_u32, 0..3_u64, 0..3).prop_map(|(process, key, value, kind)| {
         let value = (value > 0).then_some(value);
-        let op = if kind == 0 {
-            StoreOp::write(key.into(), value)
+        if kind == 0 {
+            write(process, key, value)
         } else {
-            StoreOp::read(key.into(), value)
-        };
-        Operation { process, key, op }
+            read(process, key, value)
+        }
     })
+}
+
+/// Judges a history. If `is_asked_often`, the checker also judges each prefix, and can reuse what it has found.
+fn judge(finished: &[Operation], open: &[Operation], is_asked_often: bool) -> Verdict<Vec<u32>> {
+    let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
+    for Operation { process, key, op } in finished {
+        let number = check.call(*process, *key, op.clone());
+        check.returned(number, op.clone());
+        if is_asked_often {
+            let _so_far = check.judge(Budget::LIVE);
+        }
+    }
+    for Operation { process, key, op } in open {
+        check.call(*process, *key, op.clone());
+    }
+    check.judge(Budget::LIVE)
 }
 
 proptest! {
@@ -84,68 +107,54 @@ proptest! {
 
     #[test]
     fn matches_a_brute_force_search(
-        operations in vec(operation(3), 1..9),
-        open in vec(operation(3), 0..2),
+        finished in vec(operation(), 1..9),
+        open in vec(operation(), 0..=1),
         is_asked_often in any::<bool>(),
     ) {
+        let verdict = judge(&finished, &open, is_asked_often);
+
+        prop_assert_eq!(verdict.is_broken(), !has_order(&StoreModel::default().initial(), &finished, &open));
+    }
+
+    #[test]
+    fn matches_a_brute_force_search_after_each_operation(finished in vec(operation(), 1..9)) {
         let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
-        let nothing = StoreModel::default().initial();
-        for (fed, Operation { process, key, op }) in (1..).zip(&operations) {
+        for (fed, Operation { process, key, op }) in (1..).zip(&finished) {
             let number = check.call(*process, *key, op.clone());
             check.returned(number, op.clone());
-            if is_asked_often {
-                let last = check.judge(Budget::LIVE);
-                prop_assert_eq!(last.is_broken(), !has_order(&nothing, &operations[..fed], &[]));
-            }
-        }
-        let mut open = open;
-        open.dedup_by_key(|operation| operation.process);
-        for Operation { process, key, op } in &open {
-            check.call(*process, *key, op.clone());
-        }
 
-        let last = check.judge(Budget::LIVE);
+            let is_broken = !has_order(&StoreModel::default().initial(), &finished[..fed], &[]);
+            prop_assert_eq!(check.judge(Budget::LIVE).is_broken(), is_broken, "after {} operations", fed);
+        }
+    }
 
-        prop_assert_eq!(last.is_broken(), !has_order(&nothing, &operations, &open), "{:?} {:?}", operations, open);
-        if let Verdict::Broken(proof) = last {
-            prop_assert!(is_valid_proof(&proof, &operations, &open), "{:?} of {:?}", proof, operations);
+    #[test]
+    fn operations_of_a_proof_have_no_order(
+        finished in vec(operation(), 1..9),
+        open in vec(operation(), 0..=1),
+        is_asked_often in any::<bool>(),
+    ) {
+        if let Verdict::Broken(proof) = judge(&finished, &open, is_asked_often) {
+            prop_assert!(is_valid_proof(&proof, &finished, &open), "{:?}", proof);
         }
     }
 }
 
+/// Each process writes one key, and then misses the other's write.
 #[test]
 fn sequential_consistency_is_not_composable() {
-    let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
-    for (process, key) in [(0, 0), (1, 1)] {
-        for (key, op) in [
-            (key, StoreOp::write(key.into(), Some(1))),
-            (1 - key, StoreOp::read((1 - key).into(), None)),
-        ] {
-            let number = check.call(process, key, op.clone());
-            check.returned(number, op);
-        }
-    }
-    assert_eq!(check.judge(Budget::LIVE), Verdict::Broken(vec![0, 1, 2, 3]));
-}
+    const X: u32 = 0;
+    const Y: u32 = 1;
+    let verdict = |history: &[Operation]| judge(history, &[], false);
+    let history = [
+        write(0, X, Some(1)),
+        read(0, Y, None),
+        write(1, Y, Some(1)),
+        read(1, X, None),
+    ];
+    let (of_x, of_y): (Vec<_>, Vec<_>) = history.iter().cloned().partition(|operation| operation.key == X);
 
-#[test]
-fn an_unanswered_read_does_not_block_later_operations() {
-    let schedule = parse_schedule(
-        "zoo raft reads=local
-         fire Election S1
-         run 250ms
-         C1: put x=1 -> S1 expect ok
-         run 200ms
-         cut C2 | S1 S2 S3
-         C2: get x expect unavailable
-         heal
-         run 100ms
-         isolate S1
-         run 2s
-         C1: put x=2 -> S2 expect ok
-         C2: get x -> S1 expect 1
-         expect linearizable broken
-         expect sequentially-consistent holds",
-    );
-    assert_eq!(play(&schedule.expect("a schedule"), &mut ()).failure, None);
+    assert_eq!(verdict(&of_x), Verdict::Holds);
+    assert_eq!(verdict(&of_y), Verdict::Holds);
+    assert_eq!(verdict(&history), Verdict::Broken(vec![0, 1, 2, 3]));
 }

@@ -90,27 +90,33 @@ fn with_modulo_placement_a_joining_shard_moves_most_keys() {
     assert!((7_300..=7_700).contains(&by_modulo), "{by_modulo} of 10000 moved");
 }
 
-/// When a shard leaves, only its own keys move, unless shards are placed by their index instead of their name.
+/// Counts the keys that move from other shards when the second one leaves.
+fn moved_from_others(placed_by: PlacedBy) -> usize {
+    let without_second = [FOUR[0], FOUR[2], FOUR[3]];
+    let placement = Placement::Ring(RingOptions {
+        placed_by,
+        ..RingOptions::default()
+    });
+    let before = map(placement, &FOUR);
+    let after = map(placement, &without_second);
+    let moves = |key: &&Key| before.shard_of(key).name != after.shard_of(key).name;
+    let all = keys(10_000);
+    all.iter()
+        .filter(moves)
+        .filter(|key| before.shard_of(key).name.as_str() != "Shard2")
+        .count()
+}
+
 #[test]
 fn leaving_shard_moves_only_its_own_keys() {
-    let without_second = [FOUR[0], FOUR[2], FOUR[3]];
-    let moved_from_others = |placed_by| {
-        let placement = Placement::Ring(RingOptions {
-            placed_by,
-            ..RingOptions::default()
-        });
-        let before = map(placement, &FOUR);
-        let after = map(placement, &without_second);
-        let moves = |key: &&Key| before.shard_of(key).name != after.shard_of(key).name;
-        let all = keys(10_000);
-        all.iter()
-            .filter(moves)
-            .filter(|key| before.shard_of(key).name.as_str() != "Shard2")
-            .count()
-    };
-
     assert_eq!(moved_from_others(PlacedBy::Name), 0);
-    assert!(moved_from_others(PlacedBy::Ordinal) > 1_000);
+}
+
+#[test]
+fn with_placement_by_index_a_leaving_shard_moves_other_keys() {
+    let moved = moved_from_others(PlacedBy::Ordinal);
+
+    assert!(moved > 1_000, "only {moved} of 10000 moved");
 }
 
 #[test]
@@ -118,7 +124,7 @@ fn every_key_belongs_to_a_shard() {
     let map = map(ring(100), &FOUR);
     for text in ["", "🦓", "Größe", " ", "a\nb"] {
         let key = Key::new(text).expect("short");
-        assert!(map.owner(&key) < 4, "{text:?}");
+        assert!(map.owner(&key) < FOUR.len(), "{text:?}");
         assert_eq!(
             map.owner(&key),
             map.with_view(map.view().clone()).owner(&key),
@@ -159,7 +165,8 @@ proptest! {
         for shard in after.view().shards.iter() {
             let node = shard.nodes[0];
             let seen = moves.remove(&node).unwrap_or_default();
-            prop_assert!(seen.is_subset(&after.handoff_sources(&before, node)));
+            let sources = after.handoff_sources(&before, node);
+            prop_assert!(seen.is_subset(&sources), "{:?} gets keys from {:?}, not {:?}", node, seen, sources);
         }
     }
 }

@@ -16,7 +16,7 @@ fn misrouted_requests_are_forwarded_and_answered() {
 
 /// A write that anti-entropy has spread survives the loss of any two of three replicas.
 #[test]
-fn data_survives_the_loss_of_two_of_three_replicas() {
+fn last_of_three_replicas_still_serves_its_keys() {
     for (one, other, left) in [("B1", "B2", "B3"), ("B1", "B3", "B2"), ("B2", "B3", "B1")] {
         run(&format!(
             "zoo sharded-replicated values=mv-register shards=2

@@ -10,11 +10,13 @@ use kvs_sim::{History, Replay};
 
 use crate::support::catalog;
 
+const SEED: u64 = 1;
+
 fn survey(name: &str, scenario: FaultScenario) -> ScenarioRun {
     run_scenario(
         &catalog().find(name).expect("it is in the catalog").config(),
         scenario,
-        1,
+        SEED,
     )
 }
 
@@ -26,7 +28,11 @@ struct Cost {
 
 /// Measures a store without faults.
 fn cost_of(name: &str) -> Cost {
-    let figures = measure_cost(&catalog().find(name).expect("a store").config(), FaultScenario::Calm, 1);
+    let figures = measure_cost(
+        &catalog().find(name).expect("a store").config(),
+        FaultScenario::Calm,
+        SEED,
+    );
     Cost {
         messages_per_ten_operations: figures.messages_per_ten_operations().expect("requests"),
         median_latency: figures.latency.expect("replies").p50,
@@ -44,11 +50,10 @@ fn served(trial: &ScenarioRun) -> Vec<u32> {
 
 #[test]
 fn in_a_partition_gossip_serves_both_sides() {
-    assert!(
-        served(&survey("replicated", FaultScenario::Cut))
-            .iter()
-            .all(|side| *side >= 980)
-    );
+    let sides = served(&survey("replicated", FaultScenario::Cut));
+
+    assert_eq!(sides.len(), 2, "{sides:?}");
+    assert!(sides.iter().all(|per_mille| *per_mille >= 980), "{sides:?}");
 }
 
 #[test]
@@ -66,34 +71,49 @@ fn in_a_partition_quorums_serve_one_side() {
 }
 
 #[test]
-fn single_server_is_linearizable_but_loses_data_in_a_crash() {
+fn single_server_is_linearizable_without_faults() {
     assert_eq!(
         survey("local", FaultScenario::Calm).level,
         ConsistencyLevel::Linearizable
     );
+}
+
+#[test]
+fn single_server_loses_data_in_a_crash() {
     let crashed = survey("local", FaultScenario::OneDown);
     assert_eq!(crashed.level, ConsistencyLevel::Nothing);
     assert_eq!(crashed.durable, Some(false));
-    assert!(served(&crashed)[0] < 100, "no server is up to reply");
+    assert!(
+        served(&crashed)[0] < 100,
+        "no server is up to reply: {:?}",
+        crashed.served
+    );
 }
 
 #[test]
 fn single_server_with_a_journal_survives_a_crash() {
     let mut careful = catalog().get("local").config();
     careful.set("journal", "on").expect("an option");
-    let crashed = run_scenario(&careful, FaultScenario::OneDown, 1);
+    let crashed = run_scenario(&careful, FaultScenario::OneDown, SEED);
     assert_eq!(crashed.level, ConsistencyLevel::Linearizable);
     assert_eq!(crashed.durable, Some(true));
 }
 
+const REPLICATED: [&str; 5] = ["primary-backup", "abd", "raft", "linearizable", "smr"];
+
 #[test]
-fn replication_survives_a_crash_and_costs_messages_and_latency() {
-    let one = cost_of("local");
-    for name in ["primary-backup", "abd", "raft", "linearizable", "smr"] {
+fn replication_survives_a_crash() {
+    for name in REPLICATED {
         let crashed = survey(name, FaultScenario::OneDown);
         assert_eq!(crashed.level, ConsistencyLevel::Linearizable, "{name}");
         assert_eq!(crashed.durable, Some(true), "{name}");
+    }
+}
 
+#[test]
+fn replication_costs_messages_and_latency() {
+    let one = cost_of("local");
+    for name in REPLICATED {
         let cost = cost_of(name);
         assert!(
             cost.messages_per_ten_operations > 3 * one.messages_per_ten_operations,
@@ -109,7 +129,8 @@ fn single_server_needs_two_messages_per_operation() {
 }
 
 #[test]
-fn a_transaction_asks_for_a_timestamp_and_then_a_shard() {
+fn a_transaction_costs_a_second_round_trip() {
+    // It asks for a timestamp, and then a shard.
     let one = cost_of("local");
     let cost = cost_of("transactions");
 
@@ -161,9 +182,12 @@ fn shown_run_has_the_reported_verdict() {
         linearizable.expect("it is judged").verdict.is_broken(),
         trial.level < ConsistencyLevel::Linearizable
     );
+}
+
+#[test]
+fn equal_seeds_give_equal_trials() {
     assert_eq!(
-        trial,
         survey("replicated", FaultScenario::Cut),
-        "equal seeds give equal trials"
+        survey("replicated", FaultScenario::Cut)
     );
 }

@@ -15,10 +15,15 @@ fn traces(one: &Recording, other: &Recording, until: Time) -> [Trace; 2] {
 }
 
 #[test]
-fn first_difference_is_an_event_of_only_one_run() {
+fn equal_runs_have_no_difference() {
     let ScheduleOutcome { recording, end, .. } = run("zoo replicated replicas=3\nput k=a -> R1\nrun 3s\n");
     let [one, other] = traces(&recording, &recording, end);
     assert_eq!(first_difference(one.entries(), other.entries()), None);
+}
+
+#[test]
+fn first_difference_is_an_event_of_only_one_run() {
+    let ScheduleOutcome { recording, end, .. } = run("zoo replicated replicas=3\nput k=a -> R1\nrun 3s\n");
 
     // The same run, but the first message to a server is lost.
     let mut changed = Recording::new(recording.config.clone(), recording.seed);
@@ -44,7 +49,10 @@ fn first_difference_is_an_event_of_only_one_run() {
 
     // The first difference is the delivery of the lost message, which happens only in the original run.
     let arrives = difference.one.expect("an event of the original run");
-    assert!(matches!(arrives.event, TraceEvent::Delivered { id, .. } if id == first));
+    assert!(
+        matches!(arrives.event, TraceEvent::Delivered { id, .. } if id == first),
+        "{arrives:?}"
+    );
     assert_eq!(difference.time, arrives.time);
     assert_eq!(difference.other, None);
 }

@@ -1,4 +1,4 @@
-//! A verdict is about the present, even if nothing has happened for a long time.
+//! Verdicts on durability and convergence are about the present: after a long quiet time, and within one instant.
 
 use kvs_sim::check::play;
 use kvs_sim::explore::first_violation;
@@ -14,7 +14,7 @@ fn failure(text: &str) -> Option<String> {
 const APART: &str = "zoo replicated rumors=off anti-entropy=off\ncut R1 | R2 R3\nput x=1 -> R1\nrun 1s\nheal\n";
 
 #[test]
-fn expected_verdicts_count_quiet_time() {
+fn durability_holds_after_a_long_quiet_time() {
     for store in ["abd", "smr", "raft", "linearizable", "primary-backup"] {
         assert_eq!(
             failure(&format!(
@@ -24,6 +24,10 @@ fn expected_verdicts_count_quiet_time() {
             "{store}"
         );
     }
+}
+
+#[test]
+fn convergence_is_broken_if_replicas_differ_after_a_long_quiet_time() {
     assert_eq!(failure(&format!("{APART}run 1000s\nexpect convergent broken")), None);
 }
 
@@ -55,10 +59,8 @@ fn a_fault_excuses_a_write_that_was_served_at_the_same_instant() {
         let text = format!("zoo versioned\nput x=1\ndeliver Request C1->S1\n{fault}\nrun 1s\nexpect durable broken");
         let outcome = play(&parse_schedule(&text).expect("a schedule"), &mut ());
         assert_eq!(outcome.failure, None, "{fault}");
-        assert!(
-            first_violation(&outcome.recording, outcome.end, false).is_none(),
-            "{fault}"
-        );
+        let found = first_violation(&outcome.recording, outcome.end, false);
+        assert!(found.is_none(), "{fault}: {found:?}");
     }
 }
 

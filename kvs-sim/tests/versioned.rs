@@ -3,7 +3,7 @@
 use kvs_process::model::Outcome;
 use kvs_sim::schedule::Schedule;
 
-use crate::helpers::failure_of;
+use crate::helpers::{failure_of, run};
 use crate::support::parse_schedule;
 
 /// The same script gives the same replies on all engines.
@@ -33,8 +33,8 @@ fn all_engines_give_the_same_replies() {
     };
 
     let memory = answers("engine=memory");
-    assert_eq!(memory.len(), 10);
-    assert!(memory.iter().all(Option::is_some));
+    assert_eq!(memory.len(), 10, "one for each request: {memory:?}");
+    assert!(memory.iter().all(Option::is_some), "{memory:?}");
 
     for engine in [
         "flat-file flat-file=append",
@@ -94,9 +94,13 @@ fn packet_loss_can_change_during_a_run_and_survives_a_crash() {
         packet-loss requests=0% replies=0%
         C2: put y=c @0 expect ok @1";
 
-    let schedule = parse_schedule(text).expect("a valid schedule");
-    let outcome = schedule.run(&mut ());
-    assert_eq!(outcome.failure, None);
+    run(text);
+}
+
+#[test]
+fn packet_loss_is_recorded_with_both_rates() {
+    let outcome = run("zoo versioned\npacket-loss replies=0%\npacket-loss requests=100%");
+
     let recorded = Schedule::from_recording(&outcome.recording).to_string();
     assert!(recorded.contains("packet-loss requests=100% replies=0%"), "{recorded}");
 }
@@ -117,6 +121,6 @@ fn malformed_packet_loss_does_not_parse() {
         let error = parse_schedule(&format!("zoo versioned\n{text}"))
             .expect_err("an invalid schedule")
             .to_string();
-        assert!(error.contains(expected), "{error}");
+        assert!(error.contains(expected), "{text}: {error}");
     }
 }

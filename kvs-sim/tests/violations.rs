@@ -10,7 +10,7 @@ use kvs_sim::check::{CheckedRun, Judge};
 use kvs_sim::explore::{RandomRun, RandomRuns, first_violation};
 use kvs_sim::{History, HistoryEvent, Runner};
 
-use crate::helpers::config;
+use crate::helpers::{config, run};
 use crate::support::parse_schedule;
 
 fn judge_after_each_event(judge: &mut Judge, runner: &mut Runner, until: Time) {
@@ -51,7 +51,7 @@ fn incremental_and_final_verdicts_agree() {
             let run = CheckedRun::so_far(&runner);
             let late = Judge::new(&config).judge(&run, Budget::PATIENT);
             for (followed, late) in follows.judge(&run, Budget::LIVE).into_iter().zip(late) {
-                assert_eq!(followed.guarantee, late.guarantee);
+                assert_eq!(followed.guarantee, late.guarantee, "{name} {seed}");
                 let kind = |verdict: &Verdict<_>| match verdict {
                     Verdict::Holds => "holds",
                     Verdict::Broken(_) => "broken",
@@ -164,12 +164,32 @@ fn missing_dependency_breaks_causal_consistency() {
         first_violation(&outcome.recording, outcome.end, false).map(|found| found.violation)
     });
 
-    let [Some(violation), None] = &broken.collect::<Vec<_>>()[..] else {
-        panic!("must break without causal delivery, and only then")
+    let broken: Vec<_> = broken.collect();
+    let [Some(violation), None] = &broken[..] else {
+        panic!("must break without causal delivery, and only then: {broken:?}")
     };
     assert!(
         matches!(violation.name(), "Causal, converging" | "Causal")
             || violation.to_string().contains("had seen something that depends on"),
         "{violation}"
     );
+}
+
+#[test]
+fn an_unanswered_read_does_not_break_sequential_consistency() {
+    run("zoo raft reads=local
+         fire Election S1
+         run 250ms
+         C1: put x=1 -> S1 expect ok
+         run 200ms
+         cut C2 | S1 S2 S3
+         C2: get x expect unavailable
+         heal
+         run 100ms
+         isolate S1
+         run 2s
+         C1: put x=2 -> S2 expect ok
+         C2: get x -> S1 expect 1
+         expect linearizable broken
+         expect sequentially-consistent holds");
 }

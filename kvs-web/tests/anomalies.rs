@@ -62,7 +62,7 @@ fn a_run_pauses_at_a_violation_and_can_continue_past_it() {
     let mut frames = 0;
     while !player.advance(100.0).violation {
         frames += 1;
-        assert!(frames < 200, "it stops again");
+        assert!(frames < 200, "no second pause in {frames} frames");
     }
 
     // The user goes back, and turns stopping off.
@@ -127,6 +127,7 @@ fn the_page_says_at_once_what_happened_and_a_worker_adds_why() {
 #[test]
 fn a_worker_explains_a_long_run() {
     let mut player = player("replicated", &[]);
+    // The page itself replays at most this many events.
     wait_for(&mut player, 10_000);
     let anomaly = break_guarantee(&mut player);
     let partial = AnomalyExplanation::preliminary(&player, &anomaly);
@@ -141,7 +142,7 @@ fn a_worker_explains_a_long_run() {
         "{whole:?}"
     );
     assert!(whole.outcome.contains("C1 found no value for x at R2"), "{whole:?}");
-    assert_eq!(whole.hop_labels.len(), 3);
+    assert_eq!(whole.hop_labels.len(), 3, "{whole:?}");
     assert!(whole.is_long);
     assert!(!whole.is_partial);
 }

@@ -7,8 +7,8 @@ use kvs_web::model::anomaly::AnomalyExplanation;
 
 use crate::support::parse_schedule;
 
-/// Explains all anomalies of a run, and returns the labels of their arrows.
-fn arrows(schedule: &str) -> Vec<String> {
+/// Explains all anomalies of a run, checks that each arrow is a delivered message, and returns their labels.
+fn checked_arrows(schedule: &str) -> Vec<String> {
     let schedule = parse_schedule(schedule).expect("a schedule");
     let outcome = schedule.run(&mut ());
     assert_eq!(outcome.failure, None);
@@ -47,6 +47,6 @@ fn an_arrow_is_a_message_of_the_run() {
         let schedule = format!("zoo {store}\n{faults}")
             .replace("ONE", one)
             .replace("OTHER", other);
-        assert!(!arrows(&schedule).is_empty(), "{store}: something breaks");
+        assert!(!checked_arrows(&schedule).is_empty(), "{store}: no arrows to check");
     }
 }

@@ -37,10 +37,13 @@ fn assert_thinks(text: &str, beginning: &str) {
 }
 
 #[test]
-fn a_client_explains_its_reasoning_only_after_a_retry() {
+fn a_client_explains_nothing_while_all_goes_well() {
     assert_eq!(thought("zoo versioned\nput x=a @0"), None);
     assert_eq!(thought("zoo versioned\nput x=a @0 expect ok"), None);
+}
 
+#[test]
+fn a_client_explains_a_retry() {
     let lost = "zoo versioned\nhold Response S1->C1\nput x=a @0\nrun 350ms";
     assert_thinks(lost, "No reply. I can't tell whether my first request arrived");
     assert_thinks(
@@ -58,8 +61,10 @@ fn an_unsent_request_cannot_have_been_executed() {
         &format!("{begun}run 350ms"),
         "I have tried twice and dropped every copy before sending it.",
     );
-    assert_thinks(&format!("{begun}run 60s"), "I have tried ");
-    assert!(thought(&format!("{begun}run 60s")).is_some_and(|thought| thought.ends_with("the write did not happen.")));
+
+    let last = thought(&format!("{begun}run 60s")).expect("an explanation");
+    assert!(last.starts_with("I have tried "), "{last}");
+    assert!(last.ends_with("the write did not happen."), "{last}");
 }
 
 #[test]

@@ -119,23 +119,27 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
                 assert_sends(place, &kind);
             }
         }
-        assert!(seen.len() >= 2, "{} has sent {seen:?}", store.name);
+        assert!(seen.len() >= 2, "{} has sent too few messages: {seen:?}", store.name);
     }
 }
 
 #[test]
 fn code_follows_a_merge_and_skips_the_gossip_after_it() {
-    let mut run = at_end_of("zoo replicated values=set\nadd milk -> R1 expect ok\nrun 5s");
+    let run = at_end_of("zoo replicated values=set\nadd milk -> R1 expect ok\nrun 5s");
     let ran = code::latest(&run).unwrap();
     assert!(read(ran.line).text.contains("store.merge("), "{:?}", read(ran.line));
     assert!(ran.description.contains(" gets "), "{}", ran.description);
     assert!(ran.description.contains("milk"), "{}", ran.description);
     assert!(!ran.is_upcoming, "{}", ran.description);
+}
 
+#[test]
+fn code_shows_the_upcoming_handler_while_a_request_is_on_its_way() {
+    let mut run = at_end_of("zoo replicated values=set\nadd milk -> R1 expect ok\nrun 5s");
     let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
     let _changes = run.apply(Command::Play).unwrap();
     let ran = code::latest(&run).unwrap();
-    assert!(ran.is_upcoming);
+    assert!(ran.is_upcoming, "{}", ran.description);
     assert_eq!(read(ran.line).function, "serve");
 }
 

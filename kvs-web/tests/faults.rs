@@ -7,7 +7,7 @@ use kvs_sim::Input;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::route::PageRoute;
 
-/// For each store of the seeds, and for Raft: a server to crash, and one side of a wall.
+/// For each of the original stores, and for Raft: a server to crash, and one side of a wall.
 const STORES: [(&str, &str, &str); 10] = [
     ("local", "Berlin", "Alice"),
     ("replicated", "Tokyo", "Berlin Alice"),

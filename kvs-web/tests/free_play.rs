@@ -55,6 +55,7 @@ impl Lecturer {
         let stage = Stage::new(&self.page.run.player, &options, self.size.0, self.size.1);
         // The points are in the picture's coordinates, which a large stage magnifies.
         let picture = stage.draw(&self.interaction);
+        // A view box is `x y width height`.
         let width: f64 = attribute(&picture, "viewBox")
             .split(' ')
             .nth(2)
@@ -157,9 +158,11 @@ fn a_pause_lasts_through_faults_and_requests_until_play() {
 fn the_message_of_the_current_step_can_be_dropped_after_it_has_arrived() {
     let mut lecturer = Lecturer::new("local", LAPTOP);
     lecturer.click(StagePart::Button(ALICE_PUTS));
-    assert!(!lecturer.page.run.headline().contains("now has"));
+    let before = lecturer.page.run.headline();
+    assert!(!before.contains("now has"), "{before:?}");
     lecturer.next();
-    assert!(lecturer.page.run.headline().contains("now has"));
+    let after = lecturer.page.run.headline();
+    assert!(after.contains("now has"), "{after:?}");
     assert_eq!(texts(&lecturer.picture(), "Berlin values"), ["tea"]);
     assert_eq!(texts(&lecturer.picture(), "message"), ["put tea"]);
 
@@ -181,7 +184,8 @@ fn the_time_bar_marks_a_new_leader_only_once_it_leads() {
     };
     let leader = page.run.player.names().node("Proposer1").unwrap();
     page.apply(Command::input(Input::Crash(leader)));
-    assert_eq!([count(&page, "Proposer1 crashes"), count(&page, "leads")], [1, 1]);
+    assert_eq!(count(&page, "Proposer1 crashes"), 1);
+    assert_eq!(count(&page, "leads"), 1);
 
     page.apply(Command::Seek(page.run.player.now() + Span::from_secs(5)));
     assert_eq!(count(&page, "leads"), 2);

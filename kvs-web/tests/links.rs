@@ -11,6 +11,8 @@ use kvs_web::model::start::Start;
 
 use crate::support::parse_schedule;
 
+const FRAME_MS: f64 = 16.0;
+
 const STALE_READ: &str = "\
 zoo replicated
 names C1=Ann R2=Oslo
@@ -59,8 +61,8 @@ fn a_schedule_ends_at_the_step_that_is_shown() {
         assert!(!text.contains("crash"), "{text}");
         assert!(text.contains("figure time\nhide R3 Digest\n"), "{text}");
         let outcome = parse_schedule(&text).unwrap().run(&mut ());
-        assert_eq!(outcome.end, run.player.now());
-        assert_eq!(outcome.recording.inputs().len(), run.player.inputs_done());
+        assert_eq!(outcome.end, run.player.now(), "{text}");
+        assert_eq!(outcome.recording.inputs().len(), run.player.inputs_done(), "{text}");
         let _changes = run.apply(Command::StepBack).unwrap();
     }
 }
@@ -72,24 +74,6 @@ fn a_frame_can_show_a_schedule() {
         start,
         Start::parse([("schedule", STALE_READ)], crate::library()).unwrap()
     );
-}
-
-#[test]
-fn a_new_name_changes_nothing_else() {
-    let mut run = open(&[(
-        "schedule",
-        "zoo raft\nrun 2s\ndeliver AppendEntries\nfire Election S2\nrun 1s",
-    )]);
-    let before = run.player.recording().inputs().to_vec();
-    let _changes = run
-        .apply(Command::SetOption {
-            name: "names",
-            value: "S1:Paris".into(),
-        })
-        .unwrap();
-
-    assert_eq!(run.player.recording().inputs(), &before[..]);
-    assert_eq!(run.player.names().iter().next(), Some("Paris"));
 }
 
 #[test]
@@ -136,7 +120,7 @@ fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
         let _changes = player.apply(command).expect("it is done");
     }
     while player.is_playing() {
-        let _changes = player.advance(16.0);
+        let _changes = player.advance(FRAME_MS);
     }
 
     let run = GuidedPlayer::new(player, crate::library().catalog());

@@ -16,7 +16,7 @@ fn each_store_has_a_limit_unless_its_clients_send_one_request_at_a_time() {
 }
 
 #[test]
-fn load_curve_rises_until_the_server_is_overloaded() {
+fn load_curve_rises_until_the_server_is_overloaded_and_links_to_its_runs() {
     let local = crate::library().catalog().find("local").expect("a store").config();
     let link = share::encode(&Recording::new(local, 1), Time::ZERO);
     let report = load_curve(&link, crate::library().catalog());
@@ -24,18 +24,18 @@ fn load_curve_rises_until_the_server_is_overloaded() {
         panic!("{report:?}")
     };
 
-    assert_eq!(curve.limit, 200);
+    assert_eq!(curve.limit, 200, "a request takes 5 ms");
     assert_eq!(&*curve.limited_by, "the server");
 
     let first = &curve.points[0];
     let last = &curve.points[curve.points.len() - 1];
-    assert!(!first.is_overloaded());
-    assert!(last.is_overloaded());
+    assert!(!first.is_overloaded(), "{first:?}");
+    assert!(last.is_overloaded(), "{last:?}");
 
-    let median_ms = first.latency_ms.map(|latency| latency.p50);
-    assert!(median_ms < Some(150), "{first:?}");
+    let median_ms = first.latency_ms.expect("requests are answered").p50;
+    assert!(median_ms < 150, "{first:?}");
 
-    // The point leads to its run.
+    // The point leads to its run: 2 s without requests, 2 s of warm-up, and 10 s of measurement.
     let (recording, at) = share::decode(&first.run, crate::library().catalog()).expect("a link");
     assert_eq!(recording.inputs().len(), 1);
     assert_eq!(at, Time::from_us(14_000_000));

@@ -46,8 +46,13 @@ fn a_long_run_uses_little_memory_and_can_seek_anywhere() {
     traffic(&mut player);
     play_at_top_speed(&mut player, seconds(LENGTH));
 
-    assert!(player.progress() > 150_000, "{}", player.progress());
-    assert!(player.dropped_entries() > 0, "{}", player.trace().len());
+    assert!(player.progress() > 150_000, "too few events: {}", player.progress());
+    assert!(
+        player.dropped_entries() > 0,
+        "all {} entries are kept",
+        player.trace().len()
+    );
+    // This is the capacity of the window that the player keeps.
     assert!(player.trace().len() <= 80_000, "{}", player.trace().len());
     assert!(player.checked_run().is_none(), "its beginning is not kept");
 
@@ -61,15 +66,18 @@ fn a_long_run_uses_little_memory_and_can_seek_anywhere() {
     ] {
         apply(&mut player, Command::Seek(time));
         assert_eq!(player.now(), time);
-        assert!(!player.is_seeking());
-        assert!(player.last_step_entries().iter().all(|entry| entry.time <= time));
-        assert!(!player.last_step_entries().is_empty());
+        assert!(!player.is_seeking(), "at {time}");
+        assert!(
+            player.last_step_entries().iter().all(|entry| entry.time <= time),
+            "at {time}"
+        );
+        assert!(!player.last_step_entries().is_empty(), "at {time}");
         assert_matches_replay(&player);
 
         let here = player.progress();
         apply(&mut player, Command::StepBack);
         apply(&mut player, Command::StepForward);
-        assert_eq!(player.progress(), here);
+        assert_eq!(player.progress(), here, "at {time}");
     }
 
     // It still works with the least memory.
@@ -89,7 +97,7 @@ fn a_long_seek_is_split_at_the_step_limit() {
     apply(&mut player, Command::Seek(seconds(60)));
 
     assert!(player.is_seeking());
-    assert!(player.now() < seconds(60));
+    assert!(player.now() < seconds(60), "already at {}", player.now());
 
     let mut pieces = 0;
     while player.is_seeking() {
@@ -100,7 +108,7 @@ fn a_long_seek_is_split_at_the_step_limit() {
         });
         pieces += 1;
     }
-    assert!(pieces > 2, "{pieces}");
+    assert!(pieces > 2, "too few pieces: {pieces}");
     assert_eq!(player.now(), seconds(60));
     assert_matches_replay(&player);
 }

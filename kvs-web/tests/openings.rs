@@ -9,6 +9,8 @@ use kvs_sim::schedule::Schedule;
 use kvs_web::model::guide::{GuideEvent, GuidedPlayer};
 use kvs_web::model::route::PageRoute;
 
+use crate::page::ALICE_READS;
+
 fn open(fragment: &str) -> GuidedPlayer {
     let Ok(PageRoute::Run(start)) = PageRoute::parse(fragment, crate::library()) else {
         panic!("{fragment} is no run")
@@ -63,7 +65,7 @@ fn a_link_keeps_the_buttons_of_the_story_also_with_other_options() {
     let linked = open(&run.link());
     let first = &linked.stage_options().buttons[0];
 
-    assert_eq!(first.client.0, 5);
+    assert_eq!(first.client.0, 5, "the first client follows the five servers");
     assert_eq!(first.call.op.to_string(), "put price=10");
     assert_eq!(linked.caption(), None);
 }
@@ -73,11 +75,14 @@ fn a_caption_stays_until_the_reader_has_done_what_it_asks_for() {
     let mut run = open("local");
     for input in [Input::Crash(NodeId(0)), Input::Restart(NodeId(0))] {
         let _changes = run.apply(Command::input(input)).unwrap();
-        assert!(run.headline().contains("power button twice"));
+        let headline = run.headline();
+        assert!(headline.contains("power button twice"), "{headline:?}");
     }
 
     let _changes = run
-        .apply(Command::input(run.stage_options().buttons[1].input(&run.player)))
+        .apply(Command::input(
+            run.stage_options().buttons[ALICE_READS].input(&run.player),
+        ))
         .unwrap();
     assert_eq!(run.caption(), None);
 }

@@ -3,6 +3,7 @@
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_process::model::Outcome;
+use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::start::Start;
 
 /// Returns the outcomes of the operations up to the present, oldest first.
@@ -12,6 +13,7 @@ fn outcomes(player: &Player) -> Vec<Option<Outcome>> {
     ended.map(|ended| Some(ended?.outcome)).collect()
 }
 
+/// Returns the outcomes of a schedule after an option is changed, and checks that Undo restores the earlier ones.
 fn changed(schedule: &str, name: &'static str, value: &str) -> Vec<String> {
     let start = Start::parse([("schedule", schedule)], crate::library()).expect("it runs");
     let mut player = Player::at(start.recording, start.at);
@@ -47,4 +49,23 @@ fn a_changed_option_repeats_the_requests_and_faults() {
 fn a_repeated_request_waits_for_the_replies_that_came_before_it() {
     let schedule = "zoo local latency-min=1ms latency-max=1ms\nC1: put x=1 expect ok\nC2: get x expect 1";
     assert_eq!(changed(schedule, "latency-max", "100ms"), ["ok", "1"]);
+}
+
+#[test]
+fn a_new_name_changes_nothing_else() {
+    let schedule = "zoo raft\nrun 2s\ndeliver AppendEntries\nfire Election S2\nrun 1s";
+    let mut start = Start::parse([("schedule", schedule)], crate::library()).expect("it runs");
+    start.scene = None;
+    let mut run = GuidedPlayer::from_start(&start, crate::library().catalog());
+    run.player.finish_seek();
+    let before = run.player.recording().inputs().to_vec();
+    let _changes = run
+        .apply(Command::SetOption {
+            name: "names",
+            value: "S1:Paris".into(),
+        })
+        .unwrap();
+
+    assert_eq!(run.player.recording().inputs(), &before[..]);
+    assert_eq!(run.player.names().iter().next(), Some("Paris"));
 }

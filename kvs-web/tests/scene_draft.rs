@@ -1,4 +1,5 @@
 //! A run that is played by hand becomes a scene that passes the build, and tells the same story.
+//! The preview of a draft points out mistakes.
 
 use std::fmt::Write;
 
@@ -29,6 +30,7 @@ impl Author {
         let _changes = run.open(&start).unwrap();
         run.player.finish_seek();
         let mut author = Self(run);
+        // A person doesn't act at round times.
         author.wait(Span::from_us(1_234_567));
         author
     }

@@ -22,7 +22,7 @@ const QUIET: [(&str, Guarantee, bool); 3] = [
 ];
 
 #[test]
-fn page_and_schedule_give_the_same_verdict_for_a_quiet_store() {
+fn page_worker_and_schedule_give_the_same_verdict_for_a_quiet_store() {
     for (text, guarantee, holds) in QUIET {
         let word = if holds { "holds" } else { "broken" };
         let schedule = parse_schedule(&format!("{text}\nexpect {} {word}", guarantee.name())).expect("a schedule");
@@ -46,9 +46,9 @@ fn page_and_schedule_give_the_same_verdict_for_a_quiet_store() {
             events: u32::MAX,
             retries: 0,
         };
-        let WorkerReport::Checked(checked) = IncrementalChecker::check(&mut None, &check, crate::library().catalog())
-        else {
-            panic!("{text}")
+        let report = IncrementalChecker::check(&mut None, &check, crate::library().catalog());
+        let WorkerReport::Checked(checked) = report else {
+            panic!("{text}: {report:?}")
         };
         assert_eq!(
             checked.get(guarantee).expect("it is judged").holds,

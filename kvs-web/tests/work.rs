@@ -56,7 +56,7 @@ fn a_search_reports_its_progress_and_the_smallest_run_it_found() {
             ..search(&run, 500)
         });
         let Some(JobReport::Found(found)) = reports.pop() else {
-            panic!("nothing was found")
+            panic!("nothing was found with checks_invariants={checks_invariants}")
         };
         let searching = reports
             .iter()
@@ -89,7 +89,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
             ..search(&run, 100)
         };
         let Some(JobReport::Found(found)) = reports(&job).pop() else {
-            panic!("nothing was found")
+            panic!("seed {seed}: nothing was found")
         };
         let (recording, before) = found.replay(crate::library().catalog()).expect("it is one of ours");
         // The player doesn't look for lost deletes, or for replicas that stay apart.
@@ -117,7 +117,7 @@ fn the_replay_of_a_found_run_pauses_where_it_breaks_the_guarantee() {
         assert!(judgments.iter().any(Judgment::is_breach), "{seed}: {found:?}");
     }
 
-    assert!(replayed >= 3);
+    assert!(replayed >= 3, "too few runs were replayed: {replayed}");
 }
 
 #[test]
@@ -128,14 +128,18 @@ fn a_search_without_a_result_reports_the_number_of_runs() {
     };
     let mut reports = reports(&job);
 
-    assert!(matches!(reports.pop(), Some(JobReport::NoViolation(5, _))));
+    let last = reports.pop();
+    assert!(matches!(last, Some(JobReport::NoViolation(5, _))), "{last:?}");
     assert_eq!(reports, [1, 2, 3, 4, 5].map(JobReport::Searching));
 }
 
 #[test]
 fn a_search_rejects_an_invalid_run() {
-    let job = search("zab?v=1", 5);
-    assert!(matches!(&reports(&job)[..], [JobReport::Refused(why)] if why.contains("zab")));
+    let reports = reports(&search("zab?v=1", 5));
+    assert!(
+        matches!(&reports[..], [JobReport::Refused(why)] if why.contains("zab")),
+        "{reports:?}"
+    );
 }
 
 /// Raft with local reads no longer claims linearizability.

@@ -5,6 +5,8 @@ use std::process::Command;
 
 use kvs_zoo::prelude::*;
 
+use crate::assert_contains;
+
 const IS_CHILD: &str = "KVS_TEST_ABORTS";
 
 struct MustFinish;
@@ -60,6 +62,6 @@ fn panic_in_drop_is_told_with_the_first_panic_and_the_seed() {
         "one request is too many",
         "a request was left half done",
     ] {
-        assert!(errors.contains(words), "{errors}");
+        assert_contains(&errors, words);
     }
 }

@@ -52,7 +52,7 @@ fn weaker_claim_that_survives_crashes_is_tested_with_them() {
     let summary = summary(&claims);
 
     assert_eq!(tested_claims(&summary), claims);
-    assert!(summary.guarantees[0].1 < RUNS, "some runs have a crash: {summary}");
+    assert!(summary.guarantees[0].1 < RUNS, "no run had a crash: {summary}");
     assert_eq!(summary.guarantees[1].1, RUNS, "{summary}");
     assert_eq!(summary.unclaimed, 0, "{summary}");
 }
@@ -73,7 +73,7 @@ fn two_claims_to_one_guarantee_are_counted_separately() {
     let summary = summary(&claims);
 
     assert_eq!(tested_claims(&summary), claims);
-    assert!(summary.guarantees[0].1 < RUNS, "some runs have a crash: {summary}");
+    assert!(summary.guarantees[0].1 < RUNS, "no run had a crash: {summary}");
     assert_eq!(summary.guarantees[1].1, RUNS, "{summary}");
 }
 
@@ -106,15 +106,20 @@ fn run_with_a_listed_network_fault_does_not_count_for_the_claim() {
 
         let summary = search.runs(100).check_all().unwrap();
 
-        assert_ne!(summary.unclaimed, 0, "{summary}");
+        assert_ne!(summary.unclaimed, 0, "{fault:?}: {summary}");
     }
 }
 
 #[test]
 fn claim_that_covers_lost_disks_is_not_passed_in_silence() {
     let bold = summary(&[Claim::new(Guarantee::Linearizability, &[])]);
-    let modest = summary(&[linearizable_until(Fault::Wipe)]);
 
     assert!(bold.to_string().contains("not tested: lost disks"), "{bold}");
+}
+
+#[test]
+fn claim_that_excludes_lost_disks_gets_no_remark_on_them() {
+    let modest = summary(&[linearizable_until(Fault::Wipe)]);
+
     assert!(!modest.to_string().contains("lost disks"), "{modest}");
 }

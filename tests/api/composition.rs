@@ -1,4 +1,4 @@
-//! Parts that fit together combine, and others get a sentence.
+//! Combinations of backends and routers: how those that fit behave, and why the others are refused.
 
 use kvs_zoo::Summary;
 use kvs_zoo::backend::{Abd, Backend, Chain, FlatFile, Gossip, Local, PrimaryBackup, Rabia, Raft, Sharded};
@@ -36,9 +36,14 @@ fn servers_have_the_names_that_the_docs_list() {
 }
 
 #[test]
-fn gossip_with_a_journal_survives_crashes() {
+fn gossip_without_a_journal_breaks_read_your_writes() {
     let store = KVSServer::<Siblings, _, _>::new(Gossip::default(), Sticky);
     fails(hunt(&store).check(Guarantee::ReadYourWrites), "", 4);
+}
+
+#[test]
+fn gossip_with_a_journal_survives_crashes() {
+    let store = KVSServer::<Siblings, _, _>::new(Gossip::default(), Sticky);
     passes(hunt(&store.journal()).runs(40).check(Guarantee::ReadYourWrites));
 }
 
@@ -70,15 +75,17 @@ fn cluster_reports_divergence_and_stale_reads() {
     assert!(error.failure().is_some(), "{error}");
 }
 
-#[test]
-fn router_must_choose_a_server_of_the_key() {
-    struct First;
-    impl Router for First {
-        fn route(&self, _request: &Route<'_>) -> NodeId {
-            NodeId(0)
-        }
-    }
+/// Sends each request to the first server.
+struct First;
 
+impl Router for First {
+    fn route(&self, _request: &Route<'_>) -> NodeId {
+        NodeId(0)
+    }
+}
+
+#[test]
+fn users_router_that_keeps_to_one_replica_gives_monotonic_reads() {
     let whole = KVSServer::<Siblings, _, _>::new(Gossip::default(), First);
     passes(
         hunt(&whole)
@@ -86,7 +93,10 @@ fn router_must_choose_a_server_of_the_key() {
             .without(Fault::Crash)
             .check(Guarantee::MonotonicReads),
     );
+}
 
+#[test]
+fn router_must_choose_a_server_of_the_key() {
     let sharded = KVSServer::<KeyValue, _, _>::new(Sharded::new(12, Local), First);
     fails(
         hunt(&sharded).without_faults().check(Guarantee::Linearizability),

@@ -108,6 +108,7 @@ fn a_pass_says_what_has_happened_in_its_runs() {
         .unwrap()
         .to_string();
 
+    // Each of the two runs has three elections, one replaced entry and one that is cut off.
     let expected = "the runs had 6 elections and 4 dropped entries\n  rules that never applied: unused\n";
     assert!(summary.contains(expected), "{summary}");
 }
@@ -123,7 +124,7 @@ fn coverage_counts_actions_but_no_elections_without_a_status() {
         .unwrap()
         .coverage;
 
-    assert!(coverage.actions() > Some(0), "{coverage:?}");
+    assert!(coverage.actions() > Some(0), "no action was counted: {coverage:?}");
     assert_eq!(coverage.elections(), None);
 }
 

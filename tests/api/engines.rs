@@ -93,14 +93,19 @@ fn data_must_survive_reopening() {
     assert_contains(&error.to_string(), "in a scan after opening the store");
 }
 
+fn check<const BUG: u8>(guarantee: Guarantee) -> Result<Summary, Error> {
+    let store = KVSServer::new(OnDisk::<File<BUG>>::new(), Sticky).option("crash-fate", "torn");
+    hunt(&store).runs(60).check(guarantee)
+}
+
 #[test]
-fn crashes_find_a_missing_sync() {
-    fn check<const BUG: u8>(guarantee: Guarantee) -> Result<Summary, Error> {
-        let store = KVSServer::new(OnDisk::<File<BUG>>::new(), Sticky).option("crash-fate", "torn");
-        hunt(&store).runs(60).check(guarantee)
-    }
+fn engine_that_syncs_survives_crashes() {
     passes(check::<RIGHT>(Guarantee::Durability));
     passes(check::<RIGHT>(Guarantee::Linearizability));
+}
+
+#[test]
+fn crashes_find_a_missing_sync() {
     fails(
         check::<NO_SYNC>(Guarantee::Durability),
         "is confirmed, but not on disk",

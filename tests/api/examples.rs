@@ -32,7 +32,8 @@ fn the_examples_with_a_bug_find_it() {
         ("my_lattice", "is not commutative"),
         ("my_protocol", "not linearizable"),
     ] {
-        assert!(output_of(example).contains(words), "{example}");
+        let output = output_of(example);
+        assert!(output.contains(words), "{example} lacks `{words}`:\n{output}");
     }
 }
 

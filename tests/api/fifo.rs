@@ -1,5 +1,6 @@
 //! The option `fifo` keeps the messages of each link in order.
 
+use kvs_zoo::Summary;
 use kvs_zoo::prelude::*;
 
 use crate::fails;
@@ -37,17 +38,21 @@ impl Process for Ordered {
     }
 }
 
+fn check(store: &Servers<Ordered>) -> Result<Summary, Error> {
+    hunt(store)
+        .runs(200)
+        .without(Fault::Crash)
+        .without(Fault::EarlyTimer)
+        .check(Guarantee::Linearizability)
+}
+
+#[test]
+fn a_message_can_overtake_by_default() {
+    let inputs_max = 6;
+    fails(check(&Servers::new(3)), "arrives after", inputs_max);
+}
+
 #[test]
 fn no_fault_lets_a_message_overtake_on_a_fifo_link() {
-    let store = Servers::<Ordered>::new(3);
-    let check = |store| {
-        hunt(&store)
-            .runs(200)
-            .without(Fault::Crash)
-            .without(Fault::EarlyTimer)
-            .check(Guarantee::Linearizability)
-    };
-
-    fails(check(store.clone()), "arrives after", 6);
-    check(store.option("fifo", "on")).unwrap();
+    check(&Servers::new(3).option("fifo", "on")).unwrap();
 }

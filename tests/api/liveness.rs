@@ -84,8 +84,12 @@ fn an_election_passes_without_a_request() {
 }
 
 #[test]
-fn servers_stay_down_only_if_the_protocol_survives_that() {
+fn no_server_stays_down_by_default() {
     search(&election::<NEVER_SUSPECTS>()).check_all().unwrap();
+}
+
+#[test]
+fn a_server_stays_down_if_the_protocol_claims_to_survive_that() {
     let result = search(&election::<NEVER_SUSPECTS>().surviving(Survives::AnyMinority)).check_all();
     fails(result, "no progress: 0 servers lead\n  S1 is ", 1);
 }
@@ -123,7 +127,7 @@ fn a_stall_of_clients_that_were_not_meant_names_the_fix() {
 }
 
 #[test]
-fn a_stall_names_the_silent_server_and_can_be_saved() {
+fn a_stall_with_a_silent_server_can_be_replayed() {
     let wrong = search(&election::<IS_SILENT_AFTER_RESTART>());
     let failure = fails(wrong.check_all(), "Nothing comes back from S1", 2);
     fails(
@@ -134,7 +138,7 @@ fn a_stall_names_the_silent_server_and_can_be_saved() {
 }
 
 #[test]
-fn each_condition_counts() {
+fn a_second_condition_is_checked_too() {
     fails(
         search(&election::<RIGHT>().eventually(|_| Err("never".into())))
             .runs(1)
@@ -142,6 +146,10 @@ fn each_condition_counts() {
         "never",
         0,
     );
+}
+
+#[test]
+fn a_panic_in_a_condition_is_a_failure() {
     fails(
         search(&election::<RIGHT>().eventually(|_| panic!("oops")))
             .runs(1)

@@ -45,7 +45,7 @@ fn machines_move_with_their_keys_and_survive_snapshots() -> Result<(), Error> {
     let kept = cluster.contents(cluster.node("A1")?)?.len();
     let moved = cluster.contents(cluster.node("B1")?)?.len();
     assert!(moved > 0, "no key has moved");
-    assert_eq!(kept + moved, 12);
+    assert_eq!(kept + moved, ('a'..='l').count());
 
     for server in cluster.servers() {
         cluster.crash(server)?;
@@ -58,7 +58,7 @@ fn machines_move_with_their_keys_and_survive_snapshots() -> Result<(), Error> {
 }
 
 #[test]
-fn machine_is_its_own_model() {
+fn protocol_bugs_are_found_with_the_machine_as_the_model() {
     let store = KVSServer::<Queue<RIGHT>, _, _>::new(Raft, Sticky);
     let check = |store| hunt(&store).check(Guarantee::Linearizability);
     fails(check(store.clone().local_reads()), "not linearizable", 6);
@@ -123,7 +123,11 @@ impl<const IGNORES_DELETES: bool> StateMachine for Mine<IGNORES_DELETES> {
 }
 
 #[test]
-fn users_key_value_machine_is_judged_like_the_built_in_one() {
+fn users_correct_key_value_machine_passes() {
     passes(check::<Mine<false>>(Raft, 15));
+}
+
+#[test]
+fn users_key_value_machine_that_ignores_deletes_fails() {
     fails(check::<Mine<true>>(Raft, 100), "", 4);
 }

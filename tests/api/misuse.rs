@@ -33,11 +33,14 @@ fn search_refuses_an_unknown_option_and_lists_the_known_ones() {
 }
 
 #[test]
-fn only_a_fault_that_cannot_be_injected_is_refused() {
+fn fault_that_cannot_be_injected_is_refused() {
     let with_ties = hunt(&raft()).without_faults().with(Fault::Tie).runs(1);
     let error = with_ties.check(Guarantee::Linearizability).unwrap_err();
     assert_contains(&error.to_string(), "can't inject `Fault::Tie`");
+}
 
+#[test]
+fn leaving_out_loss_is_no_misuse() {
     let without_loss = hunt(&raft()).without(Fault::Loss).runs(1);
     without_loss.check(Guarantee::Linearizability).unwrap();
 }

@@ -1,4 +1,4 @@
-//! Stores that break no guarantee, and must not pass all the same.
+//! What a search reports about a store that never returns a value, and about other runs that test nothing.
 
 use kvs_zoo::Hunt;
 use kvs_zoo::backend::Local;
@@ -44,14 +44,15 @@ fn miser<const EXCUSE: u8>() -> Hunt {
 
 #[test]
 fn a_store_that_never_returns_a_value_does_not_pass() {
-    for result in [
-        miser::<FORGETS>().check(Guarantee::MonotonicReads),
-        miser::<REFUSES>().check(Guarantee::Linearizability),
-        miser::<IGNORES>().check(Guarantee::Linearizability),
+    for (excuse, result) in [
+        ("forgets", miser::<FORGETS>().check(Guarantee::MonotonicReads)),
+        ("refuses", miser::<REFUSES>().check(Guarantee::Linearizability)),
+        ("ignores", miser::<IGNORES>().check(Guarantee::Linearizability)),
     ] {
         assert_eq!(
             result.unwrap_err().to_string(),
-            "no read returned a value in any run, so nothing was tested"
+            "no read returned a value in any run, so nothing was tested",
+            "a store that {excuse}"
         );
     }
 }

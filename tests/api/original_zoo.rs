@@ -1,4 +1,4 @@
-//! The five stores of the original KVS Zoo have the names, sizes and guarantees that its README lists.
+//! The five stores of the original KVS Zoo are as its README describes them, in the catalog, examples and presets.
 #![allow(dead_code, reason = "the examples' `main` functions aren't called here")]
 
 #[path = "../../examples/linearizable.rs"]
@@ -17,11 +17,30 @@ use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_sim::schedule::Schedule;
 
 #[test]
+fn each_store_has_the_original_title() {
+    for (name, title) in [
+        ("local", "Local"),
+        ("replicated", "Replicated"),
+        ("sharded", "Sharded"),
+        ("sharded-replicated", "Sharded + replicated"),
+        ("linearizable", "Linearizable"),
+    ] {
+        assert_eq!(catalog::built_in().get(name).title, title, "{name}");
+    }
+}
+
+#[test]
+fn the_sharded_store_routes_through_a_proxy() {
+    let routing = catalog::built_in().get("sharded").config().option("routing").unwrap();
+
+    assert_eq!(routing.to_string(), "proxy");
+}
+
+#[test]
 fn each_store_has_the_original_size() {
     for (name, option, expected) in [
         ("replicated", "replicas", "3"),
         ("sharded", "shards", "3"),
-        ("sharded", "routing", "proxy"),
         ("sharded-replicated", "shards", "3"),
         ("sharded-replicated", "replicas", "3"),
         ("linearizable", "proxies", "1"),
@@ -45,16 +64,12 @@ fn each_store_has_its_place_in_the_original_consistency_spectrum() {
         Guarantee::CausalConsistency,
         Guarantee::Convergence,
     ];
-    for (name, title, expected) in [
-        ("local", "Local", Guarantee::Linearizability),
-        ("replicated", "Replicated", Guarantee::Convergence),
-        ("sharded", "Sharded", Guarantee::Linearizability),
-        (
-            "sharded-replicated",
-            "Sharded + replicated",
-            Guarantee::CausalConvergence,
-        ),
-        ("linearizable", "Linearizable", Guarantee::Linearizability),
+    for (name, expected) in [
+        ("local", Guarantee::Linearizability),
+        ("replicated", Guarantee::Convergence),
+        ("sharded", Guarantee::Linearizability),
+        ("sharded-replicated", Guarantee::CausalConvergence),
+        ("linearizable", Guarantee::Linearizability),
     ] {
         let store = catalog::built_in().get(name);
         let claims = store.config().claims();
@@ -62,13 +77,12 @@ fn each_store_has_its_place_in_the_original_consistency_spectrum() {
             .into_iter()
             .find(|level| claims.iter().any(|claim| claim.guarantee == *level));
 
-        assert_eq!(store.title, title);
         assert_eq!(strongest, Some(expected), "{name}");
     }
 }
 
 #[test]
-fn the_example_the_preset_and_the_page_run_the_store_of_the_command() {
+fn each_example_and_preset_has_the_configuration_of_its_store() {
     let catalog = catalog::built_in().with_plain_names();
     for (name, example) in [
         ("local", ClusterConfig::try_from(local::store())),

@@ -48,10 +48,10 @@ fn a_saved_run_fails_in_the_same_way_until_the_bug_is_fixed() {
     let replayed = without_sync().replay(&saved).check(Guarantee::Linearizability);
     assert_eq!(indented_lines(&replayed.unwrap_err()), indented_lines(&found));
 
-    // The fix changes the run, so nearby runs are tried, too.
+    // The fix changes the run, so 300 nearby runs are tried, too.
     let fixed = with_sync().replay(&saved).check(Guarantee::Linearizability).unwrap();
     assert_eq!(fixed.replayed, Some(Replayed::Nearby));
-    assert_eq!(fixed.runs, 301);
+    assert_eq!(fixed.runs, 1 + 300);
     assert_starts_with(&fixed.to_string(), "the run no longer happens as it was saved");
 
     // A weaker check doesn't change the run, so one replay is enough.
@@ -73,6 +73,7 @@ fn a_failure_is_one_page_with_pictures_of_each_step() {
     let store = KVSServer::<KeyValue, _, _>::new(Raft, RoundRobin).local_reads();
     let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
     cluster.cut([NodeId(0), NodeId(1)], [NodeId(2)]).unwrap();
+    // The value looks like HTML and like a placeholder, and the page must take it for neither.
     cluster.client("Alice").put("x", "<b>{steps}").unwrap();
     assert_eq!(cluster.client("Bob").at(NodeId(2)).get("x"), Ok(None));
 
@@ -80,7 +81,7 @@ fn a_failure_is_one_page_with_pictures_of_each_step() {
     let page = read_file_named_in(&report, ".html");
 
     let steps = report.lines().filter(|line| is_numbered(line)).count();
-    assert!(steps >= 3, "{report}");
+    assert!(steps >= 3, "too few steps: {report}");
     assert_eq!(page.matches("</li>").count(), steps);
     assert_eq!(page.matches("<section>").count(), steps);
     assert_eq!(page.matches("<svg").count(), 2 * steps);

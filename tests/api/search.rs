@@ -19,6 +19,8 @@ const ITERATES_HASH_SET: u8 = 7;
 const NEVER_COMMITS: u8 = 8;
 const NEVER_ELECTS: u8 = 9;
 
+const WRITES_BEFORE_COMPACTION: u32 = 128;
+
 #[derive(Clone, Debug, PartialEq)]
 struct Poll;
 
@@ -63,7 +65,7 @@ impl<const BUG: u8> Process for Single<BUG> {
         self.replies.insert(id, reply.clone());
         cx.reply(id, reply);
         self.writes += u32::from(op.is_write());
-        if BUG == LOSES_ALL_IN_COMPACTION && op.is_write() && self.writes == 128 {
+        if BUG == LOSES_ALL_IN_COMPACTION && op.is_write() && self.writes == WRITES_BEFORE_COMPACTION {
             self.data = KeyValue::default();
         }
     }
@@ -106,17 +108,17 @@ fn any_number_of_threads_gives_the_same_verdict() {
 }
 
 #[test]
-fn a_time_ends_the_search() {
+fn the_search_ends_at_its_limit_of_time_or_of_runs() {
     let search = hunt(&alone(servers::<RIGHT>())).without_faults().threads(1);
     assert_eq!(search.clone().time(Duration::ZERO).check_all().unwrap().runs, 1);
     assert_eq!(search.time(Duration::MAX).runs(3).check_all().unwrap().runs, 3);
 }
 
 #[test]
-fn a_long_run_reaches_the_compaction() {
+fn a_bug_that_needs_a_long_run_gets_a_short_report() {
     let result = hunt(&alone(servers::<LOSES_ALL_IN_COMPACTION>())).runs(250).check_all();
     let report = fails(result, "not linearizable", 170).to_string();
-    assert!(report.lines().count() < 50, "{report}");
+    assert!(report.lines().count() < 50, "too many lines: {report}");
 }
 
 #[test]

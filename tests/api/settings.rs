@@ -1,4 +1,4 @@
-//! Settings mean the same in any order.
+//! How settings combine: their order doesn't matter, and none silently undoes an earlier choice.
 
 use std::fmt::Debug;
 
@@ -32,14 +32,19 @@ impl Process for Eager {
     }
 }
 
-const SETTINGS: [(&str, &str); 13] = [
-    ("replicas", "5"),
+/// The name of an option, and its value.
+type Setting = (&'static str, &'static str);
+
+const NETWORK_AND_DISK_SETTINGS: [Setting; 6] = [
     ("latency-max", "90ms"),
     ("fifo", "on"),
     ("loss", "5%"),
     ("retries", "2"),
     ("retry-after", "2s"),
     ("sync-latency", "20ms"),
+];
+const PROTOCOL_SETTINGS: [Setting; 7] = [
+    ("replicas", "5"),
     ("journal", "on"),
     ("reads", "local"),
     ("ordering", "multi-paxos"),
@@ -48,17 +53,24 @@ const SETTINGS: [(&str, &str); 13] = [
     ("limits", "small"),
 ];
 
-fn check_orders<V>(backend: impl Backend<V>) {
-    check_orders_of(&KVSServer::new(backend, RoundRobin), |store, name, value| {
-        store.option(name, value)
-    });
+/// The configurations of one store: without settings, and with each ordered pair of settings that it accepts.
+struct Configs {
+    store: String,
+    plain: ClusterConfig,
+    by_pair: BTreeMap<[Setting; 2], ClusterConfig>,
 }
 
-fn check_orders_of<S: Clone + Debug>(plain: &S, set: impl Fn(S, &str, &str) -> S)
+fn configs<V>(backend: impl Backend<V>) -> Configs {
+    configs_of(&KVSServer::new(backend, RoundRobin), |store, name, value| {
+        store.option(name, value)
+    })
+}
+
+fn configs_of<S: Clone + Debug>(plain: &S, set: impl Fn(S, &str, &str) -> S) -> Configs
 where
     ClusterConfig: TryFrom<S>,
 {
-    let build = |settings: &[(&str, &str)]| {
+    let build = |settings: &[Setting]| {
         let store = settings
             .iter()
             .fold(plain.clone(), |store, (name, value)| set(store, name, value));
@@ -67,44 +79,73 @@ where
             ..store
         })
     };
-    let routing = build(&[]).unwrap().routing;
 
-    for a in SETTINGS {
-        for b in SETTINGS {
-            let Some(store) = build(&[a, b]) else { continue };
-            assert!(
-                build(&[b, a]).is_none_or(|reversed| reversed == store),
-                "{plain:?}: {a:?}, {b:?}"
-            );
-            assert_eq!(store.routing, routing, "{plain:?}: {a:?}, {b:?}");
+    let settings = [&NETWORK_AND_DISK_SETTINGS[..], &PROTOCOL_SETTINGS].concat();
+    let mut by_pair = BTreeMap::new();
+    for &a in &settings {
+        for &b in &settings {
+            if let Some(config) = build(&[a, b]) {
+                by_pair.insert([a, b], config);
+            }
+        }
+    }
+    Configs {
+        store: format!("{plain:?}"),
+        plain: build(&[]).unwrap(),
+        by_pair,
+    }
+}
+
+fn configs_of_each_store() -> Vec<Configs> {
+    vec![
+        configs_of(&Servers::<Eager>::new(3).routing(RoundRobin), |store, name, value| {
+            store.option(name, value)
+        }),
+        configs(Local),
+        configs(FlatFile),
+        configs(Abd),
+        configs::<Siblings>(Gossip::causal()),
+        configs::<KeyValue>(Raft),
+        configs::<KeyValue>(MultiPaxos),
+        configs::<KeyValue>(Rabia),
+        configs::<KeyValue>(Chain),
+        configs(Sharded::new(2, Local)),
+        configs::<LastWriteWins>(Sharded::new(2, Gossip::default())),
+        configs::<KeyValue>(Sharded::new(2, Raft)),
+        configs::<KeyValue>(Sharded::new(2, Chain)),
+    ]
+}
+
+#[test]
+fn any_order_of_settings_gives_the_same_store_or_an_error() {
+    for Configs { store, by_pair, .. } in configs_of_each_store() {
+        let mut compared = 0;
+        for (&[a, b], config) in &by_pair {
+            if a != b
+                && let Some(reversed) = by_pair.get(&[b, a])
+            {
+                assert_eq!(config, reversed, "{store}: {a:?}, {b:?}");
+                compared += 1;
+            }
+        }
+        assert_ne!(compared, 0, "{store} accepts no pair in both orders");
+    }
+}
+
+#[test]
+fn settings_keep_the_routing() {
+    for Configs { store, plain, by_pair } in configs_of_each_store() {
+        assert!(!by_pair.is_empty(), "{store} accepts no pair");
+        for (pair, config) in by_pair {
+            assert_eq!(config.routing, plain.routing, "{store}: {pair:?}");
         }
     }
 }
 
 #[test]
-fn any_order_of_settings_gives_the_same_store_or_an_error() {
-    check_orders_of(&Servers::<Eager>::new(3).routing(RoundRobin), |store, name, value| {
-        store.option(name, value)
-    });
-    check_orders(Local);
-    check_orders(FlatFile);
-    check_orders(Abd);
-    check_orders::<Siblings>(Gossip::causal());
-    check_orders::<KeyValue>(Raft);
-    check_orders::<KeyValue>(MultiPaxos);
-    check_orders::<KeyValue>(Rabia);
-    check_orders::<KeyValue>(Chain);
-    check_orders(Sharded::new(2, Local));
-    check_orders::<LastWriteWins>(Sharded::new(2, Gossip::default()));
-    check_orders::<KeyValue>(Sharded::new(2, Raft));
-    check_orders::<KeyValue>(Sharded::new(2, Chain));
-}
-
-#[test]
-fn process_keeps_its_servers_whatever_else_is_set() {
+fn network_and_disk_settings_keep_the_number_of_servers() {
     let three = Servers::<Eager>::new(3);
-    let network_and_disk_settings = &SETTINGS[1..7];
-    for (name, value) in network_and_disk_settings {
+    for (name, value) in NETWORK_AND_DISK_SETTINGS {
         for (store, servers) in [(three.clone(), 3), (three.clone().replicas(5), 5)] {
             let store = store.option(name, value);
             assert_eq!(
@@ -121,11 +162,11 @@ fn bug_of_replication_is_found_after_the_latency_is_set() {
     let store = Servers::<Eager>::new(3)
         .replicas(3)
         .latency(Duration::from_millis(5), Duration::from_millis(50));
-    fails(
-        hunt(&store).without(Fault::Crash).check(Guarantee::Linearizability),
-        "not linearizable",
-        6,
-    );
+
+    let result = hunt(&store).without(Fault::Crash).check(Guarantee::Linearizability);
+
+    let inputs_max = 6;
+    fails(result, "not linearizable", inputs_max);
 }
 
 #[test]

@@ -6,9 +6,10 @@ use kvs_zoo::prelude::*;
 use kvs_zoo::values::Causal;
 use kvs_zoo::{Hunt, Testable};
 
-use crate::{fails, passes};
+use crate::{fails, invalid, passes};
 
 const KEYS: [&str; 8] = ["a", "b", "c", "d", "e", "f", "g", "h"];
+const NO_KEYS: [&str; 0] = [];
 
 /// The first server of each shard answers all requests, from its disk. The others refuse.
 #[derive(Clone, Debug)]
@@ -66,8 +67,8 @@ fn each_key_of_a_fixed_shard_is_in_that_shard_only_wherever_the_client_asks() {
         cluster.settle().unwrap();
         let at_a = keys_at(&cluster, "A1");
         let at_b = keys_at(&cluster, "B1");
-        assert!(!at_a.is_empty());
-        assert!(!at_b.is_empty());
+        assert!(!at_a.is_empty(), "shard A has no key");
+        assert!(!at_b.is_empty(), "shard B has no key");
         assert_eq!(at_a.len() + at_b.len(), KEYS.len(), "{at_a:?}, {at_b:?}");
 
         for key in KEYS {
@@ -76,7 +77,9 @@ fn each_key_of_a_fixed_shard_is_in_that_shard_only_wherever_the_client_asks() {
                 Ok(Some(format!("value-of-{key}")))
             );
         }
-        assert!(matches!(cluster.leave(NodeId(0)), Err(Error::Invalid(_))));
+
+        // The shards are fixed, so no key can move later.
+        invalid(cluster.leave(NodeId(0)));
     }
 
     check(&KVSServer::new(Sharded::new(2, Abd), Sticky));
@@ -89,8 +92,13 @@ fn fixed_shards_keep_the_guarantee_of_their_backend() {
     passes(check(hunt(&KVSServer::new(Sharded::new(2, Abd), RoundRobin))));
     passes(check(hunt(&KVSServer::new(Sharded::new(2, FlatFile), Sticky))));
     passes(check(hunt(&Servers::<First<true>>::new(1).shards(3))));
+}
+
+#[test]
+fn bug_of_a_backend_is_found_in_its_shards() {
     let forgetful = Servers::<First<false>>::new(1).shards(3);
-    fails(check(hunt(&forgetful)), "not linearizable", 5);
+    let result = hunt(&forgetful).runs(60).check(Guarantee::Linearizability);
+    fails(result, "not linearizable", 5);
 }
 
 #[test]
@@ -101,7 +109,7 @@ fn shards_of_the_causal_store_join_and_leave() {
         cluster.client("Alice").put(key, &format!("value-of-{key}")).unwrap();
     }
     cluster.settle().unwrap();
-    assert!(keys_at(&cluster, "CR1").is_empty());
+    assert_eq!(keys_at(&cluster, "CR1"), NO_KEYS);
     assert!(!keys_at(&cluster, "A1").is_empty());
 
     for server in ["CR1", "CR2"] {
@@ -112,7 +120,7 @@ fn shards_of_the_causal_store_join_and_leave() {
     }
     cluster.settle().unwrap();
 
-    assert!(keys_at(&cluster, "A1").is_empty());
+    assert_eq!(keys_at(&cluster, "A1"), NO_KEYS);
     assert!(!keys_at(&cluster, "CR1").is_empty());
     for key in KEYS {
         assert_eq!(cluster.client("Bob").get(key), Ok(Some(format!("value-of-{key}"))));
@@ -135,10 +143,7 @@ fn named_store_has_the_options_that_were_set_as_its_defaults() {
 fn store_with_an_invalid_name_is_refused() {
     let server = KVSServer::new(Sharded::new(2, Abd), Sticky).replicas(5);
 
-    assert!(matches!(
-        server.into_store(StoreInfo::named("Big ABD")),
-        Err(Error::Invalid(_))
-    ));
+    invalid(server.into_store(StoreInfo::named("Big ABD")));
 }
 
 #[test]

@@ -143,10 +143,11 @@ fn subscribers_hear_of_a_write_when_all_servers_have_it() -> Result<(), Error> {
 
         cluster.heal()?;
         cluster.run_for(Duration::from_secs(2))?;
-        assert!(matches!(
-            cluster.client("Bob").notifications()?[..],
-            [Notice::Queued(Queued::Change(_))]
-        ));
+        let notices = cluster.client("Bob").notifications()?;
+        assert!(
+            matches!(notices[..], [Notice::Queued(Queued::Change(_))]),
+            "{subscribed}: {notices:?}"
+        );
         Ok(())
     }
 
@@ -182,7 +183,7 @@ fn values_expire_in_every_read_mode() -> Result<(), Error> {
 }
 
 #[test]
-fn snapshot_restores_a_store() -> Result<(), Error> {
+fn snapshot_restores_a_store_unless_it_is_damaged() -> Result<(), Error> {
     let mut cluster = cluster(Raft);
     cluster.client("Alice").put("x", "1")?;
     cluster.settle()?;

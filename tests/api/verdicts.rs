@@ -111,7 +111,10 @@ fn shrinking_keeps_the_panic_that_the_run_had() {
         .filter_map(reason)
         .filter(|reason| reason.contains("too many writes"))
         .count();
-    assert!(with_four_writes >= 10, "{with_four_writes}");
+    assert!(
+        with_four_writes >= 10,
+        "too few runs kept their panic: {with_four_writes}"
+    );
 }
 
 #[test]

@@ -4,25 +4,32 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use crate::{MUTANT, assert_same, editable_stores, edited, panic_of, run, schemata};
 
+/// The runs of each listing with all its rules. The runs without a rule take the next seeds.
+const SEEDS: u64 = 12;
+
 #[test]
 fn each_listing_runs_as_it_does_compiled_also_with_each_rule_off() {
     let editable = editable_stores();
-    assert_eq!(editable.len(), 12);
+    assert_eq!(editable.len(), 12, "the number of stores with a listing");
 
     for store in &editable {
         let text = edited(store.name(), |_| {});
-        for seed in 0..12 {
-            assert_same(&run(&text, seed), &run(store, seed), store.name());
+        for seed in 0..SEEDS {
+            assert_same(
+                &run(&text, seed),
+                &run(store, seed),
+                &format!("{}, seed {seed}", store.name()),
+            );
         }
 
         let options = store.protocol.specs();
         let rules = options.iter().filter(|option| option.mark.is_some());
-        for (rule, seed) in rules.zip(12..) {
+        for (rule, seed) in rules.zip(SEEDS..) {
             let [one, other] = [text.clone(), store.clone()].map(|mut store| {
                 store.set(rule.name, "off").unwrap();
                 run(&store, seed)
             });
-            assert_same(&one, &other, rule.name);
+            assert_same(&one, &other, &format!("{} without {}", store.name(), rule.name));
         }
     }
 }

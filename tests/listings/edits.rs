@@ -32,7 +32,7 @@ fn a_step_that_would_panic_or_hang_fails_the_run_at_its_line() {
     ] {
         let violation = run(&raft_with(&[(SET_HEARTBEAT, code)]), 1).violation;
 
-        let sentence = panic_of(violation.as_ref()).unwrap();
+        let sentence = panic_of(violation.as_ref()).unwrap_or_else(|| panic!("`{code}` ends with {violation:?}"));
         assert!(sentence.contains(words), "{sentence}");
         assert_eq!(line_in(sentence), Some(line), "{sentence}");
     }
@@ -76,7 +76,10 @@ fn new_fields_and_messages_leave_the_checks_in_force() {
 
     store.set("majority-elects", "off").unwrap();
     let mut violations = (0..100).filter_map(|seed| run(&store, seed).violation);
-    assert!(violations.any(|violation| violation.name() == "election safety"));
+    assert!(
+        violations.any(|violation| violation.name() == "election safety"),
+        "no run breaks election safety"
+    );
 }
 
 #[test]
@@ -113,14 +116,18 @@ fn a_stray_sign_in_the_process_is_an_error_and_no_endless_loop() {
 #[test]
 fn a_listing_with_a_piece_cut_out_is_checked_without_a_panic() {
     let raft = listing(&raft_with(&[])).unwrap();
+    let longest = 30;
     // Trying every position would take too long.
-    let starts = (0..raft.text.len() - 30).step_by(41);
-    let lengths = [1, 2, 5, 30].into_iter().cycle();
+    let starts = (0..raft.text.len() - longest).step_by(41);
+    let lengths = [1, 2, 5, longest].into_iter().cycle();
 
     for (start, length) in starts.zip(lengths) {
         let text = [&raft.text[..start], &raft.text[start + length..]].concat();
         if let Err(error) = raft.check(&text) {
-            assert!((1..=text.lines().count()).contains(&(error.line as usize)), "{error}");
+            assert!(
+                (1..=text.lines().count()).contains(&(error.line as usize)),
+                "without {length} bytes at {start}: {error}"
+            );
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The leader with followers is right if it waits for all of them, and then any crash stops it.
+//! What a leader with followers guarantees, depending on how many of them it waits for.
 
 use kvs_book::copies::{Copies, server};
 use kvs_zoo::prelude::*;

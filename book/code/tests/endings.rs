@@ -8,6 +8,9 @@ use kvs_sim::schedule::Schedule;
 
 use crate::scenes::{scenes_with, text_of};
 
+const DETOUR_MOVES: usize = 8;
+const ATTACKS_PER_SCENE: usize = 4;
+
 fn open(text: &str) -> Attempt {
     let schedule = Schedule::parse(text, crate::library().catalog()).unwrap();
     let mut attempt = Attempt::new(Puzzle::new(&schedule).unwrap().unwrap().into());
@@ -21,7 +24,7 @@ fn attack(attempt: &Attempt) -> Vec<Move> {
 
 /// Makes a few random moves that leave a way to win, and then follows the hints.
 fn win_with_detour(attempt: &mut Attempt, random: &mut Stream) {
-    for _ in 0..8 {
+    for _ in 0..DETOUR_MOVES {
         let mut actions: Vec<MoveInput> = attempt.offers().into_iter().map(|offer| offer.action).collect();
         actions.extend(attempt.inbox().into_iter().map(|message| MoveInput::Message(Fate::Deliver, message.name)));
         if !actions.is_empty() {
@@ -49,7 +52,7 @@ fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone()
     let scenes = scenes_with("finish");
     let mut other_attacks = 0;
     for (name, text) in &scenes {
-        for _ in 0..4 {
+        for _ in 0..ATTACKS_PER_SCENE {
             let mut attempt = open(text);
             win_with_detour(&mut attempt, &mut random);
             let moves = attack(&attempt);
@@ -73,7 +76,10 @@ fn other_attacks_than_the_authors_get_an_ending_and_can_be_restored_and_undone()
             assert_eq!(attack(&attempt), moves[..own - 1], "{name}");
         }
     }
-    assert!(other_attacks >= 2 * scenes.len(), "only {other_attacks} attacks differ from the author's");
+    assert!(
+        other_attacks >= ATTACKS_PER_SCENE / 2 * scenes.len(),
+        "only {other_attacks} attacks differ from the author's"
+    );
 }
 
 #[test]
@@ -93,7 +99,7 @@ fn the_ending_goes_and_comes_with_the_switch() {
 }
 
 #[test]
-fn only_one_request_can_finish_and_only_a_puzzle() {
+fn only_one_request_can_finish() {
     let text = text_of("raft/who_may_lead");
     for wrong in ["finish", "finish crash Lima", "finish get a expect none", "finish get a\nfinish get b"] {
         assert!(
@@ -101,5 +107,9 @@ fn only_one_request_can_finish_and_only_a_puzzle() {
             "{wrong}"
         );
     }
+}
+
+#[test]
+fn only_a_puzzle_can_have_an_ending() {
     assert!(Schedule::parse("zoo small-raft\nfinish get seat\nrun 1s", crate::library().catalog()).is_err());
 }

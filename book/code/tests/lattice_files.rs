@@ -48,7 +48,8 @@ fn a_set_that_forgets_removals_after_a_while_fails() {
     let store = load_store("forgetful_set.rs", text, crate::library()).unwrap();
     let search =
         Search { runs: 500, shrinking: Shrinking::Off, ..Search::new(store.config(), CheckTarget::Claims, &[]) };
-    assert!(matches!(search.run(&mut |_| true), SearchVerdict::Failed { .. }));
+    let verdict = search.run(&mut |_| true);
+    assert!(matches!(verdict, SearchVerdict::Failed { .. }), "{verdict:?}");
 }
 
 #[test]

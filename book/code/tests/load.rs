@@ -121,6 +121,6 @@ fn a_budget_gives_up_on_most_of_a_burst() {
     assert_says("load.md", "A tight budget would have given up on most of this crowd");
     let history = run("replicas=2 retry-after=10s", &(traffic(20_000, "30ms") + "open-traffic off\nrun 12s"));
     let served = latencies(&history, Time::ZERO).len();
-    assert!(served > 0, "{served}");
-    assert!(2 * served < history.operations().len(), "{served}");
+    assert!(served > 0, "nobody is served");
+    assert!(2 * served < history.operations().len(), "{served} of {} are served", history.operations().len());
 }

@@ -17,19 +17,24 @@ fn the_lock_runs_on_raft_and_on_paxos() {
 
 #[test]
 fn a_time_that_is_an_hour_ahead_ends_a_lease_and_blocks_the_lock() {
+    const HOUR_MS: u64 = 3_600_000;
     let mut lock = Lock::default();
     let mut acquire = |ms| lock.apply_command(&Acquire(Time::ZERO + Span::from_ms(ms)));
 
     assert_eq!(acquire(0), Some(1));
     assert_eq!(acquire(100), None);
-    assert_eq!(acquire(3_600_200), Some(2), "the wrong time ends the lease");
-    assert_eq!(acquire(3_600_000), None, "an hour later, the lock is still taken");
-    assert_eq!(acquire(3_602_000), Some(3));
+    assert_eq!(acquire(HOUR_MS + 200), Some(2), "the wrong time ends the lease");
+    assert_eq!(acquire(HOUR_MS), None, "an hour later, the lock is still taken");
+    assert_eq!(acquire(HOUR_MS + 2_000), Some(3), "the lease of 1 s has ended");
 }
 
 #[test]
-fn only_the_check_of_tokens_keeps_a_former_holder_out_whatever_the_clocks_say() {
+fn the_check_of_tokens_keeps_a_former_holder_out_whatever_the_clocks_say() {
     hunt(&server()).runs(50).check_invariants().unwrap();
+}
+
+#[test]
+fn without_the_check_of_tokens_a_former_holder_gets_in() {
     let error = hunt(&server().option("check-tokens", "off")).check_invariants().unwrap_err();
     assert!(error.failure().unwrap().reason().contains("was accepted after"), "{error}");
 }

@@ -1,9 +1,8 @@
-//! The single server is right with all its rules, and wrong without any one of them.
+//! The single server is right with all its rules, and wrong without any one of them or with a faulty disk.
 
 use kvs_book::one_server::{OneServer, Rule, server, server_with_cas};
 use kvs_process::options::SafetyRule;
 use kvs_sim::{History, Operation, explore};
-use kvs_zoo::Hunt;
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::KVStoreError;
 
@@ -14,7 +13,7 @@ fn the_last_scene_passes_until_a_rule_is_switched_off() {
     assert_says("one-server.md", "With all six rules on, the search finds no failure in 1,000 runs.");
     assert_eq!(failing_run("one_server/all_rules", &[]), None);
     for rule in ["repeat-reply", "ignore-old-ids", "recover-ids", "cut-torn-end"] {
-        assert!(failing_run("one_server/all_rules", &[rule]).is_some(), "{rule}");
+        assert!(failing_run("one_server/all_rules", &[rule]).is_some(), "no run fails without {rule}");
     }
 }
 
@@ -36,17 +35,21 @@ fn the_search_finds_each_missing_rule() {
 }
 
 #[test]
-fn the_search_tears_writes_and_says_so_unless_their_fate_is_fixed() {
+fn the_search_tears_writes_and_reports_a_run_that_replays() {
     let store = server().option("cut-torn-end", "off");
-    let check = |hunt: Hunt| hunt.check(Guarantee::Linearizability);
-    let error = check(hunt(&store)).unwrap_err();
+    let error = hunt(&store).check(Guarantee::Linearizability).unwrap_err();
     assert!(error.to_string().contains("The search chose `crash-fate="), "{error}");
 
     let saved = error.failure().unwrap().saved_run().unwrap();
-    assert!(matches!(check(hunt(&store).replay(saved)), Err(Error::Failed(_))));
+    let result = hunt(&store).replay(saved).check(Guarantee::Linearizability);
+    assert!(matches!(result, Err(Error::Failed(_))), "{result:?}");
+}
 
-    check(hunt(&store).without_varied_options()).unwrap();
-    check(hunt(&store.option("crash-fate", "dropped"))).unwrap();
+#[test]
+fn the_search_tears_no_writes_if_their_fate_is_fixed() {
+    let store = server().option("cut-torn-end", "off");
+    hunt(&store).without_varied_options().check(Guarantee::Linearizability).unwrap();
+    hunt(&store.option("crash-fate", "dropped")).check(Guarantee::Linearizability).unwrap();
 }
 
 #[test]
@@ -71,9 +74,14 @@ fn only_the_first_of_two_equal_compare_and_sets_succeeds() {
 }
 
 #[test]
-fn compare_and_set_is_linearizable_unless_a_retry_is_executed_again() {
+fn compare_and_set_is_linearizable() {
     let store = server_with_cas().option("crash-fate", "torn").option("sync-latency", "200ms");
     hunt(&store).runs(60).check(Guarantee::Linearizability).unwrap();
+}
+
+#[test]
+fn a_compare_and_set_that_is_executed_again_breaks_it() {
+    let store = server_with_cas().option("crash-fate", "torn").option("sync-latency", "200ms");
     let result = hunt(&store.option("repeat-reply", "off")).check(Guarantee::Linearizability);
     assert!(matches!(result, Err(Error::Failed(_))), "{result:?}");
 }
@@ -85,7 +93,7 @@ fn only_a_store_that_takes_compare_and_set_gets_it_from_the_search() {
         let is_cas = |operation: &Operation| matches!(operation.op(), KVSOperation::Cas(..)) && operation.is_answered();
         let has_cas = |seed| {
             let mut history = History::default();
-            assert!(search.run_with_observer(seed, &mut history).is_none());
+            assert!(search.run_with_observer(seed, &mut history).is_none(), "seed {seed} fails");
             history.operations().iter().any(is_cas)
         };
         assert_eq!((1..=5).any(has_cas), takes_it);

@@ -1,4 +1,4 @@
-//! The small Paxos is right with all its rules, and the chapter shows all of it.
+//! The small Paxos is right with all its rules, and the search finds most missing ones.
 
 use kvs_book::paxos::{Rule, server, store};
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
@@ -23,7 +23,7 @@ fn any_two_servers_go_on_and_the_seat_stays_sold() {
     cluster.client("Alice").at(NodeId(0)).put("seat", "Alice").unwrap();
     for (down, up) in [(NodeId(0), NodeId(1)), (NodeId(1), NodeId(2)), (NodeId(2), NodeId(0))] {
         cluster.crash(down).unwrap();
-        assert!(cluster.client("Bob").at(up).put("seat", "Bob").is_err());
+        assert!(cluster.client("Bob").at(up).put("seat", "Bob").is_err(), "sold twice without {down}");
         assert_eq!(cluster.client("Bob").at(up).get("seat").unwrap().as_deref(), Some("Alice"), "without {down}");
         cluster.restart(down).unwrap();
     }
@@ -40,8 +40,10 @@ fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
     let mut config = store().unwrap().config();
     config.set("accepting-promises", "off").unwrap();
     let search = RandomRuns::new(config);
+    let known_seed = 79;
     let found =
-        crate::known_seed::find_from("accepting-promises", 79, 1..=1_000, |seed| search.tiny_runs(seed)).unwrap();
+        crate::known_seed::find_from("accepting-promises", known_seed, 1..=1_000, |seed| search.tiny_runs(seed))
+            .unwrap();
     // The run may have gone on from the states of others, but its recording is complete.
     assert_eq!(first_violation(&found.recording, found.at, true).unwrap().violation, found.violation);
 }
@@ -66,5 +68,5 @@ fn the_search_soon_finds_most_missing_rules() {
         (1..=100).any(|seed| search.run(seed).is_some())
     };
     let found: Vec<_> = Rule::OPTIONS.iter().map(|rule| rule.name).filter(|rule| is_found(rule)).collect();
-    assert!(2 * found.len() > Rule::OPTIONS.len(), "{found:?}");
+    assert!(2 * found.len() > Rule::OPTIONS.len(), "too few rules are found: {found:?}");
 }

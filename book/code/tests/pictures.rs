@@ -25,9 +25,9 @@ fn a_refused_write_does_not_give_its_color_to_a_value() {
     let drawing = draw(Figure::Time, &player, &FigureOptions::new(780.0, 290.0));
     let hue_of = |words: &str| {
         let mut parts = drawing.root.children.iter().flat_map(|layer| &layer.children);
-        let text = parts.find(|part| part.text.replace(' ', "") == words).unwrap();
+        let text = parts.find(|part| part.text.replace(' ', "") == words).expect(words);
         let (_, classes) = text.attributes.iter().find(|(name, _)| name == "class").unwrap();
-        classes.split(' ').find(|class| class.starts_with("f-hue")).unwrap()
+        classes.split(' ').find(|class| class.starts_with("f-hue")).expect(classes)
     };
 
     assert_eq!(hue_of("count=6"), hue_of("Alice"));
@@ -42,7 +42,7 @@ fn screen_readers_get_all_siblings_of_a_server() {
 
     let stage = to_bare_svg(&player, &StageOptions::default(), 1_000.0, 370.0);
 
-    let label = stage.split('"').find(|text| text.starts_with("Berlin, ")).unwrap();
+    let label = stage.split('"').find(|text| text.starts_with("Berlin, ")).expect(&stage);
     assert!(label.contains("milk"), "{label}");
     assert!(label.contains("eggs"), "{label}");
 }
@@ -57,7 +57,7 @@ fn a_question_that_a_proposer_sends_to_itself_is_not_counted_as_an_answer() {
     player.set_follows_requests(true);
     let path = player.follow_last_call(player.now()).unwrap();
 
-    assert!(path.steps.iter().any(|step| step.from == step.to));
+    assert!(path.steps.iter().any(|step| step.from == step.to), "no server asks itself: {:#?}", path.steps);
     let counts: Vec<usize> = path.steps.iter().filter_map(|step| Some(step.answers?.received)).collect();
     assert_eq!(counts, [2, 2], "each phase needs two of three");
 }

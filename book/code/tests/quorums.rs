@@ -5,8 +5,10 @@ use kvs_zoo::prelude::*;
 
 use crate::claims::{assert_says, failing_run};
 
-fn is_broken(store: &Servers<SmallQuorums>) -> bool {
-    matches!(hunt(store).runs(2_000).check(Guarantee::Linearizability), Err(Error::Failed(_)))
+#[track_caller]
+fn assert_broken(store: &Servers<SmallQuorums>) {
+    let result = hunt(store).runs(2_000).check(Guarantee::Linearizability);
+    assert!(matches!(result, Err(Error::Failed(_))), "{store:?}: {result:?}");
 }
 
 #[test]
@@ -19,31 +21,34 @@ fn it_is_linearizable_if_quorums_overlap() {
 
 #[test]
 fn it_is_not_linearizable_if_quorums_do_not_overlap() {
-    assert!(is_broken(&server().option("r", 1)));
+    assert_broken(&server().option("r", 1));
 }
 
 #[test]
 fn the_search_finds_each_missing_rule() {
     for rule in ["count-versions", "ask-first", "break-ties"] {
-        assert!(is_broken(&server().option(rule, "off")), "{rule}");
+        assert_broken(&server().option(rule, "off"));
     }
-    assert!(is_broken(&server().option("r", 1).option("w", 3).option("write-back-reads", "off")));
+    assert_broken(&server().option("r", 1).option("w", 3).option("write-back-reads", "off"));
 }
 
 #[test]
-fn the_last_scene_passes_and_is_slow_to_find_a_missing_write_back() {
+fn the_last_scene_passes() {
     assert_says("quorums.md", "The search finds no failure in 1,000 runs.");
     assert_eq!(failing_run("quorums/all_rules", &[]), None);
+}
 
+#[test]
+fn the_last_scene_is_slow_to_find_a_missing_write_back() {
     assert_says("quorums.md", "\"A read writes back\", more than a hundred runs pass before one fails");
-    let run = failing_run("quorums/all_rules", &["write-back-reads"]);
-    assert!(matches!(run, Some(102..)), "{run:?}");
+    let passed = failing_run("quorums/all_rules", &["write-back-reads"]).expect("a failure") - 1;
+    assert!(passed > 100, "only {passed} runs pass");
 }
 
 #[test]
 fn reading_from_all_replicas_replaces_only_the_write_back() {
     let store = server().option("r", 3).option("read-repair", "off").option("write-back-reads", "off");
-    assert!(is_broken(&store.clone().option("count-versions", "off").option("ask-first", "off")));
+    assert_broken(&store.clone().option("count-versions", "off").option("ask-first", "off"));
     hunt(&store).runs(200).check(Guarantee::Linearizability).unwrap();
 }
 
@@ -52,13 +57,13 @@ fn the_search_of_the_page_finds_a_slow_clock() {
     let mut config = kvs_book::quorums::store().unwrap().config();
     config.set("count-versions", "off").unwrap();
     let search = kvs_sim::explore::RandomRuns::new(config);
-    assert!((1..=300).any(|seed| search.run(seed).is_some()));
+    assert!((1..=300).any(|seed| search.run(seed).is_some()), "no run fails");
 }
 
 #[test]
 fn it_does_not_survive_a_lost_disk() {
     let result = hunt(&server()).runs(2_000).with(Fault::Wipe).check(Guarantee::Linearizability);
-    assert!(matches!(result, Err(Error::Failed(_))));
+    assert!(matches!(result, Err(Error::Failed(_))), "{result:?}");
 }
 
 #[test]

@@ -19,14 +19,15 @@ fn it_is_linearizable() {
 
 #[test]
 fn clients_find_a_new_leader() {
+    const ATTEMPTS: u32 = 6;
     let mut cluster = Cluster::new(&server(), Seed(1)).unwrap();
-    let put = |cluster: &mut Cluster<KeyValue, _>| (0..6).any(|_| cluster.client("Alice").put("x", "1").is_ok());
+    let put = |cluster: &mut Cluster<KeyValue, _>| (0..ATTEMPTS).any(|_| cluster.client("Alice").put("x", "1").is_ok());
     cluster.run_for(Duration::from_secs(2)).unwrap();
     for server in [NodeId(0), NodeId(1), NodeId(2)] {
-        assert!(put(&mut cluster));
+        assert!(put(&mut cluster), "no write succeeds before {server} crashes");
         cluster.crash(server).unwrap();
         cluster.run_for(Duration::from_secs(2)).unwrap();
-        assert!(put(&mut cluster), "without {server}");
+        assert!(put(&mut cluster), "no write succeeds without {server}");
         cluster.restart(server).unwrap();
     }
 }

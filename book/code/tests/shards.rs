@@ -39,7 +39,7 @@ fn is_found(rule: &str, runs: u64) -> bool {
 #[test]
 fn the_search_finds_each_missing_rule() {
     for rule in Rule::OPTIONS {
-        assert!(is_found(rule.name, 300), "{}", rule.name);
+        assert!(is_found(rule.name, 300), "no run fails without {}", rule.name);
     }
 }
 
@@ -100,7 +100,14 @@ fn the_ring_places_keys_as_the_built_in_store_does() {
 fn keys_move_only_to_the_server_that_joins() {
     let before = ring(3, 3);
     let after = ring(4, 3);
-    assert!(keys().all(|key| [before.server_of(&key), NodeId(3)].contains(&after.server_of(&key))));
+    let newcomer = NodeId(3);
+
+    let moved: Vec<String> = keys().filter(|key| before.server_of(key) != after.server_of(key)).collect();
+
+    assert!(!moved.is_empty(), "no key moves");
+    for key in moved {
+        assert_eq!(after.server_of(&key), newcomer, "{key}");
+    }
 }
 
 #[test]

@@ -7,14 +7,9 @@ mod dynamo;
 #[path = "../../../kvs-lesson/templates/followers.rs"]
 mod followers;
 
-use kvs_zoo::Summary;
 use kvs_zoo::prelude::*;
 
 use crate::effort::effort;
-
-fn fails(result: &Result<Summary, Error>) -> bool {
-    matches!(result, Err(Error::Failed(_)))
-}
 
 #[test]
 fn followers_keep_their_claims() {
@@ -28,9 +23,15 @@ fn followers_keep_their_claims() {
 }
 
 #[test]
-fn followers_lag_and_a_failover_loses_writes() {
-    assert!(fails(&hunt(&followers::server()).check(Guarantee::ReadYourWrites)));
-    assert!(fails(&hunt(&followers::server().option("failover", "on")).check(Guarantee::Durability)));
+fn followers_lag() {
+    let result = hunt(&followers::server()).check(Guarantee::ReadYourWrites);
+    assert!(matches!(result, Err(Error::Failed(_))), "{result:?}");
+}
+
+#[test]
+fn a_failover_loses_writes() {
+    let result = hunt(&followers::server().option("failover", "on")).check(Guarantee::Durability);
+    assert!(matches!(result, Err(Error::Failed(_))), "{result:?}");
 }
 
 /// The follower loses the leader's heartbeats a moment before those of the other follower. That is no majority.
@@ -80,6 +81,7 @@ fn dynamo_needs_strict_quorums_that_overlap_and_is_never_linearizable() {
         // A wrong clock would break each of these, whatever the quorums are. A client that stays at one replica always
         // reads its own writes.
         let search = hunt(&store).runs(1_000).without(Fault::Skew).without(Fault::Drift).with(Fault::Roaming);
-        assert!(fails(&search.check(goal)), "{store:?} keeps {goal:?}");
+        let result = search.check(goal);
+        assert!(matches!(result, Err(Error::Failed(_))), "{goal:?} of {store:?}: {result:?}");
     }
 }

@@ -14,13 +14,17 @@ fn the_last_scene_passes_until_a_rule_is_switched_off() {
     assert_says("time.md", "With dots and causal delivery, the search finds no failure in 1,000 runs.");
     assert_eq!(failing_run("time/all_rules", &[]), None);
     for rule in ["dots", "causal-delivery"] {
-        assert!(failing_run("time/all_rules", &[rule]).is_some(), "{rule}");
+        assert!(failing_run("time/all_rules", &[rule]).is_some(), "no run fails without {rule}");
     }
 }
 
 #[test]
 fn it_keeps_its_invariants_and_converges() {
     hunt(&server()).runs(30).check(Guarantee::Convergence).unwrap();
+}
+
+#[test]
+fn clients_that_stay_get_session_guarantees() {
     for guarantee in [Guarantee::ReadYourWrites, Guarantee::MonotonicReads] {
         hunt(&server()).runs(30).without(Fault::Roaming).check(guarantee).unwrap();
     }
@@ -64,7 +68,7 @@ fn exactly_the_writes_stay_that_no_later_writer_had_seen() {
         }
         text += "heal\nrun 2s\nC1: get k -> S1\nrun 1s\n";
         let outcome = Schedule::parse(&text, crate::library().catalog()).unwrap().run(&mut ());
-        assert!(outcome.failure.is_none());
+        assert_eq!(outcome.failure, None, "{text}");
 
         let mut unseen = BTreeSet::new();
         let mut last_read = BTreeSet::new();
@@ -86,7 +90,7 @@ fn exactly_the_writes_stay_that_no_later_writer_had_seen() {
 
 /// The checker lets a write replace all that happened before it, also through other keys. So this needs one winner.
 #[test]
-fn with_causal_delivery_clients_that_stay_see_causes_first() {
+fn with_causal_delivery_only_clients_that_stay_see_causes_first() {
     let mut config = store().unwrap().config();
     config.set("dots", "off").unwrap();
     config.set("vector-clocks", "off").unwrap();
@@ -97,5 +101,5 @@ fn with_causal_delivery_clients_that_stay_see_causes_first() {
     };
     let staying = explore::RandomRuns { faults: roaming.faults.without(&[Fault::Roaming]), ..roaming.clone() };
     assert_eq!((1..=30).find_map(|seed| staying.run(seed)).map(|found| found.summary()), None);
-    assert!((1..=30).any(|seed| roaming.run(seed).is_some()));
+    assert!((1..=30).any(|seed| roaming.run(seed).is_some()), "no run with roaming clients fails");
 }

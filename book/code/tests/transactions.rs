@@ -1,4 +1,4 @@
-//! Two-phase commit is right with all its rules and wrong without any one.
+//! Two-phase commit needs each of its rules, and a crash of a single server can block transactions.
 
 use kvs_book::two_phase::{Rule, server, store};
 use kvs_process::options::SafetyRule;
@@ -22,9 +22,7 @@ fn the_search_of_the_page_finds_each_missing_rule() {
         let mut config = store().unwrap().config();
         config.set(rule.name, "off").unwrap();
         let search = explore::RandomRuns::new(config);
-        let found = (1..=1_000).find_map(|seed| Some((seed, search.run(seed)?.violation)));
-        println!("{}: {found:?}", rule.name);
-        assert!(found.is_some(), "{}", rule.name);
+        assert!((1..=1_000).any(|seed| search.run(seed).is_some()), "no run fails without {}", rule.name);
     }
 }
 

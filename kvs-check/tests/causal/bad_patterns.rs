@@ -70,6 +70,11 @@ fn concurrent_delete_explains_a_missing_value() {
     let delete = || (X, CausalOp::Write(None));
     let explained = [vec![delete()], vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
     assert_eq!(pattern(&explained, Consistency), None);
+}
+
+#[test]
+fn deletes_and_writes_overwrite_each_other() {
+    let delete = || (X, CausalOp::Write(None));
     let too_early = [vec![delete(), w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
     assert_eq!(pattern(&too_early, Consistency), Some(BadPatternKind::WriteCoRead));
     let undone = [vec![w(X, 1), delete(), w(Y, 1)], vec![r(Y, 1), r(X, 1)]];
@@ -131,8 +136,6 @@ fn values_of_one_read_must_be_concurrent() {
 #[test]
 fn values_written_twice_are_undecided() {
     let history = history(&[vec![w(X, 1), w(X, 2), w(X, 1)], vec![r(X, 2), r(X, 1)]]).expect("it has an order");
-    assert!(matches!(
-        history.judge(Consistency, Budget::PATIENT),
-        Verdict::Undecided(_)
-    ));
+    let verdict = history.judge(Consistency, Budget::PATIENT);
+    assert!(matches!(verdict, Verdict::Undecided(_)), "{verdict:?}");
 }

@@ -1,4 +1,4 @@
-//! Compares the verdicts on random histories with brute force.
+//! Compares the verdicts on generated histories with brute force, or with what is known by construction.
 
 use kvs_check::causal::CausalNotion::{Consistency, Convergence, Memory};
 use kvs_check::causal::SessionGuarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
@@ -88,7 +88,10 @@ fn session_guarantees_agree_with_brute_force() {
         counts[guarantee as usize][usize::from(!holds)] += 1;
     }
     // About one history in 10,000 breaks the last guarantee.
-    assert!(counts.as_flattened().iter().all(|count| *count > 10), "{counts:?}");
+    assert!(
+        counts.as_flattened().iter().all(|count| *count > 10),
+        "too few of one verdict: {counts:?}"
+    );
 }
 
 #[test]
@@ -118,7 +121,10 @@ fn histories_with_deletes_and_repeated_values_agree_with_brute_force() {
         counts[usize::from(!holds)] += 1;
         counts[2] += u32::from(!holds && !history.find_patterns(notion, Budget::LIVE).is_broken());
     }
-    assert!(counts.iter().all(|count| *count > 10), "{counts:?}");
+    assert!(
+        counts.iter().all(|count| *count > 10),
+        "too few of one verdict: {counts:?}"
+    );
 }
 
 /// Returns two sessions that break causal memory by a chain of orders. The last read orders the writes of the last key.
@@ -173,7 +179,10 @@ fn chains_of_orders_agree_with_brute_force() {
         counts[usize::from(holds)] += 1;
     }
 
-    assert!(counts.iter().all(|count| *count > 20), "{counts:?}");
+    assert!(
+        counts.iter().all(|count| *count > 20),
+        "too few of one verdict: {counts:?}"
+    );
 }
 
 proptest! {

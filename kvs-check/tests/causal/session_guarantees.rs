@@ -29,11 +29,16 @@ fn each_session_guarantee_can_break_alone() {
 
     let follows = [vec![w(X, 1)], vec![r(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
     assert_eq!(broken_guarantees(&follows), [WritesFollowReads]);
+}
 
+#[test]
+fn reading_writes_in_their_order_breaks_no_guarantee() {
     let fine = [vec![w(X, 1), w(X, 2), r(X, 2)], vec![r(X, 1), r(X, 2)]];
     assert_eq!(broken_guarantees(&fine), []);
+}
 
-    // A concurrent write may win over the session's own.
+#[test]
+fn concurrent_write_may_win_over_the_sessions_own() {
     assert_eq!(broken_guarantees(&[vec![w(X, 1), r(X, 2)], vec![w(X, 2)]]), []);
 }
 
@@ -62,9 +67,13 @@ fn reading_a_replaced_value_breaks_session_guarantees() {
         broken_guarantees(&[vec![w(X, 1), w(X, 2)], vec![r(X, 2), both()]]),
         [MonotonicReads, MonotonicWrites]
     );
+}
 
+#[test]
+fn value_known_through_another_key_breaks_only_causal_consistency() {
     // The writer of 2 knew value 1 only through Y, so 2 need not have replaced it.
-    let by_another_key = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), w(X, 2), both()]];
+    let both = (X, CausalOp::Read(vec![1, 2]));
+    let by_another_key = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), w(X, 2), both]];
     assert_eq!(broken_guarantees(&by_another_key), []);
     assert_eq!(pattern(&by_another_key, Consistency), Some(BadPatternKind::WriteCoRead));
 }

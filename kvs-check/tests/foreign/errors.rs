@@ -255,7 +255,7 @@ fn deep_json_is_refused_without_a_stack_overflow() {
         "[".repeat(10_000)
     );
 
-    assert!(verdict(&json, &CheckOptions::default()).is_err());
+    verdict(&json, &CheckOptions::default()).expect_err("too deep");
 }
 
 #[track_caller]

@@ -34,7 +34,7 @@ fn proof_is_minimal_and_names_its_lines() {
             format!(
                 "{}-{} {}",
                 operation.called,
-                operation.returned.unwrap(),
+                operation.returned.expect("every call has returned"),
                 history.describe(operation)
             )
         })
@@ -63,6 +63,7 @@ fn proof_is_minimal_despite_repeated_writes() {
     let read =
         |value| format!("{{:process 1 :type :invoke :f :read}} {{:process 1 :type :ok :f :read :value {value}}}\n");
     let other = write.replace('3', "4");
+    // Nobody writes 77, so that read is a proof by itself.
     for (text, expected) in [
         (write.repeat(60) + &read(3) + &read(77), 1),
         (write.repeat(400) + &read(3) + &read(77), 1),

@@ -9,7 +9,7 @@ use super::{read, with_model};
 use crate::random::fixed_cases;
 
 #[test]
-fn a_million_operations_are_streamed() {
+fn a_million_operations_are_streamed_and_judged_within_the_budget() {
     let mut reader = Reader::default();
     for value in 0..1_000_000 {
         let process = value % 7;
@@ -28,7 +28,7 @@ fn a_million_operations_are_streamed() {
         .judge(&CheckOptions::default(), Budget::PATIENT)
         .expect("judged");
     let Verdict::Broken(proof) = verdict else {
-        panic!("the read is stale")
+        panic!("the read is stale, but the verdict is {verdict:?}")
     };
     assert_eq!(proof.cannot_be_placed, 1_000_000);
 
@@ -55,6 +55,7 @@ fn pieces_agree(text: &[u8], length: usize) {
 fn chunk_size_does_not_matter() {
     for (_, _, text) in HISTORIES {
         for length in [1, 2, 3, 7, 64, 1_000] {
+            // Small chunks also split the byte order mark.
             pieces_agree(format!("\u{feff}{text}").as_bytes(), length);
         }
     }

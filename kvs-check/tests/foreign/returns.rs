@@ -51,7 +51,10 @@ fn a_return_that_contradicts_its_call_is_refused() {
     ] {
         for result in in_each_format(function, called, returned) {
             let error = result.expect_err(returned).to_string();
-            assert!(error.starts_with("line 2: a return must match its call"), "{error}");
+            assert!(
+                error.starts_with("line 2: a return must match its call"),
+                "{called} → {returned}: {error}"
+            );
         }
     }
 }

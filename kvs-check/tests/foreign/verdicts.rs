@@ -15,7 +15,11 @@ fn example_histories_get_their_verdicts() {
     for (what, expected, text) in HISTORIES {
         assert_eq!(judged(text), *expected, "{what}");
     }
-    assert_eq!(judged("[]"), "linearizable", "nothing happened");
+}
+
+#[test]
+fn empty_history_is_linearizable() {
+    assert_eq!(judged("[]"), "linearizable");
 }
 
 #[test]
@@ -186,7 +190,7 @@ fn ambiguous_keys_need_an_option() {
         )
     };
 
-    assert!(verdict(text, &CheckOptions::default()).is_err());
+    verdict(text, &CheckOptions::default()).expect_err("the keys are ambiguous");
     assert_eq!(with(KeySource::InValues), Ok("linearizable"));
     assert_eq!(with(KeySource::Apart), Ok("not linearizable"));
 }

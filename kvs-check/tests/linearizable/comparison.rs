@@ -112,16 +112,19 @@ where
     };
 
     // The checker must report the violation at the first event that causes it.
-    assert!(!has_order(&prefix(history, fed)), "{history:#?}");
-    assert!(has_order(&prefix(history, fed - 1)), "{history:#?}");
+    assert!(!has_order(&prefix(history, fed)), "reported too early: {history:#?}");
+    assert!(has_order(&prefix(history, fed - 1)), "reported too late: {history:#?}");
 
     // The proof must hold no matter what the other operations did, and it must need each of its own operations.
-    assert!(!has_order(&relaxed(history, fed, proof)), "{proof:?} of {history:#?}");
+    assert!(
+        !has_order(&relaxed(history, fed, proof)),
+        "{proof:?} is no proof for {history:#?}"
+    );
     for spared in proof {
         let rest: Vec<usize> = proof.iter().copied().filter(|at| at != spared).collect();
         assert!(
             has_order(&relaxed(history, fed, &rest)),
-            "{spared} of {proof:?} of {history:#?}"
+            "{spared} is needless in {proof:?} of {history:#?}"
         );
     }
 }
@@ -260,7 +263,7 @@ proptest! {
         let mut rounds = 0;
         while matches!(verdict, Verdict::Undecided(_)) {
             rounds += 1;
-            prop_assert!(rounds < 10_000);
+            prop_assert!(rounds < 10_000, "the search makes no progress");
             verdict = check.judge(Budget { steps: 2, ..Budget::LIVE });
         }
         prop_assert_eq!(verdict.is_broken(), !has_order(&history));

@@ -42,8 +42,13 @@ fn what_cannot_be_judged_is_refused() {
         let report = report(&text, None);
         assert!(report.contains(error), "{text}\n{report}");
     }
+}
 
-    assert!(report(&pair("write", "1", "1"), Some("serializable")).contains("remove the option `level`"));
+#[test]
+fn an_isolation_level_is_refused_without_transactions() {
+    let write = "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1}\n";
+    let error = report(write, Some("serializable"));
+    assert!(error.contains("remove the option `level`"), "{error}");
 }
 
 /// Returns operations of one process, such as `read nil → 1`. Without an arrow, one returns its argument.
@@ -67,7 +72,8 @@ fn assert_advice_helps(text: &str, error: &str) {
             model: value.parse().ok(),
             ..CheckOptions::default()
         };
-        assert!(!report_with(text, &options).starts_with("line "), "{error}");
+        let report = report_with(text, &options);
+        assert!(!report.starts_with("line "), "{error}\nwith {value}: {report}");
     }
 }
 
@@ -112,7 +118,8 @@ fn errors_advise_only_what_helps() {
 #[test]
 fn the_initial_value_of_a_list_must_be_a_list() {
     let options = with_initial("0");
-    assert!(report_with(&in_sequence(&["txn [[:append 1 1]]"]), &options).contains("to a list such as [1 2]"));
+    let error = report_with(&in_sequence(&["txn [[:append 1 1]]"]), &options);
+    assert!(error.contains("to a list such as [1 2]"), "{error}");
 }
 
 #[test]

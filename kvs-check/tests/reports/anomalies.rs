@@ -33,9 +33,12 @@ strong snapshot isolation is broken
     strong-snapshot-isolation: broken";
 
     assert_eq!(report(SKEW_AND_STALE_READ, Some("strong-snapshot-isolation")), expected);
-    assert!(
-        report(SKEW_AND_STALE_READ, Some("snapshot-isolation")).starts_with("snapshot isolation holds\n  write skew")
-    );
+}
+
+#[test]
+fn a_level_that_holds_still_lists_the_anomalies_that_it_allows() {
+    let report = report(SKEW_AND_STALE_READ, Some("snapshot-isolation"));
+    assert!(report.starts_with("snapshot isolation holds\n  write skew"), "{report}");
 }
 
 #[test]
@@ -81,7 +84,7 @@ fn a_read_that_changes_is_the_whole_proof() {
 }
 
 #[test]
-fn every_form_that_elle_reads_is_read() {
+fn an_aborted_read_is_found_in_every_form_that_elle_reads() {
     for text in [
         // Without `f`, without `process`, without calls.
         "{:process 0 :type :invoke :value [[:append 1 1]]} {:process 0 :type :fail}
@@ -169,7 +172,8 @@ fn a_proof_tells_keys_from_values() {
 fn a_proof_names_the_invented_value_of_a_list() {
     let list = "{:type :ok :value [[:append 5 2]]} {:type :ok :value [[:r 5 [1 2 5]]]}";
     let options = with_initial("[1]");
-    assert!(report_with(list, &options).contains("read the value 5 from key 5, but"));
+    let report = report_with(list, &options);
+    assert!(report.contains("read the value 5 from key 5, but"), "{report}");
 }
 
 #[test]

@@ -41,7 +41,10 @@ fn a_history_with_only_unchecked_reads_is_undecided() {
         );
         assert!(report.starts_with(&undecided("Only reads succeeded")), "{report}");
     }
+}
 
+#[test]
+fn a_read_of_nil_is_checked_if_there_is_no_initial_value() {
     assert_eq!(report("0 :invoke :read nil\n0 :ok :read nil\n", None), "linearizable");
 }
 

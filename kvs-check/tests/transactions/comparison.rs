@@ -71,7 +71,8 @@ fn compare(workload: Workload) -> BTreeSet<&'static str> {
                 "seed {seed}: {level:?} {verdict:?}\n{findings:?}\n{all:?}"
             );
             if *level == alone {
-                let found = check(&all, alone, Budget::LIVE).map(|anomaly| assert!(level.forbids(&anomaly)));
+                let found = check(&all, alone, Budget::LIVE)
+                    .map(|anomaly| assert!(level.forbids(&anomaly), "seed {seed}: {level:?} allows {anomaly:?}"));
                 assert!(
                     found == *verdict || is_right(&found),
                     "seed {seed}: {level:?} alone {found:?}\n{all:?}"
@@ -111,17 +112,17 @@ fn appends_twice(all: &[Transaction]) -> bool {
 #[test]
 fn lists_agree_with_brute_force() {
     let kinds = compare(Workload::Lists);
-    assert!(kinds.len() >= 14, "{kinds:?}");
+    assert!(kinds.len() >= 14, "too few kinds of anomalies: {kinds:?}");
 }
 
 #[test]
 fn registers_agree_with_brute_force() {
     let kinds = compare(Workload::Registers);
-    assert!(kinds.len() >= 12, "{kinds:?}");
+    assert!(kinds.len() >= 12, "too few kinds of anomalies: {kinds:?}");
 }
 
 #[test]
 fn registers_with_timestamps_agree_with_brute_force() {
     let kinds = compare(Workload::Timestamps);
-    assert!(kinds.len() >= 12, "{kinds:?}");
+    assert!(kinds.len() >= 12, "too few kinds of anomalies: {kinds:?}");
 }

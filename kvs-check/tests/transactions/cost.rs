@@ -6,9 +6,9 @@ use kvs_check::{Budget, Undecided, Verdict};
 use super::findings;
 use crate::random::Random;
 
-/// Many transactions read the same version and write the next ones, which are never read.
+/// Transactions read the keys 0 and 1, and append to 2 and 3. A last one misses all appends to key 3.
 #[test]
-fn a_long_history_takes_linear_time() {
+fn a_single_stale_read_is_found_in_a_long_history() {
     let transaction = |number: u32| Transaction {
         began: 2 * number,
         outcome: CommitStatus::Committed { ended: 2 * number + 1 },
@@ -75,12 +75,18 @@ fn busy_registers(length: u32, clients: u32) -> Vec<Transaction> {
 
 #[test]
 fn the_search_needs_few_steps_for_each_transaction() {
+    let steps_per_transaction = 200;
+    let clients = 25;
     let budget = Budget {
-        steps: 200 * 10_000,
+        steps: steps_per_transaction * 10_000,
         ..Budget::LIVE
     };
     assert_eq!(
-        check(&busy_registers(10_000, 25), IsolationLevel::StrictSerializable, budget),
+        check(
+            &busy_registers(10_000, clients),
+            IsolationLevel::StrictSerializable,
+            budget
+        ),
         Verdict::Holds
     );
 }

@@ -20,9 +20,11 @@ fn space_of_old_values_is_reclaimed() {
 
         let mut largest = 0;
         for round in 0..4_000_usize {
-            let name = key(&format!("key-{}", round * 7 % (2 * live)));
+            // A stride of 7 visits all 40 keys, out of order.
+            let number = round * 7 % (2 * live);
+            let name = key(&format!("key-{number}"));
             // The first twenty keys stay and are replaced. The others are added and deleted.
-            if round % 3 == 2 && round * 7 % (2 * live) >= live {
+            if round % 3 == 2 && number >= live {
                 let _ = engine.delete(&mut disk, &name, ExpectedVersion::Any);
             } else {
                 engine
@@ -75,11 +77,9 @@ fn leftover_files_are_removed_after_a_crash() {
 
         let engine = open(options, &mut disk).expect("it opens again");
 
-        assert!(disk.files().eq(files.iter().map(String::as_str)), "{options:?}");
-        assert!(
-            engine.get(&disk, &key("k")).is_ok_and(|kept| kept.is_some()),
-            "{options:?}"
-        );
+        assert_eq!(disk.files().collect::<Vec<_>>(), files, "{options:?}");
+        let found = engine.get(&disk, &key("k"));
+        assert!(matches!(found, Ok(Some(_))), "{options:?}: {found:?}");
     }
 }
 
@@ -98,7 +98,7 @@ fn deleted_records_are_compacted_away() {
             .expect("it is new");
     }
 
-    assert!(store.tables() > 0);
+    assert!(store.tables() > 0, "too few puts to fill a table");
 
     for number in 0..60 {
         store
@@ -136,7 +136,11 @@ fn embedded_database_without_its_manifest_keeps_its_tables() {
         let before = damaged.clone();
         let opened = AnyEngine::open(options, &mut damaged, Incarnation::counted(1));
         assert_eq!(opened.is_err(), disk.read("manifest").is_some(), "after {number} puts");
-        assert!(damaged.files().eq(before.files()), "after {number} puts");
+        assert_eq!(
+            Vec::from_iter(damaged.files()),
+            Vec::from_iter(before.files()),
+            "after {number} puts"
+        );
     }
-    assert!(disk.read("manifest").is_some());
+    assert!(disk.read("manifest").is_some(), "too few puts to write a manifest");
 }

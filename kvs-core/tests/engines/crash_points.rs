@@ -4,22 +4,14 @@
 //! This test needs no simulated cluster. The engine runs on a simulated disk that persists nothing on its own, and the
 //! disk knows which writes each sync has forced.
 
-use kvs_core::storage::engine::{
-    EmbeddedDbOptions, EngineOptions, FlatFileMode, FlatFileOptions, KeyRange, LineFormat, Storage,
-};
+use kvs_core::storage::engine::{EmbeddedDbOptions, EngineOptions, FlatFileMode, Storage};
 use kvs_process::disk::{CrashFate, Disk, Honesty};
 use kvs_process::random::Odometer;
 
-use super::crashes::{FilesIgnoringSyncs, IgnoredSync, NoChoice, Run, entries, put, reordered, reordered_during, torn};
-use super::{durable_engines, flat, open};
-
-/// So small that the log becomes a table after a few changes, and tables are merged after a few more.
-const TINY: EmbeddedDbOptions = EmbeddedDbOptions {
-    log_bytes: 120,
-    block_bytes: 40,
-    buffer_bytes: 100,
-    sync: true,
+use super::crashes::{
+    FilesIgnoringSyncs, IgnoredSync, NoChoice, Run, TINY, entries, put, reordered, reordered_during, torn,
 };
+use super::{durable_engines, flat, key, open, value};
 
 #[test]
 fn reordered_writes_lose_no_acknowledged_change() {
@@ -28,7 +20,7 @@ fn reordered_writes_lose_no_acknowledged_change() {
 
         let (crashes, faults) = reordered(&run, |_, _, _| {});
 
-        assert!(crashes > 30, "{options:?}: {crashes}");
+        assert!(crashes > 30, "{options:?}: too few crashes were tried: {crashes}");
         assert_eq!(faults, [""; 0], "{options:?}, reordered");
     }
 }
@@ -40,7 +32,7 @@ fn torn_writes_lose_no_acknowledged_change() {
 
         let (crashes, faults) = torn(&run);
 
-        assert!(crashes > 500, "{options:?}: {crashes}");
+        assert!(crashes > 500, "{options:?}: too few crashes were tried: {crashes}");
         assert_eq!(faults, [""; 0], "{options:?}, torn");
     }
 }
@@ -77,7 +69,7 @@ fn crash_during_recovery_loses_nothing() {
             while answers.next_run() {
                 let mut second = first.clone();
                 second.crash(CrashFate::Reordered, &mut answers);
-                assert_eq!(run.fault(second.clone(), answered, begun), None);
+                assert_eq!(run.fault(second.clone(), answered, begun), None, "{options:?}");
                 let again = open(options, &mut second).expect("it recovers again");
                 assert_eq!(
                     entries(&again, &second),
@@ -88,8 +80,8 @@ fn crash_during_recovery_loses_nothing() {
             }
         });
 
-        assert_eq!(faults, [""; 0]);
-        assert!(crashes > 20, "{options:?}: {crashes}");
+        assert_eq!(faults, [""; 0], "{options:?}");
+        assert!(crashes > 20, "{options:?}: too few crashes were tried: {crashes}");
     }
 }
 
@@ -101,15 +93,18 @@ fn recovered_store_accepts_new_writes() {
             let mut disk = image.clone();
             let mut engine = open(options, &mut disk).expect("it recovers");
             for round in 0..6 {
-                let batch = put("e", &format!("after all {round}")).into();
+                let text = format!("after all {round}");
+                let batch = put("e", &text).into();
                 engine.batch(&mut disk, &batch).expect("the put succeeds");
                 let before = entries(&engine, &disk);
                 engine = open(options, &mut disk).expect("it recovers");
-                assert_eq!(entries(&engine, &disk), before);
+                assert_eq!(entries(&engine, &disk), before, "{options:?}");
+                let found = engine.get(&disk, &key("e")).expect("the get succeeds");
+                assert_eq!(found.map(|found| found.value), Some(value(&text)), "{options:?}");
             }
         });
 
-        assert_eq!(faults, [""; 0]);
+        assert_eq!(faults, [""; 0], "{options:?}");
     }
 }
 
@@ -117,27 +112,14 @@ fn recovered_store_accepts_new_writes() {
 fn mutant_rewriting_in_place_loses_the_whole_file() {
     let run = Run::new(flat(FlatFileMode::RewriteInPlace), Honesty::Honest);
     let (_, faults) = torn(&run);
+
+    // A crash during the last of the script's eight changes loses the seven before it.
     assert!(
         faults
             .iter()
-            .any(|fault| fault.contains("7 changes were acknowledged, but recovery found []"))
+            .any(|fault| fault.contains("7 changes were acknowledged, but recovery found []")),
+        "{faults:?}"
     );
-}
-
-#[test]
-fn mutant_comma_format_loses_a_value_without_a_crash() {
-    let options = EngineOptions::FlatFile(FlatFileOptions {
-        mode: FlatFileMode::AtomicReplace,
-        format: LineFormat::Commas,
-        spare_changes: 3,
-    });
-    let run = Run::new(options, Honesty::Honest);
-    let mut disk = run.disks[2].clone();
-    disk.crash(CrashFate::Kept, &mut NoChoice);
-    let fault = run.fault(disk, 2, 2).expect("the value has a comma and two lines");
-    // Half of the value was read as a key that no client has put.
-    assert!(!fault.contains("several"), "{fault}");
-    assert!(fault.contains(r#"("lines","#), "{fault}");
 }
 
 #[test]
@@ -150,7 +132,7 @@ fn mutant_without_syncs_loses_acknowledged_changes() {
     let run = Run::new(options, Honesty::Honest);
     let (_, faults) = reordered(&run, |_, _, _| {});
 
-    assert!(!faults.is_empty());
+    assert!(!faults.is_empty(), "no crash lost a change");
     assert!(
         faults
             .iter()
@@ -201,39 +183,6 @@ fn lying_disk_loses_acknowledged_changes() {
         let run = Run::new(options, Honesty::Lying);
         let mut crashed = run.disks[1].clone();
         crashed.crash(CrashFate::Dropped, &mut NoChoice);
-        assert!(run.fault(crashed, 1, 1).is_some(), "{options:?}");
-    }
-}
-
-/// After damage to any single byte, a store either reports the damage or still has correct data. It drops a torn write
-/// at the end of a log.
-#[test]
-fn damaged_bytes_are_never_returned_as_data() {
-    for options in durable_engines(TINY) {
-        let run = Run::new(options, Honesty::Honest);
-        let mut whole = run.disks.last().expect("one").clone();
-        whole.crash(CrashFate::Kept, &mut NoChoice);
-        let files: Vec<String> = whole.files().map(str::to_owned).collect();
-
-        let mut refused = 0;
-        for file in &files {
-            for position in 0..whole.read(file).expect("it is there").len() {
-                let mut disk = whole.clone();
-                disk.rot(file, position as u64);
-                let Ok(engine) = open(options, &mut disk) else {
-                    refused += 1;
-                    continue;
-                };
-                let Ok(found) = engine.scan(&disk, &KeyRange::all()) else {
-                    refused += 1;
-                    continue;
-                };
-                assert!(
-                    run.states.contains(&found),
-                    "{options:?}: {file}, byte {position}: {found:?}"
-                );
-            }
-        }
-        assert!(refused > 50, "{options:?}: {refused}");
+        assert!(run.fault(crashed, 1, 1).is_some(), "{options:?} kept the first change");
     }
 }

@@ -3,12 +3,22 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use kvs_core::storage::engine::{AnyEngine, Batch, Change, EngineOptions, ExpectedVersion, Files, KeyRange, Storage};
+use kvs_core::storage::engine::{
+    AnyEngine, Batch, Change, EmbeddedDbOptions, EngineOptions, ExpectedVersion, Files, KeyRange, Storage,
+};
 use kvs_process::disk::{CrashFate, Disk, Honesty, StorageFault};
 use kvs_process::model::{Key, Versioned};
 use kvs_process::random::{Choose, Odometer};
 
 use super::{key, open, value};
+
+/// So small that the log becomes a table after a few changes, and tables are merged after a few more.
+pub(super) const TINY: EmbeddedDbOptions = EmbeddedDbOptions {
+    log_bytes: 120,
+    block_bytes: 40,
+    buffer_bytes: 100,
+    sync: true,
+};
 
 pub(super) fn put(name: &str, text: &str) -> Change {
     Change::Put {

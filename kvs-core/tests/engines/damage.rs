@@ -1,5 +1,4 @@
-//! Damages one byte of a file, then writes until the store merges its tables. No engine may copy wrong data under a
-//! valid checksum.
+//! Engines tell damaged files from torn writes, and never return or copy damaged data.
 //!
 //! A store that reads a damaged block must report the damage or return the correct data. If a merge copied an unchecked
 //! block, the wrong value would get a valid checksum, and the damage could no longer be detected.
@@ -9,9 +8,10 @@ use std::collections::BTreeMap;
 use kvs_core::storage::engine::{
     AnyEngine, Batch, Change, EmbeddedDbOptions, EngineOptions, ExpectedVersion, KeyRange, Storage, StorageError,
 };
-use kvs_process::disk::{Disk, Honesty};
+use kvs_process::disk::{CrashFate, Disk, Honesty};
 use kvs_process::model::{Key, Value};
 
+use super::crashes::{self, NoChoice, Run};
 use super::{durable_engines, key, open, value};
 
 /// The expected entries of a store.
@@ -163,4 +163,40 @@ fn a_torn_record_may_hold_a_copy_of_an_older_one() {
     let engine = open(options, &mut disk).expect("the last record is torn, not damaged");
     let kept = engine.get(&disk, &key).expect("the log is intact").expect("it was put");
     assert_eq!(kept.value.as_str(), "1");
+}
+
+/// After damage to any single byte, a store either reports the damage or still has correct data. It drops a torn write
+/// at the end of a log.
+#[test]
+fn damaged_bytes_are_never_returned_as_data() {
+    for options in durable_engines(crashes::TINY) {
+        let run = Run::new(options, Honesty::Honest);
+        let mut whole = run.disks.last().expect("one").clone();
+        whole.crash(CrashFate::Kept, &mut NoChoice);
+        let files: Vec<String> = whole.files().map(str::to_owned).collect();
+
+        let mut refused = 0;
+        for file in &files {
+            for position in 0..whole.read(file).expect("it is there").len() {
+                let mut disk = whole.clone();
+                disk.rot(file, position as u64);
+                let Ok(engine) = open(options, &mut disk) else {
+                    refused += 1;
+                    continue;
+                };
+                let Ok(found) = engine.scan(&disk, &KeyRange::all()) else {
+                    refused += 1;
+                    continue;
+                };
+                assert!(
+                    run.states.contains(&found),
+                    "{options:?}: {file}, byte {position}: {found:?}"
+                );
+            }
+        }
+        assert!(
+            refused > 50,
+            "{options:?}: too few damaged bytes were reported: {refused}"
+        );
+    }
 }

@@ -10,18 +10,25 @@ use kvs_process::disk::StorageFault;
 use super::{MEDIUM, durable_engines, key, value};
 
 #[test]
-fn directory_is_locked_and_starts_a_new_generation_when_wiped() {
+fn open_directory_is_locked() {
+    let place = tempfile::tempdir().expect("a directory");
+    let options = EngineOptions::Embedded(EmbeddedDbOptions::default());
+    let _first = Database::open(place.path(), options).expect("it is not locked");
+    let second = Database::open(place.path(), options).map(drop);
+    assert!(matches!(second, Err(StorageFault::Io { .. })), "{second:?}");
+}
+
+#[test]
+fn directory_that_lost_a_file_opens_only_when_wiped_as_a_new_generation() {
     let place = tempfile::tempdir().expect("a directory");
     let options = EngineOptions::Embedded(EmbeddedDbOptions::default());
     let mut database = Database::open(place.path(), options).expect("it is not locked");
-    let second = Database::open(place.path(), options).map(drop);
-    assert!(matches!(second, Err(StorageFault::Io { .. })), "{second:?}");
-
     let first = database
         .put(&key("k"), &value("x"), ExpectedVersion::ABSENT)
         .expect("it is new");
     drop(database);
     fs::remove_file(place.path().join("wal-0")).expect("it was there");
+    // The first refusal must not erase the evidence.
     for _ in 0..2 {
         let refusal = Database::open(place.path(), options)
             .map(drop)
@@ -150,8 +157,9 @@ fn the_record_of_syncs_is_never_rewritten_in_place() {
     fs::hard_link(folder.join("synced"), &link).expect("both are on one disk");
     let before = fs::read(&link).expect("it is there");
     directory.remove("old").expect("it is there");
-    assert!(!before.is_empty());
-    assert!(fs::read(&link).expect("it is there").starts_with(&before));
+    let after = fs::read(&link).expect("it is there");
+    assert!(!before.is_empty(), "no sync was recorded");
+    assert!(after.starts_with(&before), "{before:?} became {after:?}");
     write(&mut directory, "new");
     drop(directory);
 

@@ -68,7 +68,7 @@ impl Files for Failing {
 /// A failed write is reported as a fault and not as a missing key. Earlier writes are still there when the store is
 /// opened again.
 #[test]
-fn disk_failures_are_not_reported_as_missing_keys() {
+fn full_disk_is_reported_as_a_fault_and_loses_no_earlier_write() {
     for options in durable_engines(SMALL) {
         for calls in 0..60 {
             let mut files = Failing {
@@ -89,10 +89,13 @@ fn disk_failures_are_not_reported_as_missing_keys() {
             };
             assert!(
                 matches!(fault, StorageError::Fault(StorageFault::Io { .. })),
-                "{options:?}: {fault}"
+                "{options:?}, {calls} calls: {fault}"
             );
             let read = engine.get(&files, &key("0"));
-            assert!(matches!(read, Err(StorageError::Fault(_))), "{options:?}: {read:?}");
+            assert!(
+                matches!(read, Err(StorageError::Fault(_))),
+                "{options:?}, {calls} calls: {read:?}"
+            );
 
             files.left = u32::MAX;
             let again = open(options, &mut files).expect("what is there can be read");

@@ -72,7 +72,8 @@ fn killed_process_loses_no_acknowledged_write() {
             let database = Database::open(place.path(), options).expect("it recovers");
             for written in last.saturating_sub(KEYS - 1)..=last {
                 let name = key(&format!("key-{}", written % KEYS));
-                let found = database.get(&name).expect("it works").expect("it was kept");
+                let found = database.get(&name).expect("it works");
+                let found = found.unwrap_or_else(|| panic!("{options:?}: write {written} is lost"));
                 let found: u64 = found.value.as_str().parse().expect("a number");
                 // The next write of this key may be saved, but not yet acknowledged.
                 assert!(

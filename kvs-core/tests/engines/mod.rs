@@ -8,6 +8,7 @@ mod damage;
 mod directory;
 mod full_disk;
 mod kill;
+mod line_format;
 mod ordered_map;
 
 use kvs_core::storage::engine::{

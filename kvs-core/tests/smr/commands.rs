@@ -33,17 +33,24 @@ fn every_command_has_its_result() {
     assert_eq!(store.delete(key("k")), BatchResult::NotFound);
     assert_eq!(store.apply(&BatchOperation::Clear), BatchResult::DONE);
     assert_eq!(store.size(), 0);
-    assert_eq!(store.state().operation_count, 11);
+    assert_eq!(store.state().operation_count, 11, "each command above counts");
     assert_eq!(store.state().created_at, at(5));
     assert_eq!(store.state().last_modified, at(5));
 }
 
 #[test]
-fn slots_execute_once_and_log_time_never_decreases() {
+fn slots_execute_once_and_in_order() {
     let mut store = store(KVStoreConfig::default());
     assert!(store.begin_slot(3, at(50), Time::ZERO));
     assert!(!store.begin_slot(3, at(60), Time::ZERO));
     assert!(!store.begin_slot(2, at(60), Time::ZERO));
+    assert_eq!(store.state().log_time, at(50), "a refused slot has no effect");
+}
+
+#[test]
+fn log_time_never_decreases() {
+    let mut store = store(KVStoreConfig::default());
+    store.begin_slot(3, at(50), Time::ZERO);
     assert!(store.begin_slot(4, at(20), Time::ZERO));
     assert_eq!(store.state().log_time, at(50));
 }
@@ -69,8 +76,9 @@ fn batches_are_atomic() {
         set("e", "1"),
     ];
     let results = store.apply_commands(&batch);
-    let mut expected = vec![BatchResult::Error(KVStoreError::RolledBack); 7];
-    expected[5] = BatchResult::Error(KVStoreError::ValueTooLarge);
+    let mut expected = vec![BatchResult::Error(KVStoreError::RolledBack); batch.len()];
+    let too_long = 5;
+    expected[too_long] = BatchResult::Error(KVStoreError::ValueTooLarge);
     assert_eq!(results, expected);
     assert_eq!(store.serialize_state().expect("bytes"), before);
     assert_eq!(take_notifications(&mut store, all), []);

@@ -9,7 +9,7 @@ use super::{at, changes, key, names, set, store, subscribe, take_notifications, 
 #[test]
 fn size_limits_are_enforced() {
     let two = entry_size(&key("a"), &value("1")) + entry_size(&key("bb"), &value("22"));
-    assert_eq!(two, 2 + 4 + 2 * ENTRY_OVERHEAD);
+    assert_eq!(two, 2 + 4 + 2 * ENTRY_OVERHEAD, "keys and values count by their bytes");
 
     let mut store = store(KVStoreConfig {
         max_entries: 3,
@@ -116,7 +116,7 @@ fn eviction_frees_enough_space_and_keeps_the_written_key() {
 
 /// Two replicas, one of which serves reads outside the log.
 #[test]
-fn lru_with_local_reads_makes_replicas_diverge() {
+fn replicas_agree_only_if_lru_ignores_local_reads() {
     for (touch, agree) in [(Touch::Logged, true), (Touch::Local, false)] {
         let config = KVStoreConfig {
             max_entries: 2,

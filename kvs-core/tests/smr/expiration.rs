@@ -18,7 +18,7 @@ fn next_slot_removes_expired_entries_in_order() {
     ]);
     let all = subscribe(&mut store);
 
-    // Expiration ignores the replica's own clock.
+    // The first entry, c, expires at 120 ms of log time, whatever the replica's own clock says.
     assert_eq!(store.get(&key("c")), Some(&value("1")));
     store.begin_slot(2, at(119), at(9_000));
     assert_eq!(store.size(), 4);
@@ -80,7 +80,7 @@ fn without_expiration_values_stay() {
 
 /// Two replicas with different clocks, and entries that expire.
 #[test]
-fn expiration_by_local_clocks_makes_replicas_diverge() {
+fn replicas_agree_only_if_entries_expire_by_log_time() {
     for (expiry, agree) in [(Expiry::Log, true), (Expiry::Local, false)] {
         let [mut one, mut other] = [(); 2].map(|()| {
             store(KVStoreConfig {

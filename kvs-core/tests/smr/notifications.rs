@@ -7,7 +7,7 @@ use kvs_process::time::Time;
 use super::{at, changes, key, set, store, subscribe, take_notifications, value};
 
 #[test]
-fn notifications_contain_old_values_and_skip_no_ops() {
+fn subscribers_get_each_actual_change_of_their_keys_with_the_old_value() {
     let mut store = store(KVStoreConfig::default());
     let all = subscribe(&mut store);
     let users = store
@@ -41,6 +41,7 @@ fn notifications_contain_old_values_and_skip_no_ops() {
         },
         ChangeNotification::StoreCleared { key_count: 1 },
     ];
+    assert_eq!(deliveries.len(), expected.len(), "{deliveries:?}");
     for (i, (published, expected)) in (0..).zip(changes(&deliveries).into_iter().zip(expected)) {
         let position = ChangePosition { slot: 7, i };
         assert_eq!(
@@ -58,7 +59,8 @@ fn notifications_contain_old_values_and_skip_no_ops() {
             .iter()
             .map(|change| change.position.i)
             .collect::<Vec<_>>(),
-        [0, 1, 3, 4]
+        [0, 1, 3, 4],
+        "a subscriber to the prefix gets all changes but that of `other`"
     );
 }
 

@@ -32,7 +32,11 @@ fn snapshot_replaces_the_state_and_resyncs_subscribers() {
 
     assert_eq!(names(&other), ["k"]);
     assert_eq!(other.state(), one.state());
-    assert_eq!(changes(&take_notifications(&mut other, watcher)).len(), 1);
+    assert_eq!(
+        changes(&take_notifications(&mut other, watcher)).len(),
+        1,
+        "only t expires"
+    );
 }
 
 #[test]
@@ -65,7 +69,12 @@ fn damaged_snapshot_is_refused_without_effect() {
         assert_eq!(store, before);
 
         let longer = [bytes.clone(), vec![0]].concat();
-        assert!(snapshot_compression || store.deserialize_state(&longer).is_err());
+        if !snapshot_compression {
+            assert!(
+                store.deserialize_state(&longer).is_err(),
+                "a trailing byte goes unnoticed"
+            );
+        }
         assert_eq!(store.deserialize_state(&bytes), Ok(()));
     }
 }
@@ -87,7 +96,12 @@ fn compressed_snapshots_are_shorter_and_compatible() {
 
     let long = plain.serialize_state().expect("bytes");
     let short = compressed.serialize_state().expect("bytes");
-    assert!(short.len() * 2 < long.len(), "{} and {}", short.len(), long.len());
+    assert!(
+        short.len() * 2 < long.len(),
+        "too little compression: {} of {} bytes",
+        short.len(),
+        long.len()
+    );
 
     plain.deserialize_state(&short).expect("a snapshot");
     compressed.deserialize_state(&long).expect("a snapshot");

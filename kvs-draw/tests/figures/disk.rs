@@ -7,7 +7,7 @@ use super::{assert_fits, between, place_of, roomy, wide};
 use crate::runs::run;
 
 #[test]
-fn the_disk_lists_the_files_of_each_storage_engine() {
+fn the_disk_lists_the_files_of_each_storage_engine_and_all_texts_fit() {
     for (options, file) in [
         ("engine=memory", "empty"),
         ("engine=flat-file", "store.jsonl: "),
@@ -20,10 +20,9 @@ fn the_disk_lists_the_files_of_each_storage_engine() {
         let player = run(&format!("zoo versioned {options}\nput x=a @0 expect ok"));
         let drawing = wide(Figure::Disk, &player);
 
-        assert!(
-            place_of(&drawing, file)[2] > place_of(&drawing, "S1's disk")[2],
-            "{options}"
-        );
+        let [.., heading_y] = place_of(&drawing, "S1's disk");
+        let [.., file_y] = place_of(&drawing, file);
+        assert!(file_y > heading_y, "{options}: {file_y} isn't below {heading_y}");
         assert_fits(options, &player);
     }
 }

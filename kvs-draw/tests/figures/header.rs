@@ -3,7 +3,7 @@
 use crate::support::parse_schedule;
 
 #[test]
-fn given_names_survive_printing() {
+fn given_names_and_the_figure_survive_printing() {
     let schedule = parse_schedule("zoo raft\nnames C1=Alice S2=Lima\nfigure time\nAlice: put x=1\ncrash S2").unwrap();
     let printed = schedule.to_string();
     assert!(printed.contains("names C1=Alice S2=Lima\nfigure time\n"), "{printed}");

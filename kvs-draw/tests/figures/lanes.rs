@@ -24,13 +24,16 @@ fn lanes_have_the_values_that_were_read_and_written() {
 #[test]
 fn a_read_with_a_clock_that_is_behind_lands_before_the_write_and_its_value() {
     let drawing = wide(Figure::Lanes, &played(&saved("clock_set_back")));
-    let middle = |start| place_of(&drawing, start)[..2].iter().sum::<f64>() / 2.0;
+    let [snapshot, write, read] = ["reads as of here", "write x", "read x"].map(|label| {
+        let [left, right, _] = place_of(&drawing, label);
+        left.midpoint(right)
+    });
     let lock = parts(&drawing).find(|part| part.tag == "rect" && attribute(part, "class").contains("f-dashed"));
     let locked: f64 = attribute(lock.unwrap(), "x").parse().unwrap();
 
-    assert!(middle("reads as of here") < middle("write x"));
-    assert!(middle("write x") < locked);
-    assert!(locked < middle("read x"));
+    assert!(snapshot < write, "snapshot at {snapshot}, write at {write}");
+    assert!(write < locked, "write at {write}, lock at {locked}");
+    assert!(locked < read, "lock at {locked}, read at {read}");
 }
 
 #[test]

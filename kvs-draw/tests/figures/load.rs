@@ -26,7 +26,9 @@ fn the_load_agrees_with_the_history() {
     assert_eq!(between(&drawing, "replies take ", " ms"), mean_ms as f64);
 
     // Each request takes 4 ms of the 10 s. The figure rounds to whole percents.
-    assert!((between(&drawing, "", "% busy") - operations.len() as f64 * 0.04).abs() <= 1.0);
+    let expected = operations.len() as f64 * 0.04;
+    let busy = between(&drawing, "", "% busy");
+    assert!((busy - expected).abs() <= 1.0, "{busy}% busy, not {expected}%");
     assert_eq!(
         between(&drawing, "", "% answered"),
         (100.0 * waits.len() as f64 / operations.len() as f64).round()
@@ -59,8 +61,9 @@ fn the_load_counts_the_replies_to_a_burst() {
 fn the_load_names_no_limit_if_servers_also_work_for_each_other() {
     let player = run("zoo abd request-time=4ms message-time=4ms\nopen-traffic 20/s keys 10 reads 50%\nrun 3s");
     let drawing = roomy(Figure::Load, &player);
-    assert!(drawing.description.contains("busy"));
-    assert!(!texts(&drawing, "").iter().any(|text| text.contains("can do")));
+    assert!(drawing.description.contains("busy"), "{}", drawing.description);
+    let said = texts(&drawing, "");
+    assert!(!said.iter().any(|text| text.contains("can do")), "{said:?}");
 }
 
 #[test]
@@ -73,13 +76,16 @@ fn the_load_chart_has_the_retries_and_the_real_length_of_the_queue() {
             .filter_map(|text| Some(text.split_once(start)?.1));
         rest.map(|rest| rest.parse::<usize>().unwrap()).max().unwrap()
     };
-    assert!((80..=120).contains(&number("new requests: ")));
-    assert!(number("retries: ") > 200);
+
+    let new = number("new requests: ");
+    assert!((80..=120).contains(&new), "{new} is far from the schedule's 100/s");
+    let retries = number("retries: ");
+    assert!(retries > 200, "too few retries: {retries}");
     assert_eq!(number("answered in time: "), 0);
 
     let queue = player.world().queue_length(NodeId(0));
-    assert!(queue > 1_000, "{queue}");
-    assert_eq!(number("queue: "), queue - 1, "{queue}");
+    assert!(queue > 1_000, "too short a queue: {queue}");
+    assert_eq!(number("queue: "), queue - 1, "the request in service doesn't count");
 }
 
 /// Returns the y coordinate at which the first path of a class ends.

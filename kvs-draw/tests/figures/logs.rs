@@ -64,6 +64,8 @@ at 4s";
 #[test]
 fn logs_count_only_copies_of_the_same_term_as_in_figure_8_of_the_raft_paper() {
     let player = run(FIGURE_8);
+
+    // S1 crashes for the second time at 3 s.
     assert_eq!(share(&roomy(Figure::Logs, &at(&player, 2_990)), "2"), Some((3, 5)));
     assert_eq!(share(&roomy(Figure::Logs, &player), "2"), Some((4, 5)));
 }
@@ -115,7 +117,7 @@ fn logs_count_what_raft_has_in_runs_with_crashes_and_partitions() {
             .sum::<usize>();
     }
 
-    assert!(compared > 200, "{compared}");
+    assert!(compared > 200, "too few counts: {compared}");
 }
 
 const ONE_WRITE: &str = "run 2s\nput x=1 expect ok\nrun 1s";
@@ -184,7 +186,8 @@ fn logs_set_a_request_apart_from_the_count_of_another_entry() {
     let said = column(&drawing, "2");
 
     assert!(said.ends_with(&["3 of 5: committed"]), "{said:?}");
-    assert!(texts(&drawing, "").contains(&"C1's x=1 is in slot 2, too (waits…)"));
+    let all = texts(&drawing, "");
+    assert!(all.contains(&"C1's x=1 is in slot 2, too (waits…)"), "{all:?}");
 }
 
 #[test]
@@ -192,7 +195,8 @@ fn logs_say_that_a_request_has_lost_its_slot() {
     let drawing = roomy(Figure::Logs, &played(&saved("raft_figure_8")));
     let said = column(&drawing, "2");
     assert!(said.ends_with(&["5 of 5: committed"]), "{said:?}");
-    assert!(texts(&drawing, "").contains(&"Alice's x=1 has lost slot 2 (ok ✓)"));
+    let all = texts(&drawing, "");
+    assert!(all.contains(&"Alice's x=1 has lost slot 2 (ok ✓)"), "{all:?}");
 }
 
 #[test]
@@ -223,8 +227,10 @@ fn logs_tell_two_equal_writes_apart() {
         &run("zoo raft\nrun 2s\nC1: put x=1 expect ok\nC2: put x=1 expect ok\nrun 1s"),
     );
 
-    assert!(column(&drawing, "2").contains(&"C1: ok ✓"));
-    assert!(column(&drawing, "3").contains(&"C2: ok ✓"));
+    let first = column(&drawing, "2");
+    assert!(first.contains(&"C1: ok ✓"), "{first:?}");
+    let second = column(&drawing, "3");
+    assert!(second.contains(&"C2: ok ✓"), "{second:?}");
 }
 
 #[test]

@@ -68,13 +68,10 @@ fn the_ring_gives_no_count_for_a_server_that_is_down() {
         Figure::Ring,
         &run("zoo sharded routing=sticky journal=on\nfill 60\nsettle\ncrash S2"),
     );
-    assert_eq!(
-        texts(&drawing, "")
-            .iter()
-            .filter(|text| text.ends_with(" keys"))
-            .count(),
-        2
-    );
+
+    let said = texts(&drawing, "");
+    let counts = said.iter().filter(|text| text.ends_with(" keys")).count();
+    assert_eq!(counts, 2, "only S1 and S3 are up: {said:?}");
 }
 
 #[test]
@@ -86,7 +83,7 @@ fn the_ring_counts_the_keys_that_servers_have_handed_over() {
     let player = run(&format!("{start}join S4\nsettle"));
 
     let [.., held] = keys(&player);
-    assert!(!held.is_empty());
+    assert!(!held.is_empty(), "S4 has received no keys");
     let description = wide(Figure::Ring, &player).description;
     let expected = format!("On the ring, {} of 60 keys move", held.len());
     assert!(description.contains(&expected), "{description}");

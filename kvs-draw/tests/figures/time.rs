@@ -20,10 +20,10 @@ fn the_duplicate_and_the_wrong_read_are_red_and_the_innocent_writes_are_not() {
         .map(|bar| bar.children[0].text.as_str());
 
     assert_eq!(red.collect::<Vec<_>>(), ["get x → 1"]);
+    let labels = texts(&drawing, "f-bad");
     assert!(
-        texts(&drawing, "f-bad")
-            .iter()
-            .any(|text| text.starts_with("duplicate of put x=1"))
+        labels.iter().any(|text| text.starts_with("duplicate of put x=1")),
+        "{labels:?}"
     );
 }
 
@@ -32,13 +32,10 @@ fn a_request_that_is_held_and_released_is_one_arrow_and_no_retry() {
     let player = run("zoo local\nhold Request\nput x=1\nrun 100ms\nrelease Request\nrun 1s\nexpect C1 ok");
     let drawing = wide(Figure::Time, &player);
 
-    assert_eq!(
-        parts(&drawing)
-            .filter(|part| !attribute(part, "data-id").is_empty())
-            .count(),
-        2
-    );
-    assert!(!texts(&drawing, "").iter().any(|text| text.contains("retry")));
+    let arrows = parts(&drawing).filter(|part| !attribute(part, "data-id").is_empty());
+    assert_eq!(arrows.count(), 2, "the request and its reply");
+    let said = texts(&drawing, "");
+    assert!(!said.iter().any(|text| text.contains("retry")), "{said:?}");
 }
 
 #[test]
@@ -92,7 +89,7 @@ fn a_crowded_diagram_has_the_same_arrows_in_few_elements_while_the_run_plays() {
     let playing = arrows_per_element(&player);
 
     let arrows: usize = paused.iter().sum();
-    assert!(arrows > 32, "{arrows}");
+    assert!(arrows > 32, "too few arrows: {arrows}");
     assert_eq!(paused.len(), arrows);
     assert!(playing.len() < 10, "{playing:?}");
     assert_eq!(playing.iter().sum::<usize>(), arrows);
@@ -101,7 +98,10 @@ fn a_crowded_diagram_has_the_same_arrows_in_few_elements_while_the_run_plays() {
 #[test]
 fn a_confirmation_names_the_backup_that_has_the_write() {
     let drawing = wide(Figure::Time, &played(&saved("copy_then_answer")));
-    assert!(place_of(&drawing, "after the copy on S2")[0] < place_of(&drawing, "after the copy on S3")[0]);
+
+    let [s2_x, ..] = place_of(&drawing, "after the copy on S2");
+    let [s3_x, ..] = place_of(&drawing, "after the copy on S3");
+    assert!(s2_x < s3_x, "S2 at {s2_x}, S3 at {s3_x}");
 }
 
 #[test]
@@ -124,12 +124,19 @@ fn hidden_nodes_and_messages_are_left_out() {
 fn positions_on_the_time_axis_lead_back_to_their_instants() {
     let player = played(&saved("stale_read"));
     let axis = wide(Figure::Time, &player).axis.unwrap();
+    // An odd step avoids round times.
     for time in (0..player.now().as_us()).step_by(37_001).map(Time::from_us) {
         assert!(
             axis.time_at(axis.position_of_time(time)).as_us().abs_diff(time.as_us()) <= 1,
             "{time}"
         );
     }
+}
+
+#[test]
+fn positions_beyond_the_time_axis_lead_to_its_ends() {
+    let player = played(&saved("stale_read"));
+    let axis = wide(Figure::Time, &player).axis.unwrap();
 
     assert_eq!([-50.0, 5_000.0].map(|x| axis.time_at(x)), [Time::ZERO, player.now()]);
 }
@@ -156,5 +163,5 @@ fn times_stand_where_the_axis_has_them() {
         compared += 1;
     }
 
-    assert!(compared > 0);
+    assert!(compared > 0, "the axis has no labels");
 }

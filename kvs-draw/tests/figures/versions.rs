@@ -14,8 +14,8 @@ fn versions_count_the_writes_at_each_replica() {
         &run(&format!("zoo replicated\ncut R1 | R2 | R3\n{writes}\nheal\nsettle")),
     );
 
-    assert!(drawing.description.contains("“b” [2,0,0]"));
-    assert!(drawing.description.contains("“c” [0,1,0]"));
+    assert!(drawing.description.contains("“b” [2,0,0]"), "{}", drawing.description);
+    assert!(drawing.description.contains("“c” [0,1,0]"), "{}", drawing.description);
 }
 
 #[test]
@@ -49,6 +49,7 @@ fn versions_show_the_time_of_the_clock_that_stamped_a_write_and_take_no_text_for
         )),
     );
 
+    // The put is sent at 5 s and travels for 10 ms, and R1's clock is 2 s behind.
     assert_eq!(column(&drawing, "stamp").first(), Some(&"3.01 s"));
     assert!(
         texts(&drawing, "").iter().any(|text| text.contains("{a, b}")),

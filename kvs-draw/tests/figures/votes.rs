@@ -31,14 +31,14 @@ fn votes_count_the_replicas_that_were_reached_and_know_the_size_of_a_quorum() {
 
 #[test]
 fn votes_say_that_a_proposer_leads_only_if_the_promises_have_arrived() {
-    let leads = |faults: &str| {
+    for (faults, expected) in [("", true), ("hold P1b", false)] {
         let drawing = roomy(Figure::Votes, &run(&format!("zoo paxos\n{faults}\nrun 1s")));
-        assert!(texts(&drawing, "").contains(&"3 of 3"));
-        texts(&drawing, "").iter().any(|text| text.ends_with(" leads"))
-    };
+        let said = texts(&drawing, "");
 
-    assert!(leads(""));
-    assert!(!leads("hold P1b"));
+        assert!(said.contains(&"3 of 3"), "`{faults}`: {said:?}");
+        let leads = said.iter().any(|text| text.ends_with(" leads"));
+        assert_eq!(leads, expected, "`{faults}`: {said:?}");
+    }
 }
 
 #[test]

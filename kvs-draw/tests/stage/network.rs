@@ -104,7 +104,8 @@ fn heartbeats_are_faint_and_hurry_but_a_write_does_not() {
     let mut player = run("zoo raft\nrun 3s\nput x=1 expect ok\nrun 1s");
     let _changes = player.apply(Command::Play).unwrap();
     assert!(player.is_quiet());
-    assert!(watched_ms(&mut player) < 1_000);
+    let quiet_ms = watched_ms(&mut player);
+    assert!(quiet_ms < 1_000, "heartbeats play too slowly: {quiet_ms} ms");
     assert_eq!(texts(&drawn(&player, &StageOptions::default()), "message"), [""; 0]);
 
     let write = StageOptions::for_free_play(&player).buttons[0].input(&player);
@@ -114,7 +115,8 @@ fn heartbeats_are_faint_and_hurry_but_a_write_does_not() {
         texts(&drawn(&player, &StageOptions::default()), "message f-hue0"),
         ["put x=2"]
     );
-    assert!(watched_ms(&mut player) > 2_000);
+    let busy_ms = watched_ms(&mut player);
+    assert!(busy_ms > 2_000, "the write plays too fast: {busy_ms} ms");
 }
 
 #[test]
@@ -126,8 +128,9 @@ fn many_messages_are_specks() {
         .map(|path| attribute(path.element, "d").matches('M').count())
         .sum();
 
-    assert!(specks > 60, "{specks}");
-    assert!(specks <= player.world().in_flight().len(), "{specks}");
+    // Up to 60 messages are drawn in detail.
+    assert!(specks > 60, "too few specks: {specks}");
+    assert!(specks <= player.world().in_flight().len(), "too many specks: {specks}");
     assert!(find(&stage, "g", "message").is_empty());
 }
 
@@ -139,15 +142,17 @@ fn a_chain_stands_in_a_row_with_links_between_neighbors() {
             &StageOptions::default(),
         );
         let [head, middle, tail] = ["S1", "S2", "S3"].map(|name| center(&stage, name));
-        assert!(head.x < middle.x, "{views}");
-        assert!(middle.x < tail.x, "{views}");
-        assert!((head.y - middle.y).abs() + (middle.y - tail.y).abs() < 1.0, "{views}");
+        let row = format!("{views}: {head:?}, {middle:?}, {tail:?}");
+        assert!(head.x < middle.x, "{row}");
+        assert!(middle.x < tail.x, "{row}");
+        assert!((head.y - middle.y).abs() + (middle.y - tail.y).abs() < 1.0, "{row}");
 
         let mut picture = String::new();
         stage.print(&mut picture);
         assert_eq!(
             ["S1-S2", "S2-S3", "S1-S3"].map(|link| picture.contains(link)),
-            [true, true, false]
+            [true, true, false],
+            "{views}"
         );
     }
 }
@@ -169,6 +174,7 @@ fn the_link_of_a_person_goes_around_a_server_in_its_way() {
             y: numbers[index + 1],
         });
 
+        // The wire is a quadratic Bézier curve.
         for part in (0..=100).map(|percent| f64::from(percent) / 100.0) {
             let at = from * (1.0 - part).powi(2) + control * (2.0 * part * (1.0 - part)) + to * part.powi(2);
             assert!(!card.contains(at), "{at:?}");

@@ -28,10 +28,14 @@ fn servers_show_their_values_and_people_what_they_were_told() {
 }
 
 #[test]
-fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
+fn a_card_has_no_fields_by_default() {
     let player = run("zoo raft\nfire Election S2\nrun 500ms\ncrash S3");
     assert_eq!(texts(&drawn(&player, &StageOptions::default()), "field"), [""; 0]);
+}
 
+#[test]
+fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
+    let player = run("zoo raft\nfire Election S2\nrun 500ms\ncrash S3");
     let notes = vec![(NodeId(0), "follows".into())];
     let options = StageOptions {
         card_fields: vec!["voted-for".into()],
@@ -49,6 +53,7 @@ fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
 fn a_queue_is_a_pile_with_a_dot_for_each_request() {
     let player = run("zoo local request-time=10ms\nopen-traffic 200/s keys 10 reads 100%\nrun 400ms");
     let stage = drawn(&player, &StageOptions::default());
+    // The request in service doesn't wait.
     let waiting = player.world().queue_length(NodeId(0)) - 1;
 
     assert_eq!(texts(&stage, "activity"), [format!("{waiting} waiting")]);

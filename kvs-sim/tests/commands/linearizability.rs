@@ -136,9 +136,9 @@ fn refused_commands_have_no_effect() {
     assert!(!HistoryBuilder::of(&seen).holds());
 }
 
-/// A batch stops at its first error without rolling back. The checker detects that.
+/// The empty key makes the batch's second command fail.
 #[test]
-fn partially_executed_batch_is_detected() {
+fn failed_batch_is_linearizable_only_if_it_is_rolled_back() {
     let op = batch(&[set("a", "2"), set("", "2"), set("b", "2")]);
     for batches in [Batches::Atomic, Batches::StopAtError] {
         let mut store = KVStoreSMR::new(
@@ -186,13 +186,19 @@ fn key_lists_and_sizes_must_match_the_writes() {
     assert!(!HistoryBuilder::of(&steps(&["a", "b"], 1)).holds());
 }
 
+/// Returns a history in which a read finds no value after a write of `k`.
+fn gone(write: KVSOperation) -> HistoryBuilder {
+    HistoryBuilder::of(&[(write, KVSResponse::PutOk), (KVSOperation::Get(key("k")), found(""))])
+}
+
 #[test]
 fn only_values_with_a_ttl_may_expire() {
-    let gone =
-        |op: KVSOperation| HistoryBuilder::of(&[(op, KVSResponse::PutOk), (KVSOperation::Get(key("k")), found(""))]);
     assert!(gone(KVSOperation::PutFor(key("k"), value("x"), Span::from_ms(1))).holds());
     assert!(!gone(put("k", "x")).holds());
+}
 
+#[test]
+fn any_value_may_disappear_from_a_store_that_evicts() {
     let evicts = KVStoreConfig {
         eviction: Eviction::LruLogged,
         ..KVStoreConfig::default()
@@ -247,7 +253,7 @@ proptest! {
         steps in proptest::collection::vec((0..3_u32, any_operation(), any::<bool>(), 0..12_u8), 1..16),
         is_good in any::<bool>(),
     ) {
-        let verdicts = [false, true].map(|as_one| {
+        let [split, whole] = [false, true].map(|as_one| {
             let mut store = KVStoreSMR::new(Arc::new(KVStoreConfig::default()));
             let mut builder = HistoryBuilder::default();
             if as_one {
@@ -277,7 +283,9 @@ proptest! {
             builder.judge(KVStoreConfig::default())
         });
 
-        prop_assert_eq!(&verdicts[0], &verdicts[1]);
-        prop_assert!(!is_good || verdicts[0] == Verdict::Holds);
+        prop_assert_eq!(&split, &whole);
+        if is_good {
+            prop_assert_eq!(&split, &Verdict::Holds);
+        }
     }
 }

@@ -68,8 +68,8 @@ fn every_operation_is_executed_once() {
         assert_eq!(answer.result, expected, "{}", request.op);
 
         let before = machine.snapshot();
-        assert_eq!(machine.execute(&request), Some(answer), "a retry gets the same reply");
-        assert_eq!(machine.snapshot(), before);
+        assert_eq!(machine.execute(&request), Some(answer), "a retry of {}", request.op);
+        assert_eq!(machine.snapshot(), before, "a retry of {}", request.op);
     }
 }
 
@@ -92,9 +92,18 @@ fn installing_a_snapshot_makes_machines_equal() {
         machine.execute(&request(1, 2, put("c", "1")));
     }
     assert_eq!(other.snapshot(), one.snapshot());
+}
 
-    assert!(other.install(&machine(KVStoreConfig::default()).snapshot()));
-    assert_eq!(other.storage().keys(), []);
+#[test]
+fn installing_an_empty_snapshot_removes_all_keys() {
+    let empty = machine(KVStoreConfig::default());
+    let mut filled = machine(KVStoreConfig::default());
+    filled.begin_slot(Time::from_us(7), Time::ZERO);
+    filled.execute(&request(0, 1, put("a", "1")));
+
+    assert!(filled.install(&empty.snapshot()));
+
+    assert_eq!(filled.storage().keys(), []);
 }
 
 /// Boots a server from `disk`. Returns its effects, without the notes on applied rules.
@@ -121,6 +130,7 @@ fn server_refuses_to_start_on_the_disk_of_another_machine() {
         "rabia",
         "primary-backup journal=on",
     ] {
+        // Enough writes and time for each store to put a snapshot on its disk.
         let puts = "C1: put x=1 expect ok\nrun 1s\n".repeat(8);
         let schedule = parse_schedule(&format!("zoo {store}\n{puts}")).expect(store);
         let outcome = play(&schedule, &mut ());
@@ -183,28 +193,55 @@ fn command_that_cannot_be_decoded_is_refused() {
         }))
     };
     assert_eq!(from_op::<Switch>(&op(1)), Some(true));
-    assert_eq!(from_op::<Switch>(&op(7)), None);
+    assert_eq!(from_op::<Switch>(&op(7)), None, "only 0 and 1 encode a bool");
+}
+
+/// Returns a machine whose values compress well.
+fn repetitive_machine(snapshot_compression: bool) -> Machine {
+    let mut machine = machine(KVStoreConfig {
+        snapshot_compression,
+        ..KVStoreConfig::default()
+    });
+    machine.begin_slot(Time::from_us(7), Time::ZERO);
+    for sequence in 1..20 {
+        machine.execute(&request(0, sequence, put(&format!("key {sequence}"), &"x".repeat(200))));
+    }
+    machine
+}
+
+fn snapshot_bytes(machine: &Machine) -> Vec<u8> {
+    postcard::to_allocvec(&machine.snapshot()).expect("plain data")
 }
 
 #[test]
 fn snapshots_round_trip_with_and_without_compression() {
-    let [plain, compressed] = [false, true].map(|snapshot_compression| {
-        let mut one = machine(KVStoreConfig {
-            snapshot_compression,
-            ..KVStoreConfig::default()
-        });
-        one.begin_slot(Time::from_us(7), Time::ZERO);
-        for sequence in 1..20 {
-            one.execute(&request(0, sequence, put(&format!("key {sequence}"), &"x".repeat(200))));
-        }
-        let bytes = postcard::to_allocvec(&one.snapshot()).expect("plain data");
-        assert_eq!(postcard::from_bytes(&bytes), Ok(one.snapshot()));
+    for compression in [false, true] {
+        let machine = repetitive_machine(compression);
 
-        let mut damaged = bytes.clone();
-        damaged[40] ^= 1;
-        assert_ne!(postcard::from_bytes(&damaged).ok(), Some(one.snapshot()));
-        bytes.len()
-    });
+        let decoded = postcard::from_bytes(&snapshot_bytes(&machine));
+
+        assert_eq!(decoded, Ok(machine.snapshot()), "compression: {compression}");
+    }
+}
+
+#[test]
+fn damaged_snapshot_does_not_decode_to_the_original() {
+    const DAMAGED_BYTE: usize = 40;
+    for compression in [false, true] {
+        let machine = repetitive_machine(compression);
+        let mut bytes = snapshot_bytes(&machine);
+        bytes[DAMAGED_BYTE] ^= 1;
+
+        let decoded = postcard::from_bytes(&bytes);
+
+        assert_ne!(decoded, Ok(machine.snapshot()), "compression: {compression}");
+    }
+}
+
+#[test]
+fn compression_halves_a_snapshot_of_repetitive_values() {
+    let plain = snapshot_bytes(&repetitive_machine(false)).len();
+    let compressed = snapshot_bytes(&repetitive_machine(true)).len();
 
     assert!(compressed * 2 < plain, "{compressed} of {plain} bytes");
 }

@@ -38,16 +38,18 @@ fn simple_stores_refuse_a_ttl() {
 
 #[test]
 fn commands_in_schedules_round_trip() {
-    let text = "zoo local\nseed 1\n\
+    let printed_verbatim = "\
         C1: put k=x ttl=2s expect ok\n\
         C1: exists k expect yes\n\
         C1: keys expect {k, l}\n\
         C1: size expect 2\n\
         C1: clear expect ok\n\
-        C1: batch { put a=1 ttl=5ms, put \"\"=\"b c\", get a, delete b, exists c, keys, size, clear } expect refused\n\
+        C1: batch { put a=1 ttl=5ms, put \"\"=\"b c\", get a, delete b, exists c, keys, size, clear } expect refused\n";
+    let others = "\
         C1: batch { get a, exists a } expect batch { 1, yes }\n\
         C1: batch { put batch=\"refused\" } -> S1 expect ok\n";
-    let schedule = parse_schedule(text).expect("a valid schedule");
+    let text = format!("zoo local\nseed 1\n{printed_verbatim}{others}");
+    let schedule = parse_schedule(&text).expect("a valid schedule");
 
     let printed = schedule.to_string();
     assert_eq!(
@@ -55,7 +57,7 @@ fn commands_in_schedules_round_trip() {
         schedule,
         "{printed}"
     );
-    for line in text.lines().skip(2).take(6) {
+    for line in printed_verbatim.lines() {
         assert!(printed.contains(line), "{line}\n{printed}");
     }
 }
@@ -108,7 +110,10 @@ fn stores_without_notifications_refuse_subscriptions() {
         let failure = failure_of(head);
         assert!(failure.contains("can't subscribe to changes"), "{head}: {failure}");
     }
+}
 
+#[test]
+fn store_with_notifications_accepts_subscriptions() {
     run("zoo smr\nsubscribe k -> N1");
 }
 
@@ -134,7 +139,7 @@ fn contradictory_options_get_clear_errors() {
         let error = parse_schedule(&format!("zoo smr {options}"))
             .expect_err(options)
             .to_string();
-        assert!(error.contains(sentence), "{error}");
+        assert!(error.contains(sentence), "{options}: {error}");
     }
 }
 
@@ -145,6 +150,6 @@ fn compatible_options_are_accepted() {
         "expiry=local",
         "max-entries=1 eviction=lru",
     ] {
-        assert!(parse_schedule(&format!("zoo smr {options}")).is_ok(), "{options}");
+        parse_schedule(&format!("zoo smr {options}")).expect(options);
     }
 }

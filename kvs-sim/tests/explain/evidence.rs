@@ -23,7 +23,7 @@ pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
         if hop.role != HopRole::Missing {
             assert!(
                 trace.entries().iter().any(|entry| is_on_link(&entry.event)),
-                "{name}: {hop:?}"
+                "{name}: no message was delivered for {hop:?}"
             );
         } else if let Contradiction::Missed { key, write, .. } = &explanation.contradiction {
             let operations = runner.history().operations();
@@ -52,7 +52,10 @@ pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
     if let Some(remedy) = &explanation.fix {
         let about = format!("{name}: {:?}", explanation.prevention());
         assert_has_the_change(remedy, &runner, &about);
-        assert!(ends_as_told(found, &runner, &remedy.experiment), "{about}");
+        assert!(
+            ends_as_told(found, &runner, &remedy.experiment),
+            "{about}: the replay ends differently"
+        );
     }
 }
 

@@ -53,6 +53,7 @@ fn rename((_, input): &mut (Moment, Input)) {
 
 #[test]
 fn renamed_values_and_a_harmless_fault_change_no_fact() {
+    let mut compared = 0;
     for (seed, found) in random_runs(effort(8, 64)) {
         let Some(found) = small(found) else { continue };
         let facts = gist(&explain(&found));
@@ -66,10 +67,13 @@ fn renamed_values_and_a_harmless_fault_change_no_fact() {
             assert_eq!(
                 gist_after(&found, |inputs| inputs.iter_mut().for_each(rename)),
                 facts,
-                "seed {seed}"
+                "seed {seed}: renamed values"
             );
         }
+        compared += 1;
     }
+
+    assert_ne!(compared, 0, "no run is small enough to explain");
 }
 
 #[test]
@@ -84,7 +88,7 @@ fn an_unneeded_fault_or_another_key_change_no_fact() {
         ),
         ("cut", "run 5s", "crash R2\nrun 5s"),
     ] {
-        assert!(case(name).contains(old), "{name}");
+        assert!(case(name).contains(old), "{name} lacks {old:?}:\n{}", case(name));
 
         let changed = case(name).replace(old, new);
 

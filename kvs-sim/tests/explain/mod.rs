@@ -41,7 +41,7 @@ fn any_anomaly(schedule: &str) -> Option<Found> {
 }
 
 fn first_anomaly(schedule: &str) -> Found {
-    any_anomaly(schedule).unwrap_or_else(|| panic!("{schedule}"))
+    any_anomaly(schedule).unwrap_or_else(|| panic!("no anomaly in:\n{schedule}"))
 }
 
 fn explain(found: &Found) -> Explanation {

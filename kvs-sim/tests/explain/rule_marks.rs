@@ -7,6 +7,9 @@ use kvs_sim::{Recording, Runner, Trace, TraceEvent};
 use super::runs;
 use crate::support::{catalog, parse_schedule};
 
+/// The number of random runs within which a rule must leave its mark.
+const RUNS: u64 = 300;
+
 /// Stores with one rule off, and with options under which random runs need that rule.
 const WEAKENED: &[&str] = &[
     "raft vote-once=off pre-vote=off election-timeout=100ms",
@@ -93,7 +96,7 @@ fn a_rule_leaves_its_mark_only_if_it_is_off() {
             rules.contains(&option)
         };
 
-        assert!((0..300).any(has_mark), "{store}");
+        assert!((0..RUNS).any(has_mark), "{store}: no mark of {option} in {RUNS} runs");
     }
 }
 
@@ -110,6 +113,9 @@ fn rare_rules_leave_their_marks() {
         let path = format!("{}/tests/schedules/{scenario}.kvs", env!("CARGO_MANIFEST_DIR"));
         let schedule = parse_schedule(&std::fs::read_to_string(path).expect("a file")).expect("a schedule");
         let ScheduleOutcome { recording, end, .. } = schedule.run(&mut ());
-        assert!(rules_missed(recording, end).contains(&rule), "{scenario}");
+
+        let missed = rules_missed(recording, end);
+
+        assert!(missed.contains(&rule), "{scenario}: {rule} is not among {missed:?}");
     }
 }

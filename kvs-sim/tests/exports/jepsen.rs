@@ -45,16 +45,16 @@ fn read_jepsen(text: &str) -> Vec<Told> {
             panic!("not a map: {line}")
         };
         let mut take = |key: &str| map.remove(&Edn::word(key)).expect(key);
-        assert_eq!(take("index"), Edn::Number(index as u128));
+        assert_eq!(take("index"), Edn::Number(index as u128), "{line}");
         let (Edn::Number(process), Edn::Number(time)) = (take("process"), take("time")) else {
-            panic!("{line}")
+            panic!("process and time must be numbers: {line}")
         };
         let Edn::Word(kind) = take("type") else {
-            panic!("{line}")
+            panic!("the type must be a keyword: {line}")
         };
         let what = [take("f"), take("key"), take("value")];
         let error = map.remove(&Edn::word("error"));
-        assert!(map.is_empty(), "{line}");
+        assert!(map.is_empty(), "unknown fields: {line}");
         Told {
             process,
             kind,
@@ -119,7 +119,8 @@ fn check_jepsen(name: &str, config: &ClusterConfig, history: &History) {
     let operations = history.operations();
     let ended = operations.iter().filter(|operation| operation.ended.is_some()).count();
     assert_eq!(told.len(), operations.len() + ended, "{name}");
-    assert!(told.is_sorted_by_key(|line| line.time), "{name}");
+    let times: Vec<_> = told.iter().map(|line| line.time).collect();
+    assert!(times.is_sorted(), "{name}: lines are out of order: {times:?}");
 
     for (process, operations) in (0..).zip(processes(history)) {
         let lines = told.iter().filter(|line| line.process == process);
@@ -198,6 +199,7 @@ fn simultaneous_events_keep_their_order() {
         (7, returned(client(5, 0), 2, Outcome::Maybe)),
         (7, called(client(5, 1), 1)),
         (7, called(client(4, 0), 1)),
+        // In nanoseconds, this time doesn't fit in 64 bits.
         (u64::MAX, returned(client(4, 0), 1, no_value())),
     ]);
 
@@ -217,7 +219,7 @@ fn simultaneous_events_keep_their_order() {
             (7_000, 0, "info"),
             (7_000, 1, "invoke"),
             (7_000, 2, "invoke"),
-            (18_446_744_073_709_551_615_000, 2, "ok"),
+            (u128::from(u64::MAX) * 1_000, 2, "ok"),
         ]
     );
 }

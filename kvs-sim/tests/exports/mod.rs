@@ -114,6 +114,7 @@ fn runs() -> Vec<Run> {
     for zoo in ["local", "replicated replicas=2"] {
         let mut text = format!("zoo {zoo}\n");
         for (place, word) in AWKWARD.iter().enumerate() {
+            // The offset is arbitrary: it pairs each key with a different word as its value.
             let other = AWKWARD[(place + 5) % AWKWARD.len()];
             text.push_str(&format!(
                 "put {word}={other}\nC2: put {word}={word}\nrun 1s\nget {word}\nrun 300ms\n"

@@ -60,7 +60,7 @@ fn exported_scenes_get_the_same_verdict() {
         for verdict in ["holds", "broken"] {
             assert!(
                 seen.contains_key(&(format!("{}{model}", foreign::MODEL_COMMENT), verdict)),
-                "{model}: {seen:?}"
+                "no {model} history has the verdict {verdict}: {seen:?}"
             );
         }
     }
@@ -91,16 +91,17 @@ fn exported_random_runs_get_the_same_verdict() {
             let mut nobody = ();
             let mut run = RandomRun::new(&hunt, seed, &mut nobody);
             let _breach = run.play_fault_phase();
-            let (world, recording) = (run.runner().world(), run.runner().recording());
+            let world = run.runner().world();
+            let recording = run.runner().recording();
             let [own, back] = verdicts(&recording.config, world, run.runner().history(), recording.inputs());
-            assert_eq!(own, back, "{name} {options:?} {seed}");
+            assert_eq!(own, back, "{name} {options:?}, seed {seed}");
             if own == "broken" {
                 broken.insert(name);
             }
         }
     }
 
-    assert!(broken.len() >= 3, "{broken:?}");
+    assert!(broken.len() >= 3, "too few stores have a broken run: {broken:?}");
 }
 
 /// Returns the report on the export of a run.
@@ -168,13 +169,14 @@ fn the_export_of_every_store_is_read_back() {
             for requests in unanswered.chain([answered]) {
                 let schedule = parse_schedule(&format!("{zoo}{requests}")).expect("each line is right");
                 let report = read_back(&schedule.config, &schedule.run(&mut ()).history);
-                assert_eq!(report.model.name(), expected, "{zoo}");
+                assert_eq!(report.model.name(), expected, "{zoo}{requests}");
             }
             seen.insert(expected);
         }
     }
 
-    assert_eq!(seen.len(), 7, "each model must occur: {seen:?}");
+    let models = ["cache", "counter", "map", "rw-register", "set", "store", "versioned"];
+    assert_eq!(seen, BTreeSet::from(models), "each model must occur");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Tests how the clerk of the versioned store handles a refusal.
+//! Which version the clerk of the versioned store sends with a put, and how it handles a refusal.
 
 use super::run::Run;
 
@@ -67,5 +67,6 @@ fn only_a_put_that_may_still_succeed_ends_its_session() {
 
     let later = run.then("get x");
 
-    assert_eq!(later.messages("Request")[0].as_request().unwrap().id.client.session, 1);
+    let request = later.messages("Request")[0].as_request().expect("a request");
+    assert_eq!(request.id.client.session, 1, "exactly one session has ended");
 }

@@ -1,4 +1,4 @@
-//! When a client sends a request again, and to which server.
+//! Which requests a client sends, when it sends them again, and to which server.
 
 use kvs_process::client::{REDIRECTED, REROUTED, SECOND_ROUND};
 
@@ -11,14 +11,15 @@ const SHARDS: &str = "zoo sharded routing=sticky shards=2";
 
 #[test]
 fn client_chases_a_moving_key_ten_times_in_one_attempt() {
+    const REROUTES_MAX: usize = 10;
     let mut text = format!("{SHARDS} retry-after=60s\nhold Request\nput x=1\n");
-    for owner in ["S2", "S1"].iter().cycle().take(11) {
+    for owner in ["S2", "S1"].iter().cycle().take(REROUTES_MAX + 1) {
         text += &format!("view {owner} = {owner}\ndeliver Request\nrun 100ms\n");
     }
 
     let run = Run::play(&text);
 
-    assert_eq!(run.marks("C1", REROUTED), 10);
+    assert_eq!(run.marks("C1", REROUTED), REROUTES_MAX);
 }
 
 #[test]
@@ -207,7 +208,7 @@ fn client_does_not_repeat_at_once_what_the_same_server_has_refused() {
     ));
 
     assert_ne!(run.sent("WrongShard"), 0);
-    assert_eq!(run.sent("Request"), 2);
+    assert_eq!(run.sent("Request"), 2, "one for each shard");
 }
 
 #[test]
@@ -271,6 +272,7 @@ fn traffic_skips_its_turns_while_a_request_is_pending() {
     assert_eq!(run.sent("Response"), 1);
 }
 
+/// The third write of C1 has the value `1.3`.
 #[test]
 fn traffic_writes_a_new_value_each_time() {
     Run::play(

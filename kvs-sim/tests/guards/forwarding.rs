@@ -116,7 +116,7 @@ fn late_copy_of_an_earlier_request_is_not_forwarded() {
     ));
 
     assert_eq!(run.marks("S1", OUTDATED), 1);
-    assert_eq!(run.sent("Proxy"), 2);
+    assert_eq!(run.sent("Proxy"), 2, "one for each put");
 }
 
 #[test]

@@ -231,7 +231,11 @@ fn server_does_not_move_on_before_a_new_replica_of_its_shard_answers() {
          run 100ms"
     ));
 
-    assert_eq!(run.marks("A1", INSTALLED), 2);
+    assert_eq!(
+        run.marks("A1", INSTALLED),
+        2,
+        "A1 must not enter the last of the three new views"
+    );
 }
 
 /// B1 has finished its own handoff, and has no timer left, when the key arrives.

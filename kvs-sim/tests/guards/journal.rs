@@ -18,7 +18,10 @@ fn checkpoints_keep_the_journal_from_growing() {
 
         let late = early.then("run 5s");
 
-        assert!(late.bytes_on_disk(server) < 3 * early.bytes_on_disk(server), "{store}");
+        // The run is now six times as long, so a journal that kept every write would grow about sixfold.
+        let before = early.bytes_on_disk(server);
+        let after = late.bytes_on_disk(server);
+        assert!(after < 3 * before, "{store}: grew from {before} to {after} bytes");
     }
 }
 

@@ -1,4 +1,5 @@
-//! Tests the result of each merge, and whether it reports a change. Gossip spreads and stores only reported changes.
+//! What lattices keep after merges and deletions, and whether a merge reports a change. Gossip spreads and stores only
+//! reported changes.
 
 use std::fmt::Debug;
 
@@ -14,7 +15,7 @@ fn assert_join<T: Merge + Clone + PartialEq + Debug>(left: &T, right: &T, join: 
 
         let has_changed = merged.merge(other);
 
-        assert_eq!(&merged, join);
+        assert_eq!(&merged, join, "{other:?} into {before:?}");
         assert_eq!(has_changed, before != join, "{other:?} into {before:?}");
     }
 }
@@ -72,7 +73,7 @@ fn map_can_forget_a_tombstone() {
 
     map.forget(&'a');
 
-    assert!(map.tombstones().is_empty());
+    assert!(map.tombstones().is_empty(), "{map:?}");
 }
 
 #[test]
@@ -111,18 +112,30 @@ fn dependencies_keep_the_greater_version_of_a_key() {
     assert_join(&on(1), &on(2), &on(2));
 }
 
-#[test]
-fn register_drops_the_retry_of_a_deleted_write() {
+/// Returns a register in which request 1 wrote a value that was then deleted.
+fn deleted_write() -> MvRegister<u32> {
     let mut deleted = MvRegister::default();
     deleted.put(replica(0), 1, &VectorClock::default(), Some(request(1)));
     deleted.delete(&deleted.context().clone(), None);
+    deleted
+}
 
-    for (sequence, kept) in [(1, 0), (2, 1)] {
-        let mut other = MvRegister::default();
-        other.put(replica(1), 1, &VectorClock::default(), Some(request(sequence)));
+#[test]
+fn register_drops_the_retry_of_a_deleted_write() {
+    let mut register = MvRegister::default();
+    register.put(replica(1), 1, &VectorClock::default(), Some(request(1)));
 
-        other.merge(&deleted);
+    register.merge(&deleted_write());
 
-        assert_eq!(other.versions().count(), kept, "request {sequence}");
-    }
+    assert_eq!(register.versions().count(), 0);
+}
+
+#[test]
+fn register_keeps_the_write_that_follows_a_deleted_one() {
+    let mut register = MvRegister::default();
+    register.put(replica(1), 1, &VectorClock::default(), Some(request(2)));
+
+    register.merge(&deleted_write());
+
+    assert_eq!(register.versions().count(), 1);
 }

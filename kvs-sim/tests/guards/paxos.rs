@@ -8,6 +8,8 @@ use super::run::Run;
 const NO_TIMERS: &str = "zoo linearizable i-am-leader-send=50s i-am-leader-check=60s retry-after=60s";
 /// The first check uses up the last heartbeat.
 const L2_CAMPAIGNS: &str = "fire CheckIAmLeader L2\nfire CheckIAmLeader L2\nrun 100ms";
+/// Damages the disk of A1, so that it may have lost a vote.
+const DAMAGE_A1: &str = "flip-bit A1 20";
 
 #[test]
 fn ballot_is_on_disk_before_an_acceptor_hears_of_it() {
@@ -71,7 +73,7 @@ fn acceptor_that_may_have_lost_a_vote_makes_no_promise() {
         "{NO_TIMERS}
          run 100ms
          crash A1
-         flip-bit A1 20
+         {DAMAGE_A1}
          restart A1
          run 5s
          crash A1
@@ -96,7 +98,7 @@ fn acceptors_delete_what_snapshots_cover_and_do_not_take_it_back() {
          deliver P2a L1->A1",
     );
 
-    assert_eq!(run.status("A1").log.unwrap().count(), 0);
+    assert_eq!(run.status("A1").log.expect("an acceptor has a log").count(), 0);
 }
 
 #[test]
@@ -450,12 +452,13 @@ fn second_damage_does_not_make_an_acceptor_forget_that_it_has_lost_votes() {
         "{NO_TIMERS}
          run 100ms
          crash A1
-         flip-bit A1 20
+         {DAMAGE_A1}
          restart A1
          run 5s
          crash A1"
     ));
 
+    // Each case replays the whole run, so only a sample of the bytes is damaged.
     for byte in (0..run.bytes_on_disk("A1")).step_by(5) {
         let election = run.then(&format!("flip-bit A1 {byte}\nrestart A1\n{L2_CAMPAIGNS}"));
 

@@ -76,7 +76,7 @@ fn request_is_replicated_only_once() {
              run 1s"
         ));
 
-        assert_eq!(run.sent("Replicate"), 2, "{form}");
+        assert_eq!(run.sent("Replicate"), 2, "{form}: one for each backup");
         assert_eq!(run.sent("ReplicateAck"), 2, "{form}");
         assert_eq!(run.timers("S1"), 0, "{form}");
     }
@@ -108,7 +108,7 @@ fn request_that_waits_for_a_view_is_answered_as_soon_as_that_is_in_place() {
              expect C1 ok"
         ));
 
-        assert_eq!(run.sent("Replicate"), 2, "{form}");
+        assert_eq!(run.sent("Replicate"), 2, "{form}: one for each backup");
     }
 }
 

@@ -1,4 +1,4 @@
-//! How the replicas of Rabia queue requests, and catch up. They resend after 300 ms.
+//! How the replicas of Rabia queue requests, catch up and recover. They resend after 300 ms.
 
 use kvs_core::stores::rabia::{CAUGHT_UP, SILENT};
 
@@ -180,8 +180,8 @@ fn damaged_replica_stays_out_of_its_open_slot_even_after_another_crash() {
              expect N3 x = 1",
         );
 
-        assert_eq!(later.marks("N3", SILENT), 1, "{byte}");
-        assert_eq!(later.sent("Proposal N3->*"), 0, "{byte}");
-        assert_eq!(later.sent("Vote N3->*"), 0, "{byte}");
+        assert_eq!(later.marks("N3", SILENT), 1, "byte {byte}");
+        assert_eq!(later.sent("Proposal N3->*"), 0, "byte {byte}");
+        assert_eq!(later.sent("Vote N3->*"), 0, "byte {byte}");
     }
 }

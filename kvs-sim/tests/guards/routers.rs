@@ -1,4 +1,4 @@
-//! Which server a client's router picks, and which shard maps are valid.
+//! Routing without a cluster: which server a router picks, where a shard map places keys, and which maps are valid.
 
 use std::sync::Arc;
 
@@ -90,6 +90,7 @@ fn round_robin_goes_on_after_a_retry_elsewhere() {
 #[test]
 fn retry_changes_the_server_only_if_the_policy_allows_it() {
     // The targets are for a read and a write, and then for both with a server that the user has named.
+    // Server 5 has not replied, and the next one in its shard is 3.
     for (options, policy, expected) in [
         (RoutingOptions::Sticky, RetryPolicy::SameServer, [5, 5, 5, 5]),
         (RoutingOptions::Leader, RetryPolicy::SameServer, [3, 3, 5, 5]),
@@ -102,11 +103,20 @@ fn retry_changes_the_server_only_if_the_policy_allows_it() {
         let targets = requests.map(|(is_named, is_write)| router.retry_target(NodeId(5), is_named, is_write).0);
 
         assert_eq!(targets, expected, "{options:?}, {policy:?}");
-        assert_eq!(
-            router.has_fixed_targets(),
-            expected == [5; 4],
-            "{options:?}, {policy:?}"
-        );
+    }
+}
+
+#[test]
+fn targets_are_fixed_only_if_no_retry_changes_the_server() {
+    for (options, policy, is_fixed) in [
+        (RoutingOptions::Sticky, RetryPolicy::SameServer, true),
+        (RoutingOptions::Leader, RetryPolicy::SameServer, false),
+        (RoutingOptions::Sticky, RetryPolicy::ReadsAnywhere, false),
+        (RoutingOptions::Sticky, RetryPolicy::Anywhere, false),
+    ] {
+        let router = router(options, policy);
+
+        assert_eq!(router.has_fixed_targets(), is_fixed, "{options:?}, {policy:?}");
     }
 }
 
@@ -132,6 +142,7 @@ fn restricted_router_skips_servers_that_are_down_unless_all_of_a_shard_are() {
 
     let router = router.restricted_to(NodeId(2), |node| [1, 2].contains(&node.0));
 
+    // Server 2 is the second of those left in shard A, so shard B also begins at its second server.
     assert_eq!(targets(&router), [2, 4]);
 }
 
@@ -143,7 +154,7 @@ fn virtual_node_owns_its_own_position_and_the_ring_wraps_around() {
     };
     let ring = RingRouter::new(options, ["A", "B"]);
     let [first, last] = ring.points() else {
-        panic!("two virtual nodes")
+        panic!("expected two virtual nodes: {:?}", ring.points())
     };
 
     assert_eq!(ring.owner(last.position), Some(last.member));
@@ -185,6 +196,6 @@ fn view_has_at_most_64_shards() {
 fn shard_name_is_one_short_word() {
     assert!(ShardName::new("eu-west_1").is_some());
     for name in ["", "eu west", &"a".repeat(ShardName::CHARS_MAX + 1)] {
-        assert_eq!(ShardName::new(name), None);
+        assert_eq!(ShardName::new(name), None, "{name:?}");
     }
 }

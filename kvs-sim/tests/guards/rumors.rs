@@ -36,7 +36,7 @@ fn peer_that_needs_a_rumor_resets_its_misses() {
          run 5s",
     );
 
-    assert_eq!(later.sent("Rumor R1->R2"), 3);
+    assert_eq!(later.sent("Rumor R1->R2"), 3, "one that R2 needs, and two new misses");
 }
 
 #[test]
@@ -73,11 +73,11 @@ fn rumor_that_no_coin_cools_goes_to_a_random_peer_in_each_round() {
          put x=1 -> R1 expect ok",
     );
 
-    let later = run.then("run 10s");
+    let twenty_rounds = run.then("run 10s");
 
-    assert_eq!(later.sent("Rumor R1->*"), 20);
-    assert_ne!(later.sent("Rumor R1->R2"), 0);
-    assert_ne!(later.sent("Rumor R1->R3"), 0);
+    assert_eq!(twenty_rounds.sent("Rumor R1->*"), 20);
+    assert_ne!(twenty_rounds.sent("Rumor R1->R2"), 0);
+    assert_ne!(twenty_rounds.sent("Rumor R1->R3"), 0);
 }
 
 #[test]

@@ -73,7 +73,11 @@ fn duplicate_of_a_notice_is_not_acknowledged() {
          run 100ms",
     );
 
-    assert_eq!(run.sent("Subscribe"), 2);
+    assert_eq!(
+        run.sent("Subscribe"),
+        2,
+        "one to subscribe, and one to acknowledge the notice"
+    );
 }
 
 #[test]

@@ -116,7 +116,7 @@ fn expired_tombstone_is_not_recovered() {
          run 1s"
     ));
 
-    assert_eq!(run.marks("R2", DROPPED), 1);
+    assert_eq!(run.marks("R2", DROPPED), 1, "a recovered tombstone would expire again");
 }
 
 /// A2 has missed the deletion, and hands over the old value.
@@ -144,5 +144,5 @@ fn dormant_copy_of_a_key_that_stays_does_not_awaken() {
          run 1s"
     ));
 
-    assert_eq!(run.marks("A1", DROPPED), 1);
+    assert_eq!(run.marks("A1", DROPPED), 1, "an awakened tombstone would expire again");
 }

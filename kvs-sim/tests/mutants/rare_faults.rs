@@ -7,7 +7,10 @@ use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 
 use crate::support::parse_schedule;
 
-fn raft_with_leases_fails(options: &str, faults: &[Fault]) -> bool {
+const RUNS: u64 = 60;
+
+/// Returns the first seed with which Raft with leases fails.
+fn failing_seed(options: &str, faults: &[Fault]) -> Option<u64> {
     let schedule = parse_schedule(&format!("zoo raft reads=lease {options}")).expect("a store");
     let hunt = RandomRuns {
         faults: Faults::new(faults),
@@ -15,18 +18,26 @@ fn raft_with_leases_fails(options: &str, faults: &[Fault]) -> bool {
         checks_progress: false,
         ..RandomRuns::new(schedule.config)
     };
-    (1..=60).any(|seed| hunt.run(seed).is_some())
+    (1..=RUNS).find(|&seed| hunt.run(seed).is_some())
 }
 
 /// A leader that is slow handles replies late. If it counted its lease from then on, its followers could elect another
 /// leader meanwhile.
 #[test]
 fn overload_alone_detects_a_lease_that_lasts_too_long() {
-    let with_overload = [Fault::Roaming, Fault::Overload];
+    let seed = failing_seed("lease-from-request=off", &[Fault::Roaming, Fault::Overload]);
 
-    assert!(raft_with_leases_fails("lease-from-request=off", &with_overload));
-    assert!(!raft_with_leases_fails("lease-from-request=off", &[Fault::Roaming]));
-    assert!(!raft_with_leases_fails("", &with_overload));
+    assert!(seed.is_some(), "not detected in {RUNS} runs");
+}
+
+#[test]
+fn lease_that_lasts_too_long_goes_unnoticed_without_overload() {
+    assert_eq!(failing_seed("lease-from-request=off", &[Fault::Roaming]), None);
+}
+
+#[test]
+fn lease_that_counts_from_the_request_withstands_overload() {
+    assert_eq!(failing_seed("", &[Fault::Roaming, Fault::Overload]), None);
 }
 
 fn known_schedule(name: &str) -> Schedule {
@@ -65,7 +76,7 @@ fn lease_of_a_primary_holds_unless_clocks_drift() {
         ("primary_lease_and_clocks", "expect linearizable broken"),
     ] {
         let schedule = known_schedule(name);
-        assert!(schedule.to_string().contains(expectation), "{name}");
+        assert!(schedule.to_string().contains(expectation), "{name}:\n{schedule}");
 
         let run = play(&schedule, &mut ());
 

@@ -56,8 +56,8 @@ fn schedule(name: &str, option: &str) -> Schedule {
 }
 
 #[test]
-fn schedules_hold_with_their_rule_and_fail_without_it() {
-    for (name, off) in RULES {
+fn schedules_hold_with_their_rule() {
+    for (name, _) in RULES {
         let run = play(&schedule(name, ""), &mut ());
         assert_eq!(run.failure, None, "{name}");
         let violation = first_violation(&run.recording, run.end, true);
@@ -66,12 +66,17 @@ fn schedules_hold_with_their_rule_and_fail_without_it() {
             "{name}: {:?}",
             violation.map(|found| found.violation.to_string())
         );
-        if let Some(off) = off {
-            assert!(
-                play(&schedule(name, off), &mut ()).failure.is_some(),
-                "{name} holds with {off} as well"
-            );
-        }
+    }
+}
+
+#[test]
+fn schedules_fail_without_their_rule() {
+    for (name, off) in RULES {
+        let Some(off) = off else { continue };
+
+        let run = play(&schedule(name, off), &mut ());
+
+        assert!(run.failure.is_some(), "{name} holds with {off} as well");
     }
 }
 
@@ -85,5 +90,6 @@ fn every_schedule_is_listed() {
         .map(|path| path.file_stem().expect("a name").display().to_string())
         .collect();
     names.sort();
-    assert!(names.iter().eq(RULES.iter().map(|(name, _)| name)), "{names:?}");
+
+    assert_eq!(names, RULES.map(|(name, _)| name));
 }

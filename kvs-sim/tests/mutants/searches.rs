@@ -123,13 +123,15 @@ fn the_usual_search_finds_each_option() {
             missed.push(search.store.clone());
         }
     }
-    assert_eq!(missed, [""; 0]);
+    assert_eq!(missed, [""; 0], "not found in {RUNS} runs");
 }
 
 /// The hint beside the page's search says that it mostly takes less than 1,000 runs if internal invariants are checked,
 /// too, and that clients notice about two thirds of the mistakes that soon.
 #[test]
 fn search_keeps_the_promise_of_the_page() {
+    let about_two_thirds = 58..=75;
+    let most = 75;
     let (_, searches) = list();
     let percent = |first: fn(&Search) -> Option<u32>| {
         searches.iter().filter_map(first).filter(|run| *run <= SOON).count() * 100 / searches.len()
@@ -137,8 +139,8 @@ fn search_keeps_the_promise_of_the_page() {
     let by_clients = percent(|search| search.by_clients);
     let by_invariants = percent(|search| search.by_invariants);
 
-    assert!((58..=75).contains(&by_clients), "clients notice {by_clients}%");
-    assert!(by_invariants >= 75, "invariants notice {by_invariants}%");
+    assert!(about_two_thirds.contains(&by_clients), "clients notice {by_clients}%");
+    assert!(by_invariants >= most, "invariants notice only {by_invariants}%");
 }
 
 fn safety_options() -> impl Iterator<Item = &'static str> {
@@ -174,7 +176,7 @@ fn every_line_of_the_list_names_a_store() {
             .stores()
             .iter()
             .any(|store| search.store.starts_with(store.name));
-        assert!(is_known, "{}", search.store);
+        assert!(is_known, "unknown store: {}", search.store);
     }
 }
 

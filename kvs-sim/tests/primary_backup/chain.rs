@@ -1,12 +1,12 @@
 //! Chain replication under crashes, lost messages and partitions.
 
-use super::last_view;
+use super::{S1, S2, S3, last_view};
 use crate::helpers::run;
 
 /// Section 3 of the chain replication paper: the head, middle or tail fails.
 #[test]
 fn chain_survives_a_crash_of_any_server() {
-    for (gone, chain) in [("S1", [1, 2]), ("S2", [0, 2]), ("S3", [0, 1])] {
+    for (gone, head, tail) in [("S1", S2, S3), ("S2", S1, S3), ("S3", S1, S2)] {
         let outcome = run(&format!(
             "zoo primary-backup form=chain backups=2
              C1: put k=1 expect ok
@@ -19,8 +19,8 @@ fn chain_survives_a_crash_of_any_server() {
         ));
 
         let view = last_view(&outcome);
-        assert_eq!(view.primary, chain[0], "without {gone}");
-        assert_eq!(view.backups, chain[1..], "without {gone}");
+        assert_eq!(view.primary, head, "without {gone}");
+        assert_eq!(view.backups, [tail], "without {gone}");
         assert!(view.is_acknowledged, "without {gone}");
     }
 }
@@ -39,9 +39,9 @@ fn restarted_head_joins_at_the_end_of_the_chain() {
          expect agree");
 
     let view = last_view(&outcome);
-    assert_eq!(view.number, 3);
-    assert_eq!(view.primary, 1);
-    assert_eq!(view.backups, [2, 0]);
+    assert_eq!(view.number, 3, "the crash and the restart each change the view");
+    assert_eq!(view.primary, S2);
+    assert_eq!(view.backups, [S3, S1]);
     assert!(view.is_acknowledged);
 }
 

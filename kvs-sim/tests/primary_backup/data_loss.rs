@@ -6,31 +6,33 @@ use kvs_sim::check::is_stuck;
 
 use crate::helpers::{judgment, run, world_of};
 
+const BOTH_CRASH: &str = "C1: put k=1 expect ok
+    crash S1
+    crash S2
+    run 1s
+    restart S1
+    restart S2
+    run 2s";
+
 /// The checker distinguishes a store that is stuck by design from one with a bug.
 #[test]
 fn store_is_stuck_when_every_copy_of_the_state_is_lost() {
-    for (journal, stuck) in [("off", true), ("on", false)] {
-        let both_crash = format!(
-            "zoo primary-backup journal={journal}
-             C1: put k=1 expect ok
-             crash S1
-             crash S2
-             run 1s
-             restart S1
-             restart S2
-             run 2s"
-        );
-        let outcome = run(&both_crash);
-        assert_eq!(
-            is_stuck(&outcome.recording.config, &world_of(&outcome)),
-            stuck,
-            "journal={journal}"
-        );
-        run(&format!(
-            "{both_crash}\nC1: get k expect {}\n",
-            if stuck { "unavailable" } else { "1" }
-        ));
-    }
+    let text = format!("zoo primary-backup journal=off\n{BOTH_CRASH}");
+
+    let outcome = run(&text);
+
+    assert!(is_stuck(&outcome.recording.config, &world_of(&outcome)));
+    run(&format!("{text}\nC1: get k expect unavailable"));
+}
+
+#[test]
+fn store_with_journals_is_not_stuck_after_both_servers_crash() {
+    let text = format!("zoo primary-backup journal=on\n{BOTH_CRASH}");
+
+    let outcome = run(&text);
+
+    assert!(!is_stuck(&outcome.recording.config, &world_of(&outcome)));
+    run(&format!("{text}\nC1: get k expect 1"));
 }
 
 #[test]
@@ -66,7 +68,7 @@ fn durability_ends_when_the_last_server_with_the_state_crashes() {
         for text in [alone, left_out] {
             let lost = judgment(&run(&text), Guarantee::Durability);
             assert_eq!(lost.ended_by, [Fault::LostMemory].into(), "{text}");
-            assert!(lost.verdict.is_broken(), "{text}");
+            assert!(lost.verdict.is_broken(), "{:?}\n{text}", lost.verdict);
         }
     }
 }
@@ -89,7 +91,7 @@ fn durability_lasts_while_another_server_has_the_state() {
 
         let kept = judgment(&run(&one_by_one), Guarantee::Durability);
 
-        assert_eq!(kept.ended_by.len(), 0, "{form}");
+        assert_eq!(kept.ended_by, [].into(), "{form}");
         assert_eq!(kept.verdict, Verdict::Holds, "{form}");
     }
 }

@@ -1,6 +1,6 @@
 //! How a primary and its backups get past failures and view changes.
 
-use super::last_view;
+use super::{S1, S2, S3, last_view};
 use crate::helpers::run;
 
 /// The view service can't reach the primary and replaces it. The old primary forwards a read to its backup, which
@@ -18,8 +18,8 @@ fn deposed_primary_is_rejected_and_its_client_redirected() {
 
     let view = last_view(&outcome);
     assert_eq!(view.number, 2);
-    assert_eq!(view.primary, 1);
-    assert_eq!(view.backups, [2]);
+    assert_eq!(view.primary, S2);
+    assert_eq!(view.backups, [S3]);
     assert!(view.is_acknowledged);
 }
 
@@ -42,7 +42,7 @@ fn isolated_primary_answers_only_local_reads() {
 
 /// A new server has the lowest number and so becomes primary, but has no state.
 #[test]
-fn new_primary_must_have_the_state() {
+fn new_primary_has_earlier_writes_only_with_a_state_transfer() {
     for (transfer, expected, verdict) in [("on", "v", "holds"), ("off", "none", "broken")] {
         run(&format!(
             "zoo primary-backup views=external state-transfer={transfer}
@@ -74,14 +74,18 @@ fn no_server_leads_until_the_new_primary_has_the_state() {
 /// One message to one backup is lost.
 #[test]
 fn without_resends_a_lost_message_blocks_later_writes() {
-    for (resend, first, second) in [("until-acknowledged", "ok", "ok"), ("once", "unknown", "unknown")] {
-        run(&format!(
-            "zoo primary-backup backups=2 resend={resend}
-             drop next Replicate S1->S3
-             C1: put a=1 expect {first}
-             C2: put b=1 expect {second}"
-        ));
-    }
+    run("zoo primary-backup backups=2 resend=once
+         drop next Replicate S1->S3
+         C1: put a=1 expect unknown
+         C2: put b=1 expect unknown");
+}
+
+#[test]
+fn with_resends_a_lost_message_blocks_no_write() {
+    run("zoo primary-backup backups=2 resend=until-acknowledged
+         drop next Replicate S1->S3
+         C1: put a=1 expect ok
+         C2: put b=1 expect ok");
 }
 
 /// A server that learns of a view only from another server must still follow it.
@@ -119,7 +123,7 @@ fn crashed_new_backup_does_not_block_the_primary() {
 
     let view = last_view(&outcome);
     assert_eq!(view.number, 3);
-    assert_eq!(view.primary, 0);
+    assert_eq!(view.primary, S1);
     assert_eq!(view.backups, [0_u32; 0]);
     assert!(view.is_acknowledged);
 }
@@ -137,7 +141,7 @@ fn view_service_recovers_its_view_after_a_crash() {
          C1: get k expect 1
          expect linearizable holds");
 
-    assert_eq!(last_view(&outcome).primary, 1);
+    assert_eq!(last_view(&outcome).primary, S2);
 }
 
 /// A late copy of the state transfer must not undo newer writes.

@@ -10,7 +10,11 @@ use kvs_sim::schedule::ScheduleOutcome;
 
 use crate::helpers::world_of;
 
-/// A view, with servers by their indices: S1 is 0.
+const S1: u32 = 0;
+const S2: u32 = 1;
+const S3: u32 = 2;
+
+/// A view, with servers by their indices.
 struct View {
     number: u32,
     primary: u32,

@@ -4,33 +4,42 @@ use kvs_process::process::NodeId;
 use kvs_sim::Input;
 use kvs_sim::schedule::Schedule;
 
-use crate::helpers::run;
-use crate::support::{catalog, parse_schedule};
+use super::{S1, S2, S3};
+use crate::helpers::{config, run};
+use crate::support::parse_schedule;
 
 /// Leases need a view service that hears from the servers. Views from outside can't grant any.
 #[test]
 fn leases_need_a_view_service() {
-    let mut config = catalog().find("primary-backup").expect("it is there").config();
-    config.set("primary-reads", "lease").expect("a valid option");
+    let mut config = config("primary-backup", &[("primary-reads", "lease")]);
     assert_eq!(config.validate(), Ok(()));
+
     config.set("views", "external").expect("a valid option");
     assert!(config.validate().is_err());
 }
 
-/// A primary-backup store has 2 to 5 servers besides the view service.
 #[test]
-fn number_of_servers_is_limited() {
-    let mut config = catalog().find("primary-backup").expect("it is there").config();
+fn two_to_five_replicas_get_one_more_server_as_their_view_service() {
     for (replicas, servers) in [("2", 3), ("5", 6)] {
-        config.set("replicas", replicas).expect("a valid option");
+        let config = config("primary-backup", &[("replicas", replicas)]);
+
         assert_eq!(config.servers, servers, "{replicas} replicas");
         assert_eq!(config.validate(), Ok(()), "{replicas} replicas");
     }
-    config.set("views", "external").expect("a valid option");
+}
+
+#[test]
+fn external_views_need_no_view_service() {
+    let config = config("primary-backup", &[("replicas", "5"), ("views", "external")]);
+
     assert_eq!(config.servers, 5);
     assert!(!config.has_view_service());
+}
 
-    config.set("replicas", "6").expect("it is a number");
+#[test]
+fn six_replicas_are_too_many() {
+    let config = config("primary-backup", &[("views", "external"), ("replicas", "6")]);
+
     assert!(config.validate().is_err());
 }
 
@@ -48,7 +57,7 @@ fn external_views_round_trip_through_schedules() {
     let nodes = |nodes: &[u32]| nodes.iter().copied().map(NodeId).collect::<Vec<_>>();
     assert_eq!(
         epochs.collect::<Vec<_>>(),
-        [(2, nodes(&[1, 2])), (3, nodes(&[2])), (4, nodes(&[0, 1, 2]))]
+        [(2, nodes(&[S2, S3])), (3, nodes(&[S3])), (4, nodes(&[S1, S2, S3]))]
     );
 }
 

@@ -18,7 +18,11 @@ fn next_expectation_answers_a_question() {
     };
     assert_eq!(*at, Time::ZERO);
     assert_eq!(shown.line, "C1: get k -> R1 expect none");
-    assert!(shown.at > Time::from_us(1_000_000), "an answer takes time");
+    assert!(
+        shown.at > Time::from_us(1_000_000),
+        "the answer must follow `run 1s`, but is at {:?}",
+        shown.at
+    );
 }
 
 const SCENE: &str = "zoo abd read-quorum=1
@@ -52,7 +56,20 @@ fn scenes_round_trip_as_text() {
 
     assert_eq!(again.header, scene.header);
     assert_eq!(statements(&again), statements(&scene));
-    assert_eq!(scene.header.buttons[1].statements.len(), 2);
+}
+
+#[test]
+fn button_can_have_several_statements() {
+    let scene = parse_schedule(SCENE).expect("a valid schedule");
+
+    let reboot = &scene.header.buttons[1];
+    assert_eq!(reboot.statements.len(), 2);
+}
+
+#[test]
+fn setting_and_dial_are_both_controls() {
+    let scene = parse_schedule(SCENE).expect("a valid schedule");
+
     assert_eq!(scene.header.controls.len(), 2);
 }
 

@@ -47,12 +47,10 @@ fn expectations_wait_for_their_own_operation() {
 #[test]
 fn drop_hits_a_message_in_flight() {
     let on_its_way = holds("zoo local\nput k=1\ndrop Request\nrun 1s\nexpect C1 ok");
-    assert!(
-        on_its_way
-            .inputs()
-            .iter()
-            .any(|(_, input)| matches!(input, Input::Message { fate: Fate::Drop, .. }))
-    );
+
+    let inputs = on_its_way.inputs();
+    let is_drop = |input: &Input| matches!(input, Input::Message { fate: Fate::Drop, .. });
+    assert!(inputs.iter().any(|(_, input)| is_drop(input)), "{inputs:?}");
 }
 
 #[test]
@@ -60,12 +58,10 @@ fn drop_next_ignores_messages_in_flight() {
     let to_come = holds(
         "zoo local\nC1: put k=1\ndrop next Request\nC2: put k=2\nrun 100ms\nexpect S1 k = 1\nrun 2s\nexpect S1 k = 2",
     );
-    assert!(
-        to_come
-            .inputs()
-            .iter()
-            .any(|(_, input)| matches!(input, Input::DropNext(_)))
-    );
+
+    let inputs = to_come.inputs();
+    let has_drop_next = inputs.iter().any(|(_, input)| matches!(input, Input::DropNext(_)));
+    assert!(has_drop_next, "{inputs:?}");
 }
 
 #[test]
@@ -122,10 +118,12 @@ fn repairs_do_not_count_as_faults() {
         .filter_map(|(_, input)| input.fault())
         .collect();
     assert_eq!(
-        kinds[..8],
-        [Partition, Partition, Crash, Wipe, Pause, Skew, Loss, Delay]
+        kinds,
+        [
+            Partition, Partition, Crash, Wipe, Pause, Skew, Loss, Delay, BadLinks, EarlyTimer, Duplicate, Delay, Delay,
+            Loss
+        ]
     );
-    assert_eq!(kinds[8..], [BadLinks, EarlyTimer, Duplicate, Delay, Delay, Loss]);
 }
 
 #[test]
@@ -188,8 +186,9 @@ fn example_in_the_language_description_runs() {
     assert_eq!(schedule.run(&mut ()).failure, None);
 }
 
+/// At this length, work that grows quadratically shows as a slow test.
 #[test]
-fn run_time_grows_linearly_with_length() {
+fn schedule_of_99_000_lines_runs_and_round_trips() {
     let mut text = String::from("zoo local\nC2: put a=1 expect ok\n");
     for line in 0..33_000 {
         text += &format!(

@@ -21,13 +21,16 @@ fn comments_begin_at_a_separate_hash_sign() {
 
 #[test]
 fn exchange_can_select_a_message_by_number() {
-    let print = |lines: &str| {
-        parse_schedule(&format!("zoo local\n{lines}"))
-            .expect("a valid schedule")
-            .to_string()
-    };
-    assert!(print("exchange Request from C1 to S1 #2").contains("#2"));
-    assert!(!print("exchange Request from C1 to S1 # 2 is a comment").contains('#'));
+    let schedule = parse_schedule("zoo local\nexchange Request from C1 to S1 #2").expect("a schedule");
+
+    assert!(schedule.to_string().contains("#2"), "{schedule}");
+}
+
+#[test]
+fn number_in_a_comment_selects_no_message() {
+    let schedule = parse_schedule("zoo local\nexchange Request from C1 to S1 # 2 is a comment").expect("a schedule");
+
+    assert!(!schedule.to_string().contains('#'), "{schedule}");
 }
 
 #[test]

@@ -58,7 +58,7 @@ fn requests(run: &Recording) -> Vec<(Time, u32, String)> {
 }
 
 #[test]
-fn in_each_pair_of_the_seeds_stores_each_side_is_the_run_that_its_store_makes_alone() {
+fn in_each_pair_of_presets_each_side_is_the_run_that_its_store_makes_alone() {
     let pairs = PRESETS.iter().flat_map(|first| PRESETS.map(|second| (*first, second)));
     for (seed, (first, second)) in (0..).zip(pairs) {
         let mut random = Stream::new(seed, StreamPurpose::Workload);
@@ -181,7 +181,7 @@ fn an_action_without_a_counterpart_is_pointed_out_and_undone_like_any_other() {
     assert_eq!(reader.down(Side::First), [""; 0]);
 
     reader.apply(Side::Second, Command::Undo);
-    assert!(reader.recordings() == before);
+    assert_eq!(reader.recordings(), before);
 }
 
 #[test]
@@ -195,7 +195,7 @@ fn dropping_a_message_that_has_arrived_takes_both_stores_back_in_time() {
     reader.apply(Side::First, Command::input(Input::Message { id: step.id, fate }));
 
     let [first, second] = Side::BOTH.map(|side| reader.player(side).now());
-    assert!(first < step.end);
+    assert!(first < step.end, "{first} isn't before {}", step.end);
     assert_eq!(first, second);
 }
 
@@ -242,7 +242,7 @@ fn closing_the_first_side_leaves_the_second_with_its_run() {
     reader.0.close(Side::First);
 
     assert!(!reader.0.is_comparison());
-    assert!(*reader.player(Side::First).recording() == second);
+    assert_eq!(*reader.player(Side::First).recording(), second);
 }
 
 #[test]
@@ -254,7 +254,7 @@ fn a_link_and_a_tag_restore_both_runs_with_what_only_one_of_them_got() {
 
     let tag = Start::parse([("run", link.as_str())], library()).unwrap();
     for again in [Reader::open(&link), Reader::visit(&tag)] {
-        assert!(again.recordings() == reader.recordings());
+        assert_eq!(again.recordings(), reader.recordings());
         assert_eq!(again.player(Side::Second).now(), reader.player(Side::Second).now());
     }
 }

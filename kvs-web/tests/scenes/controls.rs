@@ -7,6 +7,10 @@ use kvs_sim::{Input, Links};
 
 use super::{QUORUMS, check_scene, open};
 
+/// The buttons of [`QUORUMS`].
+const PUT: usize = 0;
+const GET: usize = 1;
+
 fn cut_off_r3(reader: &mut SimulatedReader) {
     let wall = Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]);
     reader.act(Input::Cut(wall)).unwrap();
@@ -19,7 +23,7 @@ fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
     assert_eq!(reader.playthrough().stage_options(&reader.player).notes.len(), 1);
 
     cut_off_r3(&mut reader);
-    for button in [0, 1] {
+    for button in [PUT, GET] {
         reader.perform(SceneAction::Press(button)).unwrap();
         reader.wait(5_000).unwrap();
     }
@@ -27,6 +31,7 @@ fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
     assert!(reader.player.is_playing());
     assert!(reader.playthrough().text_below().question.is_some());
 
+    // Position 0 is a read quorum of 1, and position 1 a quorum of 2.
     for (position, has_won) in [(1, false), (0, true), (1, false)] {
         reader
             .perform(SceneAction::SetControl { control: 0, position })
@@ -38,8 +43,9 @@ fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
 
     reader.perform(SceneAction::Again).unwrap();
     assert_eq!(reader.playthrough().control_position(0, &reader.player), Some(1));
-    assert_eq!(reader.player.inputs_done(), 1);
+    assert_eq!(reader.player.inputs_done(), 1, "only the put of the setup is left");
 
+    // The author's solution goes back to the author's setting.
     reader.perform(SceneAction::ShowMe).unwrap();
     reader.watch_passages().unwrap();
     reader.wait(1_000).unwrap();
@@ -51,7 +57,7 @@ fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
 fn a_setting_that_undoes_a_win_is_not_told_as_a_failure() {
     let mut reader = open(&QUORUMS.replace("goal linearizable broken", "goal C2 1"));
     cut_off_r3(&mut reader);
-    reader.perform(SceneAction::Press(1)).unwrap();
+    reader.perform(SceneAction::Press(GET)).unwrap();
     assert!(reader.watch(5_000, &mut SimulatedReader::has_won).unwrap());
 
     reader

@@ -36,12 +36,12 @@ fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
     // The story ignores the crash, and stops before the second caption.
     reader.act(Input::Crash(NodeId(0))).unwrap();
     assert_eq!(reader.watch_passages().unwrap(), PassageState::Waiting);
-    assert_eq!(reader.player.inputs_done(), 2);
+    assert_eq!(reader.player.inputs_done(), 2, "the first two puts");
 
     // It stops again at the question.
     reader.perform(SceneAction::Next).unwrap();
     assert_eq!(reader.watch_passages().unwrap(), PassageState::Asking);
-    assert_eq!(reader.player.recording().inputs().len(), 4);
+    assert_eq!(reader.player.recording().inputs().len(), 4, "three puts and the cut");
     let head = reader.playthrough().text_above();
     assert_eq!(head.caption, Some("Two."));
     assert_eq!(head.question, Some("What does C2 read?"));
@@ -102,24 +102,32 @@ fn the_caption_fits_only_the_first_run_of_the_author() {
     assert!(!reader.playthrough().may_show_book_caption());
 }
 
+const READING_TASK: &str =
+    "zoo local\nshow path\nbutton get x\nput x=1 expect ok\ntask \"Read.\"\ngoal C1 1\nget x expect 1\nrun 1s";
+
+fn positions_in_solution(text: &str) -> Vec<usize> {
+    let mut reader = open(text);
+    assert!(reader.player.followed().is_none());
+    reader.perform(SceneAction::ShowMe).unwrap();
+    let mut positions = Vec::new();
+    while reader.playthrough().state() == PassageState::Playing {
+        reader.wait(FRAME_MS).unwrap();
+        positions.extend(reader.player.followed().map(|followed| followed.step_index));
+    }
+    positions.dedup();
+    positions
+}
+
 #[test]
 fn show_path_follows_the_authors_request_and_not_that_of_the_setup() {
-    let text =
-        "zoo local\nshow path\nbutton get x\nput x=1 expect ok\ntask \"Read.\"\ngoal C1 1\nget x expect 1\nrun 1s";
-    let positions_in_solution = |text: &str| {
-        let mut reader = open(text);
-        assert!(reader.player.followed().is_none());
-        reader.perform(SceneAction::ShowMe).unwrap();
-        let mut positions = Vec::new();
-        while reader.playthrough().state() == PassageState::Playing {
-            reader.wait(FRAME_MS).unwrap();
-            positions.extend(reader.player.followed().map(|followed| followed.step_index));
-        }
-        positions.dedup();
-        positions
-    };
-
     // The request, the reply, and the conclusion.
-    assert_eq!(positions_in_solution(text), [0, 1, 2]);
-    assert!(positions_in_solution(&text.replace("show path\n", "")).is_empty());
+    assert_eq!(positions_in_solution(READING_TASK), [0, 1, 2]);
+}
+
+#[test]
+fn without_show_path_no_request_is_followed() {
+    assert_eq!(
+        positions_in_solution(&READING_TASK.replace("show path\n", "")),
+        [0_usize; 0]
+    );
 }

@@ -31,9 +31,12 @@ fn the_stage_is_in_front_until_its_task_is_done_unless_the_reader_chooses() {
 }
 
 #[test]
-fn the_check_finds_races_and_tasks_that_need_no_reader() {
+fn the_check_accepts_a_task_that_a_reader_can_win() {
     assert_eq!(check_scene(QUORUMS), Ok(()));
+}
 
+#[test]
+fn the_check_rejects_races_and_tasks_that_are_trivial_or_impossible() {
     let race = "title \"Race\"\nzoo replicated direct-mail=on latency-min=40ms latency-max=40ms
 button put x=1 -> R1\nbutton C2: get x -> R2\ntask \"Miss it.\"\ngoal C2 none
 put x=1 -> R1\nC2: get x -> R2 expect none";
@@ -115,7 +118,7 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
         assert_eq!(
             reader.playthrough().text_below().miss,
             None,
-            "the reader hasn't tried yet"
+            "the reader hasn't tried `{goal}` yet"
         );
 
         reader.perform(SceneAction::Press(1)).unwrap();
@@ -123,7 +126,7 @@ fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
         assert_eq!(reader.playthrough().text_below().miss, Some(words));
 
         reader.perform(SceneAction::ShowMe).unwrap();
-        assert_eq!(reader.playthrough().text_below().miss, None);
+        assert_eq!(reader.playthrough().text_below().miss, None, "{goal}");
     }
 }
 

@@ -65,7 +65,7 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
         let _changes = page.run.handle_event(GuideEvent::ShowExample(found)).unwrap();
 
         assert!(page.run.player.config().servers > 1, "{guarantee:?}");
-        assert_ne!(page.holds(guarantee), Some(false));
+        assert_ne!(page.holds(guarantee), Some(false), "{guarantee:?}");
 
         page.play_until_pause(250.0);
         assert_eq!(page.holds(guarantee), Some(false), "{guarantee:?}");
@@ -73,8 +73,9 @@ fn show_me_plays_a_run_without_each_guarantee_that_gossip_lacks_and_returns() {
 
         let inputs = page.run.player.recording().inputs();
         let crashes = inputs.iter().any(|(_, input)| matches!(input, Input::Crash(_)));
-        assert_eq!(crashes, guarantee == Guarantee::Durability);
-        assert!(page.run.caption().unwrap().contains(guarantee.title()));
+        assert_eq!(crashes, guarantee == Guarantee::Durability, "{guarantee:?}");
+        let caption = page.run.caption().unwrap();
+        assert!(caption.contains(guarantee.title()), "{caption:?}");
     }
 
     page.apply(Command::RestoreReplaced);
@@ -99,7 +100,7 @@ fn each_lack_of_a_preset_has_a_written_run_in_the_same_store() {
             let _changes = page.run.handle_event(GuideEvent::ShowExample(found)).unwrap();
             page.play_until_pause(250.0);
             assert_eq!(page.holds(guarantee), Some(false), "{store}: {guarantee:?}");
-            assert_eq!(*page.run.player.config(), config);
+            assert_eq!(*page.run.player.config(), config, "{store}: {guarantee:?}");
         }
     }
 
@@ -114,6 +115,6 @@ fn a_store_that_keeps_a_guarantee_has_no_written_run_against_it() {
         Guarantee::CausalConsistency,
         Guarantee::Durability,
     ] {
-        assert_eq!(written_example(guarantee, &raft, library()), None);
+        assert_eq!(written_example(guarantee, &raft, library()), None, "{guarantee:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! The page follows a request from hop to hop.
+//! The page follows a request from hop to hop, and counts its messages.
 
 use std::fmt::Write;
 
@@ -76,9 +76,10 @@ fn a_crash_on_the_way_changes_the_rest_of_the_path() {
     let _changes = page.run.player.apply(crash).unwrap();
     let after = page.run.player.followed().unwrap().path;
 
-    assert!(after.steps[0].loss.is_some());
-    assert!(after.steps.iter().any(|step| step.has_timer));
-    assert!(after.latency() > before.latency());
+    assert!(after.steps[0].loss.is_some(), "{:?}", after.steps);
+    assert!(after.steps.iter().any(|step| step.has_timer), "{:?}", after.steps);
+    let [old, new] = [before.latency(), after.latency()];
+    assert!(new > old, "{new:?} with the crash, {old:?} without it");
 }
 
 #[test]

@@ -10,9 +10,10 @@ use crate::page::{ALICE_PUTS, Page};
 use crate::picture::drag;
 
 #[test]
-fn a_run_without_messages_rests() {
+fn a_run_rests_until_a_message_is_sent() {
     let mut page = Page::open("local");
-    assert!(page.run.idle_ms().is_some_and(|ms| ms > 1_000.0));
+    let idle_ms = page.run.idle_ms();
+    assert!(idle_ms.is_some_and(|ms| ms > 1_000.0), "{idle_ms:?}");
 
     page.apply(Command::input(
         page.run.stage_options().buttons[ALICE_PUTS].input(&page.run.player),
@@ -44,6 +45,7 @@ fn one_stroke_cuts_off_a_site_of_all_shards() {
                     &[height, 0.0].map(|y| Point { x, y }),
                 )
             };
+            // Try vertical strokes all over the right half of the stage.
             let mut strokes = (50..100).map(|percent| upwards(width * f64::from(percent) / 100.0));
             assert!(
                 strokes.any(|intent| matches!(intent, Some(Intent::Apply(inputs)) if inputs.last() == wall)),
@@ -61,14 +63,14 @@ fn picture(page: &Page) -> String {
 fn rumors_go_cold_and_values_stay() {
     let mut page = Page::open("zoo");
     let fresh = picture(&page);
-    assert!(fresh.contains("hot rumor"));
-    assert!(fresh.contains("token solid"));
+    assert!(fresh.contains("hot rumor"), "{fresh}");
+    assert!(fresh.contains("token solid"), "{fresh}");
 
     page.act(Input::HealAll);
     page.apply(Command::Seek(page.run.player.now() + Span::from_secs(60)));
     let later = picture(&page);
-    assert!(!later.contains("hot rumor"));
-    assert!(later.contains("token solid"));
+    assert!(!later.contains("hot rumor"), "{later}");
+    assert!(later.contains("token solid"), "{later}");
 }
 
 fn values(page: &Page) -> Vec<Vec<String>> {
@@ -95,7 +97,7 @@ fn no_value_reaches_a_replica_without_words_on_its_message() {
                 picture.contains(">Rumor: ")
                     || picture.contains(">MissingData: ")
                     || picture.contains(">DigestReply: "),
-                "at {next}"
+                "at {next}: {picture}"
             );
             arrivals += 1;
         }

@@ -24,10 +24,8 @@ fn healing_merges_the_cart_as_its_values_say() {
     ] {
         let mut page = Page::open("zoo");
         parts.iter().for_each(|part| page.choose(part));
-        assert!(
-            agreement(&page.run.player).unwrap().starts_with("The replicas differ"),
-            "{parts:?}"
-        );
+        let before = agreement(&page.run.player).unwrap();
+        assert!(before.starts_with("The replicas differ"), "{parts:?}: {before}");
 
         page.act(Input::HealAll);
         page.press(BOB_READS);
@@ -59,12 +57,17 @@ fn the_gray_numbers_are_those_of_the_same_clicks_in_the_store_before() {
         assert_eq!(stats.answered, answered, "{store}");
         assert_eq!(stats.reads, 1, "{store}");
         assert_eq!(stats.stale_reads, stale_reads, "{store}");
-        assert_eq!(page.holds(Guarantee::Linearizability), Some(stale_reads == 0));
+        assert_eq!(
+            page.holds(Guarantee::Linearizability),
+            Some(stale_reads == 0),
+            "{store}"
+        );
     }
 
+    let write_ms = gossip.numbers().write_ms.unwrap();
     assert!(
-        (40..=120).contains(&gossip.numbers().write_ms.unwrap()),
-        "two messages of 20 to 60 ms each"
+        (40..=120).contains(&write_ms),
+        "{write_ms} ms for two messages of 20 to 60 ms each"
     );
 }
 
@@ -86,10 +89,8 @@ fn a_swap_says_which_write_is_now_lost() {
 fn a_swap_reports_a_lost_write_only_after_the_wall_is_healed() {
     let mut page = Page::open("zoo");
     page.choose("LastWriteWins");
-    assert!(
-        !page.run.headline().contains("lost"),
-        "the wall still keeps the milk alive"
-    );
+    let headline = page.run.headline();
+    assert!(!headline.contains("lost"), "{headline}");
 
     page.act(Input::HealAll);
     assert_eq!(page.run.headline(), MILK_IS_LOST);
@@ -104,6 +105,12 @@ fn a_swap_says_which_request_now_gets_no_reply() {
         headline.starts_with("Bob's `put cart=eggs` now gets no reply. With `Gossip`, it got"),
         "{headline}"
     );
+}
+
+#[test]
+fn a_swap_does_not_report_an_overwritten_write_as_lost() {
+    let mut page = Page::open("zoo");
+    page.choose("Raft");
 
     // Only in Paxos does Bob's put go through after the wall is gone. It replaces the milk, as it should.
     page.act(Input::HealAll);

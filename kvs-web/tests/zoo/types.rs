@@ -32,7 +32,8 @@ fn all_types() -> BTreeMap<String, ClusterConfig> {
                 };
                 let its = StoreType::from_config(&other, library().catalog()).unwrap();
                 assert_eq!(its.name(slot), choice.name);
-                let name = SLOTS.map(|slot| its.name(slot))[..4].join(", ");
+                let [parts @ .., _replicas] = SLOTS.map(|slot| its.name(slot));
+                let name = parts.join(", ");
                 if its.parts.shards.is_none_or(|shards| shards == 2) && !found.contains_key(&name) {
                     found.insert(name, other.clone());
                     open.push(other);
@@ -46,7 +47,7 @@ fn all_types() -> BTreeMap<String, ClusterConfig> {
 #[test]
 fn each_type_takes_over_the_story_answers_its_buttons_and_has_a_link() {
     let all = all_types();
-    assert!(all.len() > 50, "{:?}", all.keys());
+    assert!(all.len() > 50, "too few types: {:?}", all.keys());
     assert!(all.contains_key("Causal, 2 shards, Gossip, Proxy"), "{:?}", all.keys());
 
     for (name, store) in all {
@@ -70,11 +71,7 @@ fn each_type_takes_over_the_story_answers_its_buttons_and_has_a_link() {
         assert_eq!(page.run.player.anomaly(), None, "{name}");
 
         let linked = Page::open(&page.run.link());
-        assert!(
-            linked.run.player.recording() == page.run.player.recording(),
-            "{name}: {}",
-            page.run.link()
-        );
+        assert_eq!(linked.run.player.recording(), page.run.player.recording(), "{name}");
         assert_eq!(linked.run.stage_options(), page.run.stage_options(), "{name}");
     }
 }

@@ -81,13 +81,18 @@ impl<const REPEATS: bool> Process for Spreading<REPEATS> {
     }
 }
 
+fn check<const REPEATS: bool>() -> Result<Summary, Error> {
+    hunt(&Servers::<Spreading<REPEATS>>::new(3))
+        .runs(40)
+        .check(Guarantee::Convergence)
+}
+
 #[test]
-fn convergence_of_a_protocol_is_checked_by_reads() {
-    fn check<const REPEATS: bool>() -> Result<Summary, Error> {
-        hunt(&Servers::<Spreading<REPEATS>>::new(3))
-            .runs(40)
-            .check(Guarantee::Convergence)
-    }
+fn protocol_that_repeats_its_data_converges() {
     passes(check::<true>());
+}
+
+#[test]
+fn protocol_that_sends_each_write_once_diverges() {
     fails(check::<false>(), "not eventually consistent", 5);
 }

@@ -87,9 +87,12 @@ fn check<const LIMIT: u32>() -> Result<Summary, Error> {
 }
 
 #[test]
-fn invariants_are_checked_without_a_guarantee() {
+fn an_invariant_that_holds_passes_without_a_guarantee() {
     let summary = check::<1_000>().unwrap();
     assert_contains(&summary.to_string(), "checked: invariants\n  3 servers");
+}
 
+#[test]
+fn a_broken_invariant_is_found_without_a_guarantee() {
     fails(check::<2>(), "too many", 2);
 }

@@ -32,6 +32,11 @@ fn right_protocol_passes() {
 fn request_reaches_a_server_at_most_once_even_across_crashes() {
     let alone = Servers::<Central<Queue<ONE>, NO_DEDUPE>, _>::new(1);
     passes(hunt(&alone).runs(200).check(Guarantee::Linearizability));
+}
+
+#[test]
+fn retries_expose_a_server_that_does_not_deduplicate() {
+    let alone = Servers::<Central<Queue<ONE>, NO_DEDUPE>, _>::new(1);
     fails(
         hunt(&alone.option("retries", 3)).check(Guarantee::Linearizability),
         "not linearizable",

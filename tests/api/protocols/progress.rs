@@ -6,7 +6,7 @@ use kvs_zoo::backend::Raft;
 use kvs_zoo::prelude::*;
 
 use super::{Central, RIGHT, central, surviving};
-use crate::fails;
+use crate::{assert_contains, fails};
 
 #[test]
 fn a_store_on_one_server_does_not_survive_a_minority() {
@@ -43,7 +43,7 @@ fn a_pass_says_which_progress_was_checked() {
         ),
     ] {
         let summary = hunt.runs(10).check(Guarantee::Linearizability).unwrap().to_string();
-        assert!(summary.contains(words), "{summary}");
+        assert_contains(&summary, words);
     }
 }
 

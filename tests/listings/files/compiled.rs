@@ -18,7 +18,7 @@ fn first_failure(config: ClusterConfig, runs: u32) -> Option<(u64, String)> {
     match search.run(&mut |_| true) {
         SearchVerdict::Failed { run, seed, .. } => Some((seed, run.counterexample.summary())),
         verdict => {
-            assert!(matches!(verdict, SearchVerdict::Passed { .. }));
+            assert!(matches!(verdict, SearchVerdict::Passed { .. }), "{verdict:?}");
             None
         }
     }
@@ -30,13 +30,24 @@ fn each_program_of_a_chapter_runs_as_it_does_compiled_and_passes() {
         let interpreted = load(name, &text)
             .unwrap_or_else(|error| panic!("{name}: {error}"))
             .config();
-        assert!(!text.contains("Rule"), "{text}");
-        assert!(!text.contains("ANCHOR"), "{text}");
 
         for seed in 0..4 {
-            assert_same(&run(&interpreted, seed), &run(&compiled.config(), seed), name);
+            assert_same(
+                &run(&interpreted, seed),
+                &run(&compiled.config(), seed),
+                &format!("{name}, seed {seed}"),
+            );
         }
         assert_eq!(first_failure(compiled.config(), 10), None, "{name}");
+    }
+}
+
+#[test]
+fn no_program_of_a_chapter_has_switches_or_anchors() {
+    for (name, _, text) in kvs_book::programs() {
+        for word in ["Rule", "ANCHOR"] {
+            assert!(!text.contains(word), "{name} has `{word}`:\n{text}");
+        }
     }
 }
 
@@ -79,7 +90,7 @@ fn the_search_gives_the_verdict_of_the_compiled_store() {
         ("limit", "2"),
     ] {
         let [interpreted, compiled] = backup_with(option, value).map(|store| first_failure(store, 200));
-        assert!(compiled.is_some(), "{option}");
+        assert!(compiled.is_some(), "the search passes {option}={value}");
         assert_eq!(interpreted, compiled, "{option}");
     }
 }

@@ -10,7 +10,7 @@ use crate::{line_of, run};
 fn assert_error_at(place: &str, old: &str, new: &str, words: &str) {
     let error = load("mistake", &BACKUP.replace(old, new)).unwrap_err();
 
-    assert!(error.message.contains(words), "{error}");
+    assert!(error.message.contains(words), "no {words:?} in: {error}");
     assert_eq!(error.line, line_of(BACKUP, place), "{error}");
 }
 
@@ -121,9 +121,12 @@ fn a_panic_or_an_endless_loop_outside_of_the_steps_fails_the_run_at_its_line() {
             let store = load("panics", &BACKUP.replace(place, &format!("{code} {place}"))).unwrap();
             let line = line_of(BACKUP, place);
 
-            let what = run(&store.config(), 1).violation.unwrap().what;
+            let what = run(&store.config(), 1).violation.expect(place).what;
 
-            assert!(what.contains(&format!("line {line}:")), "{place}: {what}");
+            assert!(
+                what.contains(&format!("line {line}:")),
+                "`{code}` in line {line}: {what}"
+            );
         }
     }
 }
@@ -151,7 +154,7 @@ fn a_test_that_fails_is_an_error_at_its_line() {
         ),
     ] {
         let error = load("student", &STUDENT.replace(old, new)).unwrap_err();
-        assert!(error.message.contains(words), "{error}");
+        assert!(error.message.contains(words), "no {words:?} in: {error}");
         assert_eq!(error.line, line_of(STUDENT, place), "{error}");
     }
 }

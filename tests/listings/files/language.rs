@@ -19,19 +19,20 @@ fn a_students_store_passes_and_the_verdict_names_its_tests_and_hash_maps() {
         ..Search::new(config, CheckTarget::Claims, &[])
     };
 
-    let SearchVerdict::Passed(summary) = search.run(&mut |_| true) else {
-        panic!("it fails")
-    };
+    let verdict = search.run(&mut |_| true);
 
+    let SearchVerdict::Passed(summary) = verdict else {
+        panic!("{verdict:?}")
+    };
     let summary = summary.to_string();
     for words in [
         "2 tests of the file passed",
         "a compiled test needs `BTreeMap`",
         "the test `the_compiled_store_c",
+        "doesn't cover `hunt`",
     ] {
-        assert!(summary.contains(words), "{summary}");
+        assert!(summary.contains(words), "no {words:?} in: {summary}");
     }
-    assert!(summary.contains("doesn't cover `hunt`"), "{summary}");
 }
 
 #[test]
@@ -70,9 +71,12 @@ fn the_order_of_a_hash_map_repeats_with_its_seed_and_differs_between_runs_and_se
         states
     };
 
-    assert_eq!(orders(1).len(), 3, "each server keeps an order of its own");
-    assert_eq!(orders(1), orders(1));
-    assert!(orders(1).is_disjoint(&orders(2)));
+    let first = orders(1);
+    let second = orders(2);
+
+    assert_eq!(first.len(), 3, "each server keeps an order of its own: {first:#?}");
+    assert_eq!(orders(1), first);
+    assert!(first.is_disjoint(&second), "{first:#?} overlaps {second:#?}");
 }
 
 const LATTICE: &str = "use kvs_zoo::prelude::*;

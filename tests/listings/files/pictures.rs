@@ -1,5 +1,7 @@
 //! What pictures show of a file's servers, timers and messages.
 
+use std::collections::BTreeSet;
+
 use kvs_interpreter::load;
 use kvs_process::message::{Label, Message};
 use kvs_process::store::ClusterConfig;
@@ -10,14 +12,19 @@ use kvs_zoo::NodeId;
 
 use super::{BACKUP, backup_with};
 
+/// The run of this seed applies entries, and sends a log of [`LONG_LOG`] entries, within [`MAX_STEPS`] steps.
+const SEED: u64 = 3;
+const MAX_STEPS: usize = 300;
+const LONG_LOG: usize = 4;
+
 /// Calls `look` after each step of a random run.
 fn watch<T>(config: ClusterConfig, look: impl Fn(&World) -> T) -> Vec<T> {
     let hunt = RandomRuns::new(config);
     let observer = &mut ();
-    let mut random = RandomRun::new(&hunt, 3, observer);
+    let mut random = RandomRun::new(&hunt, SEED, observer);
     random.play_fault_phase().unwrap();
     let mut runner = Runner::new(random.runner().recording().clone(), &mut ());
-    (0..300)
+    (0..MAX_STEPS)
         .map_while(|_| runner.step(&mut ()).then(|| look(runner.world())))
         .collect()
 }
@@ -66,7 +73,7 @@ fn a_file_is_shown_as_its_compiled_store() {
     let is_rich = |picture: &String| picture.contains("a backup's length") && picture.contains("Applied");
     assert!(
         compiled.iter().any(is_rich),
-        "the run must reach the file's code for drawing"
+        "no picture has both a `Stored` message and an applied entry: {compiled:#?}"
     );
     assert_eq!(interpreted.len(), compiled.len());
     for (step, (interpreted, compiled)) in interpreted.iter().zip(&compiled).enumerate() {
@@ -89,19 +96,45 @@ fn by_default_a_card_shows_the_fields_of_its_server() {
     });
 
     let fields = ["is primary", "log", "applied", "data", "confirmed"];
-    assert!(cards.iter().any(|(names, _)| *names == fields));
-    let mut lines = cards.iter().flat_map(|(_, lines)| lines);
-    assert!(lines.any(|line| line.contains(" = ")));
+    assert!(
+        cards.iter().any(|(names, _)| *names == fields),
+        "no card has {fields:?}: {cards:?}"
+    );
+    let lines: BTreeSet<_> = cards.iter().flat_map(|(_, lines)| lines).collect();
+    assert!(
+        lines.iter().any(|line| line.contains(" = ")),
+        "no line has a value: {lines:#?}"
+    );
+}
+
+/// Returns the arrows of a store that doesn't describe its messages, each as "kind: text".
+fn default_arrows() -> BTreeSet<String> {
+    let steps: Vec<Vec<String>> = watch(without_status(), |world| {
+        labels(world).map(|label| format!("{}: {label}", label.kind)).collect()
+    });
+    steps.into_iter().flatten().collect()
 }
 
 #[test]
 fn by_default_an_arrow_shows_the_variant_of_its_message() {
-    let steps: Vec<Vec<String>> = watch(without_status(), |world| {
-        labels(world).map(|label| format!("{}: {label}", label.kind)).collect()
-    });
+    let arrows = default_arrows();
 
-    let arrows = steps.concat();
-    let is_whole = |label: &String| label.starts_with("Log: Log [#") && label.matches('#').count() == 4;
-    assert!(arrows.iter().any(is_whole), "a long message keeps its values");
-    assert!(arrows.iter().any(|label| label.starts_with("Stored: Stored(")));
+    for start in ["Log: Log [", "Stored: Stored("] {
+        assert!(
+            arrows.iter().any(|arrow| arrow.starts_with(start)),
+            "no `{start}` in {arrows:#?}"
+        );
+    }
+}
+
+#[test]
+fn by_default_a_long_message_keeps_its_values() {
+    let arrows = default_arrows();
+
+    // Each entry has a request ID, which begins with `#`.
+    let is_whole = |arrow: &String| arrow.starts_with("Log: Log [#") && arrow.matches('#').count() == LONG_LOG;
+    assert!(
+        arrows.iter().any(is_whole),
+        "no log of {LONG_LOG} entries in {arrows:#?}"
+    );
 }

@@ -56,22 +56,24 @@ fn steps_with_the_same_effects_are_alike() {
         ("no change", Edit::new("small-lsm", "const LOG", "const LOG", &[])),
     ] {
         assert!(edit.first_difference().is_none(), "{case}: {}", edit.sentence());
-        assert!(edit.program.compared_steps() > 0, "{case}");
+        assert!(edit.program.compared_steps() > 0, "{case}: no step was compared");
     }
 }
 
 #[test]
 fn a_comparison_leaves_the_run_as_it_is() {
+    const SEED: u64 = 2;
     for store in editable_stores() {
         let listing = listing(&store).unwrap();
-        let program = Program::new(listing, listing.text, std::slice::from_ref(&(1..2))).unwrap();
+        let own_lines = 1..2;
+        let program = Program::new(listing, listing.text, &[own_lines]).unwrap();
         let comparing = program.compared_with(&program).failing_at_difference().install(&store);
 
-        let compared = run(&comparing, 2);
+        let compared = run(&comparing, SEED);
 
         assert_eq!(compared.violation, None, "{}", listing.path);
-        assert_same(&compared, &run(&store, 2), listing.path);
-        assert!(program.compared_steps() > 0, "{}", listing.path);
+        assert_same(&compared, &run(&store, SEED), listing.path);
+        assert!(program.compared_steps() > 0, "{}: no step was compared", listing.path);
     }
 }
 

@@ -20,9 +20,9 @@ fn assert_stops(own: &str, name: &str, words: &str) {
 
     let violation = edit.run(&edit.program).violation.unwrap();
 
-    assert!(violation.what.contains(words), "{}", violation.what);
-    assert_eq!(violation.name(), name);
-    assert_eq!(line_in(&violation.what), Some(edit.own.start + 1));
+    assert!(violation.what.contains(words), "no {words:?} in: {}", violation.what);
+    assert_eq!(violation.name(), name, "{own}");
+    assert_eq!(line_in(&violation.what), Some(edit.own.start + 1), "{own}");
 }
 
 #[test]

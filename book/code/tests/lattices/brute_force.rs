@@ -51,6 +51,9 @@ fn a_merge_fails_the_first_law_that_brute_force_refutes() {
 
 #[test]
 fn a_question_is_green_where_it_is_true_and_passes_if_that_region_is_closed_upwards() {
+    // The scene draws 0 to 3 of each item.
+    const DRAWN: u32 = 4;
+    const TRIED: u32 = 100;
     let mut page = Page::open("calm/gift");
     let carts = |size: u32| (0..size).flat_map(move |milk| (0..size).map(move |eggs| (milk, eggs)));
     for (text, f) in twice! { fn(u32, u32) -> bool, (milk, eggs):
@@ -70,10 +73,10 @@ fn a_question_is_green_where_it_is_true_and_passes_if_that_region_is_closed_upwa
         let green = |size| carts(size).filter(|&(milk, eggs)| f(milk, eggs)).count();
         page.write(&format!("let Cart {{ milk, eggs }} = *cart; {text}"));
         page.bench.session_mut().unwrap().replace(Vec::new());
-        assert_eq!(page.view().svg.matches("f-area f-good").count(), green(4), "{text}");
+        assert_eq!(page.view().svg.matches("f-area f-good").count(), green(DRAWN), "{text}");
 
-        let is_closed = carts(100).all(|(milk, eggs)| !f(milk, eggs) || (f(milk + 1, eggs) && f(milk, eggs + 1)));
-        let is_constant = [0, 100 * 100].contains(&green(100));
+        let is_closed = carts(TRIED).all(|(milk, eggs)| !f(milk, eggs) || (f(milk + 1, eggs) && f(milk, eggs + 1)));
+        let is_constant = [0, carts(TRIED).count()].contains(&green(TRIED));
         let expected = if is_closed { is_constant.then_some("nontrivial") } else { Some("monotonic") };
         assert_eq!(page.failed(), expected, "{text}");
     }

@@ -3,7 +3,8 @@
 use kvs_lesson::workbench::WorkerTask;
 
 use super::Page;
-use crate::scenes::{check_all, scenes_with};
+use crate::claims::assert_says;
+use crate::scenes::{check_all, scenes_with, words_in};
 
 #[test]
 fn each_failure_shows_in_the_replicas_and_the_books_answer_survives_the_run_that_refutes_its_start() {
@@ -20,8 +21,8 @@ fn each_failure_shows_in_the_replicas_and_the_books_answer_survives_the_run_that
 
         for draft in wrong.chain([exercise.start.clone()]).collect::<Vec<_>>() {
             page.bench.edit(draft);
-            assert!(page.failed().is_some(), "{name}");
-            assert!(page.view().violation.is_some(), "{name}");
+            assert!(page.failed().is_some(), "{name} passes: {}", page.bench.draft().code);
+            assert!(page.view().violation.is_some(), "{name} shows no violation: {}", page.bench.draft().code);
         }
 
         page.bench.edit(answer);
@@ -38,7 +39,8 @@ fn a_mistake_that_no_short_run_has_is_shown_as_a_run_of_the_real_gossip() {
     assert_eq!(page.failed(), Some("counts_each"));
     let replay = page.bench.test().unwrap().traced_run().unwrap();
     assert!(replay.headline.contains("shows 15 likes, but has heard of 16"), "{}", replay.headline);
-    assert!(matches!(page.bench.draw_task((640, 380)), Some(WorkerTask::Draw { .. })));
+    let task = page.bench.draw_task((640, 380));
+    assert!(matches!(task, Some(WorkerTask::Draw { .. })), "{task:?}");
 }
 
 #[test]
@@ -51,7 +53,7 @@ fn a_scene_that_allows_any_commutative_merge_forgives_only_the_overflow_of_a_res
 #[test]
 fn the_search_misses_the_question_that_the_chapter_says() {
     let question = "cart.milk > 0 && cart.milk < 1_000_000";
-    assert!(include_str!("../../../src/calm.md").replace('\n', " ").contains(question));
+    assert_says("calm.md", question);
     assert_eq!(Page::open("calm/gift").write(question).failed(), None);
 }
 
@@ -73,7 +75,7 @@ fn a_broken_law_has_the_smallest_values_and_its_run_has_them_too() {
 
         assert!(found.headline.contains(words), "{found:?}");
         assert_eq!(found.moves.len(), moves, "{found:?}");
-        assert!(svg.contains(states), "{found:?}");
+        assert!(svg.contains(states), "{scene}: no `{states}` in: {}", words_in(&svg));
     }
 }
 

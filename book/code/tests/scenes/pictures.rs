@@ -1,8 +1,12 @@
 //! The picture of a scene shows what the scene is about.
 
-use kvs_lesson::scene::{Moments, Still, StillKind};
+use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
 
 use super::{parse_scene, text_of, words_in};
+
+fn last_picture(scene: &Scene, kind: StillKind) -> String {
+    Still::new(&[kind]).draw_scene(scene, &scene.parts[0], Moments::End)
+}
 
 #[test]
 fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
@@ -15,19 +19,18 @@ fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
         ("shards/power_cut", "shard 4: cart", 2),
         ("shards/all_rules", "shard 4: cart", 1),
     ] {
-        let scene = parse_scene(&text_of(name));
-        let svg = Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End);
-        assert_eq!(words_in(&svg).matches(words).count(), servers, "{name}");
+        let shown = words_in(&last_picture(&parse_scene(&text_of(name)), StillKind::Stage));
+
+        assert_eq!(shown.matches(words).count(), servers, "{name}: `{words}` in: {shown}");
     }
 }
 
 #[test]
 fn each_server_shows_both_siblings() {
-    let scene = parse_scene(include_str!("../../../src/scenes/time/dots.kvs"));
-    let stage = Still::new(&[StillKind::Stage]).draw_scene(&scene, &scene.parts[0], Moments::End);
+    let stage = last_picture(&parse_scene(&text_of("time/dots")), StillKind::Stage);
 
     for cart in [">tea+milk<", ">tea+eggs<"] {
-        assert_eq!(stage.matches(cart).count(), 2, "{cart}");
+        assert_eq!(stage.matches(cart).count(), 2, "`{cart}` in: {}", words_in(&stage));
     }
 }
 
@@ -36,9 +39,12 @@ fn only_the_second_value_that_is_chosen_in_a_slot_is_red() {
     let text = "zoo small-paxos ask-first=off clients=2\nfigure votes\nC1: put seat=Alice -> S1 expect ok\ncrash S1\n\
                 C2: put seat=Bob -> S2 expect ok";
     let scene = parse_scene(text);
-    let votes = Still::new(&[scene.main_picture()]).draw_scene(&scene, &scene.parts[0], Moments::End);
 
-    let tag_of = |words: &str| votes.split("<text").find(|tag| tag.contains(&format!(">{words}<"))).unwrap();
-    assert!(tag_of("Alice chosen").contains("f-good"));
-    assert!(tag_of("Bob chosen").contains("f-bad"));
+    let votes = last_picture(&scene, scene.main_picture());
+
+    for (words, class) in [("Alice chosen", "f-good"), ("Bob chosen", "f-bad")] {
+        let tag = votes.split("<text").find(|tag| tag.contains(&format!(">{words}<")));
+        let tag = tag.unwrap_or_else(|| panic!("no `{words}` in: {}", words_in(&votes)));
+        assert!(tag.contains(class), "no `{class}` in: {tag}");
+    }
 }

@@ -9,7 +9,7 @@ use kvs_interpreter::Difference;
 use kvs_lesson::author::first_different_run;
 use kvs_lesson::workbench::TestVerdict;
 
-use super::{Page, all_problems, check_holes};
+use super::{Page, RUNS_TO_REFUTE, all_problems, check_holes};
 use crate::effort::effort;
 use crate::scenes::{Checked, check_all, scenes_with};
 
@@ -46,7 +46,7 @@ fn check_verdict(page: &mut Page, expected: &str, words: &str) -> Checked {
     page.test_quickly();
     let quick = verdict_name(page)?;
     if ["alike", "differs"].contains(&quick) {
-        let usual = if expected == "fails" { 300 } else { effort(4, 100) };
+        let usual = if expected == "fails" { RUNS_TO_REFUTE } else { effort(4, 100) };
         page.search(env::var("KVS_RUNS").map_or(usual, |runs| runs.parse().unwrap()));
     }
     let verdict = verdict_name(page)?;

@@ -24,14 +24,15 @@ fn a_harmless_difference_before_the_mistake_is_not_blamed() {
     page.write("cx.disk().append(\"notes\", &[0]);").test(0);
 
     let differing: Vec<&TracedStep> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
-    assert_eq!(differing.len(), 2);
+    assert_eq!(differing.len(), 2, "{differing:#?}");
     assert_eq!(page.step(), differing[1]);
 }
 
 #[test]
 fn of_two_equal_ballots_the_second_has_the_circle() {
     let mut page = Page::open("paxos/same_ballot");
-    assert!(matches!(page.write("let tie_breaker = cx.random_below(1000);").test(0), TestVerdict::Fails(_)));
+    let verdict = page.write("let tie_breaker = cx.random_below(1000);").test(0);
+    assert!(matches!(verdict, TestVerdict::Fails(_)), "{verdict:?}");
 
     let differing: Vec<&TracedStep> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
     assert_eq!(page.step(), differing[1]);

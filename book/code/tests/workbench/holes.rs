@@ -1,22 +1,30 @@
 //! What holds for every hole of the book.
 
+use std::collections::BTreeMap;
+
 use kvs_lesson::workbench::{TestVerdict, WorkerTask, scene_slug};
 
 use super::{Page, check_holes};
-use crate::scenes::scenes_with;
+use crate::scenes::{parse_scene, scenes_with};
 
 #[test]
-fn each_hole_is_plain_rust_and_has_a_name_of_its_own() {
-    let mut names = Vec::new();
+fn each_hole_is_plain_rust() {
     for (name, _) in scenes_with("hole") {
-        let Page { scene, bench, .. } = Page::open(&name);
-        let text = bench.draft().text();
+        let text = Page::open(&name).bench.draft().text();
 
         for word in ["cx.rule", "by_mistake", "ANCHOR"] {
             assert!(!text.contains(word), "{name} has `{word}`");
         }
-        assert!(!names.contains(&scene_slug(&scene)), "{name}");
-        names.push(scene_slug(&scene));
+    }
+}
+
+#[test]
+fn each_hole_has_a_slug_of_its_own() {
+    let mut owners = BTreeMap::new();
+    for (name, text) in scenes_with("hole") {
+        let earlier = owners.insert(scene_slug(&parse_scene(&text)), name.clone());
+
+        assert_eq!(earlier, None, "{name} has the slug of another scene");
     }
 }
 

@@ -18,6 +18,9 @@ use kvs_sim::moves::Move;
 
 use crate::scenes::{Checked, attacks_on, check_all, parse_scene, server_scenes_with, text_of};
 
+/// The search must refute a wrong answer within this many runs.
+const RUNS_TO_REFUTE: u32 = 300;
+
 /// A workbench, and what the page and its workers do for it.
 pub(crate) struct Page {
     scene: Rc<Scene>,
@@ -124,7 +127,7 @@ fn all_problems(results: impl Iterator<Item = Checked>) -> Checked {
 fn assert_refuted_with(scene: &str, code: &str, expected: &[&str]) {
     let mut page = Page::open(scene);
 
-    page.write(code).test(300);
+    page.write(code).test(RUNS_TO_REFUTE);
 
     let text = page.refutation();
     for words in expected {

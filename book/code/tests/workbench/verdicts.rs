@@ -4,13 +4,13 @@ use kvs_interpreter::Difference;
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_lesson::workbench::{TestPhase, TestVerdict};
 
-use super::{Page, assert_refuted_with};
+use super::{Page, RUNS_TO_REFUTE, assert_refuted_with};
 
 #[test]
 fn a_verdict_says_when_its_run_has_more_servers_than_the_scene() {
     let mut page = Page::open("copies/how_many");
 
-    page.write("if copies < 2 { return; }").test(300);
+    page.write("if copies < 2 { return; }").test(RUNS_TO_REFUTE);
 
     let headline = &page.replay().headline;
     assert!(["With 4 servers: ", "With 5 servers: "].iter().any(|start| headline.starts_with(start)), "{headline}");
@@ -42,7 +42,7 @@ fn a_verdict_on_a_stall_uses_the_words_of_the_scene() {
 fn a_verdict_on_transactions_uses_the_keys_of_the_scene() {
     let mut page = Page::open("transactions/which_version");
 
-    page.write("self.versions.iter().rfind(|old| old.key == *key && old.timestamp < self.clock)").test(300);
+    page.write("self.versions.iter().rfind(|old| old.key == *key && old.timestamp < self.clock)").test(RUNS_TO_REFUTE);
 
     let headline = &page.replay().headline;
     assert!(headline.contains("ann"), "{headline}");
@@ -64,7 +64,7 @@ fn a_verdict_prints_no_nested_struct() {
 fn a_tombstone_that_stays_after_a_write_of_another_key_is_refuted() {
     let mut page = Page::open("merge/tombstone_rule");
 
-    page.write("self.heard.values().all(|c| c.get(delete.replica) == delete.count)").test(300);
+    page.write("self.heard.values().all(|c| c.get(delete.replica) == delete.count)").test(RUNS_TO_REFUTE);
 
     let headline = &page.replay().headline;
     assert!(headline.contains("never drops its tombstone"), "{headline}");
@@ -86,11 +86,12 @@ fn an_explanation_is_no_difference() {
     let mut page = Page::open("load/slow_write");
     let mut draft = page.bench.exercise().with_solution();
     draft.after = draft.after.replace("cx.refuse(id);", "cx.explain(\"is too busy\"); cx.refuse(id);");
-    assert!(draft.text().contains("cx.explain"));
+    assert!(draft.text().contains("cx.explain"), "the listing has no `cx.refuse(id);`");
 
     page.bench.edit(draft);
 
-    assert!(matches!(page.test(0), TestVerdict::MatchesReference(1..)));
+    let verdict = page.test(0);
+    assert!(matches!(verdict, TestVerdict::MatchesReference(1..)), "{verdict:?}");
 }
 
 #[test]

@@ -18,11 +18,18 @@ fn play(text: &str, mode: LiveMode, clicks: &[LiveAction]) -> LiveFrame {
 }
 
 #[test]
-fn each_template_has_its_own_address_and_runs() {
+fn each_template_has_its_own_address() {
     for each @ Template { file, .. } in &templates() {
         assert_eq!(template(&each.address()), *file);
+    }
+}
+
+#[test]
+fn each_template_runs() {
+    for Template { file, .. } in &templates() {
         if let Some(figure) = Bench::from_file(&file.text).draw_task(ROOM) {
-            assert!(matches!(ask(figure), TaskReply::Viewed(_, Ok(_))), "{}", file.name());
+            let reply = ask(figure);
+            assert!(matches!(reply, TaskReply::Viewed(_, Ok(_))), "{}: {reply:?}", file.name());
         }
         for mode in [LiveMode::Stage, LiveMode::Puzzle] {
             assert_eq!(play(&file.text, mode, &[]).status.failure, None, "{}", file.name());
@@ -42,16 +49,17 @@ fn a_cut_link_leads_to_a_stale_read_on_the_stage() {
 
     let frame =
         play(&text, LiveMode::Stage, &[LiveAction::Statements("Bob: get x -> Tokyo".into()), LiveAction::Explain]);
-    assert!(frame.status.failure.unwrap().contains("Bob"));
-    assert!(matches!(frame.verdict, Some(TestVerdict::Fails(_))));
+    let failure = frame.status.failure.expect("a stale read");
+    assert!(failure.contains("Bob"), "{failure}");
+    assert!(matches!(frame.verdict, Some(TestVerdict::Fails(_))), "{:?}", frame.verdict);
 }
 
 #[test]
 fn an_endless_loop_stops_the_stage() {
     let text = template("store").text.replace("let response", "while true {} let response");
     let status = play(&text, LiveMode::Stage, &[]).status;
-    assert!(status.failure.is_some());
-    assert!(!status.is_moving);
+    assert!(status.failure.is_some(), "{status:?}");
+    assert!(!status.is_moving, "{status:?}");
 }
 
 #[test]
@@ -62,7 +70,7 @@ fn the_moves_of_the_network_are_repeated_after_an_edit() {
         status =
             play(&text, LiveMode::Puzzle, &[LiveAction::Move(status.clients[person].buttons[button].1.clone())]).status;
     }
-    assert!(status.failure.is_some());
+    assert!(status.failure.is_some(), "{status:?}");
 
     let status = play(&text.replace("Linearizability", "MonotonicReads"), LiveMode::Puzzle, &[]).status;
     assert!(status.failure.is_none(), "{status:?}");

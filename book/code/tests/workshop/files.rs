@@ -68,7 +68,8 @@ fn no_tab_link_or_template_replaces_a_text() {
     let mut second = browser.tab();
 
     assert_eq!(first.write("first", 2), None);
-    assert!(second.write("second", 3).unwrap().contains("Another tab"));
+    let warning = second.write("second", 3).expect("a warning");
+    assert!(warning.contains("Another tab"), "{warning}");
 
     for (address, text, now_ms) in [(&*first.open.file.address(), "link", 4), ("store", "template", 5)] {
         first.open = first.files.open(address).unwrap();
@@ -87,17 +88,27 @@ fn with_a_full_storage_the_tab_keeps_the_text() {
     let mut tab = Browser { is_full: true, ..browser }.tab();
 
     tab.write("new", 2);
-    assert!(tab.write("newer", 3).unwrap().contains("can't save"));
+    let warning = tab.write("newer", 3).expect("a warning");
+
+    assert!(warning.contains("can't save"), "{warning}");
     assert_eq!(tab.texts(), ["newer", "stored"]);
 }
 
 #[test]
-fn a_link_brings_its_lab_and_no_damaged_or_huge_text() {
+fn a_link_brings_its_lab() {
     let shelf = Browser::default().tab().files;
     let file = template("raft-lab");
 
     assert_eq!(shelf.open(&file.address()).unwrap().file, file);
-    for address in [&file.address()[..99], &file.with_text("\r".repeat(9_000)).address(), "file/7", "elephant"] {
+}
+
+#[test]
+fn a_truncated_huge_or_unknown_link_is_refused() {
+    let shelf = Browser::default().tab().files;
+    let truncated = &template("raft-lab").address()[..99];
+    let huge = template("raft-lab").with_text("\r".repeat(9_000)).address();
+
+    for address in [truncated, &huge, "file/7", "elephant"] {
         assert!(shelf.open(address).is_err(), "{address}");
     }
 }
@@ -112,5 +123,6 @@ fn tar_unpacks_the_crate() {
     tar.stdin.take().unwrap().write_all(&file.to_crate().1).unwrap();
     let unpacked = String::from_utf8(tar.wait_with_output().unwrap().stdout).unwrap();
 
-    assert!(unpacked.strip_prefix(&file.text).unwrap().contains("hunt(&server()).check_all()"));
+    let added = unpacked.strip_prefix(&file.text).expect(&unpacked);
+    assert!(added.contains("hunt(&server()).check_all()"), "{added}");
 }

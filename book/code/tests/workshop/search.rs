@@ -24,10 +24,10 @@ fn the_page_and_cargo_find_a_bug_in_the_same_run() {
         let Err(Error::Failed(failure)) = compiled.check_all() else { panic!("the template has a bug") };
         let passed = bench.test().unwrap().runs_of(TestPhase::Search).unwrap();
         assert_eq!(failure.seed().0, u64::from(passed) + 1);
-        assert!(bench.values().iter().any(|line| !line.values.is_empty()));
-        assert!(
-            matches!(ask(bench.draw_task(ROOM).unwrap()), TaskReply::Drawn(picture) if picture.svg.contains("Berlin"))
-        );
+        let lines = bench.values();
+        assert!(lines.iter().any(|line| !line.values.is_empty()), "no line has a value: {lines:?}");
+        let reply = ask(bench.draw_task(ROOM).unwrap());
+        assert!(matches!(&reply, TaskReply::Drawn(picture) if picture.svg.contains("Berlin")), "{reply:?}");
     }
 }
 
@@ -50,18 +50,27 @@ fn the_primary_is_right_until_it_claims_too_much() {
 }
 
 #[test]
-fn the_lattice_breaks_a_law_until_it_is_mended() {
+fn the_lattice_breaks_a_law() {
     let text = template("lattice").text;
 
     let bench = test(&text, None).unwrap();
     let replay = bench.test().unwrap().traced_run().unwrap();
     assert!(replay.headline.starts_with("**Merge is not commutative.**"), "{}", replay.headline);
+}
 
+#[test]
+fn a_fixed_lattice_passes_and_the_verdict_names_its_tests() {
+    let text = template("lattice").text;
+    // The interpreter doesn't cover the floating-point number in `b`.
     let with_test =
         text.replace("other.items.len() > before", "true") + "#[test]\nfn a() {}\n#[test]\nfn b() { 1.5; }\n";
     let tested = test(&with_test, None).err().unwrap();
     assert!(tested.contains("1 test of the file passed. Not tested: the test `b`"), "{tested}");
+}
 
+#[test]
+fn the_compiled_lattice_does_not_converge() {
     let compiled = hunt(&KVSServer::<lattice::List, _, _>::new(Gossip::default(), Sticky));
-    assert!(matches!(compiled.check(Guarantee::Convergence), Err(Error::Failed(_))));
+    let verdict = compiled.check(Guarantee::Convergence);
+    assert!(matches!(verdict, Err(Error::Failed(_))), "{verdict:?}");
 }

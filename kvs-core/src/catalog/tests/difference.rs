@@ -11,7 +11,7 @@ fn config(name: &str) -> ClusterConfig {
 #[test]
 fn equal_configs_have_no_differences() {
     for store in catalog::built_in().stores() {
-        assert_eq!(store.config().claim_changes(&store.config()), []);
+        assert_eq!(store.config().claim_changes(&store.config()), [], "{}", store.name);
     }
 }
 
@@ -23,7 +23,11 @@ fn raft_adds_durability_to_a_single_server() {
         "{changes:?}"
     );
     assert!(changes.iter().all(ClaimChange::is_gain), "{changes:?}");
+}
 
+#[test]
+fn switching_back_turns_gains_into_losses() {
+    let changes = config("local").claim_changes(&config("raft"));
     let back = config("raft").claim_changes(&config("local"));
     assert_eq!(back.len(), changes.len());
     assert!(!back.iter().any(ClaimChange::is_gain), "{back:?}");

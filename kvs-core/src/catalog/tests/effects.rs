@@ -22,7 +22,7 @@ fn store(text: &str) -> Result<ClusterConfig, OptionError> {
 }
 
 #[test]
-fn options_without_effect_are_refused() {
+fn option_is_accepted_only_with_the_one_that_it_needs() {
     for (name, option, needs) in [
         ("primary-backup", "answered-by=head", "form=chain"),
         ("primary-backup", "leases-bind=off", "primary-reads=lease"),
@@ -38,7 +38,7 @@ fn options_without_effect_are_refused() {
         assert_eq!(store(&format!("{name} {option}")).unwrap_err().to_string(), sentence);
 
         let in_order = store(&format!("{name} {needs} {option}"));
-        assert!(in_order.is_ok(), "{in_order:?}");
+        assert!(in_order.is_ok(), "{name} {option}: {in_order:?}");
         assert_eq!(store(&format!("{name} {option} {needs}")), in_order);
     }
 }
@@ -52,10 +52,8 @@ fn options_that_the_rest_of_the_store_ignores_are_refused() {
         "replicated rumor-identity=key rumors=off",
         "replicated rumors=off rumor-identity=key",
     ] {
-        assert!(
-            store(text).is_err_and(|error| error.to_string().contains("has no effect")),
-            "{text}"
-        );
+        let error = store(text).expect_err(text).to_string();
+        assert!(error.contains("has no effect"), "{text}: {error}");
     }
 }
 

@@ -16,15 +16,25 @@ fn every_store_is_found_by_its_names() {
     for known in catalog.stores() {
         assert_eq!(catalog.find(known.name).as_ref(), Some(known));
         assert_eq!(known.config().name(), known.name);
-        assert_eq!(known.config().validate(), Ok(()));
     }
     assert_eq!(catalog.get("Paxos").name, "linearizable");
     assert_eq!(catalog.get("rabia").name, "smr");
 }
 
 #[test]
-fn a_catalog_needs_a_store_and_distinct_names() {
+fn every_store_is_valid_by_default() {
+    for store in built_in().stores() {
+        assert_eq!(store.config().validate(), Ok(()), "{}", store.name);
+    }
+}
+
+#[test]
+fn a_catalog_needs_a_store() {
     assert_eq!(Catalog::new([]).err(), Some(CatalogError::Empty));
+}
+
+#[test]
+fn a_catalog_needs_distinct_names() {
     let other = Store::new(StoreInfo::named("Gossip"), stores::local::store().config());
     assert_eq!(built_in().with([other]).err(), Some(CatalogError::SameName("Gossip")));
 }

@@ -103,10 +103,14 @@ fn standard_names_in_a_text_become_plain_names() {
 }
 
 #[test]
-fn a_given_name_differs_from_all_standard_names() {
+fn short_words_can_be_given_as_names() {
     for name in ["Al", "EU", "DC1", "Node2", "Zoë"] {
         assert!(GivenNames::default().give("S1", name).is_ok(), "{name}");
     }
+}
+
+#[test]
+fn standard_or_malformed_names_cannot_be_given() {
     for name in ["A", "S2", "n0", "AL1", "VS", "bvs", "KV", "2nd", "a-b", "Thirteenchars"] {
         assert!(GivenNames::default().give("S1", name).is_err(), "{name}");
     }

@@ -1,4 +1,4 @@
-//! Tests that the options of every built-in store can be set and read back as text, in any order.
+//! Tests of setting options as text: round trips, the order of settings, and invalid values.
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
@@ -107,6 +107,7 @@ fn any_two_changes_round_trip_as_text() {
 
 #[test]
 fn order_of_settings_never_changes_the_store() {
+    let mut compared = 0;
     for store in catalog::built_in().stores() {
         let settings = some_settings(&store.config());
         for (option, value) in settings.iter().filter(|(option, _)| changes_parts(option)) {
@@ -117,10 +118,12 @@ fn order_of_settings_never_changes_the_store() {
                 let reversed = with_settings(store.config(), [second, first]);
                 if in_order.is_some() && reversed.is_some() {
                     assert_eq!(in_order, reversed, "{}: {first:?}, {second:?}", store.name);
+                    compared += 1;
                 }
             }
         }
     }
+    assert_ne!(compared, 0, "no two settings were accepted in both orders");
 }
 
 #[test]

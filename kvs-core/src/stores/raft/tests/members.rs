@@ -6,7 +6,7 @@ use kvs_process::replication::LogCommand;
 use kvs_process::routing::view::{Shard, ShardName, ShardView};
 
 use super::super::*;
-use super::{Bench, at, entries, request_vote, vote_reply};
+use super::{Bench, FAR_AHEAD, at, entries, request_vote, vote_reply};
 use crate::consensus::test_host::{ME, THIRD, YOU, put};
 
 impl Bench {
@@ -112,14 +112,14 @@ fn without_catch_up_a_new_server_joins_at_once() {
 
 /// A change waits until the previous one is committed, and the first one until an entry of the leader's own term is.
 #[test]
-fn membership_changes_wait_for_earlier_commits() {
+fn servers_leave_one_by_one_and_the_own_entry_rule_delays_the_first() {
     for (change_after_own_entry, early) in [(true, 3), (false, 2)] {
         let mut bench = Bench::with_rule(Rule::ChangeAfterOwnEntry, change_after_own_entry);
         bench.step(Event::Timer(Timer::Election));
         bench.receive(YOU, vote_reply(1, true));
         bench.announce(2, &[ME]);
         bench.acknowledge(YOU, 0);
-        assert_eq!(bench.members().len(), early);
+        assert_eq!(bench.members().len(), early, "with the rule: {change_after_own_entry}");
 
         if change_after_own_entry {
             bench.acknowledge_all(YOU);
@@ -212,7 +212,7 @@ fn uncommitted_membership_applies_until_it_is_deleted() {
 fn followers_of_a_live_leader_ignore_nonmember_candidates() {
     let mut bench = Bench::new(with_one_spare);
     bench.receive(YOU, entries(1, at(0, 0), &[1], 0));
-    let vote_request = request_vote(7, at(9, 9));
+    let vote_request = request_vote(7, FAR_AHEAD);
     assert_eq!(bench.receive(THIRD, vote_request.clone()), []);
     assert_eq!(bench.raft.term, 1);
     bench.host.now = Instant::START + bench.raft.options.election_timeout;

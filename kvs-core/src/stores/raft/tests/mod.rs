@@ -15,6 +15,9 @@ use kvs_process::replication::LogCommand;
 use super::*;
 use crate::consensus::test_host::{ME, THIRD, TestHost, YOU, request};
 
+/// The end of a log that is more up to date than any other in these tests.
+const FAR_AHEAD: Position = Position { term: 9, index: 9 };
+
 /// One of three servers, with its machine and its disk.
 struct Bench {
     raft: Raft,

@@ -3,6 +3,15 @@
 use super::*;
 use crate::consensus::test_host::put;
 
+/// Gives the server uncommitted entries with these terms, and elects it. It then appends an entry of its own.
+fn leader_of_term_2(mut bench: Bench, inherited: &[u64]) -> Bench {
+    bench.receive(THIRD, entries(1, at(0, 0), inherited, 0));
+    bench.step(Event::Timer(Timer::Election));
+    bench.receive(YOU, vote_reply(2, true));
+    assert_eq!(bench.terms(), [inherited, &[2]].concat());
+    bench
+}
+
 /// "AppendEntries 1. Reply false if term < currentTerm."
 #[test]
 fn entries_from_a_stale_leader_are_rejected() {
@@ -12,7 +21,7 @@ fn entries_from_a_stale_leader_are_rejected() {
         bench.receive(YOU, entries(2, at(0, 0), &[2], 0)),
         reply(3, AppendResult::TermIsOver)
     );
-    assert!(bench.terms().is_empty());
+    assert!(bench.terms().is_empty(), "{:?}", bench.terms());
 }
 
 /// "AppendEntries 2. Reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm." The
@@ -70,22 +79,27 @@ fn only_entries_that_match_the_leader_are_committed() {
 /// commitIndex = N."
 #[test]
 fn earlier_terms_are_committed_with_an_entry_of_the_current_term() {
-    for (commit_own_term, early) in [(true, 0), (false, 2)] {
-        let mut bench = Bench::with_rule(Rule::CommitOwnTerm, commit_own_term);
-        bench.receive(THIRD, entries(1, at(0, 0), &[1, 1], 0));
-        bench.step(Event::Timer(Timer::Election));
-        bench.receive(YOU, vote_reply(2, true));
-        bench.receive(YOU, stored_up_to(2, 2));
-        assert_eq!(bench.raft.commit, early, "with the rule: {commit_own_term}");
+    let mut bench = leader_of_term_2(Bench::with_rule(Rule::CommitOwnTerm, true), &[1, 1]);
+    bench.receive(YOU, stored_up_to(2, 2));
+    assert_eq!(bench.raft.commit, 0);
 
-        bench.receive(YOU, stored_up_to(2, 3));
-        assert_eq!(bench.raft.commit, 3);
-    }
+    bench.receive(YOU, stored_up_to(2, 3));
+    assert_eq!(bench.raft.commit, 3);
+}
+
+#[test]
+fn without_the_own_term_rule_a_majority_commits_any_entry() {
+    let mut bench = leader_of_term_2(Bench::with_rule(Rule::CommitOwnTerm, false), &[1, 1]);
+    bench.receive(YOU, stored_up_to(2, 2));
+    assert_eq!(bench.raft.commit, 2);
+
+    bench.receive(YOU, stored_up_to(2, 3));
+    assert_eq!(bench.raft.commit, 3);
 }
 
 /// Requests that arrive while others are in flight share one message.
 #[test]
-fn waiting_requests_are_batched() {
+fn waiting_requests_are_batched_without_duplicates() {
     let mut bench = Bench::new(|_| {}).elected();
     // THIRD has acknowledged nothing, so the first entry is still in flight to it.
     let to_you = |sent: Vec<(NodeId, Message)>| sent.into_iter().filter(|(to, _)| *to == YOU).count();
@@ -104,14 +118,14 @@ fn waiting_requests_are_batched() {
 /// Figure 2, "volatile state on leaders": a follower may have lost entries that it had in an earlier term.
 #[test]
 fn replies_of_earlier_terms_are_ignored() {
-    for (replies_by_term, commit) in [(true, 0), (false, 2)] {
-        let mut bench = Bench::with_rule(Rule::RepliesByTerm, replies_by_term);
-        bench.receive(THIRD, entries(1, at(0, 0), &[1], 0));
-        bench.step(Event::Timer(Timer::Election));
-        bench.receive(YOU, vote_reply(2, true));
-        assert_eq!(bench.terms(), [1, 2]);
+    let mut bench = leader_of_term_2(Bench::with_rule(Rule::RepliesByTerm, true), &[1]);
+    bench.receive(YOU, stored_up_to(1, 2));
+    assert_eq!(bench.raft.commit, 0);
+}
 
-        bench.receive(YOU, stored_up_to(1, 2));
-        assert_eq!(bench.raft.commit, commit, "with the rule: {replies_by_term}");
-    }
+#[test]
+fn without_the_reply_rule_a_reply_of_an_earlier_term_commits_entries() {
+    let mut bench = leader_of_term_2(Bench::with_rule(Rule::RepliesByTerm, false), &[1]);
+    bench.receive(YOU, stored_up_to(1, 2));
+    assert_eq!(bench.raft.commit, 2);
 }
