@@ -25,6 +25,11 @@ pub(crate) fn parse(text: &str) -> Schedule {
     parse_schedule(text).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
+/// Parses a schedule that must be invalid, and returns the message.
+pub(crate) fn parse_error(text: &str) -> String {
+    parse_schedule(text).expect_err(text).to_string()
+}
+
 /// Runs a schedule, in which all expectations must hold.
 pub(crate) fn run(text: &str) -> ScheduleOutcome {
     let outcome = play(&parse(text), &mut ());

@@ -6,6 +6,18 @@ use kvs_process::model::Outcome;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::start::Start;
 
+const READ_BEHIND_A_CUT: &str = "\
+zoo replicated
+cut R1 | R2 R3
+C1: put x=1 -> R1 expect ok
+run 5s
+C2: get x -> R3 expect none";
+
+const READ_RIGHT_AFTER_A_WRITE: &str = "\
+zoo local latency-min=1ms latency-max=1ms
+C1: put x=1 expect ok
+C2: get x expect 1";
+
 /// Returns the outcomes of the operations up to the present, oldest first.
 fn outcomes(player: &Player) -> Vec<Option<Outcome>> {
     let operations = player.history().whole().expect("a short run").operations().iter();
@@ -13,58 +25,71 @@ fn outcomes(player: &Player) -> Vec<Option<Outcome>> {
     ended.map(|ended| Some(ended?.outcome)).collect()
 }
 
-/// Returns the outcomes of a schedule after an option is changed, and checks that Undo restores the earlier ones.
-fn changed(schedule: &str, name: &'static str, value: &str) -> Vec<String> {
+fn played(schedule: &str) -> Player {
     let start = Start::parse([("schedule", schedule)], crate::library()).expect("it runs");
-    let mut player = Player::at(start.recording, start.at);
-    let before = outcomes(&player);
-    let _changes = player
-        .apply(Command::SetOption {
-            name,
-            value: value.into(),
-        })
-        .expect("it is valid");
-    let after = outcomes(&player)
+    Player::at(start.recording, start.at)
+}
+
+fn set_option(name: &'static str, value: &str) -> Command {
+    let value = value.into();
+    Command::SetOption { name, value }
+}
+
+fn outcomes_after(schedule: &str, change: Command) -> Vec<String> {
+    let mut player = played(schedule);
+    let _changes = player.apply(change).expect("it is valid");
+    outcomes(&player)
         .into_iter()
         .map(|outcome| outcome.expect("it has ended").to_string())
-        .collect();
-    let _changes = player.apply(Command::Undo).expect("it can be undone");
-    assert_eq!(outcomes(&player), before);
-    after
+        .collect()
 }
 
 #[test]
 fn a_changed_option_repeats_the_requests_and_faults() {
-    let cut = "zoo replicated\ncut R1 | R2 R3\nC1: put x=1 -> R1 expect ok\nrun 5s\nC2: get x -> R3 expect none";
+    let outcomes = outcomes_after(READ_BEHIND_A_CUT, set_option("values", "lww"));
+    assert_eq!(outcomes, ["ok", "none"]);
+}
 
-    assert_eq!(changed(cut, "values", "lww"), ["ok", "none"]);
-    assert_eq!(
-        changed(cut, "replicas", "5"),
-        ["ok", "1"],
-        "the write gets around the cut"
-    );
+#[test]
+fn added_replicas_carry_a_write_around_the_cut() {
+    let outcomes = outcomes_after(READ_BEHIND_A_CUT, set_option("replicas", "5"));
+    assert_eq!(outcomes, ["ok", "1"]);
 }
 
 #[test]
 fn a_repeated_request_waits_for_the_replies_that_came_before_it() {
-    let schedule = "zoo local latency-min=1ms latency-max=1ms\nC1: put x=1 expect ok\nC2: get x expect 1";
-    assert_eq!(changed(schedule, "latency-max", "100ms"), ["ok", "1"]);
+    let outcomes = outcomes_after(READ_RIGHT_AFTER_A_WRITE, set_option("latency-max", "100ms"));
+    assert_eq!(outcomes, ["ok", "1"]);
 }
 
 #[test]
-fn a_new_name_changes_nothing_else() {
+fn undo_restores_the_outcomes() {
+    for (schedule, name, value) in [
+        (READ_BEHIND_A_CUT, "values", "lww"),
+        (READ_BEHIND_A_CUT, "replicas", "5"),
+        (READ_RIGHT_AFTER_A_WRITE, "latency-max", "100ms"),
+    ] {
+        let mut player = played(schedule);
+        let before = outcomes(&player);
+        let _changes = player.apply(set_option(name, value)).expect("it is valid");
+
+        let _changes = player.apply(Command::Undo).expect("it can be undone");
+
+        assert_eq!(outcomes(&player), before, "{name}={value}");
+    }
+}
+
+#[test]
+fn renaming_a_server_keeps_the_inputs() {
     let schedule = "zoo raft\nrun 2s\ndeliver AppendEntries\nfire Election S2\nrun 1s";
     let mut start = Start::parse([("schedule", schedule)], crate::library()).expect("it runs");
+    // Without its scene, the run opens in free play.
     start.scene = None;
     let mut run = GuidedPlayer::from_start(&start, crate::library().catalog());
     run.player.finish_seek();
     let before = run.player.recording().inputs().to_vec();
-    let _changes = run
-        .apply(Command::SetOption {
-            name: "names",
-            value: "S1:Paris".into(),
-        })
-        .unwrap();
+
+    let _changes = run.apply(set_option("names", "S1:Paris")).expect("it is valid");
 
     assert_eq!(run.player.recording().inputs(), &before[..]);
     assert_eq!(run.player.names().iter().next(), Some("Paris"));

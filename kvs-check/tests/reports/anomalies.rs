@@ -61,7 +61,8 @@ strict serializability is broken
     lines 4 to 6, process 2: txn [r y 1] [w x 2]
   levels";
 
-    assert_eq!(&report(text, None)[..expected.len()], expected);
+    let report = report(text, None);
+    assert!(report.starts_with(expected), "{report}");
 }
 
 #[test]
@@ -84,40 +85,6 @@ fn a_read_that_changes_is_the_whole_proof() {
 }
 
 #[test]
-fn an_aborted_read_is_found_in_every_form_that_elle_reads() {
-    for text in [
-        // Without `f`, without `process`, without calls.
-        "{:process 0 :type :invoke :value [[:append 1 1]]} {:process 0 :type :fail}
-         {:process 0 :type :invoke :value [[:r 1 nil]]} {:process 0 :type :ok :value [[:r 1 [1]]]}",
-        "{:type :invoke :value [[:w :x \"a\"]]} {:type :fail :value [[:w :x \"a\"]]}
-         {:type :invoke :value [[:r :x nil]]} {:type :ok :value [[:r :x \"a\"]]}",
-        "[{:type :fail :value ([:append 1 -5])} {:type :ok :value []} {:type :ok :value ([:r 1 (-5)])}]",
-        // With any `f`, and with lists in registers.
-        "{:process 0 :type :invoke :f :write :value [[:w 1 [2 3]]]} {:process 0 :type :fail :f :write :value nil}
-         {:process 0 :type :invoke :f :read :value [[:r 1 nil]]} {:process 0 :type :ok :f :read :value [[:r 1 [2 3]]]}",
-        r#"[{"type":"fail","value":[["append","x",4294967296]]},{"type":"ok","value":[["r","x",[4294967296]]]}]"#,
-        "0 :invoke :txn [[:append 1 1]]\n0 :fail :txn [[:append 1 1]] :conflict\n\
-         1 :invoke :txn [[:r 1 nil]]\n1 :ok :txn [[:r 1 [1]]]\n",
-    ] {
-        let report = report(text, Some("read-committed"));
-        assert!(
-            report.starts_with("read committed is broken\n  aborted read (G1a)"),
-            "{text}\n{report}"
-        );
-    }
-}
-
-#[test]
-fn transactions_without_calls_may_have_begun_at_any_time() {
-    let without_calls = "{:type :ok :value [[:append 1 1]]} {:type :ok :value [[:r 1 []]]}";
-    assert_eq!(
-        report(without_calls, None),
-        "strict serializability holds",
-        "the read may have begun first"
-    );
-}
-
-#[test]
 fn a_garbled_list_is_no_intermediate_read() {
     for (list, expected) in [("[2 1]", Some("garbled list")), ("[1]", Some("G1b")), ("[1 2]", None)] {
         let text = format!("{{:type :ok :value [[:append 1 1] [:append 1 2]]}} {{:type :ok :value [[:r 1 {list}]]}}");
@@ -134,37 +101,40 @@ fn a_garbled_list_is_no_intermediate_read() {
     }
 }
 
-#[test]
-fn a_proof_tells_keys_from_values() {
-    let text = "\
+/// Both transactions read 70, which neither of them writes.
+const TWO_UPDATES_OF_70: &str = "\
 {:process 0, :type :invoke, :f :txn, :value [[:r 5 nil] [:w 5 5]]}
 {:process 1, :type :invoke, :f :txn, :value [[:r 5 nil] [:w 5 6]]}
 {:process 0, :type :ok, :f :txn, :value [[:r 5 70] [:w 5 5]]}
 {:process 1, :type :ok, :f :txn, :value [[:r 5 70] [:w 5 6]]}";
-    let invented = "
-  invented value, which read uncommitted forbids
-    process 0 (line 1) read the value 70 from key 5, but no transaction wrote it there.
-    lines 1 to 3, process 0: txn [r 5 70] [w 5 5]";
-    let lost = "
+
+const LOST_UPDATE: &str = "
   lost update, which snapshot isolation forbids
     process 0 (line 1) read key 5 before process 1 (line 2) changed it.
     process 1 (line 2) read key 5 before process 0 (line 1) changed it.
     lines 1 to 3, process 0: txn [r 5 70] [w 5 5]
     lines 2 to 4, process 1: txn [r 5 70] [w 5 6]
   levels";
-    let report = report(text, None);
-    assert!(
-        report.starts_with(&format!("strict serializability is broken{invented}{lost}")),
-        "{report}"
-    );
+
+#[test]
+fn a_proof_tells_keys_from_values() {
+    let invented = "
+  invented value, which read uncommitted forbids
+    process 0 (line 1) read the value 70 from key 5, but no transaction wrote it there.
+    lines 1 to 3, process 0: txn [r 5 70] [w 5 5]";
+    let expected = format!("strict serializability is broken{invented}{LOST_UPDATE}");
+
+    let report = report(TWO_UPDATES_OF_70, None);
+    assert!(report.starts_with(&expected), "{report}");
+}
+
+#[test]
+fn an_initial_value_is_not_invented() {
+    let expected = format!("strict serializability is broken{LOST_UPDATE}");
 
     for initial in ["70", "{5 70, 6 1}"] {
-        let options = with_initial(initial);
-        let report = report_with(text, &options);
-        assert!(
-            report.starts_with(&format!("strict serializability is broken{lost}")),
-            "{report}"
-        );
+        let report = report_with(TWO_UPDATES_OF_70, &with_initial(initial));
+        assert!(report.starts_with(&expected), "{initial}: {report}");
     }
 }
 
@@ -191,7 +161,7 @@ fn a_proof_names_the_initial_value_that_a_read_lacks() {
 }
 
 #[test]
-fn a_list_without_an_order_misses_no_value_that_it_contains() {
+fn a_read_in_another_order_is_not_said_to_miss_an_append() {
     for last in ["[3 2]", "[3 9 2]", "[3 2 2]"] {
         let requests = [
             "[:append 1 2]",
@@ -204,7 +174,8 @@ fn a_list_without_an_order_misses_no_value_that_it_contains() {
             .concat();
         let report = report(&text, None);
 
-        assert!(report.contains("read-uncommitted: broken"), "{report}");
-        assert!(!report.contains("changed it"), "{report}");
+        assert!(report.contains("read-uncommitted: broken"), "{last}: {report}");
+        // Both reads contain both appends, so neither came "before the other process changed it".
+        assert!(!report.contains("changed it"), "{last}: {report}");
     }
 }

@@ -2,6 +2,7 @@
 
 mod advice;
 mod anomalies;
+mod transaction_formats;
 mod untested;
 
 use kvs_check::Budget;

@@ -1,8 +1,10 @@
 //! Commands of the state machine, such as batches and other operations on several keys.
 
+mod accepted;
 mod linearizability;
 mod machine;
-mod schedules;
+mod options;
+mod syntax;
 
 use kvs_process::model::{
     BatchOperation, ClientId, KVSOperation, KVSResponse, Key, Request, RequestId, Seen, Value, VectorClock,

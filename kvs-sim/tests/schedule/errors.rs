@@ -2,11 +2,8 @@
 
 use kvs_sim::schedule::ParseProblem;
 
+use crate::helpers::parse_error;
 use crate::support::parse_schedule;
-
-fn parse_error(text: &str) -> String {
-    parse_schedule(text).expect_err(text).to_string()
-}
 
 fn run_failure(text: &str) -> String {
     let outcome = parse_schedule(text).expect(text).run(&mut ());
