@@ -11,7 +11,7 @@ import { SCRIPT_FOLDER, fetchNamedFiles, resolveAttributes } from "./files.js";
 import { closestStill, fetchStills, sceneClasses, scenePlaceholder, storeName } from "./placeholder.js";
 import { markCrashed, playground } from "./program.js";
 import { hasStatement, hasWorkbench, sceneName } from "./schedule.js";
-import { isNewVisit } from "./scroll-anchor.js";
+import { holdHeight, isNewVisit } from "./scroll-anchor.js";
 import { isInSight, unwatchSight, watchSight } from "./sight.js";
 import { allowTranslation } from "./translation.js";
 
@@ -179,6 +179,7 @@ export class KvsZoo extends HTMLElement {
 
     const content = createElement("div", { className: "still compact" }, this.#placeholder, createElement("slot"));
     const box = createElement("div", { className: "box" }, this.#posterSlot, this.#root);
+    holdHeight(this, this.#stylesLoaded);
     this.attachShadow({ mode: "open" }).append(style, this.#errorMessage, box, content);
     this.#posterSlot.addEventListener("slotchange", () => {
       this.toggleAttribute("data-poster", this.#hasPoster());
@@ -283,6 +284,7 @@ export class KvsZoo extends HTMLElement {
 
   /** Replaces the placeholder with the live run. */
   #mount() {
+    holdHeight(this, this.#stylesLoaded);
     this.#setError(null);
     this.#run.mount(this.#root, PLAYGROUND_URL);
     this.toggleAttribute("data-alone", !PLAYGROUND_URL);

@@ -9,7 +9,7 @@ const ANCHORING_MS = 10_000;
 
 /** Anchors the target of the page's URL, and those of later links within the page. Call it before elements grow. */
 export function anchorLinkTargets() {
-  if (getComputedStyle(document.documentElement).overflowAnchor === "auto") return;
+  if (hasScrollAnchoring()) return;
   addEventListener("hashchange", anchorTarget);
   // After a reload or the Back button, readers expect their last scroll position instead.
   if (isNewVisit()) anchorTarget();
@@ -17,6 +17,22 @@ export function anchorLinkTargets() {
 
 export function isNewVisit() {
   return performance.getEntriesByType("navigation")[0]?.type === "navigate";
+}
+
+/**
+ * Keeps an element from shrinking until a frame has been drawn with its styles. In WebKit, posters collapse for a
+ * moment when the boxes around them change, and a page that gets too short loses its scroll position.
+ */
+export async function holdHeight(element, stylesLoaded) {
+  if (hasScrollAnchoring()) return;
+  // An animation leaves the element's attributes alone, which belong to the page.
+  const hold = element.animate({ minHeight: `${element.offsetHeight}px` }, { fill: "forwards" });
+  await stylesLoaded;
+  requestAnimationFrame(() => requestAnimationFrame(() => hold.cancel()));
+}
+
+function hasScrollAnchoring() {
+  return getComputedStyle(document.documentElement).overflowAnchor === "auto";
 }
 
 function anchorTarget() {
