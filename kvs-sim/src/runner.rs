@@ -82,7 +82,7 @@ impl Runner {
     }
 
     /// Returns the running server that leads in the latest term.
-    pub(crate) fn leader(&self) -> Option<NodeId> {
+    pub fn leader(&self) -> Option<NodeId> {
         let status = |server| self.world().node(server).status();
         let leaders = self.config().server_ids().filter(|server| status(*server).leads);
         leaders.max_by_key(|server| status(*server).term)

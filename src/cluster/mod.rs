@@ -171,11 +171,7 @@ impl<V, P> Cluster<V, P> {
     /// Returns the server whose [status](crate::Process::status) says that it is the leader. If several servers say so,
     /// returns the one with the highest term.
     pub fn leader(&self) -> Option<NodeId> {
-        self.runner
-            .config()
-            .server_ids()
-            .filter(|&server| self.status_of(server).leads)
-            .max_by_key(|&server| self.status_of(server).term)
+        with_watchdog(self.seed(), || self.runner.leader())
     }
 
     /// Returns the [status](crate::Process::status) of a server. It is empty while the server is down.

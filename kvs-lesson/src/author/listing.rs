@@ -1,7 +1,7 @@
 //! Checks that the code which a scene refers to exists, without running it.
 //!
-//! A scene's *listing* shows some functions of a source file. It may have a *hole* for the reader to fill in, and *folds*
-//! that hide unimportant lines. Both find their code by name or by text, so they can break when the file is edited.
+//! A scene's *listing* shows some functions of a source file. It may have a *hole* for the reader to fill in, and
+//! *folds* that hide unimportant lines. Both find their code by name or by text, so an edit can break them.
 
 use std::iter::zip;
 

@@ -99,8 +99,7 @@ fn click(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, PlayErro
     for (index, button) in scene.header.buttons.iter().enumerate() {
         // Skip buttons that send just one request. The value in that request may depend on the current state, so such
         // buttons are matched in `stage_input` instead.
-        let is_single_request = matches!(button.statements[..], [Statement::Call { .. }]);
-        if !is_single_request && executes_first_lines(button, lines) {
+        if !button.is_single_request() && executes_first_lines(button, lines) {
             reader
                 .perform(SceneAction::Press(index))
                 .map_err(PlayError::ClickRefused)?;

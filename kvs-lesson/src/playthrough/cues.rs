@@ -27,7 +27,7 @@ impl Playthrough {
     }
 
     /// Returns the cues of the current passage that have taken effect by `now`, oldest first.
-    pub(super) fn past_cues(&self, now: Time) -> impl DoubleEndedIterator<Item = &Cue> {
+    pub(super) fn past_cues(&self, now: Time) -> impl Iterator<Item = &Cue> {
         let shows_author_run = match self.state {
             PassageState::Asking => false,
             PassageState::ReadersTurn => self.success == Some(Success::Author),

@@ -4,7 +4,7 @@
 //! scene brings forward the pane that currently matters most.
 
 use kvs_process::store::Figure;
-use kvs_sim::schedule::Statement;
+use kvs_sim::schedule::SceneButton;
 
 use super::{PassageState, Playthrough};
 use crate::scene::{FIRST_PASSAGE, PassageText};
@@ -73,9 +73,7 @@ impl Playthrough {
     /// Whether `figure` currently matters more than the stage.
     fn prefers_figure(&self, figure: Figure) -> bool {
         let buttons = &self.scene.header.buttons;
-        let has_stage_buttons = buttons
-            .iter()
-            .any(|button| matches!(button.statements[..], [Statement::Call { .. }]));
+        let has_stage_buttons = buttons.iter().any(SceneButton::is_single_request);
 
         // The stage shows logs and keys, too, along with the faults and replies that a story's captions tell of.
         if matches!(figure, Figure::Logs | Figure::Ring) && self.is_only_a_story() {

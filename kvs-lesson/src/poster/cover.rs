@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use kvs_draw::figure;
 use kvs_draw::stage::{self, Interaction, Stage};
-use kvs_sim::schedule::{SceneButton, Statement};
+use kvs_sim::schedule::SceneButton;
 
 use super::html::{NARROW, div, image, on_one_line, plain, responsive, text};
 use crate::author::SimulatedReader;
@@ -81,15 +81,14 @@ fn parts(scene: &Scene) -> Vec<&'static str> {
         return vec!["puzzle"];
     }
 
-    let is_on_stage = |button: &SceneButton| matches!(button.statements[..], [Statement::Call { .. }]);
     let mut parts = Vec::new();
     if let Some(figure) = header.figure {
         parts.extend(["figure", figure.name()]);
     }
-    if header.buttons.iter().any(is_on_stage) {
+    if header.buttons.iter().any(SceneButton::is_single_request) {
         parts.push("requests");
     }
-    if !header.controls.is_empty() || !header.buttons.iter().all(is_on_stage) {
+    if !header.controls.is_empty() || !header.buttons.iter().all(SceneButton::is_single_request) {
         parts.push("controls");
     }
     if header.shows_path {

@@ -227,6 +227,13 @@ pub struct SceneButton {
     pub statements: Vec<Statement>,
 }
 
+impl SceneButton {
+    /// Whether the button sends one request and does nothing else. Such a button is drawn beside its client.
+    pub fn is_single_request(&self) -> bool {
+        matches!(self.statements[..], [Statement::Call { .. }])
+    }
+}
+
 /// A control with which the reader chooses a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Control {

@@ -60,7 +60,7 @@ pub(super) fn describe(earlier: &[Runner], after: &Runner) -> Vec<Caption> {
     }
     let mut conclusion = None;
     if let Some(story) = fault {
-        conclusion = step.tell_fault(&story);
+        conclusion = step.tell_fault(&story, before);
     } else if !has_request || after.config().replication().gossips() {
         step.tell_changes(before);
     }
@@ -138,7 +138,7 @@ impl Step<'_> {
     }
 
     /// Tells a fault, and what comes of it within this step. Returns the conclusion if it is that requests are stuck.
-    fn tell_fault(&mut self, story: &FaultStory) -> Option<String> {
+    fn tell_fault(&mut self, story: &FaultStory, before: &Runner) -> Option<String> {
         let steps = &story.steps;
         let shown = steps.partition_point(|step| step.at <= self.after.now());
 
@@ -152,7 +152,7 @@ impl Step<'_> {
             told = next;
         }
         if told == 0 {
-            self.tell_changes(self.earlier.last()?);
+            self.tell_changes(before);
         }
 
         // In a scene, bold type is for new terms.

@@ -189,7 +189,7 @@ impl Opening {
         let mut experiments = Vec::new();
         for button in &self.header.buttons {
             if let Some(label) = button.label.clone()
-                && !matches!(button.statements[..], [Statement::Call { .. }])
+                && !button.is_single_request()
             {
                 let lines: Vec<String> = button
                     .statements

@@ -5,7 +5,7 @@ use kvs_draw::command::Command;
 use kvs_draw::player::{FollowedRequest, Player};
 use kvs_lesson::playthrough::{PassageState, Playthrough, SceneAction, slider_clock_offset};
 use kvs_process::options::OptionKind;
-use kvs_sim::schedule::{Control, OptionControl, SceneButton, Slider, Statement};
+use kvs_sim::schedule::{Control, OptionControl, Slider};
 use yew::prelude::*;
 
 use super::{App, Msg};
@@ -103,13 +103,13 @@ impl SceneControls<'_> {
     pub(super) fn settings_and_buttons(&self) -> Html {
         let disabled = self.disabled;
         let mut controls = self.settings();
-        for (index, SceneButton { label, statements }) in self.playthrough.scene().header.buttons.iter().enumerate() {
+        for (index, button) in self.playthrough.scene().header.buttons.iter().enumerate() {
             // A button that only sends one request is drawn on the stage instead.
-            if matches!(statements[..], [Statement::Call { .. }]) {
+            if button.is_single_request() {
                 continue;
             }
             let onclick = self.on_action.reform(move |_: MouseEvent| SceneAction::Press(index));
-            let label = rich_text_with_clients(label.as_deref().unwrap_or_default(), self.clients);
+            let label = rich_text_with_clients(button.label.as_deref().unwrap_or_default(), self.clients);
             controls.push(html! { <button data-testid="scene-button" {disabled} {onclick}>{ label }</button> });
         }
 
