@@ -1,4 +1,4 @@
-//! What all commands do with their output: JSON, colors, closed pipes and full disks.
+//! All commands handle JSON, colors, closed pipes and full disks in the same way.
 
 use serde_json::Value;
 

@@ -1,4 +1,4 @@
-//! What the runs of a search cover, and how a pass reports it.
+//! A search that passes reports its coverage.
 
 use kvs_zoo::Hunt;
 use kvs_zoo::backend::Abd;

@@ -1,4 +1,4 @@
-//! What a search reports about a store that never returns a value, and about other runs that test nothing.
+//! A search says so if its runs test nothing, for example because the store never returns a value.
 
 use kvs_zoo::Hunt;
 use kvs_zoo::backend::Local;

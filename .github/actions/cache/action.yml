@@ -12,7 +12,9 @@ runs:
     - uses: actions/cache@v4
       with:
         path: ~/.cache/kvs-zoo
-        key: tools-${{ github.job }}-${{ inputs.key }}-${{ hashFiles('scripts/lib/*', 'Cargo.lock', 'kvs-web/package-lock.json') }}
+        key: >-
+          tools-${{ github.job }}-${{ inputs.key }}-${{
+          hashFiles('scripts/lib/*', 'Cargo.lock', 'kvs-web/package-lock.json') }}
     - uses: Swatinem/rust-cache@v2
       with:
         key: ${{ inputs.key }}

@@ -1,4 +1,4 @@
-//! What a leader with followers guarantees, depending on how many of them it waits for.
+//! A leader's guarantees depend on how many followers it waits for.
 
 use kvs_book::copies::{Copies, server};
 use kvs_zoo::prelude::*;

@@ -4,7 +4,7 @@ use std::fs;
 
 use crate::scenes::ROOT;
 
-/// What precedes the name of a scene in a page.
+/// The text before the name of a scene in a page.
 pub(crate) const SCENE: &str = "<kvs-zoo src=\"scenes/";
 
 pub(crate) fn read(path: &str) -> String {

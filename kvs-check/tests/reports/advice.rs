@@ -1,4 +1,4 @@
-//! What a report advises if the workload is unknown, or an option is missing.
+//! A report gives advice if the workload is unknown, or an option is missing.
 
 use kvs_check::foreign::CheckOptions;
 

@@ -1,4 +1,4 @@
-//! What subscribers learn about changes.
+//! The state machine notifies subscribers of changes.
 
 use kvs_core::storage::smr::KVStoreConfig;
 use kvs_process::model::{BatchOperation, Cause, ChangeNotification, ChangePosition, PublishedChange, Queued};

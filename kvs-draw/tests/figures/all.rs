@@ -1,4 +1,4 @@
-//! What holds for all figures: they can be drawn for every run, and their texts fit.
+//! Every figure can be drawn for every run, and its texts fit.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! What the stage shows between the nodes: links, partitions and messages.
+//! The stage draws links, partitions and messages.
 
 use kvs_draw::command::Command;
 use kvs_draw::markup::Element;

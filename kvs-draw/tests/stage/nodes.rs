@@ -1,4 +1,4 @@
-//! What the stage says about servers and clients.
+//! The stage shows the state of servers and clients.
 
 use kvs_draw::stage::{Interaction, Stage, StageOptions};
 use kvs_process::process::NodeId;

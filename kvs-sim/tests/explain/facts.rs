@@ -1,4 +1,4 @@
-//! What an explanation says is true of its run.
+//! Each fact in an explanation is true of its run.
 
 use std::fs;
 use std::path::{Path, PathBuf};

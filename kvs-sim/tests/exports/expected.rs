@@ -1,4 +1,4 @@
-//! What the export must say about each operation and outcome.
+//! The expected export of each operation and outcome.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What the checker reports when the servers with the state crash.
+//! The checker's verdicts on runs in which the servers that have the data crash.
 
 use kvs_check::Verdict;
 use kvs_process::store::{Fault, Guarantee};

@@ -34,7 +34,7 @@ fn all_runs_pass_and_reach_each_fault_option_and_mark() {
     assert_each_mark_is_reached(&reached);
 }
 
-/// What the runs have reached, by kind of store.
+/// The coverage of the runs, by kind of store.
 type Reached = BTreeMap<&'static str, Vec<Coverage>>;
 
 /// Makes all runs, on all cores. Panics if any fail.

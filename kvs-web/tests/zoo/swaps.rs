@@ -1,4 +1,4 @@
-//! What the page says when a reader changes a part of the store in the middle of a run.
+//! The page explains the effect when a reader changes a part of the store in the middle of a run.
 
 use kvs_draw::keyspace::Keyspace;
 use kvs_process::store::Guarantee;

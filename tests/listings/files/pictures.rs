@@ -1,4 +1,4 @@
-//! What pictures show of a file's servers, timers and messages.
+//! Pictures show a file's servers, timers and messages.
 
 use std::collections::BTreeSet;
 

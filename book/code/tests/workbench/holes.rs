@@ -1,4 +1,4 @@
-//! What holds for every hole of the book.
+//! Every hole of the book must pass these checks.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What a verdict says, and in which words.
+//! The wording of verdicts.
 
 use kvs_interpreter::Difference;
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
