@@ -16,15 +16,15 @@ const ENTRIES_MAX: usize = 8_000;
 
 /// Returns at most `limit` of the latest rounds, in the order in which voters began to answer them.
 pub(super) fn latest_rounds(trace: &[TraceEntry], limit: usize) -> Vec<VoteRound> {
-    let mut collector = RoundCollector {
-        rounds: Vec::new(),
-        limit,
-    };
+    let mut collector = RoundCollector::default();
     let recent = &trace[trace.len().saturating_sub(ENTRIES_MAX)..];
     for (entry_index, entry) in recent.iter().enumerate() {
         collector.read(entry_index, &entry.event);
     }
+
+    // Drop old rounds only now. Otherwise, a resent request would open its round again, without the earlier votes.
     let mut rounds = collector.rounds;
+    rounds.drain(..rounds.len().saturating_sub(limit));
 
     // Sort the rounds by their first reply. If voters refuse a round because a newer one reached them first, the newer
     // round then appears first.
@@ -198,10 +198,10 @@ struct RoundMessage {
     entry_index: usize,
 }
 
-/// Reads trace events in order, and keeps the `limit` rounds that were opened last.
+/// Reads trace events in order, and lists the rounds in the order in which they were opened.
+#[derive(Default)]
 struct RoundCollector {
     rounds: Vec<VoteRound>,
-    limit: usize,
 }
 
 impl RoundCollector {
@@ -253,7 +253,7 @@ impl RoundCollector {
         self.rounds[index].record_vote(request.to, vote, request.entry_index);
     }
 
-    /// Records a voter's reply, unless its round is too old to be kept.
+    /// Records a voter's reply, unless its round began before the entries that are read.
     fn read_reply(&mut self, reply: RoundMessage) {
         let Some(index) = self.find(reply.to, reply.id) else {
             return;
@@ -280,13 +280,11 @@ impl RoundCollector {
     fn find(&self, leader: NodeId, id: RoundId) -> Option<usize> {
         self.rounds
             .iter()
-            .position(|round| round.leader == leader && round.id == id)
+            .rposition(|round| round.leader == leader && round.id == id)
     }
 
-    /// Adds a round, dropping the oldest one if necessary. Returns the index of the new round.
+    /// Adds a round, and returns its index.
     fn open(&mut self, round: VoteRound) -> usize {
-        let excess = (self.rounds.len() + 1).saturating_sub(self.limit);
-        self.rounds.drain(..excess);
         self.rounds.push(round);
         self.rounds.len() - 1
     }
