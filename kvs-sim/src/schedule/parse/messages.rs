@@ -111,7 +111,7 @@ impl Cursor<'_> {
             return Ok(vec![Pattern::default()]);
         }
 
-        let kind = self.peek_word().and_then(|word| self.message_kind(word));
+        let kind = self.peek_pattern_kind();
         if kind.is_some() {
             self.advance();
         }
@@ -130,6 +130,21 @@ impl Cursor<'_> {
             }));
         }
         Ok(patterns)
+    }
+
+    /// Returns the kind of message with which a pattern begins. A kind may have the name of a node, as in `S1 S1->S2`,
+    /// so the place of the arrow decides.
+    fn peek_pattern_kind(&self) -> Option<Arc<str>> {
+        let word = self.peek_word()?;
+        if self.is_followed_by("->") {
+            return None;
+        }
+
+        let precedes_endpoints = matches!(self.peek_nth(2), Some(Token::Sign("->")));
+        match self.message_kind(word) {
+            None if precedes_endpoints && self.has_unlisted_kinds() => Some(word.into()),
+            kind => kind,
+        }
     }
 
     /// Parses endpoints in the form `R1->R2`. They may be omitted if the pattern has a `kind`.
