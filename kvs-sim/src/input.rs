@@ -340,6 +340,9 @@ pub enum Refusal {
     /// The input changes shards, but the store has none.
     #[error("this store has no shards")]
     NotSharded,
+    /// The input changes shards, but the store can't move keys between them.
+    #[error("this store's shards are fixed, because it can't move keys between them")]
+    FixedShards,
     /// The Raft cluster has no spare servers, so its members are fixed.
     #[error("no server can join or leave: set spares to 1 or more")]
     NoSpares,
@@ -349,7 +352,7 @@ pub enum Refusal {
     /// The input changes the shards of a store with causal delivery. Such a store uses each replica's log to know which
     /// updates were applied, and that log is not handed over when keys move to another shard.
     #[error("shards can't change with causal delivery: set delivery=eventual")]
-    FixedShards,
+    CausalDelivery,
     /// The input declares a shard lost, but the shard has a replicated log, so its data is back as soon as a majority
     /// of its servers is up.
     #[error("a shard whose servers have a log can't be lost: restart them")]

@@ -191,7 +191,7 @@ impl Sim {
     fn check_view(&self, view: &ShardView) -> Result<(), Refusal> {
         let newest = self.view_to_follow()?;
         if !self.may_reshard {
-            return Err(Refusal::FixedShards);
+            return Err(Refusal::CausalDelivery);
         }
 
         view.validate()?;

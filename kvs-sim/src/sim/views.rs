@@ -131,6 +131,8 @@ pub(super) fn view_refusal(config: &ClusterConfig) -> Refusal {
         Refusal::NoSpares
     } else if config.has_view_service() {
         Refusal::ViewService
+    } else if config.sharding.is_some() {
+        Refusal::FixedShards
     } else {
         Refusal::NotSharded
     }
