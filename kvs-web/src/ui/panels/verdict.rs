@@ -116,7 +116,7 @@ fn describe_latest_request(player: &Player) -> String {
 
 /// Points out the latest anomaly if the store allows it. A read that returns several concurrent values (siblings) gets
 /// no remark, because the store keeps them on purpose.
-fn remark(player: &Player) -> Option<&'static str> {
+fn remark(player: &Player) -> Option<String> {
     // An anomaly that the store doesn't allow is already reported as a breach.
     if player.anomaly().is_some() {
         return None;
@@ -126,9 +126,10 @@ fn remark(player: &Player) -> Option<&'static str> {
     let subject = player.history().operation(anomaly.subject)?;
     let is_latest = player.history().latest(player.now()).next()?.id == subject.id;
     match anomaly.kind {
-        AnomalyKind::LostWrite => Some("A write is lost, which this store allows."),
+        AnomalyKind::LostWrite => Some("A write is lost, which this store allows.".into()),
         AnomalyKind::WrongAnswer if is_latest && !has_siblings(&subject.ended.as_ref()?.outcome) => {
-            Some("An anomaly, which this store allows.")
+            let guarantee = anomaly.guarantee.title().to_ascii_lowercase();
+            Some(format!("This store allows that, but “{guarantee}” doesn't."))
         }
         AnomalyKind::WrongAnswer | AnomalyKind::Divergence => None,
     }
