@@ -16,4 +16,5 @@ mod models;
 mod random;
 mod reports;
 mod sequential;
+mod tally;
 mod transactions;

@@ -22,6 +22,10 @@ impl Random {
         self.below(u32::try_from(length).expect("the list is short")) as usize
     }
 
+    pub(crate) fn pick<T: Clone>(&mut self, options: &[T]) -> T {
+        options[self.index(options.len())].clone()
+    }
+
     pub(crate) fn one_in(&mut self, cases: u32) -> bool {
         self.below(cases) == 0
     }

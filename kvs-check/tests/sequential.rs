@@ -6,20 +6,36 @@ use kvs_check::sequential::SequentialConsistency;
 use kvs_check::{Budget, Verdict};
 
 use crate::random::{Random, seeds};
+use crate::tally::Tally;
 
-/// A request with its result. The value 0 stands for none.
-#[derive(Clone, Copy, Debug)]
-enum Request {
-    Read(u32),
-    Write(u32),
+#[test]
+fn sequential_consistency_agrees_with_brute_force() {
+    let mut tally = Tally::default();
+    for seed in seeds() {
+        let history = random_history(&mut Random::new(seed));
+
+        let verdict = judge(&history);
+
+        let holds = has_order(&history, [None; KEYS]);
+        let expected = if holds { Verdict::Holds } else { Verdict::Broken(()) };
+        assert_eq!(verdict, expected, "seed {seed}: {history:?}");
+        tally.record(holds);
+    }
+
+    assert!(tally.rarer_count() > seeds().end / 10, "one verdict is rare: {tally:?}");
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum End {
-    Ok,
-    Fail,
-    Info,
-    Never,
+const KEYS: usize = 2;
+const CLIENTS: u32 = 3;
+
+/// The value of each key.
+type Store = [Option<u64>; KEYS];
+
+/// A request with the value that it found or wrote.
+#[derive(Clone, Copy, Debug)]
+enum Request {
+    Read(Option<u64>),
+    Write(Option<u64>),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -27,113 +43,102 @@ struct Operation {
     process: u32,
     key: u32,
     request: Request,
-    called: u32,
-    end: End,
+    /// An operation without a reply may or may not have taken effect.
+    has_reply: bool,
 }
 
-/// Whether the operations that are `left`, as bits, have an order that keeps `precedes`.
-fn has_order(all: &[Operation], left: u32, store: [u32; 2]) -> bool {
-    let needed = || (0..all.len()).filter(|index| left & (1 << index) != 0 && all[*index].end == End::Ok);
-    let can_be_next = |index: usize| {
-        let next = &all[index];
-        let mut store = store;
-        let value = &mut store[next.key as usize];
-        let fits = match next.request {
-            Request::Read(found) => *value == found,
-            Request::Write(new) => {
-                *value = new;
-                true
-            }
-        };
-        fits && next.end != End::Fail
-            && !needed().any(|other| precedes(&all[other], next))
-            && has_order(all, left ^ (1 << index), store)
-    };
-    needed().next().is_none() || (0..all.len()).any(|index| left & (1 << index) != 0 && can_be_next(index))
-}
-
-/// Draws operations in the order of their calls, with few values, so that these repeat. Most reads are right.
-fn history(random: &mut Random) -> Vec<Operation> {
-    let keys = 1 + random.below(2);
-    let mut store = [0; 2];
-    let length = 2 + random.below(7);
-    let operation = |number: u32| {
-        let key = random.below(keys);
-        let new = random.below(4);
-        let old = if random.one_in(3) {
-            random.below(4)
-        } else {
-            store[key as usize]
-        };
-        let request = if random.one_in(2) {
-            Request::Read(old)
-        } else {
-            Request::Write(new)
-        };
-        if !matches!(request, Request::Read(_)) && !random.one_in(4) {
-            store[key as usize] = new;
-        }
-        // Each of these ends has a chance of 1 in 12.
-        let end = [End::Fail, End::Info, End::Never]
-            .get(random.index(12))
-            .copied()
-            .unwrap_or(End::Ok);
-        Operation {
-            process: random.below(3),
-            key,
-            request,
-            called: number,
-            end,
-        }
-    };
-    (0..length).map(operation).collect()
-}
-
-/// Returns the checker's verdict. Drops failed operations, and renumbers the processes as the checker sees them.
-fn judge(all: &mut Vec<Operation>) -> Verdict<()> {
+/// Returns the checker's verdict.
+fn judge(history: &[Operation]) -> Verdict<()> {
     let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
-    all.retain(|operation| operation.end != End::Fail);
-    // After an operation without a reply, a client continues as a new process.
-    let mut sessions = [0, 1, 2];
-    for operation in all {
-        let session = &mut sessions[operation.process as usize];
-        operation.process = *session;
-        let key = operation.key.into();
-        let value = |value: u32| (value > 0).then_some(u64::from(value));
+    for operation in history {
         let op = match operation.request {
-            Request::Read(found) => StoreOp::read(key, value(found)),
-            Request::Write(new) => StoreOp::write(key, value(new)),
+            Request::Read(found) => StoreOp::read(operation.key.into(), found),
+            Request::Write(new) => StoreOp::write(operation.key.into(), new),
         };
-        let number = check.call(*session, operation.key, op.clone());
-        if operation.end == End::Ok {
+        let number = check.call(operation.process, operation.key, op.clone());
+        if operation.has_reply {
             check.returned(number, op);
-        } else {
-            *session += 3;
         }
     }
     check.judge(Budget::LIVE).map(drop)
 }
 
-fn precedes(one: &Operation, other: &Operation) -> bool {
-    one.process == other.process && one.called < other.called
+/// The brute force: whether some interleaving of the processes explains all replies.
+fn has_order(remaining: &[Operation], store: Store) -> bool {
+    let is_done = remaining.iter().all(|operation| !operation.has_reply);
+    is_done || (0..remaining.len()).any(|index| can_come_first(index, remaining, store))
 }
 
-#[test]
-fn sequential_consistency_agrees_with_brute_force() {
-    // How often the guarantee was broken, and how often it held.
-    let mut counts = [0; 2];
-    for seed in seeds() {
-        let mut all = history(&mut Random::new(seed));
-
-        let verdict = judge(&mut all);
-
-        let holds = has_order(&all, u32::MAX, [0; 2]);
-        let expected = if holds { Verdict::Holds } else { Verdict::Broken(()) };
-        assert_eq!(verdict, expected, "seed {seed}: {all:?}");
-        counts[usize::from(holds)] += 1;
+fn can_come_first(index: usize, remaining: &[Operation], mut store: Store) -> bool {
+    let first = remaining[index];
+    if remaining[..index]
+        .iter()
+        .any(|earlier| earlier.process == first.process)
+    {
+        return false;
     }
-    assert!(
-        counts.iter().all(|count| *count > seeds().end / 10),
-        "too few of one verdict: {counts:?}"
-    );
+    match first.request {
+        Request::Read(found) if found != store[first.key as usize] => return false,
+        Request::Read(_) => {}
+        Request::Write(new) => store[first.key as usize] = new,
+    }
+
+    let mut rest = remaining.to_vec();
+    rest.remove(index);
+    has_order(&rest, store)
+}
+
+/// Draws up to eight operations on one or two keys, in the order of their calls.
+fn random_history(random: &mut Random) -> Vec<Operation> {
+    let keys = 1 + random.below(2);
+    let length = 2 + random.below(7);
+    let mut store: Store = [None; KEYS];
+    let mut process_of_client: Vec<u32> = (0..CLIENTS).collect();
+
+    let mut history = Vec::new();
+    for _ in 0..length {
+        let key = random.below(keys);
+        let request = random_request(random, &mut store[key as usize]);
+        let outcome = random.below(12);
+        let process = &mut process_of_client[random.below(CLIENTS) as usize];
+        let has_reply = match outcome {
+            // The store reports a failure, so the operation is no part of the history.
+            0 => continue,
+            1 | 2 => false,
+            _ => true,
+        };
+        history.push(Operation {
+            process: *process,
+            key,
+            request,
+            has_reply,
+        });
+        // After an operation without a reply, a client continues as a new process.
+        if !has_reply {
+            *process += CLIENTS;
+        }
+    }
+    history
+}
+
+/// Draws a request to a faulty register, which makes up a third of its reads and loses a quarter of its writes.
+fn random_request(random: &mut Random, register: &mut Option<u64>) -> Request {
+    let new = random_value(random);
+    let found = if random.one_in(3) {
+        random_value(random)
+    } else {
+        *register
+    };
+    if random.one_in(2) {
+        return Request::Read(found);
+    }
+    if !random.one_in(4) {
+        *register = new;
+    }
+    Request::Write(new)
+}
+
+/// Draws one of few values, so that they repeat.
+fn random_value(random: &mut Random) -> Option<u64> {
+    random.pick(&[None, Some(1), Some(2), Some(3)])
 }

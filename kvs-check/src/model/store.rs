@@ -159,7 +159,8 @@ impl StoreOp {
     }
 
     /// Returns a conditional put that found the `expected` version and replaced it with the `created` one. `created` is
-    /// None if the answer doesn't include the new version.
+    /// None if the answer doesn't include the new version. If the key is new, later operations may then see it in any
+    /// generation, and the model doesn't check that they all see the same one.
     pub fn put_at(key: Id, value: Id, expected: Version, created: Option<Version>) -> Self {
         let is_new_key = expected.number == 0;
         let next = if is_new_key {

@@ -1,7 +1,9 @@
 //! Causal consistency and the session guarantees by their definitions: tries every order.
 
 use kvs_check::causal::SessionGuarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
-use kvs_check::causal::{CausalOp, SessionGuarantee};
+use kvs_check::causal::{CausalNotion, CausalOp, SessionGuarantee};
+
+use super::Session;
 
 const KEYS: usize = 6;
 
@@ -20,7 +22,7 @@ pub(super) struct SmallHistory {
 
 impl SmallHistory {
     /// Returns None if a read returned an unwritten value, or if the causal order has a cycle.
-    pub(super) fn new(sessions: &[Vec<(u32, CausalOp)>]) -> Option<Self> {
+    pub(super) fn new(sessions: &[Session]) -> Option<Self> {
         let mut operations = Vec::new();
         let mut direct: Vec<Vec<usize>> = Vec::new();
         for (session, list) in sessions.iter().enumerate() {
@@ -90,11 +92,19 @@ impl SmallHistory {
         self.past[at].iter().copied().chain([at]).collect()
     }
 
-    pub(super) fn is_consistent(&self) -> bool {
+    pub(super) fn satisfies(&self, notion: CausalNotion) -> bool {
+        match notion {
+            CausalNotion::Consistency => self.is_consistent(),
+            CausalNotion::Convergence => self.is_convergent(&mut Vec::new()),
+            CausalNotion::Memory => self.is_memory(),
+        }
+    }
+
+    fn is_consistent(&self) -> bool {
         (0..self.operations.len()).all(|at| self.has_valid_order(&self.causal_past(at), &[0; KEYS], &[at]))
     }
 
-    pub(super) fn is_memory(&self) -> bool {
+    fn is_memory(&self) -> bool {
         (0..self.operations.len()).all(|at| {
             let session = self.operations[at].session;
             let past = self.causal_past(at);
@@ -158,7 +168,7 @@ impl SmallHistory {
     }
 
     /// Checks whether a single order of all writes, compatible with causality, explains every read.
-    pub(super) fn is_convergent(&self, order: &mut Vec<usize>) -> bool {
+    fn is_convergent(&self, order: &mut Vec<usize>) -> bool {
         let writes = || (0..self.operations.len()).filter(|at| matches!(self.operations[*at].op, CausalOp::Write(_)));
         if order.len() == writes().count() {
             return (0..self.operations.len()).all(|at| {
@@ -196,13 +206,13 @@ impl SmallHistory {
     }
 }
 
-/// Tries every way to match the reads of `history` with earlier writes of their value. `matched` has the first
-/// operations, in which each write has a value of its own.
-pub(super) fn has_matching(
-    history: &[Operation],
-    matched: &mut Vec<Operation>,
-    holds: &dyn Fn(&SmallHistory) -> bool,
-) -> bool {
+/// Tries every way to match the reads of `history` with earlier writes of their value.
+pub(super) fn has_matching(history: &[Operation], holds: &dyn Fn(&SmallHistory) -> bool) -> bool {
+    can_complete(history, &mut Vec::new(), holds)
+}
+
+/// `matched` has the first operations, in which each write has a value of its own.
+fn can_complete(history: &[Operation], matched: &mut Vec<Operation>, holds: &dyn Fn(&SmallHistory) -> bool) -> bool {
     let Some(Operation { session, key, op }) = history.get(matched.len()) else {
         let of = |session| {
             matched
@@ -234,7 +244,7 @@ pub(super) fn has_matching(
             key: *key,
             op,
         });
-        let fits = has_matching(history, matched, holds);
+        let fits = can_complete(history, matched, holds);
         matched.pop();
         fits
     })

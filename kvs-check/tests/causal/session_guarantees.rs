@@ -1,14 +1,15 @@
-//! Small histories, and the session guarantees that they break.
+//! Which of the four session guarantees (Terry et al., 1994) a small history breaks. A *session* lists the operations
+//! of one client.
 
 use kvs_check::Verdict;
 use kvs_check::causal::CausalNotion::Consistency;
 use kvs_check::causal::SessionGuarantee::{MonotonicReads, MonotonicWrites, ReadYourWrites, WritesFollowReads};
-use kvs_check::causal::{BadPatternKind, CausalHistory, CausalOp, SessionGuarantee};
+use kvs_check::causal::{BadPatternKind, SessionGuarantee};
 
-use super::{X, Y, history, pattern, r, w};
+use super::{Session, X, Y, history, pattern, read, read_many, read_nothing, write};
 
-fn broken_guarantees(sessions: &[Vec<(u32, CausalOp)>]) -> Vec<SessionGuarantee> {
-    let history = history(sessions).expect("it has an order");
+fn broken_guarantees(sessions: &[Session]) -> Vec<SessionGuarantee> {
+    let history = history(sessions).expect("no operation is its own cause");
     let all = [ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads];
     all.into_iter()
         .filter(|guarantee| history.judge_sessions(*guarantee).is_broken())
@@ -16,115 +17,111 @@ fn broken_guarantees(sessions: &[Vec<(u32, CausalOp)>]) -> Vec<SessionGuarantee>
 }
 
 #[test]
-fn each_session_guarantee_can_break_alone() {
-    assert_eq!(broken_guarantees(&[vec![w(X, 1), r(X, 0)]]), [ReadYourWrites]);
-    assert_eq!(
-        broken_guarantees(&[vec![w(X, 1)], vec![r(X, 1), r(X, 0)]]),
-        [MonotonicReads]
-    );
-    assert_eq!(
-        broken_guarantees(&[vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]]),
-        [MonotonicWrites]
-    );
+fn missing_ones_own_write_breaks_read_your_writes() {
+    let sessions = [vec![write(X, 1), read_nothing(X)]];
 
-    let follows = [vec![w(X, 1)], vec![r(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]];
-    assert_eq!(broken_guarantees(&follows), [WritesFollowReads]);
+    assert_eq!(broken_guarantees(&sessions), [ReadYourWrites]);
+}
+
+#[test]
+fn missing_a_value_after_reading_it_breaks_monotonic_reads() {
+    let sessions = [vec![write(X, 1)], vec![read(X, 1), read_nothing(X)]];
+
+    assert_eq!(broken_guarantees(&sessions), [MonotonicReads]);
+}
+
+#[test]
+fn seeing_only_the_later_write_of_a_session_breaks_monotonic_writes() {
+    let sessions = [vec![write(X, 1), write(Y, 1)], vec![read(Y, 1), read_nothing(X)]];
+
+    assert_eq!(broken_guarantees(&sessions), [MonotonicWrites]);
+}
+
+#[test]
+fn missing_a_value_that_a_writer_had_read_breaks_writes_follow_reads() {
+    let sessions = [
+        vec![write(X, 1)],
+        vec![read(X, 1), write(Y, 1)],
+        vec![read(Y, 1), read_nothing(X)],
+    ];
+
+    assert_eq!(broken_guarantees(&sessions), [WritesFollowReads]);
+}
+
+#[test]
+fn violation_lists_the_whole_causal_chain() {
+    let sessions = [
+        vec![write(X, 1)],
+        vec![read(X, 1), write(Y, 1)],
+        vec![read(Y, 1), read_nothing(X)],
+    ];
+
+    let verdict = history(&sessions).unwrap().judge_sessions(WritesFollowReads);
+
+    let all_five_operations = vec![0, 1, 2, 3, 4];
+    assert_eq!(verdict, Verdict::Broken(all_five_operations));
 }
 
 #[test]
 fn reading_writes_in_their_order_breaks_no_guarantee() {
-    let fine = [vec![w(X, 1), w(X, 2), r(X, 2)], vec![r(X, 1), r(X, 2)]];
-    assert_eq!(broken_guarantees(&fine), []);
+    let sessions = [vec![write(X, 1), write(X, 2), read(X, 2)], vec![read(X, 1), read(X, 2)]];
+
+    assert_eq!(broken_guarantees(&sessions), []);
 }
 
 #[test]
 fn concurrent_write_may_win_over_the_sessions_own() {
-    assert_eq!(broken_guarantees(&[vec![w(X, 1), r(X, 2)], vec![w(X, 2)]]), []);
+    let sessions = [vec![write(X, 1), read(X, 2)], vec![write(X, 2)]];
+
+    assert_eq!(broken_guarantees(&sessions), []);
+}
+
+// In the remaining tests, a read returns the old value 1 beside its replacement 2. Which guarantee that breaks depends
+// on who knew the old value.
+
+#[test]
+fn old_value_that_the_reader_replaced_breaks_read_your_writes() {
+    let sessions = [vec![write(X, 1), write(X, 2), read_many(X, &[1, 2])]];
+
+    assert_eq!(broken_guarantees(&sessions), [ReadYourWrites]);
 }
 
 #[test]
-fn proof_contains_the_causal_chain() {
-    let history = history(&[vec![w(X, 1)], vec![r(X, 1), w(Y, 1)], vec![r(Y, 1), r(X, 0)]]).expect("it has an order");
-    let verdict = history.judge_sessions(WritesFollowReads);
-    assert_eq!(verdict, Verdict::Broken(vec![0, 1, 2, 3, 4]));
-}
-
-/// A read can return a replaced value beside its replacement. Which guarantee that breaks depends on who knew the old
-/// value.
-#[test]
-fn reading_a_replaced_value_breaks_session_guarantees() {
-    let both = || (X, CausalOp::Read(vec![1, 2]));
-    assert_eq!(broken_guarantees(&[vec![w(X, 1), w(X, 2), both()]]), [ReadYourWrites]);
-    assert_eq!(
-        broken_guarantees(&[vec![w(X, 1), w(X, 2)], vec![both(), both()]]),
-        [MonotonicWrites]
-    );
-    assert_eq!(
-        broken_guarantees(&[vec![w(X, 1)], vec![r(X, 1), w(X, 2)], vec![both()]]),
-        [WritesFollowReads]
-    );
-    assert_eq!(
-        broken_guarantees(&[vec![w(X, 1), w(X, 2)], vec![r(X, 2), both()]]),
-        [MonotonicReads, MonotonicWrites]
-    );
-}
-
-#[test]
-fn value_known_through_another_key_breaks_only_causal_consistency() {
-    // The writer of 2 knew value 1 only through Y, so 2 need not have replaced it.
-    let both = (X, CausalOp::Read(vec![1, 2]));
-    let by_another_key = [vec![w(X, 1), w(Y, 1)], vec![r(Y, 1), w(X, 2), both]];
-    assert_eq!(broken_guarantees(&by_another_key), []);
-    assert_eq!(pattern(&by_another_key, Consistency), Some(BadPatternKind::WriteCoRead));
-}
-
-/// Returns the proofs against read-your-writes and monotonic reads. An operation has a session and a key.
-fn proofs(operations: &[(u32, u32, CausalOp)]) -> [Option<Vec<u32>>; 2] {
-    let mut history = CausalHistory::default();
-    for (session, key, op) in operations {
-        match op {
-            CausalOp::Write(value) => history.write(*session, *key, *value),
-            CausalOp::DeleteKnown => history.delete_known(*session, *key),
-            CausalOp::Read(values) => history.read(*session, *key, values.clone()),
-        };
-    }
-    [ReadYourWrites, MonotonicReads].map(|guarantee| match history.judge_sessions(guarantee) {
-        Verdict::Broken(operations) => Some(operations),
-        _ => None,
-    })
-}
-
-/// A delete removes only the values that its session knew. Concurrent values stay, and known values must not reappear.
-#[test]
-fn delete_removes_only_values_that_its_session_knew() {
-    let put = |value| CausalOp::Write(Some(value));
-    let delete = || CausalOp::DeleteKnown;
-    let found = |value| CausalOp::Read(vec![value]);
-    let own = [(0, X, put(1)), (0, X, delete()), (0, X, found(1))];
-    assert_eq!(proofs(&own), [Some(vec![0, 1, 2]), None]);
-
-    let read = [(0, X, put(1)), (1, X, found(1)), (1, X, delete()), (1, X, found(1))];
-    assert_eq!(proofs(&read), [Some(vec![0, 2, 3]), None]);
-
-    let unknown = [(0, X, put(1)), (1, X, delete()), (1, X, found(1))];
-    assert_eq!(proofs(&unknown), [None, None]);
-
-    let by_another_key = [
-        (0, X, put(1)),
-        (0, Y, put(2)),
-        (1, Y, found(2)),
-        (1, X, delete()),
-        (1, X, found(1)),
+fn old_value_that_its_writer_replaced_breaks_monotonic_writes() {
+    let sessions = [
+        vec![write(X, 1), write(X, 2)],
+        vec![read_many(X, &[1, 2]), read_many(X, &[1, 2])],
     ];
-    assert_eq!(proofs(&by_another_key), [None, None]);
 
-    // The value was gone and reappeared.
-    let back = [
-        (0, X, put(1)),
-        (0, X, delete()),
-        (1, X, found(1)),
-        (1, X, CausalOp::Read(Vec::new())),
-        (1, X, found(1)),
+    assert_eq!(broken_guarantees(&sessions), [MonotonicWrites]);
+}
+
+#[test]
+fn old_value_that_a_third_client_replaced_breaks_writes_follow_reads() {
+    let sessions = [
+        vec![write(X, 1)],
+        vec![read(X, 1), write(X, 2)],
+        vec![read_many(X, &[1, 2])],
     ];
-    assert_eq!(proofs(&back), [None, Some(vec![0, 1, 3, 4])]);
+
+    assert_eq!(broken_guarantees(&sessions), [WritesFollowReads]);
+}
+
+#[test]
+fn old_value_after_a_read_without_it_also_breaks_monotonic_reads() {
+    let sessions = [vec![write(X, 1), write(X, 2)], vec![read(X, 2), read_many(X, &[1, 2])]];
+
+    assert_eq!(broken_guarantees(&sessions), [MonotonicReads, MonotonicWrites]);
+}
+
+/// The writer of 2 knew value 1 only through Y, so 2 need not have replaced it.
+#[test]
+fn old_value_known_through_another_key_breaks_only_causal_consistency() {
+    let sessions = [
+        vec![write(X, 1), write(Y, 1)],
+        vec![read(Y, 1), write(X, 2), read_many(X, &[1, 2])],
+    ];
+
+    assert_eq!(broken_guarantees(&sessions), []);
+    assert_eq!(pattern(&sessions, Consistency), Some(BadPatternKind::WriteCoRead));
 }

@@ -1,81 +1,105 @@
-//! The operations that prove that a history is not linearizable.
+//! The *proof* that a history is not linearizable: operations that contradict each other whatever the others did.
 
-use kvs_check::foreign::ModelName::Versioned;
 use kvs_check::foreign::{CheckOptions, ForeignHistory, ModelName};
+use kvs_check::linearizable::{NotLinearizable, OperationNumber};
 use kvs_check::{Budget, Verdict};
 
-use super::{read, with_model};
+use super::{read, read_lines, with_model, write_lines};
 
-fn read_all(text: &str) -> ForeignHistory {
-    read(text.as_bytes()).unwrap_or_else(|error| panic!("{error}\n{text}"))
+const WRITER: u32 = 0;
+const READER: u32 = 1;
+
+#[track_caller]
+fn proof(text: &str, options: &CheckOptions) -> NotLinearizable {
+    match read(text.as_bytes()).unwrap().judge(options, Budget::PATIENT) {
+        Ok((_, Verdict::Broken(proof))) => proof,
+        other => panic!("expected a violation, not {other:?}"),
+    }
+}
+
+/// Describes each operation, after the lines of its call and its return.
+fn describe(history: &ForeignHistory, numbers: &[OperationNumber]) -> Vec<String> {
+    let descriptions = numbers.iter().map(|number| {
+        let operation = &history.operations()[*number as usize];
+        let returned = operation.returned.expect("every call has returned");
+        format!("{}-{returned} {}", operation.called, history.describe(operation))
+    });
+    descriptions.collect()
 }
 
 #[test]
-fn proof_is_minimal_and_names_its_lines() {
-    let mut text = String::new();
-    for value in 0..200 {
-        text += &format!(
-            "{{:process 0 :type :invoke :f :write :value {value}}}\n{{:process 0 :type :ok :f :write :value {value}}}\n"
-        );
-    }
+fn stale_read_of_a_register_is_proved_by_the_last_two_writes() {
+    let writes: String = (0..200).map(|value| write_lines(WRITER, value)).collect();
+    let text = writes + &read_lines(READER, 198);
+    let history = read(text.as_bytes()).unwrap();
 
-    text += "{:process 1 :type :invoke :f :read}\n{:process 1 :type :ok :f :read :value 198}\n";
-    let history = read(text.as_bytes()).expect("a history");
-    let (model, Verdict::Broken(proof)) = history.judge(&CheckOptions::default(), Budget::LIVE).expect("judged") else {
-        panic!("it is stale");
+    let result = history.judge(&CheckOptions::default(), Budget::LIVE);
+
+    let Ok((ModelName::CasRegister, Verdict::Broken(proof))) = &result else {
+        panic!("expected a broken register, not {result:?}")
     };
-    assert_eq!(model, ModelName::CasRegister);
-
-    let told: Vec<String> = proof
-        .operations
-        .iter()
-        .map(|number| {
-            let operation = &history.operations()[*number as usize];
-            format!(
-                "{}-{} {}",
-                operation.called,
-                operation.returned.expect("every call has returned"),
-                history.describe(operation)
-            )
-        })
-        .collect();
-    assert_eq!(told, ["397-398 write 198", "399-400 write 199", "401-402 read → 198"]);
+    assert_eq!(
+        describe(&history, &proof.operations),
+        ["397-398 write 198", "399-400 write 199", "401-402 read → 198"]
+    );
 }
 
-/// Until a versioned put returns, it may have written the value that a read returned.
+/// Until the second put fails, it may have written the `[value version]` that the get returned.
 #[test]
 fn proof_includes_an_operation_that_failed_later() {
-    let history = read_all(
-        "0 :invoke :put [3 0]\n1 :invoke :put [1 1]\n2 :invoke :get nil\n2 :ok :get [1 2]\n1 :fail :put [1 1] :no-key",
-    );
-    let options = with_model(Versioned);
-    let Ok((_, Verdict::Broken(proof))) = history.judge(&options, Budget::PATIENT) else {
-        panic!("no operation wrote 1");
-    };
+    let text = "\
+        0 :invoke :put [3 0]
+        1 :invoke :put [1 1]
+        2 :invoke :get nil
+        2 :ok :get [1 2]
+        1 :fail :put [1 1] :no-key";
 
-    assert_eq!(proof.operations, vec![1, 2]);
-    assert_eq!(proof.cannot_be_placed, 1);
+    let proof = proof(text, &with_model(ModelName::Versioned));
+
+    let failed_put = 1;
+    let get = 2;
+    assert_eq!(proof.operations, [failed_put, get]);
+    assert_eq!(proof.cannot_be_placed, failed_put);
 }
 
 #[test]
-fn proof_is_minimal_despite_repeated_writes() {
-    let write = "{:process 0 :type :invoke :f :write :value 3} {:process 0 :type :ok :f :write :value 3}\n";
-    let read =
-        |value| format!("{{:process 1 :type :invoke :f :read}} {{:process 1 :type :ok :f :read :value {value}}}\n");
-    let other = write.replace('3', "4");
-    // Nobody writes 77, so that read is a proof by itself.
-    for (text, expected) in [
-        (write.repeat(60) + &read(3) + &read(77), 1),
-        (write.repeat(400) + &read(3) + &read(77), 1),
-        // No write of 3 may come after the write of 4.
-        (write.repeat(30) + &other + &read(3), 32),
-        (write.repeat(30) + &other + write + &other + &read(4) + &read(3), 33),
-    ] {
-        let history = read_all(&text);
-        let Ok((_, Verdict::Broken(proof))) = history.judge(&CheckOptions::default(), Budget::PATIENT) else {
-            panic!("{text}");
-        };
-        assert_eq!(proof.operations.len(), expected, "{text}");
-        assert!(proof.is_minimal, "{text}");
+fn read_of_an_unwritten_value_is_a_proof_by_itself() {
+    let unwritten = 77;
+    for writes in [60, 400] {
+        let text = write_lines(WRITER, 3).repeat(writes) + &read_lines(READER, 3) + &read_lines(READER, unwritten);
+
+        let proof = proof(&text, &CheckOptions::default());
+
+        assert_eq!(proof.operations.len(), 1, "{writes} writes: {proof:?}");
+        assert!(proof.is_minimal, "{writes} writes: {proof:?}");
     }
+}
+
+/// A write of 3 that the proof left out could take effect after the write of 4, and so explain the read.
+#[test]
+fn proof_of_a_stale_read_needs_every_write_of_its_value() {
+    let text = write_lines(WRITER, 3).repeat(30) + &write_lines(WRITER, 4) + &read_lines(READER, 3);
+
+    let proof = proof(&text, &CheckOptions::default());
+
+    assert_eq!(proof.operations.len(), 32, "all operations are needed: {proof:?}");
+    assert!(proof.is_minimal, "{proof:?}");
+}
+
+#[test]
+fn proof_of_a_stale_read_needs_only_one_operation_on_the_newer_value() {
+    let operations = [
+        write_lines(WRITER, 3).repeat(30),
+        write_lines(WRITER, 4),
+        write_lines(WRITER, 3),
+        write_lines(WRITER, 4),
+        read_lines(READER, 4),
+        read_lines(READER, 3),
+    ];
+
+    let proof = proof(&operations.concat(), &CheckOptions::default());
+
+    // The 31 writes of 3, one operation on 4, and the stale read.
+    assert_eq!(proof.operations.len(), 33, "{proof:?}");
+    assert!(proof.is_minimal, "{proof:?}");
 }

@@ -9,8 +9,11 @@ use kvs_check::model::{
 /// The end of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum End {
+    /// It returned its outcome.
     Done,
+    /// It returned without an outcome: it has taken effect by then, or never will.
     Unknown,
+    /// It never returned, and may take effect at any time after its call.
     Never,
 }
 
@@ -36,11 +39,11 @@ impl Executable for CounterOp {
 
     fn execute(&self, sum: &mut i64) -> bool {
         match *self {
-            Self::Add(amount, told) => {
+            Self::Add(amount, returned) => {
                 *sum += amount;
-                told.unwrap_or(*sum) == *sum
+                returned.unwrap_or(*sum) == *sum
             }
-            Self::Read(told) => told == *sum,
+            Self::Read(returned) => returned == *sum,
         }
     }
 }

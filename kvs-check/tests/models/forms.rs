@@ -13,7 +13,7 @@ pub(super) struct Event {
     error: Value,
 }
 
-/// Returns the events of a history, and some of the nemesis.
+/// Returns the events of a history, and one of the nemesis, which injects Jepsen's faults.
 pub(super) fn events(all: &[Operation], random: &mut Random) -> Vec<Event> {
     let mut events = Vec::new();
     // For each process, the time from which it can call again.
@@ -37,7 +37,7 @@ pub(super) fn events(all: &[Operation], random: &mut Random) -> Vec<Event> {
 
         // Some workloads have other names for their transactions.
         let f = if request.f == "txn" {
-            ["txn", "read", "write"][random.index(3)]
+            random.pick(&["txn", "read", "write"])
         } else {
             request.f
         };
@@ -58,7 +58,7 @@ pub(super) fn events(all: &[Operation], random: &mut Random) -> Vec<Event> {
             Value::Word("timeout"),
             Value::Text("version [unknown".into()),
         ];
-        let reason = reasons[random.index(reasons.len())].clone();
+        let reason = random.pick(&reasons);
         events.push((*called, event("invoke", &request.argument, Value::Nil)));
         let last = match end {
             End::Ok(answer) => event("ok", answer, Value::Nil),
@@ -116,6 +116,13 @@ fn joined<T>(items: &[T], between: &str, write: impl Fn(&T) -> String) -> String
     items.iter().map(write).collect::<Vec<_>>().join(between)
 }
 
+/// Where an operation map has its key: in the field `key`, or in a value of the form `[key value]`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Keys {
+    InField,
+    InValue,
+}
+
 impl Event {
     fn key_and_value(&self) -> Value {
         if self.key == Value::Nil {
@@ -125,7 +132,8 @@ impl Event {
         }
     }
 
-    fn map(&self, has_key_field: bool) -> Value {
+    fn map(&self, keys: Keys) -> Value {
+        let has_key_field = keys == Keys::InField;
         let fields = [
             ("type", Value::Word(self.kind)),
             ("f", Value::Word(self.f)),
@@ -167,27 +175,36 @@ impl Event {
 type Form = fn(&[Event]) -> String;
 
 pub(super) const FORMS: [Form; 14] = [
-    |all| joined(all, "\n", |event| edn(&event.map(true))),
-    |all| joined(all, "\n", |event| edn(&event.map(false))),
+    // Maps in EDN.
+    |all| joined(all, "\n", |event| edn(&event.map(Keys::InField))),
+    |all| joined(all, "\n", |event| edn(&event.map(Keys::InValue))),
     |all| {
         format!(
             "[{}]",
             joined(all, "\n ", |event| format!(
                 "#jepsen.history.Op{}",
-                edn(&event.map(false))
+                edn(&event.map(Keys::InValue))
             ))
         )
     },
     |all| {
         format!(
             "{{:valid? true, :history ({})}}",
-            joined(all, " ", |event| edn(&event.map(true)))
+            joined(all, " ", |event| edn(&event.map(Keys::InField)))
         )
     },
-    |all| joined(all, "\r\n", |event| json(&event.map(true))),
-    |all| format!("[\n{}\n]\n", joined(all, ",\n", |event| json(&event.map(false)))),
+    // Maps in JSON.
+    |all| joined(all, "\r\n", |event| json(&event.map(Keys::InField))),
+    |all| {
+        format!(
+            "[\n{}\n]\n",
+            joined(all, ",\n", |event| json(&event.map(Keys::InValue)))
+        )
+    },
+    // Jepsen's `history.txt`.
     |all| joined(all, "\n", Event::line),
     |all| joined(all, "\r\n", |event| event.line().replace('\t', "   ")),
+    // Jepsen's logs.
     |all| log(all, "INFO  LOGGER - ", "jepsen.util"),
     |all| {
         log(

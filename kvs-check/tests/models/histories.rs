@@ -3,10 +3,6 @@
 use super::brute_force::{End, Operation, Request, Store, Value};
 use crate::random::Random;
 
-pub(super) fn pick<T: Clone>(random: &mut Random, all: &[T]) -> T {
-    all[random.index(all.len())].clone()
-}
-
 /// Draws a request with one of few values, so that these repeat. Only what is appended to lists is `fresh`.
 fn request(random: &mut Random, store: &Store, keys: &[Value], fresh: i64) -> Request {
     let functions: &[&str] = match store.model {
@@ -23,14 +19,14 @@ fn request(random: &mut Random, store: &Store, keys: &[Value], fresh: i64) -> Re
         "list-append" | "rw-register" => &["txn"],
         other => panic!("the brute force lacks the model {other}"),
     };
-    let f = pick(random, functions);
-    let key = pick(random, keys);
+    let f = random.pick(functions);
+    let key = random.pick(keys);
 
     let number = |random: &mut Random| Value::Int(random.below(3).into());
     let or_nil = |random: &mut Random| if random.one_in(5) { Value::Nil } else { number(random) };
     let argument = match (store.model, f) {
-        ("kv", "put" | "append") => Value::Text(pick(random, &["a", "b", "a b"]).into()),
-        ("counter", "add") => Value::Int(pick(random, &[-1, 1, 2])),
+        ("kv", "put" | "append") => Value::Text(random.pick(&["a", "b", "a b"]).into()),
+        ("counter", "add") => Value::Int(random.pick(&[-1, 1, 2])),
         ("versioned", "put") => {
             let current = store.get(&key).items().get(1).cloned().unwrap_or(Value::Int(0));
             Value::List(vec![
@@ -55,7 +51,7 @@ fn request(random: &mut Random, store: &Store, keys: &[Value], fresh: i64) -> Re
                 "rw-register" => &["r", "w"],
                 _ => &["get", "put", "delete", "exists"],
             };
-            let mut names: Vec<&str> = (0..=random.below(3)).map(|_| pick(random, names)).collect();
+            let mut names: Vec<&str> = (0..=random.below(3)).map(|_| random.pick(names)).collect();
             // After a write, what a batch finds in a cache is not judged in full.
             names.sort_by_key(|name| model == "cache" && *name == "put");
             let part = |(name, index)| {
@@ -65,7 +61,7 @@ fn request(random: &mut Random, store: &Store, keys: &[Value], fresh: i64) -> Re
                     "put" => number(random),
                     _ => Value::Nil,
                 };
-                Value::List(vec![Value::Word(name), pick(random, keys), argument])
+                Value::List(vec![Value::Word(name), random.pick(keys), argument])
             };
             Value::List(names.into_iter().zip(0..).map(part).collect())
         }
@@ -84,7 +80,9 @@ fn request(random: &mut Random, store: &Store, keys: &[Value], fresh: i64) -> Re
 /// requests that it reports as failed.
 pub(super) fn history(random: &mut Random, model: &'static str) -> (Store, Vec<Operation>) {
     let text = |text: &str| Value::Text(text.into());
-    let mut keys = pick(random, &[[Value::Int(1), Value::Int(2)], [text("x"), text("y")]]).to_vec();
+    let mut keys = random
+        .pick(&[[Value::Int(1), Value::Int(2)], [text("x"), text("y")]])
+        .to_vec();
     keys.truncate(1 + random.index(2));
     if model == "set" || (["register", "cas-register", "counter", "versioned"].contains(&model) && random.one_in(3)) {
         keys = vec![Value::Nil];
@@ -118,7 +116,7 @@ pub(super) fn history(random: &mut Random, model: &'static str) -> (Store, Vec<O
     let mut all = Vec::new();
     for number in 0..4 + random.below(4) {
         let mut store = if random.one_in(3) {
-            pick(random, &states)
+            random.pick(&states)
         } else {
             states[states.len() - 1].clone()
         };

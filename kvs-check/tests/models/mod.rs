@@ -1,92 +1,76 @@
-//! Compares each model with brute force, from the text of a file on, and in every form that the file can have.
+//! Random history files get the right verdict, for each *model* (a kind of store, such as a register or a counter) and
+//! in each *form* (EDN, JSON, or one of Jepsen's logs).
 
 mod brute_force;
+mod files;
 mod forms;
 mod histories;
 
-use kvs_check::foreign::{CheckOptions, ModelName, Reader};
-use kvs_check::transactions::IsolationLevel;
+use kvs_check::foreign::{CheckOptions, Error, ModelName, Reader};
 use kvs_check::{Budget, Undecided, Verdict};
 
-use self::brute_force::{Store, Value, is_explained};
-use self::forms::{FORMS, edn, events};
-use self::histories::{history, pick};
+use self::files::{Files, JudgedFile, files_of_every_model, judged_file};
 use crate::effort::effort;
-use crate::random::Random;
+use crate::tally::Tally;
 
-/// Returns whether the guarantee holds, or else the error.
-fn judge(text: &str, options: &CheckOptions) -> Result<bool, String> {
+/// Returns whether the history passes the check, which it also does if nothing in it can be tested.
+fn passes(text: &str, options: &CheckOptions) -> Result<bool, Error> {
     let mut reader = Reader::default();
-    let history = reader.read(text.as_bytes()).and_then(|()| reader.finish());
-    let report = history.and_then(|history| history.report(options, Budget::LIVE, &mut |_| {}));
-    let report = report.map_err(|error| error.to_string())?;
-    if let Verdict::Undecided(why) = report.verdict {
-        assert_eq!(why, Undecided::NothingTested, "{report}\n{text}");
-    }
-    Ok(!report.verdict.is_broken())
-}
-
-fn options(store: &Store) -> CheckOptions {
-    let initial = (store.initial != Value::Nil).then(|| CheckOptions::parse_initial(&edn(&store.initial)).unwrap());
-    CheckOptions {
-        model: store.model.parse().ok(),
-        initial,
-        ..CheckOptions::default()
+    reader.read(text.as_bytes())?;
+    let report = reader.finish()?.report(options, Budget::LIVE, &mut |_| {})?;
+    match report.verdict {
+        Verdict::Holds | Verdict::Undecided(Undecided::NothingTested) => Ok(true),
+        Verdict::Broken(_) => Ok(false),
+        Verdict::Undecided(_) => panic!("{report}\n{text}"),
     }
 }
 
 #[test]
 fn every_model_agrees_with_brute_force() {
     let seeds = effort(4_000, 40_000);
-    for model in ModelName::ALL {
-        // How often the guarantee was broken, and how often it held.
-        let mut counts = [0; 2];
+    for &model in ModelName::ALL {
+        let mut tally = Tally::default();
         for seed in 0..seeds {
-            let random = &mut Random::new(seed);
-            let (store, all) = history(random, model.name());
-            let text = pick(random, &FORMS)(&events(&all, random));
-            let has_real_time = all[0].request.f != "txn" || random.one_in(2);
-            let options = CheckOptions {
-                level: (!has_real_time).then_some(IsolationLevel::Serializable),
-                ..options(&store)
-            };
+            let JudgedFile { text, options, holds } = judged_file(model, seed);
 
-            let holds = is_explained(&store, &all, has_real_time);
-            assert_eq!(judge(&text, &options), Ok(holds), "seed {seed}, {options:?}\n{text}");
-            counts[usize::from(holds)] += 1;
+            assert_eq!(passes(&text, &options), Ok(holds), "seed {seed}, {options:?}\n{text}");
+            tally.record(holds);
         }
-        assert!(counts.iter().all(|count| *count > seeds / 30), "{model}: {counts:?}");
+
+        assert!(
+            tally.rarer_count() > seeds / 30,
+            "one verdict is rare for {model}: {tally:?}"
+        );
     }
 }
 
 #[test]
-fn the_form_of_a_file_changes_no_verdict() {
-    for model in ModelName::ALL {
-        for seed in 0..effort(150, 1_500) {
-            let random = &mut Random::new(!seed);
-            let (store, all) = history(random, model.name());
-            let events = events(&all, random);
-            let texts = FORMS.map(|form| form(&events));
-            let named = options(&store);
-            // Without its model, a versioned put would look like a key and a value.
-            let guessed = CheckOptions {
-                model: if store.model == "versioned" { named.model } else { None },
-                ..named.clone()
-            };
+fn every_form_gets_the_same_verdict_when_the_model_is_named() {
+    for Files { first, others, options } in files_of_every_model() {
+        let expected = passes(&first, &options).expect(&first);
 
-            for options in [named, guessed] {
-                let first = judge(&texts[0], &options).ok();
-                assert!(first.is_some() || options.model.is_none(), "seed {seed}\n{}", texts[0]);
-                for text in &texts[1..] {
-                    let verdict = judge(text, &options);
-                    assert_eq!(
-                        verdict.clone().ok(),
-                        first,
-                        "seed {seed}, {options:?}, {verdict:?}\n{text}\n{}",
-                        texts[0]
-                    );
-                }
-            }
+        for text in others {
+            assert_eq!(passes(&text, &options), Ok(expected), "{options:?}\n{text}\n{first}");
+        }
+    }
+}
+
+#[test]
+fn every_form_gets_the_same_verdict_when_the_model_is_guessed() {
+    // Without its model, a versioned put would look like a key and a value.
+    let guessable = files_of_every_model().filter(|files| files.options.model != Some(ModelName::Versioned));
+    for Files { first, others, options } in guessable {
+        let options = CheckOptions { model: None, ..options };
+        // The guess may fail, but then in every form. The errors aren't compared, because their line numbers differ.
+        let expected = passes(&first, &options).ok();
+
+        for text in others {
+            let result = passes(&text, &options);
+            assert_eq!(
+                result.clone().ok(),
+                expected,
+                "{result:?}, {options:?}\n{text}\n{first}"
+            );
         }
     }
 }

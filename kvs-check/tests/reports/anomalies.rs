@@ -1,6 +1,7 @@
-//! How a report names and proves the anomalies of transactions.
+//! How a report explains the anomalies of transactions. In the histories, `[:r key value]` is a read, `[:w key value]`
+//! overwrites a register, and `[:append key value]` extends a list.
 
-use super::{report, report_with, with_initial};
+use super::{in_sequence, report, report_with, with_initial, with_level};
 
 const SKEW_AND_STALE_READ: &str = "\
 {:process 0, :type :invoke, :f :txn, :value [[:r :x nil] [:append :y 1]]}
@@ -13,7 +14,7 @@ const SKEW_AND_STALE_READ: &str = "\
 {:process 3, :type :ok, :f :txn, :value [[:r :z nil]]}";
 
 #[test]
-fn a_report_names_each_anomaly_and_what_the_level_says_about_it() {
+fn report_says_for_each_anomaly_whether_the_level_forbids_it() {
     let expected = "\
 strong snapshot isolation is broken
   stale read, which strong snapshot isolation forbids
@@ -32,17 +33,21 @@ strong snapshot isolation is broken
     snapshot-isolation: holds
     strong-snapshot-isolation: broken";
 
-    assert_eq!(report(SKEW_AND_STALE_READ, Some("strong-snapshot-isolation")), expected);
+    assert_eq!(
+        report_with(SKEW_AND_STALE_READ, &with_level("strong-snapshot-isolation")),
+        expected
+    );
 }
 
 #[test]
-fn a_level_that_holds_still_lists_the_anomalies_that_it_allows() {
-    let report = report(SKEW_AND_STALE_READ, Some("snapshot-isolation"));
+fn report_lists_allowed_anomalies_even_if_the_level_holds() {
+    let report = report_with(SKEW_AND_STALE_READ, &with_level("snapshot-isolation"));
+
     assert!(report.starts_with("snapshot isolation holds\n  write skew"), "{report}");
 }
 
 #[test]
-fn registers_get_the_weakest_level_and_a_proof() {
+fn write_skew_on_registers_names_the_transaction_that_rules_out_other_orders() {
     let text = "\
 {:process 0, :type :invoke, :f :txn, :value [[:w :x 1] [:w :y 1]]}
 {:process 0, :type :ok, :f :txn, :value [[:w :x 1] [:w :y 1]]}
@@ -61,12 +66,13 @@ strict serializability is broken
     lines 4 to 6, process 2: txn [r y 1] [w x 2]
   levels";
 
-    let report = report(text, None);
+    let report = report(text);
+
     assert!(report.starts_with(expected), "{report}");
 }
 
 #[test]
-fn a_read_that_changes_is_the_whole_proof() {
+fn non_repeatable_read_is_explained_by_its_own_transaction() {
     let text = "\
 {:process 0, :type :invoke, :f :txn, :value [[:w 1 2]]}
 {:process 1, :type :invoke, :f :txn, :value [[:w 1 3]]}
@@ -74,31 +80,48 @@ fn a_read_that_changes_is_the_whole_proof() {
 {:process 0, :type :ok, :f :txn, :value [[:w 1 2]]}
 {:process 1, :type :ok, :f :txn, :value [[:w 1 3]]}
 {:process 2, :type :ok, :f :txn, :value [[:r 1 2] [:r 1 3]]}";
-    let proof = report(text, None);
+
+    let report = report(text);
 
     assert!(
-        proof.contains("process 2 (line 3) read key 1 twice, and got different values."),
-        "{proof}"
+        report.contains("process 2 (line 3) read key 1 twice, and got different values."),
+        "{report}"
     );
-    assert!(proof.contains("txn [r 1 2] [r 1 3]"), "{proof}");
-    assert!(!proof.contains("contradicts"), "{proof}");
+    assert!(report.contains("txn [r 1 2] [r 1 3]"), "{report}");
+    assert!(!report.contains("contradicts"), "{report}");
 }
 
 #[test]
-fn a_garbled_list_is_no_intermediate_read() {
-    for (list, expected) in [("[2 1]", Some("garbled list")), ("[1]", Some("G1b")), ("[1 2]", None)] {
-        let text = format!("{{:type :ok :value [[:append 1 1] [:append 1 2]]}} {{:type :ok :value [[:r 1 {list}]]}}");
+fn swapped_appends_are_reported_as_a_garbled_list() {
+    let text = "\
+{:type :ok :value [[:append 1 1] [:append 1 2]]}
+{:type :ok :value [[:r 1 [2 1]]]}";
 
-        let report = report(&text, None);
+    let report = report(text);
 
-        for kind in ["garbled list", "G1b"] {
-            assert_eq!(
-                report.contains(kind),
-                expected == Some(kind),
-                "{list}, {kind}: {report}"
-            );
-        }
-    }
+    assert!(report.contains("garbled list"), "{report}");
+    assert!(!report.contains("G1b"), "{report}");
+}
+
+#[test]
+fn missing_second_append_is_reported_as_an_intermediate_read() {
+    let text = "\
+{:type :ok :value [[:append 1 1] [:append 1 2]]}
+{:type :ok :value [[:r 1 [1]]]}";
+
+    let report = report(text);
+
+    assert!(report.contains("intermediate read (G1b)"), "{report}");
+    assert!(!report.contains("garbled list"), "{report}");
+}
+
+#[test]
+fn complete_list_is_reported_without_anomalies() {
+    let text = "\
+{:type :ok :value [[:append 1 1] [:append 1 2]]}
+{:type :ok :value [[:r 1 [1 2]]]}";
+
+    assert_eq!(report(text), "strict serializability holds");
 }
 
 /// Both transactions read 70, which neither of them writes.
@@ -117,65 +140,82 @@ const LOST_UPDATE: &str = "
   levels";
 
 #[test]
-fn a_proof_tells_keys_from_values() {
+fn invented_value_is_named_with_its_key() {
     let invented = "
   invented value, which read uncommitted forbids
     process 0 (line 1) read the value 70 from key 5, but no transaction wrote it there.
     lines 1 to 3, process 0: txn [r 5 70] [w 5 5]";
     let expected = format!("strict serializability is broken{invented}{LOST_UPDATE}");
 
-    let report = report(TWO_UPDATES_OF_70, None);
+    let report = report(TWO_UPDATES_OF_70);
+
     assert!(report.starts_with(&expected), "{report}");
 }
 
 #[test]
-fn an_initial_value_is_not_invented() {
+fn initial_value_is_not_reported_as_invented() {
     let expected = format!("strict serializability is broken{LOST_UPDATE}");
 
     for initial in ["70", "{5 70, 6 1}"] {
         let report = report_with(TWO_UPDATES_OF_70, &with_initial(initial));
+
         assert!(report.starts_with(&expected), "{initial}: {report}");
     }
 }
 
 #[test]
-fn a_proof_names_the_invented_value_of_a_list() {
-    let list = "{:type :ok :value [[:append 5 2]]} {:type :ok :value [[:r 5 [1 2 5]]]}";
-    let options = with_initial("[1]");
-    let report = report_with(list, &options);
+fn report_names_the_invented_value_of_a_list() {
+    let text = "\
+{:type :ok :value [[:append 5 2]]}
+{:type :ok :value [[:r 5 [1 2 5]]]}";
+
+    let report = report_with(text, &with_initial("[1]"));
+
     assert!(report.contains("read the value 5 from key 5, but"), "{report}");
 }
 
 #[test]
-fn a_proof_names_the_initial_value_that_a_read_lacks() {
-    for (initial, write, read, named) in [("[1 2]", ":append", "[3]", "[1 2]"), ("{7 70}", ":w", "nil", "70")] {
-        let text = format!("{{:type :ok :value [[{write} 7 3]]}} {{:type :ok :value [[:r 7 {read}]]}}");
-        let options = with_initial(initial);
-        let report = report_with(&text, &options);
+fn report_names_the_initial_list_that_a_read_lacks() {
+    let text = "\
+{:type :ok :value [[:append 7 3]]}
+{:type :ok :value [[:r 7 [3]]]}";
 
-        assert!(
-            report.contains(&format!("read key 7 as if it had not begun with {named}.")),
-            "{report}"
-        );
-    }
+    let report = report_with(text, &with_initial("[1 2]"));
+
+    assert!(
+        report.contains("read key 7 as if it had not begun with [1 2]."),
+        "{report}"
+    );
 }
 
 #[test]
-fn a_read_in_another_order_is_not_said_to_miss_an_append() {
-    for last in ["[3 2]", "[3 9 2]", "[3 2 2]"] {
-        let requests = [
-            "[:append 1 2]",
-            "[:append 1 3]",
-            "[:r 1 [2 3]]",
-            &format!("[:r 1 {last}]"),
-        ];
-        let text = requests
-            .map(|request| format!("0 :invoke :txn [{request}]\n0 :ok :txn [{request}]\n"))
-            .concat();
-        let report = report(&text, None);
+fn report_names_the_initial_value_that_a_read_of_a_register_lacks() {
+    let text = "\
+{:type :ok :value [[:w 7 3]]}
+{:type :ok :value [[:r 7 nil]]}";
 
-        assert!(report.contains("read-uncommitted: broken"), "{last}: {report}");
+    let report = report_with(text, &with_initial("{7 70}"));
+
+    assert!(
+        report.contains("read key 7 as if it had not begun with 70."),
+        "{report}"
+    );
+}
+
+#[test]
+fn reordered_list_is_not_reported_as_a_missed_append() {
+    for list in ["[3 2]", "[3 9 2]", "[3 2 2]"] {
+        let text = in_sequence(&[
+            "txn [[:append 1 2]]",
+            "txn [[:append 1 3]]",
+            "txn [[:r 1 [2 3]]]",
+            &format!("txn [[:r 1 {list}]]"),
+        ]);
+
+        let report = report(&text);
+
+        assert!(report.contains("read-uncommitted: broken"), "{list}: {report}");
         // Both reads contain both appends, so neither came "before the other process changed it".
-        assert!(!report.contains("changed it"), "{last}: {report}");
+        assert!(!report.contains("changed it"), "{list}: {report}");
     }
 }

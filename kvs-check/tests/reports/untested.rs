@@ -1,67 +1,109 @@
 //! A report says what the history did not test.
+//!
+//! Two kinds of reads aren't checked: `getall`, which may be stale, and a read of nil from a register with an initial
+//! value, which stands for an unknown result.
 
-use kvs_check::foreign::CheckOptions;
-
-use super::{report, report_with, with_initial};
+use super::{in_sequence, report, report_with, with_initial};
 
 fn undecided(why: &str) -> String {
     format!("undecided (nothing was tested)\n  {why}")
 }
 
 #[test]
-fn a_history_without_a_success_is_undecided() {
-    assert_eq!(report("[]", None), undecided("The history has no operations."));
-
-    for text in [
-        "0 :invoke :write 1\n0 :fail :write 1\n1 :invoke :read nil\n1 :info :read nil\n",
-        "0 :invoke :add 1\n0 :info :add 1\n",
-        r#"{"process":0,"type":"invoke","f":"put","key":"x","value":"1"}"#,
-        "{:type :fail :value [[:append 1 1]]}",
-        "{:type :info :value [[:w 1 1]]}",
-    ] {
-        assert_eq!(report(text, None), undecided("No operation succeeded."), "{text}");
-    }
+fn empty_history_is_undecided() {
+    assert_eq!(report("[]"), undecided("The history has no operations."));
 }
 
 #[test]
-fn a_history_with_only_unchecked_reads_is_undecided() {
-    for (text, initial) in [
-        ("0 :invoke :getall nil\n0 :ok :getall {}\n", None),
-        (
-            "0 :invoke :read nil\n0 :ok :read nil\n",
-            CheckOptions::parse_initial("0").ok(),
-        ),
-    ] {
-        let report = report_with(
-            text,
-            &CheckOptions {
-                initial,
-                ..CheckOptions::default()
-            },
-        );
-        assert!(report.starts_with(&undecided("Only reads succeeded")), "{report}");
-    }
+fn register_without_a_successful_operation_is_undecided() {
+    let text = "\
+        0 :invoke :write 1
+        0 :fail :write 1
+        1 :invoke :read nil
+        1 :info :read nil";
+
+    assert_eq!(report(text), undecided("No operation succeeded."));
 }
 
 #[test]
-fn a_read_of_nil_is_checked_if_there_is_no_initial_value() {
-    assert_eq!(report("0 :invoke :read nil\n0 :ok :read nil\n", None), "linearizable");
+fn counter_without_a_successful_operation_is_undecided() {
+    let text = "\
+        0 :invoke :add 1
+        0 :info :add 1";
+
+    assert_eq!(report(text), undecided("No operation succeeded."));
 }
 
 #[test]
-fn a_verdict_says_what_was_not_tested() {
-    let options = with_initial("0");
-    let read = |call: &str, answer: &str| {
-        format!(
-            "{{:process 0 :type :invoke :f :read :value {call}}}\n{{:process 0 :type :ok :f :read :value {answer}}}\n"
-        )
-    };
-    for (call, found) in [("nil", "0"), ("[7 nil]", "[7 0]")] {
-        assert_eq!(report_with(&read(call, found), &options), "linearizable");
-        let report = report_with(&(read(call, found) + &read(call, call) + &read(call, call)), &options);
+fn history_without_a_return_is_undecided() {
+    let text = r#"{"process":0,"type":"invoke","f":"put","key":"x","value":"1"}"#;
+
+    assert_eq!(report(text), undecided("No operation succeeded."));
+}
+
+#[test]
+fn history_of_one_failed_transaction_is_undecided() {
+    let text = "{:type :fail :value [[:append 1 1]]}";
+
+    assert_eq!(report(text), undecided("No operation succeeded."));
+}
+
+#[test]
+fn history_of_one_transaction_with_an_unknown_outcome_is_undecided() {
+    let text = "{:type :info :value [[:w 1 1]]}";
+
+    assert_eq!(report(text), undecided("No operation succeeded."));
+}
+
+#[test]
+fn history_of_one_getall_is_undecided() {
+    let text = in_sequence(&["getall nil → {}"]);
+
+    let report = report(&text);
+
+    assert!(report.starts_with(&undecided("Only reads succeeded")), "{report}");
+}
+
+#[test]
+fn history_of_one_read_of_nil_is_undecided_if_there_is_an_initial_value() {
+    let text = in_sequence(&["read nil → nil"]);
+
+    let report = report_with(&text, &with_initial("0"));
+
+    assert!(report.starts_with(&undecided("Only reads succeeded")), "{report}");
+}
+
+#[test]
+fn read_of_nil_is_checked_if_there_is_no_initial_value() {
+    let text = in_sequence(&["read nil → nil"]);
+
+    assert_eq!(report(&text), "linearizable");
+}
+
+#[test]
+fn read_of_the_initial_value_is_checked() {
+    let without_key = in_sequence(&["read nil → 0"]);
+    let with_key = in_sequence(&["read [7 nil] → [7 0]"]);
+
+    assert_eq!(report_with(&without_key, &with_initial("0")), "linearizable");
+    assert_eq!(report_with(&with_key, &with_initial("0")), "linearizable");
+}
+
+#[test]
+fn report_counts_the_unchecked_reads_of_nil() {
+    let without_key = in_sequence(&["read nil → 0", "read nil → nil", "read nil → nil"]);
+    let with_key = in_sequence(&[
+        "read [7 nil] → [7 0]",
+        "read [7 nil] → [7 nil]",
+        "read [7 nil] → [7 nil]",
+    ]);
+
+    for text in [without_key, with_key] {
+        let report = report_with(&text, &with_initial("0"));
+
         assert!(
             report.contains("Reads of nil were not checked (2, the first in lines 3 to 4)"),
-            "{report}"
+            "{text}{report}"
         );
     }
 }

@@ -1,128 +1,210 @@
-//! Compares the verdicts on small random histories with brute force, at every level.
+//! Compares the verdicts on small random histories with brute force, at every isolation level.
 
 use std::collections::BTreeSet;
 
 use kvs_check::transactions::{
-    CommitStatus, DependencyKind, IsolationAnomaly, IsolationLevel, MicroOp, Transaction, analyze, check,
+    CommitStatus, Dependency, DependencyKind, IsolationFindings, IsolationLevel, MicroOp, Transaction, check,
 };
 use kvs_check::{Budget, Undecided, Verdict};
 
 use super::brute_force::has_level;
+use super::findings;
 use super::histories::{Workload, history};
 use crate::random::{Random, seeds};
 
-/// Checks what can be said about an anomaly without the checker: that a cycle is closed, and that each of its steps is
-/// about requests that these transactions made.
-fn assert_is_plausible(anomaly: &IsolationAnomaly, all: &[Transaction]) {
-    assert!(!anomaly.transactions().is_empty(), "{anomaly:?}");
-    let has = |number: u32, key: u32, is_write: bool| {
-        let writes = |request: &MicroOp| matches!(request, MicroOp::Write { .. } | MicroOp::Append { .. });
-        all[number as usize]
-            .requests
-            .iter()
-            .any(|request| request.key() == key && writes(request) == is_write)
-    };
-    for (step, next) in anomaly.steps.iter().zip(anomaly.steps.iter().cycle().skip(1)) {
-        let is_true = match step.why {
-            DependencyKind::Read(key) if anomaly.steps.len() == 1 => has(step.to, key, false),
-            _ if step.to != next.from || step.from == step.to => false,
-            DependencyKind::Changed(key) => has(step.from, key, true) && has(step.to, key, true),
-            DependencyKind::Read(key) => has(step.from, key, true) && has(step.to, key, false),
-            DependencyKind::Missed(key) => has(step.from, key, false) && has(step.to, key, true),
-            DependencyKind::Time => {
-                let began = all[step.to as usize].began;
-                matches!(all[step.from as usize].outcome, CommitStatus::Committed { ended } if ended < began)
+/// The number of sets of levels that a history can break, given which levels imply which.
+const LEVEL_COMBINATIONS: usize = 8;
+
+#[test]
+fn lists_agree_with_brute_force() {
+    let mut coverage = Coverage::default();
+    for seed in seeds() {
+        let case = Case::new(Workload::Lists, seed);
+
+        assert_verdicts_match_brute_force(&case);
+        assert_level_is_judged_correctly_on_its_own(&case);
+        assert_anomalies_occur_in_the_history(&case);
+        coverage.record(&case.findings);
+    }
+
+    assert_eq!(coverage.broken_levels.len(), LEVEL_COMBINATIONS, "{coverage:?}");
+    assert!(coverage.anomalies.len() >= 14, "too few kinds: {coverage:?}");
+}
+
+#[test]
+fn registers_agree_with_brute_force() {
+    let mut coverage = Coverage::default();
+    for seed in seeds() {
+        let case = Case::new(Workload::Registers, seed);
+
+        assert_verdicts_match_brute_force(&case);
+        assert_level_is_judged_correctly_on_its_own(&case);
+        assert_anomalies_occur_in_the_history(&case);
+        coverage.record(&case.findings);
+    }
+
+    assert_eq!(coverage.broken_levels.len(), LEVEL_COMBINATIONS, "{coverage:?}");
+    assert!(coverage.anomalies.len() >= 12, "too few kinds: {coverage:?}");
+}
+
+#[test]
+fn registers_with_timestamps_agree_with_brute_force() {
+    let mut coverage = Coverage::default();
+    for seed in seeds() {
+        let case = Case::new(Workload::Timestamps, seed);
+
+        assert_verdicts_match_brute_force(&case);
+        assert_level_is_judged_correctly_on_its_own(&case);
+        assert_anomalies_occur_in_the_history(&case);
+        coverage.record(&case.findings);
+    }
+
+    assert_eq!(coverage.broken_levels.len(), LEVEL_COMBINATIONS, "{coverage:?}");
+    assert!(coverage.anomalies.len() >= 12, "too few kinds: {coverage:?}");
+}
+
+/// A random history, and what the checker found in it.
+#[derive(Debug)]
+struct Case {
+    seed: u64,
+    /// The history with all commit timestamps.
+    truth: Vec<Transaction>,
+    /// The history that the checker gets: a client without a reply doesn't learn its timestamp.
+    observed: Vec<Transaction>,
+    findings: IsolationFindings,
+}
+
+impl Case {
+    fn new(workload: Workload, seed: u64) -> Self {
+        let truth = history(&mut Random::new(seed), workload);
+        let mut observed = truth.clone();
+        for transaction in &mut observed {
+            if transaction.outcome == CommitStatus::Unknown {
+                transaction.timestamp = None;
             }
-        };
-        assert!(is_true, "{step:?} of {anomaly:?} in {all:?}");
+        }
+        let findings = findings(&observed);
+        Self {
+            seed,
+            truth,
+            observed,
+            findings,
+        }
+    }
+
+    /// Reads can reveal a hidden timestamp, so the checker knows more than brute force does from `observed`, and less
+    /// than brute force does from `truth`.
+    fn brute_force_confirms(&self, level: IsolationLevel, verdict: &Verdict<()>) -> bool {
+        match verdict {
+            Verdict::Holds => has_level(&self.observed, level),
+            Verdict::Broken(()) => !has_level(&self.truth, level),
+            Verdict::Undecided(why) => *why == Undecided::Ambiguous && appends_twice(&self.observed),
+        }
+    }
+
+    fn follows_from_another_level(&self, level: IsolationLevel, verdict: &Verdict<()>) -> bool {
+        let mut others = self.findings.levels.iter().filter(|(other, _)| *other != level);
+        others.any(|(other, other_verdict)| match (verdict, other_verdict) {
+            (Verdict::Holds, Verdict::Holds) => other.implies(level),
+            (Verdict::Broken(()), Verdict::Broken(())) => level.implies(*other),
+            _ => false,
+        })
     }
 }
 
-/// Compares all verdicts. Returns the kinds of anomalies that were found.
-fn compare(workload: Workload) -> BTreeSet<&'static str> {
-    let mut kinds = BTreeSet::new();
-    let mut verdicts = BTreeSet::new();
-    for seed in seeds() {
-        let truth = history(&mut Random::new(seed), workload);
-        // A client that gets no reply doesn't learn the timestamp. Reads can reveal it, so the checker knows more than
-        // brute force does without it, and less than brute force with it.
-        let mut all = truth.clone();
-        all.iter_mut()
-            .filter(|one| one.outcome == CommitStatus::Unknown)
-            .for_each(|one| one.timestamp = None);
-
-        let findings = analyze(&all, IsolationLevel::StrictSerializable, Budget::LIVE, &mut |_| {});
-        assert_eq!(findings.levels.len(), IsolationLevel::ALL.len());
-        let alone = IsolationLevel::ALL[Random::new(!seed).index(IsolationLevel::ALL.len())];
-        for (level, verdict) in &findings.levels {
-            let is_right = |verdict: &Verdict<()>| match verdict {
-                Verdict::Holds => has_level(&all, *level),
-                Verdict::Broken(()) => !has_level(&truth, *level),
-                Verdict::Undecided(why) => *why == Undecided::Ambiguous && appends_twice(&all),
-            };
-            // Brute force is slow, so it skips the verdicts that follow from others.
-            let follows = findings.levels.iter().any(|(other, same)| match verdict {
-                _ if other == level || same != verdict => false,
-                Verdict::Holds => other.implies(*level),
-                _ => level.implies(*other) && verdict.is_broken(),
-            });
-            assert!(
-                follows || is_right(verdict),
-                "seed {seed}: {level:?} {verdict:?}\n{findings:?}\n{all:?}"
-            );
-            if *level == alone {
-                let found = check(&all, alone, Budget::LIVE)
-                    .map(|anomaly| assert!(level.forbids(&anomaly), "seed {seed}: {level:?} allows {anomaly:?}"));
-                assert!(
-                    found == *verdict || is_right(&found),
-                    "seed {seed}: {level:?} alone {found:?}\n{all:?}"
-                );
-            }
+fn assert_verdicts_match_brute_force(case: &Case) {
+    assert_eq!(case.findings.levels.len(), IsolationLevel::ALL.len(), "{case:?}");
+    for (level, verdict) in &case.findings.levels {
+        // Brute force is slow, so it skips the verdicts that follow from others.
+        if !case.follows_from_another_level(*level, verdict) {
+            assert!(case.brute_force_confirms(*level, verdict), "{level:?}: {case:?}");
         }
+    }
+}
 
-        for anomaly in &findings.anomalies {
-            assert_is_plausible(anomaly, &all);
-            kinds.insert(anomaly.kind.title());
-        }
-        verdicts.insert(
-            findings
-                .levels
-                .iter()
-                .map(|(_, verdict)| verdict.is_broken())
-                .collect::<Vec<_>>(),
+/// Tries [`check`], which judges a single level, on a random one.
+fn assert_level_is_judged_correctly_on_its_own(case: &Case) {
+    // The inverted seed makes the level independent of the history.
+    let (level, confirmed_verdict) = Random::new(!case.seed).pick(&case.findings.levels);
+
+    let verdict = check(&case.observed, level, Budget::LIVE);
+
+    if let Verdict::Broken(anomaly) = &verdict {
+        assert!(level.forbids(anomaly), "{level:?} allows {anomaly:?}: {case:?}");
+    }
+    let verdict = verdict.map(drop);
+    if verdict != confirmed_verdict {
+        assert!(
+            case.brute_force_confirms(level, &verdict),
+            "{level:?} alone is {verdict:?}: {case:?}"
         );
     }
-    assert_eq!(
-        verdicts.len(),
-        8,
-        "every possible combination of levels occurs: {verdicts:?}"
-    );
-    kinds
 }
 
-fn appends_twice(all: &[Transaction]) -> bool {
-    let appends: Vec<_> = all
+/// An anomaly is a single invalid read, or a closed cycle of dependencies. Both must be about requests that were made.
+fn assert_anomalies_occur_in_the_history(case: &Case) {
+    for anomaly in &case.findings.anomalies {
+        assert!(!anomaly.transactions().is_empty(), "{anomaly:?}: {case:?}");
+        if let [step] = anomaly.steps[..]
+            && let DependencyKind::Read(key) = step.why
+        {
+            assert!(reads(&case.observed[step.to as usize], key), "{step:?}: {case:?}");
+            continue;
+        }
+
+        let next_steps = anomaly.steps.iter().cycle().skip(1);
+        for (step, next) in anomaly.steps.iter().zip(next_steps) {
+            assert_eq!(step.to, next.from, "the cycle has a gap: {case:?}");
+            assert_ne!(step.from, step.to, "a transaction depends on itself: {case:?}");
+            assert!(is_possible(step, &case.observed), "{step:?}: {case:?}");
+        }
+    }
+}
+
+fn is_possible(dependency: &Dependency, history: &[Transaction]) -> bool {
+    let from = &history[dependency.from as usize];
+    let to = &history[dependency.to as usize];
+    match dependency.why {
+        DependencyKind::Changed(key) => writes(from, key) && writes(to, key),
+        DependencyKind::Read(key) => writes(from, key) && reads(to, key),
+        DependencyKind::Missed(key) => reads(from, key) && writes(to, key),
+        DependencyKind::Time => matches!(from.outcome, CommitStatus::Committed { ended } if ended < to.began),
+    }
+}
+
+fn reads(transaction: &Transaction, key: u32) -> bool {
+    let mut requests = transaction.requests.iter().filter(|request| request.key() == key);
+    requests.any(|request| matches!(request, MicroOp::Read { .. } | MicroOp::ReadList { .. }))
+}
+
+fn writes(transaction: &Transaction, key: u32) -> bool {
+    let mut requests = transaction.requests.iter().filter(|request| request.key() == key);
+    requests.any(|request| matches!(request, MicroOp::Write { .. } | MicroOp::Append { .. }))
+}
+
+fn appends_twice(history: &[Transaction]) -> bool {
+    let appends: Vec<_> = history
         .iter()
-        .flat_map(|one| &one.requests)
+        .flat_map(|transaction| &transaction.requests)
         .filter(|request| matches!(request, MicroOp::Append { .. }))
         .collect();
     (0..appends.len()).any(|index| appends[..index].contains(&appends[index]))
 }
 
-#[test]
-fn lists_agree_with_brute_force() {
-    let kinds = compare(Workload::Lists);
-    assert!(kinds.len() >= 14, "too few kinds of anomalies: {kinds:?}");
+/// The results that have occurred. A comparison proves little unless they vary.
+#[derive(Debug, Default)]
+struct Coverage {
+    anomalies: BTreeSet<&'static str>,
+    broken_levels: BTreeSet<Vec<&'static str>>,
 }
 
-#[test]
-fn registers_agree_with_brute_force() {
-    let kinds = compare(Workload::Registers);
-    assert!(kinds.len() >= 12, "too few kinds of anomalies: {kinds:?}");
-}
+impl Coverage {
+    fn record(&mut self, findings: &IsolationFindings) {
+        let titles = findings.anomalies.iter().map(|anomaly| anomaly.kind.title());
+        self.anomalies.extend(titles);
 
-#[test]
-fn registers_with_timestamps_agree_with_brute_force() {
-    let kinds = compare(Workload::Timestamps);
-    assert!(kinds.len() >= 12, "too few kinds of anomalies: {kinds:?}");
+        let broken = findings.levels.iter().filter(|(_, verdict)| verdict.is_broken());
+        self.broken_levels
+            .insert(broken.map(|(level, _)| level.name()).collect());
+    }
 }

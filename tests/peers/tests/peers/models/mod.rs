@@ -15,6 +15,7 @@ pub(crate) mod rabia;
 pub(crate) trait Core:
     StateSpace<Choice: Clone + fmt::Debug + PartialEq + Send + Sync + 'static> + Clone + Send + Sync + 'static
 {
+    /// Returns the safety property that this state violates, if any.
     fn broken(&self) -> Option<&'static str>;
 }
 
@@ -24,24 +25,27 @@ pub(crate) enum Verdict {
     /// No state is unsafe.
     Holds { states: u64 },
     /// The nearest unsafe state is this many steps away.
-    Broken { steps: usize, what: &'static str },
+    Broken { steps: usize, violation: &'static str },
 }
 
 /// Explores all states, the nearest first.
-const ALL: SearchLimits = SearchLimits {
+const UNLIMITED: SearchLimits = SearchLimits {
     states: u64::MAX,
     breadth: usize::MAX,
 };
 
 /// Runs our own search.
-pub(crate) fn ours<C: Core>(first: &C) -> Verdict {
-    let first = Way {
+pub(crate) fn our_verdict<C: Core>(first: &C) -> Verdict {
+    let first = Reached {
         core: first.clone(),
         steps: 0,
     };
-    let searched = search(first, ALL, |way| way.core.broken(), &mut |_| true);
+    let searched = search(first, UNLIMITED, |reached| reached.core.broken(), &mut |_| true);
     match searched.found {
-        Some((way, what)) => Verdict::Broken { steps: way.steps, what },
+        Some((reached, violation)) => Verdict::Broken {
+            steps: reached.steps,
+            violation,
+        },
         None => Verdict::Holds {
             states: searched.states,
         },
@@ -49,24 +53,24 @@ pub(crate) fn ours<C: Core>(first: &C) -> Verdict {
 }
 
 /// Returns all values that a property has in any reachable state, and the number of states.
-pub(crate) fn all<C: Core, P: Ord>(first: &C, property: impl Fn(&C) -> P) -> (BTreeSet<P>, u64) {
+pub(crate) fn reachable_values<C: Core, P: Ord>(first: &C, property: impl Fn(&C) -> P) -> (BTreeSet<P>, u64) {
     let found = RefCell::new(BTreeSet::new());
-    let look = |core: &C| {
+    let record = |core: &C| {
         found.borrow_mut().insert(property(core));
         None::<()>
     };
-    let searched = search(first.clone(), ALL, look, &mut |_| true);
+    let searched = search(first.clone(), UNLIMITED, record, &mut |_| true);
     (found.into_inner(), searched.states)
 }
 
 /// A state with its distance from the first one.
 #[derive(Clone)]
-struct Way<C> {
+struct Reached<C> {
     core: C,
     steps: usize,
 }
 
-impl<C: Core> StateSpace for Way<C> {
+impl<C: Core> StateSpace for Reached<C> {
     type Choice = C::Choice;
 
     fn fingerprint(&self) -> u128 {
@@ -86,66 +90,68 @@ impl<C: Core> StateSpace for Way<C> {
 }
 
 /// Runs `stateright`.
-pub(crate) fn theirs<C: Core>(first: &C) -> Verdict {
-    let checker = Checked(first.clone()).checker().spawn_bfs().join();
+pub(crate) fn stateright_verdict<C: Core>(first: &C) -> Verdict {
+    let checker = StaterightModel(first.clone()).checker().spawn_bfs().join();
     match checker.discovery("safe") {
         None => Verdict::Holds {
             states: checker.unique_state_count() as u64,
         },
         Some(path) => {
             let states = path.into_states();
-            let last = states.last().and_then(|Here(core)| core.broken());
+            let last = states.last().and_then(|Fingerprinted(core)| core.broken());
             Verdict::Broken {
                 steps: states.len() - 1,
-                what: last.expect("the last state shows it"),
+                violation: last.expect("the path ends in an unsafe state"),
             }
         }
     }
 }
 
 /// A core as a `stateright` model.
-struct Checked<C>(C);
+struct StaterightModel<C>(C);
 
+/// A state that `stateright` identifies by its fingerprint.
 #[derive(Clone)]
-struct Here<C>(C);
+struct Fingerprinted<C>(C);
 
-impl<C: StateSpace> fmt::Debug for Here<C> {
+impl<C: StateSpace> fmt::Debug for Fingerprinted<C> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:032x}", self.0.fingerprint())
     }
 }
 
-impl<C: StateSpace> Hash for Here<C> {
+impl<C: StateSpace> Hash for Fingerprinted<C> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.0.fingerprint().hash(hasher);
     }
 }
 
-impl<C: StateSpace> PartialEq for Here<C> {
+impl<C: StateSpace> PartialEq for Fingerprinted<C> {
     fn eq(&self, other: &Self) -> bool {
         self.0.fingerprint() == other.0.fingerprint()
     }
 }
 
-impl<C: Core> Model for Checked<C> {
-    type State = Here<C>;
+impl<C: Core> Model for StaterightModel<C> {
+    type State = Fingerprinted<C>;
     type Action = C::Choice;
 
-    fn init_states(&self) -> Vec<Here<C>> {
-        vec![Here(self.0.clone())]
+    fn init_states(&self) -> Vec<Fingerprinted<C>> {
+        vec![Fingerprinted(self.0.clone())]
     }
 
-    fn actions(&self, state: &Here<C>, actions: &mut Vec<C::Choice>) {
+    fn actions(&self, state: &Fingerprinted<C>, actions: &mut Vec<C::Choice>) {
         state.0.add_choices(actions);
     }
 
-    fn next_state(&self, last: &Here<C>, action: C::Choice) -> Option<Here<C>> {
-        Some(Here(last.0.clone().after(&action)))
+    fn next_state(&self, last: &Fingerprinted<C>, action: C::Choice) -> Option<Fingerprinted<C>> {
+        Some(Fingerprinted(last.0.clone().after(&action)))
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("safe", |_: &Self, Here(core): &Here<C>| {
-            core.broken().is_none()
-        })]
+        vec![Property::always(
+            "safe",
+            |_: &Self, Fingerprinted(core): &Fingerprinted<C>| core.broken().is_none(),
+        )]
     }
 }

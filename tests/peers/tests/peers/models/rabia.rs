@@ -45,7 +45,7 @@ pub(crate) fn command(client: u32) -> LogCommand {
 struct Replica {
     agreement: SlotAgreement,
     /// The messages that the replica has sent since its last restart, or has on disk.
-    said: Vec<SlotMessage>,
+    sent: Vec<SlotMessage>,
     decided: Option<bool>,
 }
 
@@ -54,9 +54,20 @@ struct Replica {
 struct Envelope {
     from: u32,
     to: u32,
-    said: SlotMessage,
+    message: SlotMessage,
     /// The request that comes with a state of 1.
     request: Option<LogCommand>,
+}
+
+/// The inputs and the bounds of a model.
+pub(crate) struct Scenario {
+    pub(crate) options: RabiaOptions,
+    /// For each replica, the client whose request it proposes.
+    pub(crate) proposed: [u32; 3],
+    /// What the common coin shows in the first phases.
+    pub(crate) coin: Vec<bool>,
+    pub(crate) phases_max: u32,
+    pub(crate) crashes: u8,
 }
 
 /// A state of the model.
@@ -95,6 +106,14 @@ pub(crate) enum Choice {
     },
 }
 
+fn parameters(options: &RabiaOptions, slot: u64) -> Parameters<'_> {
+    Parameters {
+        options,
+        replicas: REPLICAS,
+        slot,
+    }
+}
+
 /// Orders stages. A message for an earlier stage than the replica's own has no effect.
 fn order(stage: AgreementStage) -> u32 {
     match stage {
@@ -105,8 +124,8 @@ fn order(stage: AgreementStage) -> u32 {
     }
 }
 
-fn order_of(said: &SlotMessage) -> u32 {
-    match said {
+fn order_of(message: &SlotMessage) -> u32 {
+    match message {
         SlotMessage::Proposal(_) => 0,
         SlotMessage::State { phase, .. } => 2 * phase - 1,
         SlotMessage::Vote { phase, .. } => 2 * phase,
@@ -114,34 +133,34 @@ fn order_of(said: &SlotMessage) -> u32 {
 }
 
 impl Slot {
-    /// Creates a slot in which replicas propose the requests of these clients. The common coin shows the values in
-    /// `coin`, one per phase.
-    pub(crate) fn new(options: RabiaOptions, proposed: [u32; 3], coin: &[bool], phases_max: u32, crashes: u8) -> Self {
+    pub(crate) fn new(scenario: Scenario) -> Self {
+        let Scenario {
+            options,
+            proposed,
+            coin,
+            phases_max,
+            crashes,
+        } = scenario;
         let options = Arc::new(options);
         let shows = |slot: &u64| {
-            let rules = Parameters {
-                options: &options,
-                replicas: REPLICAS,
-                slot: *slot,
-            };
-            (1..).zip(coin).all(|(phase, wanted)| rules.coin(phase) == *wanted)
+            let rules = parameters(&options, *slot);
+            (1..).zip(&coin).all(|(phase, wanted)| rules.coin(phase) == *wanted)
         };
         let number = (0..).find(shows).expect("some slot has these coin values");
         let fresh = Replica {
             agreement: SlotAgreement::default(),
-            said: Vec::new(),
+            sent: Vec::new(),
             decided: None,
         };
         let replicas = vec![fresh; REPLICAS as usize];
-        let (envelopes, votes) = (Vec::new(), BTreeMap::new());
         let mut slot = Self {
             options,
             number,
             phases_max,
             replicas,
-            envelopes,
+            envelopes: Vec::new(),
             crashes,
-            votes,
+            votes: BTreeMap::new(),
             decisions: Vec::new(),
             proposed: BTreeSet::new(),
             request: None,
@@ -149,7 +168,7 @@ impl Slot {
             fingerprint: 0,
         };
         for (replica, client) in (0..).zip(proposed) {
-            slot.say(replica, &SlotMessage::Proposal(command(client)));
+            slot.broadcast(replica, &SlotMessage::Proposal(command(client)));
         }
         slot.seal()
     }
@@ -157,21 +176,17 @@ impl Slot {
     /// Computes the fingerprint of the state. Earlier messages of a replica matter only if it may crash and have to
     /// restore them.
     fn seal(mut self) -> Self {
-        let rules = Parameters {
-            options: &self.options,
-            replicas: REPLICAS,
-            slot: self.number,
-        };
+        let rules = parameters(&self.options, self.number);
         let replica = |replica: &Replica| {
-            let said = if self.crashes > 0 {
-                &replica.said[..]
+            let sent = if self.crashes > 0 {
+                &replica.sent[..]
             } else {
-                replica.said.last().map_or(&[][..], std::slice::from_ref)
+                replica.sent.last().map_or(&[][..], std::slice::from_ref)
             };
             fingerprint_of(&(
                 replica.agreement.stage(),
                 replica.agreement.majority_request(rules),
-                said,
+                sent,
                 replica.decided,
             ))
         };
@@ -189,14 +204,14 @@ impl Slot {
         self
     }
 
-    fn say(&mut self, replica: u32, said: &SlotMessage) {
-        if let SlotMessage::Proposal(command) = said {
+    fn broadcast(&mut self, replica: u32, message: &SlotMessage) {
+        if let SlotMessage::Proposal(command) = message {
             self.proposed.insert((replica, fingerprint_of(command)));
         }
         if let SlotMessage::Vote {
             phase,
             vote: Some(vote),
-        } = said
+        } = message
         {
             let votes = self.votes.entry(*phase).or_default();
             if !votes.contains(vote) {
@@ -207,26 +222,18 @@ impl Slot {
             }
         }
         let options = self.options.clone();
-        let rules = Parameters {
-            options: &options,
-            replicas: REPLICAS,
-            slot: self.number,
-        };
-        let speaker = &mut self.replicas[replica as usize];
-        speaker.said.push(said.clone());
-        speaker.agreement.record(NodeId(replica), said.clone(), rules);
+        let rules = parameters(&options, self.number);
+        let sender = &mut self.replicas[replica as usize];
+        sender.sent.push(message.clone());
+        sender.agreement.record(NodeId(replica), message.clone(), rules);
         for to in (0..REPLICAS).filter(|to| *to != replica) {
-            self.envelopes.push(self.envelope(replica, to, said));
+            self.envelopes.push(self.envelope(replica, to, message));
         }
     }
 
-    fn envelope(&self, from: u32, to: u32, said: &SlotMessage) -> Envelope {
-        let rules = Parameters {
-            options: &self.options,
-            replicas: REPLICAS,
-            slot: self.number,
-        };
-        let request = match said {
+    fn envelope(&self, from: u32, to: u32, message: &SlotMessage) -> Envelope {
+        let rules = parameters(&self.options, self.number);
+        let request = match message {
             SlotMessage::State { value: true, .. } => {
                 self.replicas[from as usize].agreement.majority_request(rules).cloned()
             }
@@ -235,36 +242,32 @@ impl Slot {
         Envelope {
             from,
             to,
-            said: said.clone(),
+            message: message.clone(),
             request,
         }
     }
 
     /// Lets a replica continue as far as it can after a message.
-    fn go_on(&mut self, replica: u32, toss: bool) {
+    fn advance(&mut self, replica: u32, toss: bool) {
         let options = self.options.clone();
-        let rules = Parameters {
-            options: &options,
-            replicas: REPLICAS,
-            slot: self.number,
-        };
+        let rules = parameters(&options, self.number);
         loop {
             let agreement = &mut self.replicas[replica as usize].agreement;
             match agreement.advance(rules, &mut || toss) {
-                Some(AgreementStep::Broadcast { message, .. }) => self.say(replica, &message),
+                Some(AgreementStep::Broadcast { message, .. }) => self.broadcast(replica, &message),
                 Some(AgreementStep::Decide(value)) => {
                     self.replicas[replica as usize].decided = Some(value);
-                    self.decides(replica, value, rules);
+                    self.check_decision(replica, value, rules);
                 }
                 None => break,
             }
         }
         let least = order(self.replicas[replica as usize].agreement.stage());
         self.envelopes
-            .retain(|envelope| envelope.to != replica || order_of(&envelope.said) >= least);
+            .retain(|envelope| envelope.to != replica || order_of(&envelope.message) >= least);
     }
 
-    fn decides(&mut self, replica: u32, value: bool, rules: Parameters<'_>) {
+    fn check_decision(&mut self, replica: u32, value: bool, rules: Parameters<'_>) {
         if !self.decisions.contains(&value) {
             self.decisions.push(value);
         }
@@ -294,33 +297,29 @@ impl Slot {
     /// Crashes and restarts a replica. The others resend their messages to it.
     fn crash(&mut self, replica: u32, proposes: u32) {
         let options = self.options.clone();
-        let rules = Parameters {
-            options: &options,
-            replicas: REPLICAS,
-            slot: self.number,
-        };
+        let rules = parameters(&options, self.number);
         let before = self.replicas[replica as usize].clone();
         self.envelopes.retain(|envelope| envelope.to != replica);
         if options.rules.is_on(Rule::PersistVotes) {
             let held = before.agreement.majority_request(rules).cloned();
-            let agreement = SlotAgreement::restore(NodeId(replica), &before.said, held, rules);
+            let agreement = SlotAgreement::restore(NodeId(replica), &before.sent, held, rules);
             self.replicas[replica as usize] = Replica { agreement, ..before };
         } else {
             let agreement = SlotAgreement::default();
             self.replicas[replica as usize] = Replica {
                 agreement,
-                said: Vec::new(),
+                sent: Vec::new(),
                 decided: None,
             };
-            self.say(replica, &SlotMessage::Proposal(command(proposes)));
+            self.broadcast(replica, &SlotMessage::Proposal(command(proposes)));
         }
         let least = order(self.replicas[replica as usize].agreement.stage());
         for other in (0..REPLICAS).filter(|other| *other != replica) {
-            let said = self.replicas[other as usize]
-                .said
+            let sent = self.replicas[other as usize]
+                .sent
                 .iter()
-                .filter(|said| order_of(said) >= least);
-            let envelopes = said.map(|said| self.envelope(other, replica, said));
+                .filter(|message| order_of(message) >= least);
+            let envelopes = sent.map(|message| self.envelope(other, replica, message));
             self.envelopes.extend(envelopes.collect::<Vec<_>>());
         }
     }
@@ -336,9 +335,9 @@ impl StateSpace for Slot {
     fn add_choices(&self, choices: &mut Vec<Choice>) {
         let is_tossed = self.options.coin == Coin::Private || self.options.without_majority == WithoutMajority::Random;
         let coin: &[bool] = if is_tossed { &[false, true] } else { &[false] };
-        let is_bounded = |envelope: &Envelope| order_of(&envelope.said) <= 2 * self.phases_max;
+        let is_bounded = |envelope: &Envelope| order_of(&envelope.message) <= 2 * self.phases_max;
         let is_due = |envelope: &Envelope| {
-            order_of(&envelope.said) == order(self.replicas[envelope.to as usize].agreement.stage())
+            order_of(&envelope.message) == order(self.replicas[envelope.to as usize].agreement.stage())
         };
         let due = self
             .envelopes
@@ -369,23 +368,19 @@ impl StateSpace for Slot {
     fn after(mut self, choice: &Choice) -> Self {
         match *choice {
             Choice::Deliver { to, place, along, toss } => {
-                let rules = Parameters {
-                    options: &self.options,
-                    replicas: REPLICAS,
-                    slot: self.number,
-                };
+                let rules = parameters(&self.options, self.number);
                 // Remove the later index first, so that the earlier one stays valid.
                 for place in along.into_iter().chain([place]) {
                     let Envelope {
-                        from, said, request, ..
+                        from, message, request, ..
                     } = self.envelopes.remove(place);
                     let agreement = &mut self.replicas[to as usize].agreement;
-                    agreement.record(NodeId(from), said, rules);
+                    agreement.record(NodeId(from), message, rules);
                     if let Some(request) = request {
                         agreement.record_request(request);
                     }
                 }
-                self.go_on(to, toss);
+                self.advance(to, toss);
             }
             Choice::Crash { replica, proposes } => {
                 self.crashes -= 1;

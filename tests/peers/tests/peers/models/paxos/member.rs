@@ -105,6 +105,7 @@ impl Kind {
     }
 }
 
+/// Replaces randomness: always takes the first option.
 struct First;
 
 impl Choose for First {

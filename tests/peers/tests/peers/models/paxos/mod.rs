@@ -1,6 +1,8 @@
 //! A model of two proposers and three or five acceptors. It uses their real step functions and tries every order of
 //! messages.
 //!
+//! The proposers are called L1 and L2, the acceptors A1, A2 and so on, and the client C1.
+//!
 //! At the start, L1 leads with ballot 1.1. Slot 0 is finished, and L1 proposes a request of C1 in slot 1. Messages to
 //! replicas and to the proxy are checked but not delivered. A message may stay in flight forever, so the model needs no
 //! message loss.
@@ -34,16 +36,23 @@ pub(crate) struct FaultBudget {
     pub(crate) crashes: u8,
 }
 
+/// What happens to the votes that acceptors send to proposers.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Votes {
+    Delivered,
+    /// Commands can still be chosen, but no proposer learns of it.
+    Lost,
+}
+
 /// A state of the model.
 #[derive(Clone)]
-pub(crate) struct Agreeing {
+pub(crate) struct PaxosModel {
     steps: Arc<Steps>,
     members: BTreeMap<NodeId, Arc<Member>>,
     /// The messages in flight, sorted by fingerprint.
     envelopes: Vec<Arc<Envelope>>,
     left: FaultBudget,
-    /// Whether proposers receive votes. If not, commands can be chosen, but no proposer learns of it.
-    votes_come_back: bool,
+    votes: Votes,
     /// Whether states that differ only in the names of acceptors count as different.
     names_matter: bool,
     /// Whether states omit what can no longer affect the outcome.
@@ -62,29 +71,30 @@ pub(crate) enum Choice {
     Crash(NodeId),
 }
 
-impl Agreeing {
+impl PaxosModel {
     /// Returns the state in which L1 leads, and its proposal for slot 1 is in flight to all three acceptors.
-    pub(crate) fn while_l1_leads(safety: PaxosConfig, left: FaultBudget) -> Self {
-        Self::while_l1_leads_many(1, safety, left)
+    pub(crate) fn while_l1_leads(config: PaxosConfig, left: FaultBudget) -> Self {
+        Self::with_acceptors(3, config, left)
     }
 
-    /// Does the same with `2f + 1` acceptors.
-    pub(crate) fn while_l1_leads_many(f: u32, safety: PaxosConfig, left: FaultBudget) -> Self {
+    /// Like [`while_l1_leads`](Self::while_l1_leads), with any odd number of acceptors.
+    pub(crate) fn with_acceptors(acceptors: u32, config: PaxosConfig, left: FaultBudget) -> Self {
+        let f = acceptors / 2;
         // With `Adopts::Any`, a new leader adopts the command of the acceptor with the lowest number, so names matter.
-        let names_matter = safety.adopts == Adopts::Any;
+        let names_matter = config.adopts == Adopts::Any;
         let steps = Arc::new(Steps::new(PaxosConfig {
             f,
             replicas: f + 1,
             proposers: 2,
-            ..safety
+            ..config
         }));
         let cluster = steps.cluster.clone();
-        let mut all = Self {
+        let mut model = Self {
             steps,
             members: BTreeMap::new(),
             envelopes: Vec::new(),
             left,
-            votes_come_back: true,
+            votes: Votes::Delivered,
             names_matter,
             is_reduced: false,
             seen: Arc::new(Seen::new(f)),
@@ -92,14 +102,14 @@ impl Agreeing {
             fingerprint: 0,
         };
         for node in cluster.acceptors.iter().chain(&*cluster.proposers) {
-            let booted = all.steps.boot(*node);
-            all.apply_step(*node, &booted);
+            let booted = model.steps.boot(*node);
+            model.apply_step(*node, &booted);
         }
-        all.deliver_all();
+        model.deliver_all();
         // Slot 0 is in the snapshots of all replicas, so acceptors may truncate it.
         let l1 = cluster.proposers[0];
         for replica in cluster.replicas.iter() {
-            all.hear(&all.steps.envelope(
+            model.deliver(&model.steps.envelope(
                 *replica,
                 l1,
                 Message::Applied {
@@ -108,36 +118,41 @@ impl Agreeing {
                 },
             ));
         }
-        all.deliver_all();
+        model.deliver_all();
         let LogCommand::Op(request) = super::rabia::command(9) else {
             unreachable!("one request")
         };
-        all.hear(&all.steps.envelope(cluster.proxies[0], l1, Message::Propose { request }));
-        all.seal()
+        model.deliver(
+            &model
+                .steps
+                .envelope(cluster.proxies[0], l1, Message::Propose { request }),
+        );
+        model.seal()
     }
 
     /// Returns the state in which only A1 has received L1's proposal, and L1 has crashed and restarted. A1's vote is in
-    /// flight; without `votes_come_back`, this vote and all later ones are lost.
-    pub(crate) fn after_l1_has_crashed(safety: PaxosConfig, left: FaultBudget, votes_come_back: bool) -> Self {
-        let mut all = Self {
-            votes_come_back,
-            ..Self::while_l1_leads(safety, left)
+    /// flight; with [`Votes::Lost`], this vote and all later ones are lost.
+    pub(crate) fn after_l1_has_crashed(config: PaxosConfig, left: FaultBudget, votes: Votes) -> Self {
+        let mut model = Self {
+            votes,
+            ..Self::while_l1_leads(config, left)
         };
-        let (l1, a1) = (all.steps.cluster.proposers[0], all.steps.cluster.acceptors[0]);
-        let proposals = std::mem::take(&mut all.envelopes);
+        let l1 = model.steps.cluster.proposers[0];
+        let a1 = model.steps.cluster.acceptors[0];
+        let proposals = std::mem::take(&mut model.envelopes);
         let to_a1 = proposals
             .into_iter()
             .find(|envelope| envelope.to == a1)
             .expect("it is in flight");
-        all.hear(&to_a1);
-        all.happen(l1, &StepEvent::Restarts);
-        all.seal()
+        model.deliver(&to_a1);
+        model.handle(l1, &StepEvent::Restarts);
+        model.seal()
     }
 
     /// Returns the same model, in which proposers never receive votes.
-    pub(crate) fn without_votes(self) -> Self {
+    pub(crate) fn with_lost_votes(self) -> Self {
         Self {
-            votes_come_back: false,
+            votes: Votes::Lost,
             ..self
         }
         .seal()
@@ -171,7 +186,7 @@ impl Agreeing {
             if role == "leader" {
                 let is_vote = |envelope: &mut Arc<Envelope>| envelope.to == *node && envelope.kind == Kind::Vote;
                 let votes: Vec<Arc<Envelope>> = self.envelopes.extract_if(.., is_vote).collect();
-                votes.iter().for_each(|vote| self.hear(vote));
+                votes.iter().for_each(|vote| self.deliver(vote));
             }
             let members = &self.members;
             self.envelopes.retain(|envelope| match envelope.kind {
@@ -211,38 +226,38 @@ impl Agreeing {
         let mut acceptors: Vec<u128> = cluster
             .acceptors
             .iter()
-            .map(|node| self.all_about(*node, &known))
+            .map(|node| self.acceptor_fingerprint(*node, &known))
             .collect();
         let proposers: Vec<u128> = known.iter().map(|known| known.map_or(0, |known| known.rest)).collect();
         if !self.names_matter {
             acceptors.sort_unstable();
         }
         let rest = [self.seen.fingerprint, fingerprint_of(&(left, self.broken))];
-        self.fingerprint = of_all(acceptors.into_iter().chain(proposers).chain(rest));
+        self.fingerprint = combine(acceptors.into_iter().chain(proposers).chain(rest));
         self
     }
 
     /// Returns a fingerprint of everything that refers to an acceptor, without its name. No part of the state refers to
     /// two acceptors, so these fingerprints and the remaining parts cover the whole state.
-    fn all_about(&self, acceptor: NodeId, known: &[Option<&Mentions>]) -> u128 {
+    fn acceptor_fingerprint(&self, acceptor: NodeId, known: &[Option<&Mentions>]) -> u128 {
         let known = known.iter().map(|known| known.map_or(0, |known| known.of(acceptor)));
         let envelopes = self
             .envelopes
             .iter()
             .filter(|envelope| envelope.from == acceptor || envelope.to == acceptor);
         let envelopes = envelopes.fold(0_u128, |sum, envelope| sum.wrapping_add(envelope.nameless));
-        of_all(known.chain([
+        combine(known.chain([
             self.members[&acceptor].fingerprint,
             envelopes,
             self.seen.accepted_by(acceptor),
         ]))
     }
 
-    fn hear(&mut self, envelope: &Envelope) {
-        self.happen(envelope.to, &StepEvent::Receives(envelope));
+    fn deliver(&mut self, envelope: &Envelope) {
+        self.handle(envelope.to, &StepEvent::Receives(envelope));
     }
 
-    fn happen(&mut self, node: NodeId, event: &StepEvent<'_>) {
+    fn handle(&mut self, node: NodeId, event: &StepEvent<'_>) {
         let step = self.steps.after(node, &self.members[&node], event);
         self.apply_step(node, &step);
     }
@@ -256,7 +271,7 @@ impl Agreeing {
             let is_lost = match &envelope.message {
                 // Proposers learn of another leader only from acceptors.
                 Message::IAmLeader { .. } => true,
-                Message::P2b { .. } => !self.votes_come_back,
+                Message::P2b { .. } => self.votes == Votes::Lost,
                 _ => !self.steps.is_member(envelope.to),
             };
             if !is_lost {
@@ -271,7 +286,7 @@ impl Agreeing {
     fn deliver_all(&mut self) {
         let mut envelopes = VecDeque::from(std::mem::take(&mut self.envelopes));
         while let Some(envelope) = envelopes.pop_front() {
-            self.hear(&envelope);
+            self.deliver(&envelope);
             envelopes.extend(std::mem::take(&mut self.envelopes));
         }
     }
@@ -283,7 +298,7 @@ impl Agreeing {
 }
 
 /// Combines fingerprints in this order. Each step is a bijection.
-fn of_all(fingerprints: impl IntoIterator<Item = u128>) -> u128 {
+fn combine(fingerprints: impl IntoIterator<Item = u128>) -> u128 {
     const ODD: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
     fingerprints.into_iter().fold(0, |all, one| {
         let mixed = (all ^ one).wrapping_mul(ODD);
@@ -291,7 +306,7 @@ fn of_all(fingerprints: impl IntoIterator<Item = u128>) -> u128 {
     })
 }
 
-impl StateSpace for Agreeing {
+impl StateSpace for PaxosModel {
     type Choice = Choice;
 
     fn fingerprint(&self) -> u128 {
@@ -335,7 +350,7 @@ impl StateSpace for Agreeing {
                     next.left.duplicates -= 1;
                 }
                 let before = next.members[&envelope.to].fingerprint;
-                next.hear(&envelope);
+                next.deliver(&envelope);
                 // A message that changes nothing may as well stay in flight.
                 let is_unchanged = next.members[&envelope.to].fingerprint == before;
                 if is_unchanged && next.envelopes.len() < self.envelopes.len() && next.broken == self.broken {
@@ -345,18 +360,18 @@ impl StateSpace for Agreeing {
             Choice::Elect(node) => {
                 let place = self.steps.cluster.proposers.iter().position(|other| other == node);
                 next.left.elections[place.expect("it is a proposer")] -= 1;
-                next.happen(*node, &StepEvent::ElectionTimeout);
+                next.handle(*node, &StepEvent::ElectionTimeout);
             }
             Choice::Crash(node) => {
                 next.left.crashes -= 1;
-                next.happen(*node, &StepEvent::Restarts);
+                next.handle(*node, &StepEvent::Restarts);
             }
         }
         next.seal()
     }
 }
 
-impl Core for Agreeing {
+impl Core for PaxosModel {
     fn broken(&self) -> Option<&'static str> {
         self.broken
     }

@@ -29,7 +29,7 @@ pub(crate) fn mentions(state: &impl Serialize) -> Mentions {
     take_out(&mut state, "", &mut found);
     let of = found
         .into_iter()
-        .map(|(node, said)| (node, fingerprint_of(&said)))
+        .map(|(node, references)| (node, fingerprint_of(&references)))
         .collect();
     Mentions {
         of,
