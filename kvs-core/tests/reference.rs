@@ -8,29 +8,32 @@ use kvs_core::catalog;
 use kvs_process::options::OptionSpec;
 use kvs_process::store::Store;
 
+/// Returns the default of an option in a store, or None if the store lacks the option.
+fn default_in(store: &Store, option: &OptionSpec) -> Option<String> {
+    let config = store.config();
+    // Different options can share a name.
+    let (_, default) = config
+        .options()
+        .find(|(own, _)| own.name == option.name && own.help == option.help)?;
+    Some(default.to_string())
+}
+
 /// Returns the table row of an option.
 fn row(option: &OptionSpec, stores: &[Store]) -> String {
-    let store_defaults = stores.iter().filter_map(|store| {
-        let found = store
-            .config()
-            .options()
-            .find(|(each, _)| (each.name, each.help) == (option.name, option.help));
-        Some((store.name, found?.1.to_string()))
-    });
-    let store_defaults: Vec<_> = store_defaults.collect();
-    let names = if store_defaults.len() == stores.len() {
-        vec!["all"]
-    } else {
-        store_defaults.iter().map(|(name, _)| *name).collect()
-    };
+    let mut names = Vec::new();
+    let mut defaults = BTreeSet::new();
+    for store in stores {
+        if let Some(default) = default_in(store, option) {
+            names.push(store.name);
+            defaults.insert(default);
+        }
+    }
+    if names.len() == stores.len() {
+        names = vec!["all"];
+    }
     let names = names.join(", ");
-
-    let defaults: BTreeSet<&String> = store_defaults.iter().map(|(_, value)| value).collect();
-    let default = defaults
-        .into_iter()
-        .map(|value| format!("`{value}`"))
-        .collect::<Vec<_>>()
-        .join(" or ");
+    let defaults: Vec<String> = defaults.iter().map(|value| format!("`{value}`")).collect();
+    let default = defaults.join(" or ");
 
     let mut help = option.help.replace('|', "\\|").replace('\n', " ");
     if !option.only_with.is_empty() {
@@ -52,12 +55,9 @@ fn list_of_options() -> String {
          loss=10%`. If an option lists no stores, it becomes available only after you set another option. Options \
          that would have no effect are rejected. “Needs x” applies only to stores that have x.\n",
     );
+
     let mut groups: Vec<(&str, String)> = Vec::new();
-    let mut listed = BTreeSet::new();
     for option in catalog.options() {
-        if !listed.insert((option.name, option.help)) {
-            continue;
-        }
         let row = row(option, catalog.stores());
         match groups.iter_mut().find(|(group, _)| *group == option.group) {
             Some((_, rows)) => rows.push_str(&row),

@@ -10,6 +10,7 @@ mod gestures;
 mod picture;
 mod player;
 mod runs;
+mod screen;
 mod stage;
 #[path = "../../tests/support/schedule.rs"]
 mod support;

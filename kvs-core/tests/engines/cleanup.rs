@@ -3,81 +3,89 @@
 use kvs_core::storage::engine::{
     AnyEngine, EmbeddedDbOptions, EmbeddedDbStorage, EngineOptions, ExpectedVersion, Incarnation, KeyRange, Storage,
 };
-use kvs_process::disk::{Disk, Honesty};
+use kvs_process::disk::{Disk, Honesty, StorageFault};
 
-use super::{SMALL, durable_engines, engines, key, open, value};
+use super::{SMALL, durable_engines, engines, key, open, value, write};
 
-/// The files stay small even if keys are replaced and deleted often.
+/// Makes one change of a workload in which 20 keys are only overwritten, and 20 others are also deleted.
+fn overwrite_or_delete(engine: &mut impl Storage, disk: &mut Disk, round: usize) {
+    // A stride of 7 visits all 40 keys, out of order.
+    let number = round * 7 % 40;
+    let name = format!("key-{number}");
+    if round % 3 == 2 && number >= 20 {
+        // The key may not exist yet.
+        let _ = engine.delete(disk, &key(&name), ExpectedVersion::Any);
+    } else {
+        write(engine, disk, &name, "0123456789");
+    }
+    disk.reach_medium(disk.last_write());
+}
+
+fn used_bytes(disk: &Disk) -> usize {
+    disk.files().map(|file| disk.read(file).unwrap().len()).sum()
+}
+
+fn file_names(disk: &Disk) -> Vec<String> {
+    disk.files().map(str::to_owned).collect()
+}
+
 #[test]
 fn space_of_old_values_is_reclaimed() {
-    let live: usize = 20;
-    for (options, name) in engines()
-        .into_iter()
-        .zip(["memory", "in place", "replaced", "appended", "embedded"])
-    {
+    for options in engines() {
         let mut disk = Disk::new(Honesty::Honest);
         let mut engine = open(options, &mut disk).expect("the disk is empty");
 
-        let mut largest = 0;
-        for round in 0..4_000_usize {
-            // A stride of 7 visits all 40 keys, out of order.
-            let number = round * 7 % (2 * live);
-            let name = key(&format!("key-{number}"));
-            // The first twenty keys stay and are replaced. The others are added and deleted.
-            if round % 3 == 2 && number >= live {
-                let _ = engine.delete(&mut disk, &name, ExpectedVersion::Any);
-            } else {
-                engine
-                    .put(&mut disk, &name, &value("0123456789"), ExpectedVersion::Any)
-                    .expect("the put succeeds");
-            }
-            disk.reach_medium(disk.last_write());
+        for round in 0..4_000 {
+            overwrite_or_delete(&mut engine, &mut disk, round);
 
-            let size: usize = disk
-                .files()
-                .map(|file| disk.read(file).expect("it is there").len())
-                .sum();
-            largest = largest.max(size);
-            if let AnyEngine::Embedded(store) = &engine {
-                let kept = engine.scan(&disk, &KeyRange::all()).expect("it works").len() as u64;
-                assert!(
-                    store.records() <= 3 * kept + 20,
-                    "{} records for {kept} keys",
-                    store.records()
-                );
-                assert!(store.tables() <= 6, "{} tables", store.tables());
-            }
+            // A key takes about 70 bytes, and the embedded database may keep three records for each.
+            let bytes = used_bytes(&disk);
+            assert!(bytes < 20_000, "{options:?}, round {round}: {bytes} bytes");
         }
-        // One key takes about 70 bytes as a line. The embedded store's log has up to 400 bytes, and its tables three
-        // times the live data.
-        assert!(largest < 20_000, "{name}: {largest} bytes");
+    }
+}
+
+#[test]
+fn embedded_database_keeps_few_obsolete_records_and_tables() {
+    let mut disk = Disk::new(Honesty::Honest);
+    let mut store = EmbeddedDbStorage::open(SMALL, &mut disk, Incarnation::counted(0)).expect("the disk is empty");
+
+    for round in 0..4_000 {
+        overwrite_or_delete(&mut store, &mut disk, round);
+
+        let keys = store.scan(&disk, &KeyRange::all()).unwrap().len() as u64;
+        let records = store.records();
+        assert!(
+            records <= 3 * keys + 20,
+            "round {round}: {records} records for {keys} keys"
+        );
+        assert!(store.tables() <= 6, "round {round}: {} tables", store.tables());
     }
 }
 
 /// A crash between writing a file and renaming it leaves a file that nothing refers to.
 #[test]
 fn leftover_files_are_removed_after_a_crash() {
-    for (options, leftovers) in durable_engines(SMALL).into_iter().zip([
-        &["store.jsonl.new"][..],
-        &["store.jsonl.new"],
-        &["manifest.new", "table-777", "wal-999"],
-    ]) {
+    let [replaced, appended, embedded] = durable_engines(SMALL);
+    for (options, leftovers) in [
+        (replaced, vec!["store.jsonl.new"]),
+        (appended, vec!["store.jsonl.new"]),
+        (embedded, vec!["manifest.new", "table-777", "wal-999"]),
+    ] {
         let mut disk = Disk::new(Honesty::Honest);
         let mut engine = open(options, &mut disk).expect("the disk is empty");
-        // Enough for a manifest. Without one, such files would show that it is lost.
+        // Write enough to create a manifest. Without one, the embedded database refuses to remove tables.
         for _ in 0..40 {
-            engine
-                .put(&mut disk, &key("k"), &value("x"), ExpectedVersion::Any)
-                .expect("it has room");
+            write(&mut engine, &mut disk, "k", "x");
         }
-        let files: Vec<String> = disk.files().map(str::to_owned).collect();
+        let files = file_names(&disk);
         for file in leftovers {
             disk.append(file, b"half of something");
         }
 
         let engine = open(options, &mut disk).expect("it opens again");
 
-        assert_eq!(disk.files().collect::<Vec<_>>(), files, "{options:?}");
+        assert_eq!(file_names(&disk), files, "{options:?}");
         let found = engine.get(&disk, &key("k"));
         assert!(matches!(found, Ok(Some(_))), "{options:?}: {found:?}");
     }
@@ -106,41 +114,59 @@ fn deleted_records_are_compacted_away() {
             .expect("it is there");
     }
 
+    // Keep writing, so that tables are flushed and merged.
     for _ in 0..60 {
-        store
-            .put(&mut disk, &key("last"), &value("x"), ExpectedVersion::Any)
-            .expect("the put succeeds");
+        write(&mut store, &mut disk, "last", "x");
     }
 
     assert!(store.records() < 20, "{} records for one key", store.records());
 }
 
-/// The simulated disk doesn't know that the manifest is gone, so this tests the engine's own check.
-#[test]
-fn embedded_database_without_its_manifest_keeps_its_tables() {
-    let options = EngineOptions::Embedded(EmbeddedDbOptions::SMALL);
+/// Returns the disk of an embedded database after each of 100 puts.
+fn disks_after_each_put(options: EngineOptions) -> Vec<Disk> {
     let mut disk = Disk::new(Honesty::Honest);
     let mut engine = open(options, &mut disk).expect("the disk is empty");
+    let mut disks = Vec::new();
     for number in 0..100 {
-        engine
-            .put(
-                &mut disk,
-                &key(&format!("k{number}")),
-                &value("x"),
-                ExpectedVersion::Any,
-            )
-            .expect("it has room");
-
-        let mut damaged = disk.clone();
-        damaged.remove("manifest");
-        let before = damaged.clone();
-        let opened = AnyEngine::open(options, &mut damaged, Incarnation::counted(1));
-        assert_eq!(opened.is_err(), disk.read("manifest").is_some(), "after {number} puts");
-        assert_eq!(
-            Vec::from_iter(damaged.files()),
-            Vec::from_iter(before.files()),
-            "after {number} puts"
-        );
+        write(&mut engine, &mut disk, &format!("k{number}"), "x");
+        disks.push(disk.clone());
     }
-    assert!(disk.read("manifest").is_some(), "too few puts to write a manifest");
+    disks
+}
+
+/// The manifest lists the tables that are in use. If it is lost, they all look like leftovers.
+#[test]
+fn embedded_database_reports_a_lost_manifest_instead_of_removing_its_tables() {
+    let options = EngineOptions::Embedded(EmbeddedDbOptions::SMALL);
+    let mut disks = disks_after_each_put(options);
+    disks.retain(|disk| disk.read("manifest").is_some());
+    assert!(!disks.is_empty(), "too few puts to write a manifest");
+
+    for mut disk in disks {
+        disk.remove("manifest");
+        let files = file_names(&disk);
+
+        let error = AnyEngine::open(options, &mut disk, Incarnation::counted(1)).err();
+
+        let names_manifest = matches!(&error, Some(StorageFault::Io { file, .. }) if file == "manifest");
+        assert!(names_manifest, "{files:?}: {error:?}");
+        assert_eq!(file_names(&disk), files);
+    }
+}
+
+#[test]
+fn embedded_database_that_has_no_manifest_yet_reopens_with_all_its_files() {
+    let options = EngineOptions::Embedded(EmbeddedDbOptions::SMALL);
+    let mut disks = disks_after_each_put(options);
+    disks.retain(|disk| disk.read("manifest").is_none());
+    assert!(!disks.is_empty(), "the first put already wrote a manifest");
+
+    for mut disk in disks {
+        let files = file_names(&disk);
+
+        let error = AnyEngine::open(options, &mut disk, Incarnation::counted(1)).err();
+
+        assert_eq!(error, None, "{files:?}");
+        assert_eq!(file_names(&disk), files);
+    }
 }

@@ -1,61 +1,59 @@
-//! A conditional put must check the version and write in one step.
+//! A conditional put checks the version and writes in one step, so only one of two racing clients can succeed.
 
-use kvs_core::storage::engine::{ExpectedVersion, InMemoryStorage, Incarnation, Storage};
+use kvs_core::storage::engine::{ExpectedVersion, InMemoryStorage, Incarnation, Storage, StorageError};
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::model::Version;
-use kvs_process::random::{Choose as _, Odometer};
 
 use super::{key, value};
 
-enum Step {
-    Check,
-    Put(ExpectedVersion),
+/// A store with a single key.
+struct Register {
+    store: InMemoryStorage,
+    disk: Disk,
 }
 
-/// Two clients have read version 1 and try to replace it. Each takes two steps: a check of the version, and a put.
-/// Returns the most puts that succeed in any order of these steps.
-fn most_successful_puts(is_atomic: bool) -> u32 {
-    let key = key("k");
-    let seen = Version::new(1);
-    let mut most = 0;
-    let mut order = Odometer::default();
-    while order.next_run() {
-        let mut disk = Disk::new(Honesty::Honest);
-        let mut store = InMemoryStorage::new(Incarnation::counted(0));
-        store
-            .put(&mut disk, &key, &value("0"), ExpectedVersion::ABSENT)
-            .expect("it is new");
-
-        let mut successes = 0;
-        let mut next_steps = vec![Step::Check, Step::Check];
-        while !next_steps.is_empty() {
-            let client = order.choose(u32::try_from(next_steps.len()).expect("two")) as usize;
-            match next_steps.remove(client) {
-                Step::Check if is_atomic => next_steps.push(Step::Put(seen.into())),
-                Step::Check => {
-                    let found = store.get(&disk, &key).expect("it works");
-                    if found.is_some_and(|found| found.version == seen) {
-                        next_steps.push(Step::Put(ExpectedVersion::Any));
-                    }
-                }
-                Step::Put(expected) => {
-                    let result = store.put(&mut disk, &key, &value("1"), expected);
-                    assert!(is_atomic || result.is_ok(), "an unconditional put failed: {result:?}");
-                    successes += u32::from(result.is_ok());
-                }
-            }
-        }
-        most = most.max(successes);
+impl Register {
+    fn at_version_1() -> Self {
+        let mut register = Self {
+            store: InMemoryStorage::new(Incarnation::counted(0)),
+            disk: Disk::new(Honesty::Honest),
+        };
+        register.put("initial", ExpectedVersion::ABSENT).unwrap();
+        register
     }
-    most
+
+    fn put(&mut self, text: &str, expected: ExpectedVersion) -> Result<Version, StorageError> {
+        self.store.put(&mut self.disk, &key("k"), &value(text), expected)
+    }
+
+    fn version(&self) -> Version {
+        self.store.get(&self.disk, &key("k")).unwrap().unwrap().version
+    }
 }
 
 #[test]
-fn conditional_put_succeeds_once() {
-    assert_eq!(most_successful_puts(true), 1);
+fn only_the_first_of_two_puts_that_expect_the_same_version_succeeds() {
+    let mut register = Register::at_version_1();
+    let expected = Version::new(1);
+
+    let first = register.put("alice", expected.into());
+    let second = register.put("bob", expected.into());
+
+    let actual = Version::new(2);
+    assert_eq!(first, Ok(actual));
+    assert_eq!(second, Err(StorageError::VersionMismatch { expected, actual }));
 }
 
+/// This is the lost update that a conditional put prevents.
 #[test]
-fn mutant_separate_check_and_put_succeeds_twice() {
-    assert_eq!(most_successful_puts(false), 2);
+fn both_puts_succeed_if_clients_check_the_version_in_a_separate_step() {
+    let mut register = Register::at_version_1();
+    assert_eq!(register.version(), Version::new(1), "Alice's check");
+    assert_eq!(register.version(), Version::new(1), "Bob's check");
+
+    let first = register.put("alice", ExpectedVersion::Any);
+    let second = register.put("bob", ExpectedVersion::Any);
+
+    assert_eq!(first, Ok(Version::new(2)));
+    assert_eq!(second, Ok(Version::new(3)));
 }

@@ -4,24 +4,23 @@
 //! This test needs no simulated cluster. The engine runs on a simulated disk that persists nothing on its own, and the
 //! disk knows which writes each sync has forced.
 
-use kvs_core::storage::engine::{EmbeddedDbOptions, EngineOptions, FlatFileMode, Storage};
+use kvs_core::storage::engine::Storage;
 use kvs_process::disk::{CrashFate, Disk, Honesty};
 use kvs_process::random::Odometer;
 
-use super::crashes::{
-    FilesIgnoringSyncs, IgnoredSync, NoChoice, Run, TINY, entries, put, reordered, reordered_during, torn,
-};
-use super::{durable_engines, flat, key, open, value};
+use super::crashes::{CHANGES, Crash, Run, TINY, distinct, entries};
+use super::{durable_engines, key, open, value, write};
 
 #[test]
 fn reordered_writes_lose_no_acknowledged_change() {
     for options in durable_engines(TINY) {
         let run = Run::new(options, Honesty::Honest);
+        let crashes: Vec<Crash> = run.reordering_crashes().collect();
+        assert!(crashes.len() > 30, "{options:?}: only {} crashes", crashes.len());
 
-        let (crashes, faults) = reordered(&run, |_, _, _| {});
-
-        assert!(crashes > 30, "{options:?}: too few crashes were tried: {crashes}");
-        assert_eq!(faults, [""; 0], "{options:?}, reordered");
+        for crash in distinct(crashes) {
+            assert_eq!(run.recover(&crash), Ok(()), "{options:?}");
+        }
     }
 }
 
@@ -29,160 +28,87 @@ fn reordered_writes_lose_no_acknowledged_change() {
 fn torn_writes_lose_no_acknowledged_change() {
     for options in durable_engines(TINY) {
         let run = Run::new(options, Honesty::Honest);
+        let crashes = run.tearing_crashes();
+        assert!(crashes.len() > 500, "{options:?}: only {} crashes", crashes.len());
 
-        let (crashes, faults) = torn(&run);
-
-        assert!(crashes > 500, "{options:?}: too few crashes were tried: {crashes}");
-        assert_eq!(faults, [""; 0], "{options:?}, torn");
-    }
-}
-
-#[test]
-fn dropping_or_keeping_all_writes_recovers_the_first_or_last_state() {
-    for options in durable_engines(TINY) {
-        let run = Run::new(options, Honesty::Honest);
-
-        for fate in [CrashFate::Dropped, CrashFate::Kept] {
-            let mut crashed = run.disks.last().expect("one").clone();
-            crashed.crash(fate, &mut NoChoice);
-            let answered = if fate == CrashFate::Kept {
-                run.states.len() - 1
-            } else {
-                0
-            };
-            assert_eq!(run.fault(crashed, answered, answered), None, "{options:?}, {fate:?}");
+        for crash in crashes {
+            assert_eq!(run.recover(&crash), Ok(()), "{options:?}");
         }
     }
 }
 
-/// A crash during recovery must not lose anything either.
 #[test]
-fn crash_during_recovery_loses_nothing() {
+fn store_is_empty_if_no_write_survives() {
     for options in durable_engines(TINY) {
         let run = Run::new(options, Honesty::Honest);
-        let mut crashes = 0;
-        let (_, faults) = reordered(&run, |image, answered, begun| {
-            let mut first = image.clone();
-            let engine = open(options, &mut first).expect("it recovers");
-            let found = entries(&engine, &first);
-            let mut answers = Odometer::default();
-            while answers.next_run() {
-                let mut second = first.clone();
-                second.crash(CrashFate::Reordered, &mut answers);
-                assert_eq!(run.fault(second.clone(), answered, begun), None, "{options:?}");
-                let again = open(options, &mut second).expect("it recovers again");
-                assert_eq!(
-                    entries(&again, &second),
-                    found,
-                    "{options:?}: a second recovery must find the same state"
-                );
-                crashes += 1;
-            }
-        });
+        let mut disk = run.crash_after(CHANGES, CrashFate::Dropped).disk;
 
-        assert_eq!(faults, [""; 0], "{options:?}");
-        assert!(crashes > 20, "{options:?}: too few crashes were tried: {crashes}");
+        let engine = open(options, &mut disk).expect("it recovers");
+
+        assert_eq!(entries(&engine, &disk), [], "{options:?}");
     }
 }
 
 #[test]
-fn recovered_store_accepts_new_writes() {
+fn store_has_all_changes_if_all_writes_survive() {
     for options in durable_engines(TINY) {
         let run = Run::new(options, Honesty::Honest);
-        let (_, faults) = reordered(&run, |image, _, _| {
-            let mut disk = image.clone();
+
+        let crash = run.crash_after(CHANGES, CrashFate::Kept);
+
+        assert_eq!(run.recover(&crash), Ok(()), "{options:?}");
+    }
+}
+
+/// Returns each state in which a crash that reorders writes can leave `disk`.
+fn crash_outcomes(disk: &Disk) -> Vec<Disk> {
+    let mut outcomes = Vec::new();
+    let mut choices = Odometer::default();
+    while choices.next_run() {
+        let mut crashed = disk.clone();
+        crashed.crash(CrashFate::Reordered, &mut choices);
+        outcomes.push(crashed);
+    }
+    outcomes
+}
+
+#[test]
+fn crash_during_recovery_does_not_change_the_recovered_state() {
+    for options in durable_engines(TINY) {
+        let run = Run::new(options, Honesty::Honest);
+
+        let mut second_crashes = 0;
+        for Crash { mut disk, .. } in distinct(run.reordering_crashes()) {
+            let engine = open(options, &mut disk).expect("it recovers");
+            let recovered = entries(&engine, &disk);
+
+            for mut crashed_again in crash_outcomes(&disk) {
+                let engine = open(options, &mut crashed_again).expect("it recovers again");
+                assert_eq!(entries(&engine, &crashed_again), recovered, "{options:?}");
+                second_crashes += 1;
+            }
+        }
+        assert!(second_crashes > 20, "{options:?}: only {second_crashes} crashes");
+    }
+}
+
+#[test]
+fn writes_to_a_recovered_store_survive_reopening() {
+    for options in durable_engines(TINY) {
+        let run = Run::new(options, Honesty::Honest);
+        for Crash { mut disk, .. } in distinct(run.reordering_crashes()) {
             let mut engine = open(options, &mut disk).expect("it recovers");
             for round in 0..6 {
                 let text = format!("after all {round}");
-                let batch = put("e", &text).into();
-                engine.batch(&mut disk, &batch).expect("the put succeeds");
+                write(&mut engine, &mut disk, "e", &text);
                 let before = entries(&engine, &disk);
-                engine = open(options, &mut disk).expect("it recovers");
+
+                engine = open(options, &mut disk).expect("it opens again");
+
                 assert_eq!(entries(&engine, &disk), before, "{options:?}");
                 let found = engine.get(&disk, &key("e")).expect("the get succeeds");
                 assert_eq!(found.map(|found| found.value), Some(value(&text)), "{options:?}");
             }
-        });
-
-        assert_eq!(faults, [""; 0], "{options:?}");
-    }
-}
-
-#[test]
-fn mutant_rewriting_in_place_loses_the_whole_file() {
-    let run = Run::new(flat(FlatFileMode::RewriteInPlace), Honesty::Honest);
-    let (_, faults) = torn(&run);
-
-    // A crash during the last of the script's eight changes loses the seven before it.
-    assert!(
-        faults
-            .iter()
-            .any(|fault| fault.contains("7 changes were acknowledged, but recovery found []")),
-        "{faults:?}"
-    );
-}
-
-#[test]
-fn mutant_without_syncs_loses_acknowledged_changes() {
-    let options = EngineOptions::Embedded(EmbeddedDbOptions {
-        sync: false,
-        buffer_bytes: 256 << 10,
-        ..TINY
-    });
-    let run = Run::new(options, Honesty::Honest);
-    let (_, faults) = reordered(&run, |_, _, _| {});
-
-    assert!(!faults.is_empty(), "no crash lost a change");
-    assert!(
-        faults
-            .iter()
-            .all(|fault| fault.contains("were acknowledged, but recovery found")),
-        "{faults:?}"
-    );
-}
-
-/// For each sync that an engine could forget, some crash reveals it.
-#[test]
-fn mutant_every_sync_is_necessary() {
-    let [replaced, appended, embedded] = durable_engines(TINY);
-    for (options, ignored) in [
-        (replaced, IgnoredSync::Files("store.jsonl.new")),
-        (replaced, IgnoredSync::Directory),
-        (appended, IgnoredSync::Files("store.jsonl")),
-        (appended, IgnoredSync::Directory),
-        (embedded, IgnoredSync::Files("wal-")),
-        (embedded, IgnoredSync::Files("table-")),
-        (embedded, IgnoredSync::Files("manifest.new")),
-        (embedded, IgnoredSync::Directory),
-    ] {
-        let run = Run::on(
-            options,
-            FilesIgnoringSyncs {
-                disk: Disk::new(Honesty::Honest),
-                ignored: Some(ignored),
-            },
-        );
-
-        let mut fault = None;
-        for change in 0..run.disks.len() - 1 {
-            reordered_during(&run, change, |crashed, answered, begun| {
-                fault = run.fault(crashed.clone(), answered, begun);
-                fault.is_none()
-            });
-            if fault.is_some() {
-                break;
-            }
         }
-        assert!(fault.is_some(), "{options:?} loses nothing without {ignored:?}");
-    }
-}
-
-#[test]
-fn lying_disk_loses_acknowledged_changes() {
-    for options in durable_engines(TINY) {
-        let run = Run::new(options, Honesty::Lying);
-        let mut crashed = run.disks[1].clone();
-        crashed.crash(CrashFate::Dropped, &mut NoChoice);
-        assert!(run.fault(crashed, 1, 1).is_some(), "{options:?} kept the first change");
     }
 }

@@ -20,7 +20,7 @@ pub(super) const TINY: EmbeddedDbOptions = EmbeddedDbOptions {
     sync: true,
 };
 
-pub(super) fn put(name: &str, text: &str) -> Change {
+fn put(name: &str, text: &str) -> Change {
     Change::Put {
         key: key(name),
         value: value(text),
@@ -35,13 +35,16 @@ fn delete(name: &str) -> Change {
     }
 }
 
+/// The number of changes in the script.
+pub(super) const CHANGES: usize = 8;
+
 /// Puts, deletes and batches, on few keys.
-fn script() -> Vec<Batch> {
+fn script() -> [Batch; CHANGES] {
     let alone = |change: Change| Batch::from(change);
     let both = |changes: [Change; 2]| Batch {
         changes: changes.into(),
     };
-    vec![
+    [
         alone(put("a", "1")),
         alone(put("b", "several\nlines, and commas")),
         both([put("a", "2"), put("c", "3")]),
@@ -61,9 +64,9 @@ pub(super) fn entries(engine: &AnyEngine, disk: &Disk) -> Entries {
 }
 
 /// Files that ignore some syncs, as if the engine had forgotten them.
-pub(super) struct FilesIgnoringSyncs {
-    pub(super) disk: Disk,
-    pub(super) ignored: Option<IgnoredSync>,
+struct FilesIgnoringSyncs {
+    disk: Disk,
+    ignored: Option<IgnoredSync>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -116,13 +119,22 @@ impl Files for FilesIgnoringSyncs {
     }
 }
 
+/// What a crash has left behind, and how far the script had come.
+pub(super) struct Crash {
+    pub(super) disk: Disk,
+    /// The number of changes that must survive.
+    pub(super) acknowledged: usize,
+    /// The number of changes that may survive.
+    pub(super) begun: usize,
+}
+
 /// A completed script, on a disk that persisted only what was synced.
 pub(super) struct Run {
     options: EngineOptions,
     /// The visible state before the first change and after each change.
     pub(super) states: Vec<Entries>,
     /// The disk before the first change, and after each.
-    pub(super) disks: Vec<Disk>,
+    disks: Vec<Disk>,
 }
 
 impl Run {
@@ -136,7 +148,15 @@ impl Run {
         )
     }
 
-    pub(super) fn on(options: EngineOptions, mut files: FilesIgnoringSyncs) -> Self {
+    pub(super) fn without_sync(options: EngineOptions, ignored: IgnoredSync) -> Self {
+        let files = FilesIgnoringSyncs {
+            disk: Disk::new(Honesty::Honest),
+            ignored: Some(ignored),
+        };
+        Self::on(options, files)
+    }
+
+    fn on(options: EngineOptions, mut files: FilesIgnoringSyncs) -> Self {
         let mut engine = open(options, &mut files).expect("the disk is empty");
         let mut run = Self {
             options,
@@ -153,21 +173,92 @@ impl Run {
         run
     }
 
-    /// Describes what is wrong after a crash, if anything. At the crash, `answered` changes were acknowledged and
-    /// `begun` changes had started.
-    pub(super) fn fault(&self, mut crashed: Disk, answered: usize, begun: usize) -> Option<String> {
-        let engine = match open(self.options, &mut crashed) {
-            Ok(engine) => engine,
-            Err(fault) => return Some(format!("{answered} changes were acknowledged: {fault}")),
-        };
-        let found = entries(&engine, &crashed);
-        if !self.states[answered..=begun].contains(&found) {
-            return Some(format!(
-                "{answered} changes were acknowledged, but recovery found {found:?}"
+    /// Recovers from a crash. Fails unless that leads to a state of the script with all acknowledged changes.
+    pub(super) fn recover(&self, crash: &Crash) -> Result<(), String> {
+        let acknowledged = crash.acknowledged;
+        let mut disk = crash.disk.clone();
+        let engine = open(self.options, &mut disk)
+            .map_err(|fault| format!("{acknowledged} changes were acknowledged: {fault}"))?;
+        let found = entries(&engine, &disk);
+        if !self.states[acknowledged..=crash.begun].contains(&found) {
+            return Err(format!(
+                "{acknowledged} changes were acknowledged, but recovery found {found:?}"
             ));
         }
-        None
+        Ok(())
     }
+
+    /// Crashes after some changes, with a fate that drops or keeps all pending writes.
+    pub(super) fn crash_after(&self, changes: usize, fate: CrashFate) -> Crash {
+        let mut disk = self.disks[changes].clone();
+        disk.crash(fate, &mut NoChoice);
+        Crash {
+            disk,
+            acknowledged: changes,
+            begun: changes,
+        }
+    }
+
+    /// Returns every crash during and right after each change, on a disk that reorders writes.
+    pub(super) fn reordering_crashes(&self) -> impl Iterator<Item = Crash> {
+        (0..CHANGES).flat_map(move |change| self.reordering_crashes_during(change))
+    }
+
+    fn reordering_crashes_during(&self, change: usize) -> impl Iterator<Item = Crash> {
+        let after = &self.disks[change + 1];
+        let syncs_before = count_syncs(&self.disks[change]);
+        let syncs_after = count_syncs(after);
+        let mut odometer = Odometer::default();
+        std::iter::from_fn(move || {
+            if !odometer.next_run() {
+                return None;
+            }
+            let mut disk = after.clone();
+            let mut choices = NotBefore {
+                sync: syncs_before,
+                rest: &mut odometer,
+                completed_syncs: None,
+            };
+            disk.crash(CrashFate::Reordered, &mut choices);
+
+            // A change is acknowledged once all its syncs are complete.
+            let is_acknowledged = choices.completed_syncs == Some(syncs_after);
+            Some(Crash {
+                disk,
+                acknowledged: change + usize::from(is_acknowledged),
+                begun: change + 1,
+            })
+        })
+    }
+
+    /// Returns every crash on a disk that writes in order: some writes are complete, and the next one is cut short.
+    pub(super) fn tearing_crashes(&self) -> Vec<Crash> {
+        let mut crashes = Vec::new();
+        let mut odometer = Odometer::default();
+        while odometer.next_run() {
+            let mut disk = self.disks[CHANGES].clone();
+            disk.crash(CrashFate::Torn, &mut odometer);
+
+            // A change is acknowledged once all its writes are complete.
+            let is_complete = |after_change: &Disk| after_change.last_write() <= disk.last_write();
+            let acknowledged = self.disks.iter().rposition(is_complete).unwrap();
+            let begun = (acknowledged + 1).min(CHANGES);
+            crashes.push(Crash {
+                disk,
+                acknowledged,
+                begun,
+            });
+        }
+        crashes
+    }
+}
+
+/// Leaves out the crashes that equal an earlier one.
+pub(super) fn distinct(crashes: impl IntoIterator<Item = Crash>) -> impl Iterator<Item = Crash> {
+    let mut seen = BTreeSet::new();
+    crashes
+        .into_iter()
+        .filter(move |crash| seen.insert((format!("{:?}", crash.disk), crash.acknowledged, crash.begun)))
 }
 
 /// Chooses a crash that comes no earlier than at a given sync. All other choices come from `rest`.
@@ -203,97 +294,11 @@ fn count_syncs(disk: &Disk) -> u32 {
     bound.0.expect("a crash makes a choice") - 1
 }
 
-/// Tries every crash during and right after each change, on a disk that reorders writes. Returns the number of crashes,
-/// and the faults after them.
-pub(super) fn reordered(run: &Run, mut see: impl FnMut(&Disk, usize, usize)) -> (u64, Vec<String>) {
-    let mut crashes = 0;
-    let mut faults = Vec::new();
-    for change in 0..run.disks.len() - 1 {
-        crashes += reordered_during(run, change, |crashed, answered, begun| {
-            faults.extend(run.fault(crashed.clone(), answered, begun));
-            see(crashed, answered, begun);
-            true
-        });
-    }
-    (crashes, faults)
-}
-
-/// Tries every crash during and right after one change, on a disk that reorders writes. Calls `see` with the state of
-/// the disk after each crash, until it returns false. Returns the number of crashes.
-pub(super) fn reordered_during(run: &Run, change: usize, mut see: impl FnMut(&Disk, usize, usize) -> bool) -> u64 {
-    let before = &run.disks[change];
-    let after = &run.disks[change + 1];
-    let syncs = count_syncs(before);
-    let mut answers = Odometer::default();
-    let mut images = BTreeSet::new();
-    let mut crashes = 0;
-    while answers.next_run() {
-        // During the change, only the changes before it are acknowledged; after it, this one is acknowledged, too.
-        let mut crashed = after.clone();
-        let mut choices = NotBefore {
-            sync: syncs,
-            rest: &mut answers,
-            completed_syncs: None,
-        };
-        crashed.crash(CrashFate::Reordered, &mut choices);
-        let is_answered = choices.completed_syncs == Some(count_syncs(after));
-        let answered = change + usize::from(is_answered);
-        crashes += 1;
-        if images.insert((format!("{crashed:?}"), answered)) && !see(&crashed, answered, change + 1) {
-            break;
-        }
-    }
-    crashes
-}
-
 /// For crashes that leave nothing to choose.
-pub(super) struct NoChoice;
+struct NoChoice;
 
 impl Choose for NoChoice {
     fn choose(&mut self, _bound: u32) -> u32 {
         panic!("this crash has only one outcome")
-    }
-}
-
-/// Tries every crash on a disk that writes in order: some writes are complete, and the next one is torn after some
-/// bytes.
-pub(super) fn torn(run: &Run) -> (u64, Vec<String>) {
-    let mut crashes = 0;
-    let mut faults = Vec::new();
-    let last = run.disks.last().expect("there is one");
-    let writes = last.last_write().0;
-    for whole in 0..=writes {
-        let mut bytes = 0;
-        loop {
-            let mut crashed = last.clone();
-            let mut bound = Scripted {
-                answers: [u32::try_from(whole).expect("few"), bytes],
-                bounds: Vec::new(),
-            };
-            crashed.crash(CrashFate::Torn, &mut bound);
-            // All changes but the last one in the completed writes were acknowledged.
-            let answered = run.disks.iter().filter(|disk| disk.last_write().0 <= whole).count() - 1;
-            let begun = (answered + 1).min(run.states.len() - 1);
-            crashes += 1;
-            faults.extend(run.fault(crashed, answered, begun));
-            bytes += 1;
-            if bound.bounds.get(1).is_none_or(|length| bytes >= *length) {
-                break;
-            }
-        }
-    }
-    (crashes, faults)
-}
-
-/// Makes the given choices, and records the bound of each.
-struct Scripted {
-    answers: [u32; 2],
-    bounds: Vec<u32>,
-}
-
-impl Choose for Scripted {
-    fn choose(&mut self, bound: u32) -> u32 {
-        self.bounds.push(bound);
-        self.answers[self.bounds.len() - 1]
     }
 }

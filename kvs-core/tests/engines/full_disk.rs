@@ -1,109 +1,92 @@
 //! Engines on a disk that runs out of space.
 
-use kvs_core::storage::engine::{ExpectedVersion, Files, KeyRange, Storage, StorageError};
+use kvs_core::storage::engine::{AnyEngine, EngineOptions, ExpectedVersion, KeyRange, Storage, StorageError};
 use kvs_process::disk::{Disk, Honesty, StorageFault};
 
+use super::filling_disk::FillingDisk;
 use super::{SMALL, durable_engines, key, open, value};
 
-/// Files that fail after some calls, as on a full disk.
-struct Failing {
-    disk: Disk,
-    /// The number of calls that still work.
-    left: u32,
+/// An engine whose last put has failed for lack of space.
+struct FullStore {
+    /// Names the case in failure messages.
+    case: String,
+    options: EngineOptions,
+    engine: AnyEngine,
+    files: FillingDisk,
+    successful_puts: usize,
+    error: StorageError,
 }
 
-impl Failing {
-    fn count(&mut self) -> Result<&mut Disk, StorageFault> {
-        let why = "no space left on device".to_owned();
-        self.left = self.left.checked_sub(1).ok_or(StorageFault::Io {
-            file: "disk".into(),
-            why,
-        })?;
-        Ok(&mut self.disk)
-    }
-}
+/// Puts the keys 0, 1, 2, … on a disk that is full after `calls` calls. Returns None if the engine can't even open.
+fn fill(options: EngineOptions, calls: u32) -> Option<FullStore> {
+    let mut files = FillingDisk {
+        disk: Disk::new(Honesty::Honest),
+        calls_left: calls,
+    };
+    let mut engine = open(options, &mut files).ok()?;
 
-impl Files for Failing {
-    fn list(&self) -> Result<Vec<String>, StorageFault> {
-        self.disk.list()
-    }
-    fn read(&self, file: &str) -> Result<Option<std::borrow::Cow<'_, [u8]>>, StorageFault> {
-        Files::read(&self.disk, file)
-    }
-    fn length(&self, file: &str) -> Result<Option<u64>, StorageFault> {
-        self.disk.length(file)
-    }
-    fn read_at(
-        &self,
-        file: &str,
-        position: u64,
-        length: u32,
-    ) -> Result<Option<std::borrow::Cow<'_, [u8]>>, StorageFault> {
-        self.disk.read_at(file, position, length)
-    }
-    fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), StorageFault> {
-        // The write that fills the disk is written by half.
-        if self.left == 0 {
-            Files::append(&mut self.disk, file, &bytes[..bytes.len() / 2])?;
+    let mut successful_puts = 0;
+    let error = loop {
+        let text = format!("{successful_puts}");
+        match engine.put(&mut files, &key(&text), &value(&text), ExpectedVersion::ABSENT) {
+            Ok(_) => successful_puts += 1,
+            Err(error) => break error,
         }
-        Files::append(self.count()?, file, bytes)
-    }
-    fn truncate(&mut self, file: &str) -> Result<(), StorageFault> {
-        Files::truncate(self.count()?, file)
-    }
-    fn rename(&mut self, from: &str, to: &str) -> Result<(), StorageFault> {
-        Files::rename(self.count()?, from, to)
-    }
-    fn remove(&mut self, file: &str) -> Result<(), StorageFault> {
-        Files::remove(self.count()?, file)
-    }
-    fn sync(&mut self, file: &str) -> Result<(), StorageFault> {
-        Files::sync(self.count()?, file)
-    }
-    fn sync_directory(&mut self) -> Result<(), StorageFault> {
-        Files::sync_directory(self.count()?)
-    }
+    };
+    let case = format!("{options:?}, full after {calls} calls");
+    Some(FullStore {
+        case,
+        options,
+        engine,
+        files,
+        successful_puts,
+        error,
+    })
 }
 
-/// A failed write is reported as a fault and not as a missing key. Earlier writes are still there when the store is
-/// opened again.
-#[test]
-fn full_disk_is_reported_as_a_fault_and_loses_no_earlier_write() {
+/// Lets each engine run out of space at each of its first 60 calls.
+fn full_stores() -> Vec<FullStore> {
+    let mut stores = Vec::new();
     for options in durable_engines(SMALL) {
-        for calls in 0..60 {
-            let mut files = Failing {
-                disk: Disk::new(Honesty::Honest),
-                left: calls,
-            };
-            let Ok(mut engine) = open(options, &mut files) else {
-                continue;
-            };
+        stores.extend((0..60).filter_map(|calls| fill(options, calls)));
+    }
+    assert!(!stores.is_empty(), "no engine could be opened");
+    stores
+}
 
-            let mut kept = 0;
-            let fault = loop {
-                let text = format!("{kept}");
-                match engine.put(&mut files, &key(&text), &value(&text), ExpectedVersion::ABSENT) {
-                    Ok(_) => kept += 1,
-                    Err(fault) => break fault,
-                }
-            };
-            assert!(
-                matches!(fault, StorageError::Fault(StorageFault::Io { .. })),
-                "{options:?}, {calls} calls: {fault}"
-            );
-            let read = engine.get(&files, &key("0"));
-            assert!(
-                matches!(read, Err(StorageError::Fault(_))),
-                "{options:?}, {calls} calls: {read:?}"
-            );
+#[test]
+fn put_on_a_full_disk_reports_an_io_fault() {
+    for FullStore { case, error, .. } in full_stores() {
+        assert!(
+            matches!(error, StorageError::Fault(StorageFault::Io { .. })),
+            "{case}: {error}"
+        );
+    }
+}
 
-            files.left = u32::MAX;
-            let again = open(options, &mut files).expect("what is there can be read");
-            let found = again.scan(&files, &KeyRange::all()).expect("it works").len();
-            assert!(
-                (kept..=kept + 1).contains(&found),
-                "{options:?}, {calls} calls: {kept} were kept, {found} are there"
-            );
-        }
+#[test]
+fn get_after_a_failed_put_reports_a_fault_instead_of_a_missing_key() {
+    for store in full_stores() {
+        let read = store.engine.get(&store.files, &key("0"));
+
+        assert!(matches!(read, Err(StorageError::Fault(_))), "{}: {read:?}", store.case);
+    }
+}
+
+#[test]
+fn earlier_puts_survive_a_full_disk() {
+    for mut store in full_stores() {
+        store.files.calls_left = u32::MAX;
+
+        let reopened = open(store.options, &mut store.files).expect(&store.case);
+
+        // The failed put may have been stored, too.
+        let expected = store.successful_puts..=store.successful_puts + 1;
+        let keys = reopened.scan(&store.files, &KeyRange::all()).unwrap().len();
+        assert!(
+            expected.contains(&keys),
+            "{}: {keys} keys, not {expected:?}",
+            store.case
+        );
     }
 }

@@ -5,18 +5,27 @@ mod conditional_put;
 mod crash_points;
 mod crashes;
 mod damage;
+mod damaged_store;
 mod directory;
+mod filling_disk;
 mod full_disk;
 mod kill;
+mod ledger;
 mod line_format;
+mod lock;
+mod model;
+mod mutants;
 mod ordered_map;
+mod strategies;
 
 use kvs_core::storage::engine::{
-    AnyEngine, EmbeddedDbOptions, EngineOptions, Files, FlatFileMode, FlatFileOptions, Incarnation, LineFormat,
+    AnyEngine, EmbeddedDbOptions, EngineOptions, ExpectedVersion, Files, FlatFileMode, FlatFileOptions, Incarnation,
+    LineFormat, Storage,
 };
 use kvs_process::disk::StorageFault;
 use kvs_process::model::{Key, Value};
 
+/// For tests on a simulated disk.
 const SMALL: EmbeddedDbOptions = EmbeddedDbOptions {
     log_bytes: 400,
     block_bytes: 100,
@@ -60,6 +69,14 @@ fn durable_engines(embedded: EmbeddedDbOptions) -> [EngineOptions; 3] {
         flat(FlatFileMode::Append),
         EngineOptions::Embedded(embedded),
     ]
+}
+
+/// Stores a value unconditionally.
+#[track_caller]
+fn write(engine: &mut impl Storage, files: &mut dyn Files, name: &str, text: &str) {
+    engine
+        .put(files, &key(name), &value(text), ExpectedVersion::Any)
+        .expect("the put succeeds");
 }
 
 fn key(text: &str) -> Key {

@@ -1,31 +1,53 @@
-//! Entries with a time to live (TTL), which expire by the time of the log.
+//! Entries with a time to live (TTL). They expire by the timestamps of the log's slots, not by a replica's own clock.
 
-use kvs_core::storage::smr::{Expiry, KVStoreConfig};
+use kvs_core::storage::smr::{Expiry, KVStoreConfig, KVStoreSMR};
 use kvs_process::model::{BatchOperation, Cause, ChangeNotification, ChangePosition, PublishedChange};
 use kvs_process::time::Time;
 
-use super::{at, changes, key, names, set, set_for, store, subscribe, take_notifications, value};
+use super::{
+    at_ms, begin_slot, changes, key, set, set_with_ttl, store, stored_keys, subscribe, take_notifications, value,
+};
+
+/// Returns a store in which `c` expires at 120 ms, `a` and `b` at 150 ms, and `d` at 190 ms.
+fn store_with_expiring_entries() -> KVStoreSMR {
+    let mut store = store(KVStoreConfig::default());
+    begin_slot(&mut store, 1, at_ms(100));
+    store.apply_commands(&[
+        set_with_ttl("b", "1", 50),
+        set_with_ttl("a", "1", 50),
+        set_with_ttl("c", "1", 20),
+        set_with_ttl("d", "1", 90),
+    ]);
+    store
+}
 
 #[test]
-fn next_slot_removes_expired_entries_in_order() {
-    let mut store = store(KVStoreConfig::default());
-    store.begin_slot(1, at(100), Time::ZERO);
-    store.apply_commands(&[
-        set_for("b", "1", 50),
-        set_for("a", "1", 50),
-        set_for("c", "1", 20),
-        set_for("d", "1", 90),
-    ]);
-    let all = subscribe(&mut store);
+fn local_clock_expires_no_entry() {
+    let mut store = store_with_expiring_entries();
 
-    // The first entry, c, expires at 120 ms of log time, whatever the replica's own clock says.
+    let local_time = at_ms(9_000);
+    store.begin_slot(2, at_ms(119), local_time);
+
     assert_eq!(store.get(&key("c")), Some(&value("1")));
-    store.begin_slot(2, at(119), at(9_000));
     assert_eq!(store.size(), 4);
+}
 
-    store.begin_slot(3, at(150), Time::ZERO);
-    assert_eq!(names(&store), ["d"]);
+#[test]
+fn next_slot_removes_expired_entries() {
+    let mut store = store_with_expiring_entries();
+
+    begin_slot(&mut store, 2, at_ms(150));
+
+    assert_eq!(stored_keys(&store), ["d"]);
     assert_eq!(store.metrics().expired, 3);
+}
+
+#[test]
+fn expirations_are_published_in_order_of_time_then_key() {
+    let mut store = store_with_expiring_entries();
+    let subscriber = subscribe(&mut store);
+
+    begin_slot(&mut store, 3, at_ms(150));
 
     let expected = [(0, "c"), (1, "a"), (2, "b")].map(|(i, name)| PublishedChange {
         position: ChangePosition { slot: 3, i },
@@ -35,67 +57,76 @@ fn next_slot_removes_expired_entries_in_order() {
             old_value: value("1"),
         },
     });
-    assert_eq!(changes(&take_notifications(&mut store, all)), expected);
+    assert_eq!(changes(&take_notifications(&mut store, subscriber)), expected);
 }
 
 #[test]
 fn write_without_a_ttl_removes_the_earlier_ttl() {
     let mut store = store(KVStoreConfig::default());
-    store.begin_slot(1, at(100), Time::ZERO);
-    store.apply(&set_for("d", "1", 90));
+    begin_slot(&mut store, 1, at_ms(100));
+    store.apply(&set_with_ttl("d", "1", 90));
 
-    store.begin_slot(2, at(150), Time::ZERO);
+    begin_slot(&mut store, 2, at_ms(150));
     store.apply(&set("d", "2"));
-    store.begin_slot(3, at(9_000), Time::ZERO);
+    begin_slot(&mut store, 3, at_ms(9_000));
 
-    assert_eq!(names(&store), ["d"]);
+    assert_eq!(stored_keys(&store), ["d"]);
     assert_eq!(store.metrics().expired, 0);
 }
 
 #[test]
 fn entry_with_a_ttl_of_zero_expires_with_the_next_slot() {
     let mut store = store(KVStoreConfig::default());
-    store.begin_slot(1, at(9_000), Time::ZERO);
+    begin_slot(&mut store, 1, at_ms(9_000));
     store.apply(&set("d", "2"));
-    store.apply(&set_for("e", "1", 0));
-    assert_eq!(names(&store), ["d", "e"]);
+    store.apply(&set_with_ttl("e", "1", 0));
+    assert_eq!(stored_keys(&store), ["d", "e"]);
 
-    store.begin_slot(2, Time::ZERO, Time::ZERO);
-    assert_eq!(names(&store), ["d"]);
+    begin_slot(&mut store, 2, Time::ZERO);
+    assert_eq!(stored_keys(&store), ["d"]);
     assert_eq!(store.metrics().expired, 1);
 }
 
 #[test]
-fn without_expiration_values_stay() {
+fn ttl_is_ignored_if_expiration_is_disabled() {
     let mut store = store(KVStoreConfig {
         key_expiration_enabled: false,
         ..KVStoreConfig::default()
     });
-    store.begin_slot(1, at(1), Time::ZERO);
-    store.apply(&set_for("k", "x", 1));
-    store.begin_slot(2, at(9_000), at(9_000));
+    begin_slot(&mut store, 1, at_ms(1));
+    store.apply(&set_with_ttl("k", "x", 1));
+    store.begin_slot(2, at_ms(9_000), at_ms(9_000));
 
-    assert_eq!(names(&store), ["k"]);
+    assert_eq!(stored_keys(&store), ["k"]);
 }
 
-/// Two replicas with different clocks, and entries that expire.
-#[test]
-fn replicas_agree_only_if_entries_expire_by_log_time() {
-    for (expiry, agree) in [(Expiry::Log, true), (Expiry::Local, false)] {
-        let [mut one, mut other] = [(); 2].map(|()| {
-            store(KVStoreConfig {
-                expiry,
-                ..KVStoreConfig::default()
-            })
-        });
-        for (slot, command) in [(1, set_for("k", "x", 2_000)), (2, BatchOperation::Size)] {
-            one.begin_slot(slot, at(slot), at(slot));
-            other.begin_slot(slot, at(slot), at(5_000 + slot));
-            one.apply(&command);
-            other.apply(&command);
-        }
-
-        assert_eq!(one.state() == other.state(), agree, "{expiry:?}");
-        assert_eq!(one.is_deterministic(), agree, "{expiry:?}");
+/// Returns a replica that has just stored an entry with a TTL of 2 s, and whose clock is ahead of the log's.
+fn replica_with_clock_ahead(expiry: Expiry, ahead_ms: u64) -> KVStoreSMR {
+    let mut replica = store(KVStoreConfig {
+        expiry,
+        ..KVStoreConfig::default()
+    });
+    for (slot, command) in [(1, set_with_ttl("k", "x", 2_000)), (2, BatchOperation::Size)] {
+        replica.begin_slot(slot, at_ms(slot), at_ms(slot + ahead_ms));
+        replica.apply(&command);
     }
+    replica
+}
+
+#[test]
+fn replicas_agree_if_entries_expire_by_log_time() {
+    let on_time = replica_with_clock_ahead(Expiry::Log, 0);
+    let ahead = replica_with_clock_ahead(Expiry::Log, 5_000);
+
+    assert_eq!(on_time.state(), ahead.state());
+    assert!(on_time.is_deterministic());
+}
+
+#[test]
+fn replicas_diverge_if_entries_expire_by_local_time() {
+    let on_time = replica_with_clock_ahead(Expiry::Local, 0);
+    let ahead = replica_with_clock_ahead(Expiry::Local, 5_000);
+
+    assert_ne!(on_time.state(), ahead.state());
+    assert!(!on_time.is_deterministic());
 }

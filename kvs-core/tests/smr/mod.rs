@@ -1,12 +1,19 @@
 //! The storage of the replicated state machine: equal slots lead to equal states, serialized bytes and notifications,
 //! and batches are atomic.
 
+mod batches;
 mod commands;
+mod determinism;
 mod eviction;
 mod expiration;
+mod limits;
+mod mirror;
+mod model;
 mod notifications;
-mod properties;
+mod reference_model;
+mod slots;
 mod snapshots;
+mod strategies;
 
 use kvs_core::storage::smr::{KVStoreConfig, KVStoreSMR};
 use kvs_process::model::{BatchOperation, Key, PublishedChange, Queued, SubscriptionId, Value};
@@ -24,7 +31,7 @@ fn set(name: &str, text: &str) -> BatchOperation {
     BatchOperation::Put(key(name), value(text))
 }
 
-fn set_for(name: &str, text: &str, ms: u64) -> BatchOperation {
+fn set_with_ttl(name: &str, text: &str, ms: u64) -> BatchOperation {
     BatchOperation::PutFor(key(name), value(text), Span::from_ms(ms))
 }
 
@@ -32,11 +39,16 @@ fn store(config: KVStoreConfig) -> KVStoreSMR {
     KVStoreSMR::new(config.into())
 }
 
-fn at(ms: u64) -> Time {
+fn at_ms(ms: u64) -> Time {
     Time::ZERO + Span::from_ms(ms)
 }
 
-fn names(store: &KVStoreSMR) -> Vec<&str> {
+/// Begins a slot of the log on a replica whose own clock stands still.
+fn begin_slot(store: &mut KVStoreSMR, slot: u64, log_time: Time) {
+    store.begin_slot(slot, log_time, Time::ZERO);
+}
+
+fn stored_keys(store: &KVStoreSMR) -> Vec<&str> {
     store.state().data.keys().map(Key::as_str).collect()
 }
 

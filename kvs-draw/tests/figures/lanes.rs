@@ -4,14 +4,21 @@ use kvs_draw::player::Player;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 
-use super::{column, place_of, roomy, wide};
-use crate::drawing::{attribute, parts, texts};
+use super::{all_texts, column, coordinate, draw_large, draw_medium, place_of, with_class};
 use crate::runs::{played, run, saved};
 
 #[test]
 fn lanes_have_the_values_that_were_read_and_written() {
-    let steps = "C1: txn put a=10 expect ok\nC2: begin\nrun 1s\nC1: put a=20 expect ok\nC2: get a expect 10";
-    let drawing = roomy(Figure::Lanes, &run(&format!("zoo transactions\n{steps}")));
+    let player = run("
+        zoo transactions
+        C1: txn put a=10 expect ok
+        C2: begin
+        run 1s
+        C1: put a=20 expect ok
+        C2: get a expect 10
+    ");
+
+    let drawing = draw_large(Figure::Lanes, &player);
 
     assert_eq!(column(&drawing, "read a").first(), Some(&"10"));
     assert!(
@@ -22,14 +29,16 @@ fn lanes_have_the_values_that_were_read_and_written() {
 }
 
 #[test]
-fn a_read_with_a_clock_that_is_behind_lands_before_the_write_and_its_value() {
-    let drawing = wide(Figure::Lanes, &played(&saved("clock_set_back")));
-    let [snapshot, write, read] = ["reads as of here", "write x", "read x"].map(|label| {
-        let [left, right, _] = place_of(&drawing, label);
-        left.midpoint(right)
-    });
-    let lock = parts(&drawing).find(|part| part.tag == "rect" && attribute(part, "class").contains("f-dashed"));
-    let locked: f64 = attribute(lock.unwrap(), "x").parse().unwrap();
+fn snapshot_of_a_reader_with_a_slow_clock_is_drawn_before_an_earlier_write() {
+    let drawing = draw_medium(Figure::Lanes, &played(&saved("clock_set_back")));
+
+    let snapshot = place_of(&drawing, "reads as of here").center;
+    let write = place_of(&drawing, "write x").center;
+    let read = place_of(&drawing, "read x").center;
+    let lock = with_class(&drawing, "f-dashed")
+        .into_iter()
+        .find(|part| part.tag == "rect");
+    let locked = coordinate(lock.expect("a lock is a dashed box"), "x");
 
     assert!(snapshot < write, "snapshot at {snapshot}, write at {write}");
     assert!(write < locked, "write at {write}, lock at {locked}");
@@ -37,12 +46,18 @@ fn a_read_with_a_clock_that_is_behind_lands_before_the_write_and_its_value() {
 }
 
 #[test]
-fn transactions_begin_with_the_lanes_and_values_of_their_scene() {
-    let schedule = "zoo transactions\nnames C1=Ann C2=Bob\nAnn: txn put a=1, put b=2 expect ok\nrun 2s\nBob: begin";
+fn lanes_and_stored_values_are_shown_before_the_next_transaction_begins() {
+    let schedule = "
+        zoo transactions
+        names C1=Ann C2=Bob
+        Ann: txn put a=1, put b=2 expect ok
+        run 2s
+        Bob: begin
+    ";
     let player = Player::at(run(schedule).recording().clone(), Time::from_us(2_000_000));
 
     assert_eq!(
-        texts(&wide(Figure::Lanes, &player), ""),
+        all_texts(&draw_medium(Figure::Lanes, &player)),
         ["Ann", "Bob", "What the store holds", "a", "1", "b", "2"]
     );
 }

@@ -1,90 +1,118 @@
 //! The figure of the hash ring: how many keys each server holds, and how many move.
 
-use kvs_draw::figure::Drawing;
 use kvs_draw::player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 
-use super::{between, roomy, wide};
-use crate::drawing::texts;
+use super::{all_texts, draw_large, draw_medium, number_in};
 use crate::runs::run;
 
-/// Returns the keys that each of the first four servers holds.
-fn keys(player: &Player) -> [Vec<String>; 4] {
-    [0, 1, 2, 3].map(|server| player.world().node(NodeId(server)).as_server().unwrap().lines())
+/// The server that joins.
+const S4: NodeId = NodeId(3);
+const SERVERS: [NodeId; 4] = [NodeId(0), NodeId(1), NodeId(2), S4];
+
+fn keys(player: &Player, server: NodeId) -> Vec<String> {
+    player.world().node(server).as_server().unwrap().lines()
 }
 
-/// Where the keys of a server have come from.
-struct KeyCounts {
-    stayed: usize,
-    moved_in: usize,
+/// A store with 60 keys, before and after a fourth server joins.
+struct Join {
+    before: Player,
+    after: Player,
 }
 
-/// Adds a fourth server to a store with 60 keys. Returns the counts of each server, and the figure.
-fn grow(router: &str) -> (Vec<KeyCounts>, Drawing) {
-    let start = format!("zoo sharded routing=sticky router={router}\nfill 60\nsettle\n");
-    let before = run(&start);
-    let after = run(&format!("{start}join S4\nsettle"));
-
-    let mut counts = Vec::new();
-    for (old, new) in keys(&before).iter().zip(keys(&after)) {
-        let stayed = new.iter().filter(|key| old.contains(key)).count();
-        let moved_in = new.len() - stayed;
-        counts.push(KeyCounts { stayed, moved_in });
+impl Join {
+    fn with_options(options: &str) -> Self {
+        let start = format!(
+            "
+            zoo sharded routing=sticky {options}
+            fill 60
+            settle
+            "
+        );
+        let join = "
+            join S4
+            settle
+        ";
+        Self {
+            before: run(&start),
+            after: run(&[start.as_str(), join].join("\n")),
+        }
     }
-    (counts, roomy(Figure::Ring, &after))
-}
 
-fn moved(counts: &[KeyCounts]) -> f64 {
-    counts.iter().map(|count| count.moved_in as f64).sum()
+    fn keys_moved_to(&self, server: NodeId) -> usize {
+        let old = keys(&self.before, server);
+        keys(&self.after, server)
+            .iter()
+            .filter(|key| !old.contains(key))
+            .count()
+    }
+
+    fn keys_moved(&self) -> f64 {
+        SERVERS.iter().map(|server| self.keys_moved_to(*server) as f64).sum()
+    }
 }
 
 #[test]
-fn the_ring_counts_the_keys_that_stay_and_move_and_those_that_would_with_the_other_placement() {
-    let (on_ring, ring) = grow("ring");
-    let (by_modulo, modulo) = grow("modulo");
+fn each_server_shows_how_many_keys_stay_and_move_in() {
+    for router in ["router=ring", "router=modulo"] {
+        let join = Join::with_options(router);
+        let mut expected = Vec::new();
+        for server in SERVERS {
+            let moved = join.keys_moved_to(server);
+            let stayed = keys(&join.after, server).len() - moved;
+            expected.extend([format!("{stayed} stay"), format!("{moved} move in")]);
+        }
 
-    for (counts, drawing) in [(&on_ring, &ring), (&by_modulo, &modulo)] {
-        let said = texts(drawing, "")
-            .into_iter()
-            .filter(|text| text.ends_with(" stay") || text.ends_with(" move in"));
-        let expected = counts
-            .iter()
-            .flat_map(|KeyCounts { stayed, moved_in }| [format!("{stayed} stay"), format!("{moved_in} move in")]);
+        let drawing = draw_large(Figure::Ring, &join.after);
 
-        assert_eq!(said.collect::<Vec<_>>(), expected.collect::<Vec<_>>());
+        let mut counts = all_texts(&drawing);
+        counts.retain(|text| text.ends_with(" stay") || text.ends_with(" move in"));
+        assert_eq!(counts, expected, "{router}");
     }
-    assert_eq!(between(&ring, "With hash mod n, ", " would"), moved(&by_modulo));
-    assert_eq!(between(&modulo, "On a ring, ", " would"), moved(&on_ring));
+}
+
+#[test]
+fn figure_compares_the_moved_keys_with_those_of_the_other_placement() {
+    let on_ring = Join::with_options("router=ring");
+    let by_modulo = Join::with_options("router=modulo");
+
+    let ring = draw_large(Figure::Ring, &on_ring.after);
+    let modulo = draw_large(Figure::Ring, &by_modulo.after);
+
+    assert_eq!(number_in(&ring, "With hash mod n, # would"), by_modulo.keys_moved());
+    assert_eq!(number_in(&modulo, "On a ring, # would"), on_ring.keys_moved());
     assert_eq!(
-        between(&modulo, "With hash mod n, ", " of 60 keys move"),
-        moved(&by_modulo)
+        number_in(&modulo, "With hash mod n, # of 60 keys move"),
+        by_modulo.keys_moved()
     );
 }
 
 #[test]
 fn the_ring_gives_no_count_for_a_server_that_is_down() {
-    let drawing = roomy(
-        Figure::Ring,
-        &run("zoo sharded routing=sticky journal=on\nfill 60\nsettle\ncrash S2"),
-    );
+    let player = run("
+        zoo sharded routing=sticky journal=on
+        fill 60
+        settle
+        crash S2
+    ");
 
-    let said = texts(&drawing, "");
-    let counts = said.iter().filter(|text| text.ends_with(" keys")).count();
-    assert_eq!(counts, 2, "only S1 and S3 are up: {said:?}");
+    let drawing = draw_large(Figure::Ring, &player);
+
+    let labels = all_texts(&drawing);
+    let counts = labels.iter().filter(|text| text.ends_with(" keys")).count();
+    assert_eq!(counts, 2, "only S1 and S3 are up: {labels:?}");
 }
 
 #[test]
-fn the_ring_counts_the_keys_that_servers_have_handed_over() {
-    let start = "zoo sharded routing=sticky virtual-nodes=4\nfill 60\nsettle\n";
-    let [.., held_before] = keys(&run(start));
-    assert_eq!(held_before, [""; 0]);
+fn description_counts_the_keys_that_the_new_server_has_received() {
+    let join = Join::with_options("virtual-nodes=4");
+    assert_eq!(keys(&join.before, S4), [""; 0]);
+    let received = keys(&join.after, S4).len();
+    assert_ne!(received, 0);
 
-    let player = run(&format!("{start}join S4\nsettle"));
+    let description = draw_medium(Figure::Ring, &join.after).description;
 
-    let [.., held] = keys(&player);
-    assert!(!held.is_empty(), "S4 has received no keys");
-    let description = wide(Figure::Ring, &player).description;
-    let expected = format!("On the ring, {} of 60 keys move", held.len());
+    let expected = format!("On the ring, {received} of 60 keys move");
     assert!(description.contains(&expected), "{description}");
 }

@@ -1,25 +1,28 @@
-//! The space-time diagram: its arrows, labels and time axis.
+//! The space-time diagram has a line for each node, a bar for each operation, and an arrow for each message.
 
 use kvs_draw::command::Command;
-use kvs_draw::figure::{FigureOptions, to_svg};
+use kvs_draw::figure::{Drawing, FigureOptions, to_svg};
 use kvs_draw::player::Player;
 use kvs_process::store::Figure;
-use kvs_process::time::Time;
 
-use super::{place_of, roomy, wide};
-use crate::drawing::{attribute, extent, parts, texts};
+use super::{all_texts, coordinate, draw_medium, place_of, with_class};
+use crate::drawing::{attribute, parts, texts};
 use crate::runs::{played, run, saved};
 use crate::support::parse_schedule;
 
+/// In this run, a late duplicate of `put x=1` overwrites `x=2`, so a get returns 1.
 #[test]
-fn the_duplicate_and_the_wrong_read_are_red_and_the_innocent_writes_are_not() {
-    let drawing = wide(Figure::Time, &played(&saved("late_duplicate")));
-    let bars = parts(&drawing).filter(|part| !attribute(part, "data-operation").is_empty());
-    let red = bars
-        .filter(|bar| attribute(bar, "class").contains("f-bad"))
-        .map(|bar| bar.children[0].text.as_str());
+fn only_the_stale_read_and_the_duplicate_that_caused_it_are_red() {
+    let drawing = draw_medium(Figure::Time, &played(&saved("late_duplicate")));
 
-    assert_eq!(red.collect::<Vec<_>>(), ["get x → 1"]);
+    let mut red_bars = with_class(&drawing, "f-bad");
+    red_bars.retain(|part| !attribute(part, "data-operation").is_empty());
+    let titles: Vec<&str> = red_bars
+        .iter()
+        .map(|bar| bar.children.first().unwrap().text.as_str())
+        .collect();
+    assert_eq!(titles, ["get x → 1"]);
+
     let labels = texts(&drawing, "f-bad");
     assert!(
         labels.iter().any(|text| text.starts_with("duplicate of put x=1")),
@@ -29,60 +32,87 @@ fn the_duplicate_and_the_wrong_read_are_red_and_the_innocent_writes_are_not() {
 
 #[test]
 fn a_request_that_is_held_and_released_is_one_arrow_and_no_retry() {
-    let player = run("zoo local\nhold Request\nput x=1\nrun 100ms\nrelease Request\nrun 1s\nexpect C1 ok");
-    let drawing = wide(Figure::Time, &player);
+    let player = run("
+        zoo local
+        hold Request
+        put x=1
+        run 100ms
+        release Request
+        run 1s
+        expect C1 ok
+    ");
+
+    let drawing = draw_medium(Figure::Time, &player);
 
     let arrows = parts(&drawing).filter(|part| !attribute(part, "data-id").is_empty());
     assert_eq!(arrows.count(), 2, "the request and its reply");
-    let said = texts(&drawing, "");
-    assert!(!said.iter().any(|text| text.contains("retry")), "{said:?}");
+    let labels = all_texts(&drawing);
+    assert!(!labels.iter().any(|text| text.contains("retry")), "{labels:?}");
+}
+
+/// Returns the y coordinate of the name on a node's line.
+fn line_y(drawing: &Drawing, node: &str) -> f64 {
+    coordinate(parts(drawing).find(|part| part.text == node).unwrap(), "y")
 }
 
 #[test]
-fn a_held_message_ends_between_two_lines_without_a_head() {
-    let player = run("zoo replicated retry-after=60s\nhold Request C1->R2\nC1: get x -> R2\nrun 200ms");
-    let drawing = wide(Figure::Time, &player);
-    let held = parts(&drawing)
-        .find(|part| attribute(part, "class").contains("f-dashed"))
-        .unwrap();
-    let corners: Vec<&str> = attribute(held, "d").split('L').collect();
+fn held_message_is_a_plain_line_that_stops_short_of_its_receiver() {
+    let player = run("
+        zoo replicated retry-after=60s
+        hold Request C1->R2
+        C1: get x -> R2
+        run 200ms
+    ");
 
-    assert_eq!(corners.len(), 2);
+    let drawing = draw_medium(Figure::Time, &player);
 
-    let end: f64 = corners[1].split_once(' ').unwrap().1.parse().unwrap();
-    let [above, below] = ["R1", "R2"].map(|name| extent(parts(&drawing).find(|part| part.text == name).unwrap())[2]);
-    assert!(
-        (above + 15.0..below - 15.0).contains(&end),
-        "{end} between {above} and {below}"
-    );
+    let held = *with_class(&drawing, "f-dashed")
+        .first()
+        .expect("a held message is dashed");
+    let path = attribute(held, "d");
+    assert_eq!(path.matches('L').count(), 1, "{path} is more than one segment");
+
+    let end_y: f64 = path.rsplit(' ').next().unwrap().parse().unwrap();
+    let margin = 15.0;
+    let gap = line_y(&drawing, "R1") + margin..line_y(&drawing, "R2") - margin;
+    assert!(gap.contains(&end_y), "{end_y} is outside {gap:?}");
 }
 
 #[test]
-fn each_reply_to_a_request_for_several_shards_has_its_request() {
-    let player = run(
-        "zoo sharded-causal shards=3 replicas=1 spares=0 retry-after=60s\nhold Request C1->S3\n\
-                      mget cash card\nrun 200ms\nC2: put cash=0 expect ok\nC2: put card=100 expect ok\n\
-                      release Request C1->S3\nrun 500ms",
-    );
+fn delayed_shard_of_a_multi_get_has_one_request_and_one_response() {
+    let player = run("
+        zoo sharded-causal shards=3 replicas=1 spares=0 retry-after=60s
+        hold Request C1->S3
+        mget cash card
+        run 200ms
+        C2: put cash=0 expect ok
+        C2: put card=100 expect ok
+        release Request C1->S3
+        run 500ms
+    ");
+
     let svg = to_svg(Figure::Time, &player, &FigureOptions::new(780.0, 290.0));
 
-    assert_eq!(
-        ["Request C1 → S3", "Response S3 → C1"].map(|arrow| svg.matches(arrow).count()),
-        [1, 1]
-    );
+    assert_eq!(svg.matches("Request C1 → S3").count(), 1);
+    assert_eq!(svg.matches("Response S3 → C1").count(), 1);
 }
 
+/// Counts the arrows in each SVG path. Each arrow begins with the command `M`.
 fn arrows_per_element(player: &Player) -> Vec<usize> {
-    parts(&wide(Figure::Time, player))
+    parts(&draw_medium(Figure::Time, player))
         .filter(|part| attribute(part, "class").contains("f-arrow"))
         .map(|path| attribute(path, "d").matches('M').count())
         .collect()
 }
 
 #[test]
-fn a_crowded_diagram_has_the_same_arrows_in_few_elements_while_the_run_plays() {
-    let options = "replicas=5 latency-min=500ms latency-max=1500ms gossip-interval=90ms";
-    let mut player = run(&format!("zoo replicated {options}\ntraffic every 250ms\nrun 6s"));
+fn crowded_diagram_merges_its_arrows_into_few_paths_while_the_run_plays() {
+    let mut player = run("
+        zoo replicated replicas=5 latency-min=500ms latency-max=1500ms gossip-interval=90ms
+        traffic every 250ms
+        run 6s
+    ");
+
     let paused = arrows_per_element(&player);
 
     let _changes = player.apply(Command::Play).unwrap();
@@ -95,18 +125,24 @@ fn a_crowded_diagram_has_the_same_arrows_in_few_elements_while_the_run_plays() {
     assert_eq!(playing.iter().sum::<usize>(), arrows);
 }
 
+/// In this run, S2 is the backup for the first write, and S3 for the second.
 #[test]
 fn a_confirmation_names_the_backup_that_has_the_write() {
-    let drawing = wide(Figure::Time, &played(&saved("copy_then_answer")));
+    let drawing = draw_medium(Figure::Time, &played(&saved("copy_then_answer")));
 
-    let [s2_x, ..] = place_of(&drawing, "after the copy on S2");
-    let [s3_x, ..] = place_of(&drawing, "after the copy on S3");
+    let s2_x = place_of(&drawing, "after the copy on S2").left;
+    let s3_x = place_of(&drawing, "after the copy on S3").left;
     assert!(s2_x < s3_x, "S2 at {s2_x}, S3 at {s3_x}");
 }
 
 #[test]
 fn hidden_nodes_and_messages_are_left_out() {
-    let schedule = parse_schedule("zoo primary-backup\nhide VS Replicate\nput x=1 expect ok").unwrap();
+    let text = "
+        zoo primary-backup
+        hide VS Replicate
+        put x=1 expect ok
+    ";
+    let schedule = parse_schedule(text).unwrap();
     let player = played(&schedule);
     let mut options = FigureOptions::new(780.0, 290.0);
     let complete = to_svg(Figure::Time, &player, &options);
@@ -118,50 +154,4 @@ fn hidden_nodes_and_messages_are_left_out() {
         assert!(complete.contains(word), "{word}");
         assert!(!reduced.contains(word), "{word}");
     }
-}
-
-#[test]
-fn positions_on_the_time_axis_lead_back_to_their_instants() {
-    let player = played(&saved("stale_read"));
-    let axis = wide(Figure::Time, &player).axis.unwrap();
-    // An odd step avoids round times.
-    for time in (0..player.now().as_us()).step_by(37_001).map(Time::from_us) {
-        assert!(
-            axis.time_at(axis.position_of_time(time)).as_us().abs_diff(time.as_us()) <= 1,
-            "{time}"
-        );
-    }
-}
-
-#[test]
-fn positions_beyond_the_time_axis_lead_to_its_ends() {
-    let player = played(&saved("stale_read"));
-    let axis = wide(Figure::Time, &player).axis.unwrap();
-
-    assert_eq!([-50.0, 5_000.0].map(|x| axis.time_at(x)), [Time::ZERO, player.now()]);
-}
-
-#[test]
-fn times_stand_where_the_axis_has_them() {
-    let drawing = roomy(Figure::Time, &played(&saved("split_brain")));
-    let axis = drawing.axis.as_ref().unwrap();
-    let mut compared = 0;
-    for text in parts(&drawing).filter(|part| part.tag == "text" && attribute(part, "class").contains("f-muted")) {
-        let Some(seconds) = text
-            .text
-            .strip_suffix(" s")
-            .and_then(|number| number.parse::<f64>().ok())
-        else {
-            continue;
-        };
-        // A label has hundredths of a second, and a position tenths of a pixel.
-        let x: f64 = attribute(text, "x").parse().unwrap();
-        let [from, until] = [x - 0.1, x + 0.1].map(|x| axis.time_at(x).as_us() as f64 / 1e6);
-
-        assert!(from - 0.01 < seconds, "{seconds} s stands at {from} s");
-        assert!(seconds <= until, "{seconds} s stands at {from} s");
-        compared += 1;
-    }
-
-    assert!(compared > 0, "the axis has no labels");
 }

@@ -2,17 +2,22 @@
 
 use kvs_process::store::Figure;
 
-use super::{column, roomy};
-use crate::drawing::texts;
+use super::{all_texts, column, draw_large};
 use crate::runs::run;
 
 #[test]
 fn versions_count_the_writes_at_each_replica() {
-    let writes = "C1: put x=a -> R1 expect ok\nC1: put x=b -> R1 expect ok\nC2: put x=c -> R2 expect ok";
-    let drawing = roomy(
-        Figure::Versions,
-        &run(&format!("zoo replicated\ncut R1 | R2 | R3\n{writes}\nheal\nsettle")),
-    );
+    let player = run("
+        zoo replicated
+        cut R1 | R2 | R3
+        C1: put x=a -> R1 expect ok
+        C1: put x=b -> R1 expect ok
+        C2: put x=c -> R2 expect ok
+        heal
+        settle
+    ");
+
+    let drawing = draw_large(Figure::Versions, &player);
 
     assert!(drawing.description.contains("“b” [2,0,0]"), "{}", drawing.description);
     assert!(drawing.description.contains("“c” [0,1,0]"), "{}", drawing.description);
@@ -31,7 +36,7 @@ fn versions_show_the_version_that_was_sent_and_not_the_latest_of_its_sender() {
         C1: put x=b -> R1 expect ok
         run 1500ms
     ");
-    let description = roomy(Figure::Versions, &player).description;
+    let description = draw_large(Figure::Versions, &player).description;
 
     assert!(
         description.contains("“c” [0,1] and “a” [1,0] are concurrent"),
@@ -39,21 +44,26 @@ fn versions_show_the_version_that_was_sent_and_not_the_latest_of_its_sender() {
     );
 }
 
-#[test]
-fn versions_show_the_time_of_the_clock_that_stamped_a_write_and_take_no_text_for_siblings() {
-    let store = "zoo replicated values=lww timestamps=wall-clock latency-min=10ms latency-max=10ms";
-    let drawing = roomy(
-        Figure::Versions,
-        &run(&format!(
-            "{store}\nclock R1 -2s\nrun 5s\nput x=\"{{a, b}}\" -> R1\nrun 50ms"
-        )),
-    );
+/// R1, whose clock is 2 s behind, receives a write at 5.01 s.
+const WRITE_WITH_A_TIMESTAMP: &str = r#"
+    zoo replicated values=lww timestamps=wall-clock latency-min=10ms latency-max=10ms
+    clock R1 -2s
+    run 5s
+    put x="{a, b}" -> R1
+    run 50ms
+"#;
 
-    // The put is sent at 5 s and travels for 10 ms, and R1's clock is 2 s behind.
+#[test]
+fn timestamp_comes_from_the_clock_of_the_replica() {
+    let drawing = draw_large(Figure::Versions, &run(WRITE_WITH_A_TIMESTAMP));
+
     assert_eq!(column(&drawing, "stamp").first(), Some(&"3.01 s"));
-    assert!(
-        texts(&drawing, "").iter().any(|text| text.contains("{a, b}")),
-        "{:?}",
-        texts(&drawing, "")
-    );
+}
+
+#[test]
+fn value_that_looks_like_a_set_of_concurrent_values_is_not_split() {
+    let drawing = draw_large(Figure::Versions, &run(WRITE_WITH_A_TIMESTAMP));
+
+    let labels = all_texts(&drawing);
+    assert!(labels.iter().any(|text| text.contains("{a, b}")), "{labels:?}");
 }

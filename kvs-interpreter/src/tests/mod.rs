@@ -1,18 +1,15 @@
 //! Compares the interpreter with rustc: each case is compiled, and its text is interpreted.
 
+mod compiler;
 mod editor;
-mod idioms;
-mod items;
 mod language;
 mod library;
 mod limits;
 mod mistakes;
 mod rustc;
-mod std_traits;
-mod text;
-mod traits;
+mod unsupported;
 
-use alloc::string::{String, ToString};
+use alloc::string::ToString;
 use alloc::vec::Vec;
 use std::panic::catch_unwind;
 
@@ -37,21 +34,14 @@ fn interpret(statements: &str) -> TrapResult<Vec<u8>> {
     run(&program, main, Vec::new(), &mut NoHost::default()).result?.bytes()
 }
 
-/// Returns the error message for the statements of a block.
-fn sentence(text: &str) -> String {
-    interpret(text).map_or_else(|trap| trap.error.to_string(), |_| "it runs".into())
-}
-
-/// Checks that the error message for each text has the words beside it.
-fn assert_sentences(cases: &[(&str, &str)]) {
-    let mut wrong = String::new();
-    for (text, expected) in cases {
-        let said = sentence(text);
-        if !said.contains(expected) {
-            wrong += &format!("{text:.200}\n  says: {said}\n");
-        }
-    }
-    assert!(wrong.is_empty(), "{wrong}");
+/// Checks that the statements of a block fail, with `expected` in the message.
+#[track_caller]
+fn assert_error(code: &str, expected: &str) {
+    let Err(trap) = interpret(code) else {
+        panic!("no error in {code:.200}")
+    };
+    let message = trap.error.to_string();
+    assert!(message.contains(expected), "no `{expected}` in: {message}\n{code:.200}");
 }
 
 /// Runs `check` with a stack as small as that of a web page.
@@ -77,15 +67,15 @@ fn assert_same(cases: &[Case]) {
 }
 
 /// Makes a test that each block has the same value as text and compiled, or panics both ways.
-macro_rules! same {
+macro_rules! same_as_rustc {
     ($name:ident: $($case:block)*) => {
         #[test]
         #[allow(warnings, arithmetic_overflow, unconditional_panic, clippy::all, reason = "readers write such code")]
         fn $name() {
             use std::prelude::rust_2024::*;
-            super::assert_same(&[$((stringify!($case), || postcard::to_allocvec(&$case).unwrap())),*]);
+            $crate::tests::assert_same(&[$((stringify!($case), || postcard::to_allocvec(&$case).unwrap())),*]);
         }
     };
 }
 
-use same;
+use same_as_rustc;

@@ -1,10 +1,11 @@
-//! Compares the checker's errors with those of the installed rustc, which checks each case, too.
+//! The interpreter's type checker refuses the same code as the installed rustc, in the same words.
+//!
+//! Each test starts rustc once for all its cases.
 
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
-use std::io::Write;
-use std::process::{Command, Stdio};
 
+use super::compiler::errors_of_rustc;
 use super::interpret;
 
 /// These types are there for each case.
@@ -14,61 +15,29 @@ const TYPES: &str = "#[derive(Clone)] struct Entry { op: String, term: u8 } \
                      fn node() -> Node { Node { log: vec![], vote: None } } \
                      fn take<T>(_: T) -> bool { true }";
 
-/// Returns rustc's errors for each of these bodies of functions.
-fn errors_of_rustc(bodies: &[&str]) -> Vec<Vec<String>> {
-    let mut source = String::new();
-    for (index, body) in bodies.iter().enumerate() {
-        source += &format!("mod case_{index} {{ {TYPES} fn f() {{ {body} }} }}\n");
-    }
-
-    let mut rustc = Command::new("rustc")
-        .args([
-            "--edition=2024",
-            "--crate-type=lib",
-            "--error-format=short",
-            "-Awarnings",
-            "--emit=mir",
-            "-o-",
-            "-",
-        ])
-        // Without this option, rustc writes the names of long types into a file in the current folder.
-        .arg("--verbose")
-        .stdin(Stdio::piped())
-        .stdout(Stdio::null())
-        .stderr(Stdio::piped())
-        .spawn()
-        .unwrap();
-    rustc.stdin.take().unwrap().write_all(source.as_bytes()).unwrap();
-    let stderr = String::from_utf8(rustc.wait_with_output().unwrap().stderr).unwrap();
-
-    let mut errors = vec![Vec::new(); bodies.len()];
-    for line in stderr.lines() {
-        if let ["<anon>", number, _, message] = line.splitn(4, ':').collect::<Vec<_>>()[..] {
-            errors[number.parse::<usize>().unwrap() - 1].push(message.to_string());
-        }
-    }
-    errors
-}
-
-fn error_here(body: &str) -> Option<String> {
+fn error_of_interpreter(body: &str) -> Option<String> {
     Some(interpret(&format!("{TYPES} fn f() {{ {body} }}")).err()?.error.message)
 }
 
 /// Checks that rustc and the checker both refuse each case, and that both errors have these words.
+#[track_caller]
 fn assert_refused_alike(cases: &[(&str, &str)]) {
     let bodies: Vec<&str> = cases.iter().map(|(body, _)| *body).collect();
-    let mut wrong = String::new();
-    for ((body, words), theirs) in cases.iter().zip(errors_of_rustc(&bodies)) {
-        let own = error_here(body);
-        if !theirs.iter().any(|error| error.contains(words)) || !own.as_ref().is_some_and(|own| own.contains(words)) {
-            wrong += &format!("{body}\n  rustc: {theirs:?}\n  here:  {own:?}\n");
+    let mut failures = Vec::new();
+    for ((body, words), rustc_errors) in cases.iter().zip(errors_of_rustc(TYPES, &bodies)) {
+        let theirs = rustc_errors.join("\n");
+        let ours = error_of_interpreter(body).unwrap_or_default();
+        if !theirs.contains(words) || !ours.contains(words) {
+            failures.push(format!(
+                "{body}\nexpected: {words}\nrustc: {theirs}\ninterpreter: {ours}"
+            ));
         }
     }
-    assert!(wrong.is_empty(), "{wrong}");
+    assert!(failures.is_empty(), "{}", failures.join("\n\n"));
 }
 
 #[test]
-fn a_name_that_is_missing_gets_the_words_of_rustc() {
+fn unknown_names_are_reported_as_by_rustc() {
     assert_refused_alike(&[
         ("term;", "cannot find value `term` in this scope"),
         ("fit(1);", "cannot find function `fit` in this scope"),
@@ -86,8 +55,9 @@ fn a_name_that_is_missing_gets_the_words_of_rustc() {
 }
 
 #[test]
-fn a_mistake_with_types_gets_the_words_of_rustc() {
+fn type_errors_are_reported_as_by_rustc() {
     assert_refused_alike(&[
+        // Mismatched types.
         ("let a: u8 = true;", "mismatched types: expected `u8`, found `bool`"),
         ("fn g() -> u8 { 1; }", "mismatched types: expected `u8`, found `()`"),
         ("\"a\".eq(String::new());", "mismatched types"),
@@ -97,6 +67,7 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
             "std::collections::BTreeMap::<u8, u8>::new().get(\"a\");",
             "mismatched types: expected `&u8`, found `&str`",
         ),
+        // Missing fields and methods.
         ("node().term;", "no field `term` on type"),
         ("node().len();", "no method named `len` found for"),
         ("[1].iter().filter(|_| true).map(|n| n).len();", "`len`"),
@@ -109,6 +80,7 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
         ),
         ("Node::new();", " named `new` found for"),
         ("enum E { A } E::B;", " named `B` found for"),
+        // Missing traits.
         ("entry() == entry();", "binary operation `==` cannot be applied to type"),
         ("node().log.sort();", "Entry: Ord` is not satisfied"),
         ("trait T {} fn g(_: impl T) {} g(1u8);", "the trait bound `u8: "),
@@ -118,6 +90,7 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
         ("for a in 1u8 {}", "`u8` is not an iterator"),
         ("node()[0];", "cannot index into a value of type"),
         ("*1u8;", "type `u8` cannot be dereferenced"),
+        // Too few or too many parts.
         ("Entry { term: 1 };", "missing field `op` in initializer of"),
         ("let Entry { term } = entry();", "pattern does not mention field `op`"),
         (
@@ -128,6 +101,7 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
             "take(1, 2);",
             "this function takes 1 argument but 2 arguments were supplied",
         ),
+        // Control flow.
         ("let a: u8 = if true { 1 };", "`if` may be missing an `else` clause"),
         (
             "let Some(a) = Some(1) else {};",
@@ -141,7 +115,9 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
             "Some(1)?;",
             "the `?` operator can only be used in a function that returns",
         ),
+        // Inference.
         ("let a = None.unwrap(); a.len();", "type annotations needed"),
+        // Invalid impls.
         ("#[derive(Copy)] struct A;", "A: Clone` is not satisfied"),
         (
             "impl Default for Node {}",
@@ -159,7 +135,7 @@ fn a_mistake_with_types_gets_the_words_of_rustc() {
 }
 
 #[test]
-fn a_mistake_of_borrowing_gets_the_words_of_rustc() {
+fn borrow_errors_are_reported_as_by_rustc() {
     assert_refused_alike(&[
         ("let a = node(); a.log.push(entry());", "as mutable, as "),
         ("let a = node(); a.vote = None;", "is not declared as mutable"),
@@ -204,7 +180,7 @@ fn a_mistake_of_borrowing_gets_the_words_of_rustc() {
 }
 
 #[test]
-fn a_use_after_a_move_gets_the_words_of_rustc() {
+fn uses_after_a_move_are_reported_as_by_rustc() {
     assert_refused_alike(&[
         ("let a = entry(); take(a); take(a);", "use of moved value: `a`"),
         ("let a = entry(); let b = a; a.op.len();", "borrow of moved value: `a`"),
@@ -254,6 +230,7 @@ fn a_use_after_a_move_gets_the_words_of_rustc() {
 fn no_move_that_rustc_allows_is_refused() {
     let bodies = [
         "let a = entry(); take(a.op); take(a.term); let _ = a;",
+        // Only one branch moves.
         "let a = entry(); if take(1) { take(a); } else { take(a); }",
         "let a = entry(); if take(1) { take(a); return; } take(a);",
         "let a = entry(); if take(1) { take(a); panic!() } take(a);",
@@ -261,10 +238,12 @@ fn no_move_that_rustc_allows_is_refused() {
         "let a = entry(); for _ in 0..2 { if take(1) { take(a); break; } }",
         "let a = entry(); 'outer: loop { loop { if take(1) { take(a); break 'outer; } break; } }",
         "let a = entry(); 'block: { if take(1) { take(a); break 'block; } take(a); }",
+        // The variable gets a new value.
         "for _ in 0..2 { let a = entry(); take(a); }",
         "let mut a = entry(); for _ in 0..2 { take(a); a = entry(); } take(a);",
         "let mut a = entry(); take(a.op); a.op = String::new(); take(a);",
         "let mut a = String::new(); a = a + \"x\"; (a, _) = (a, 1); take(a);",
+        // Patterns and struct updates move only what they take.
         "let a = Some(entry()); if let Some(b) = a { take(b); } else { take(a); }",
         "let a = Some(entry()); let Some(b) = a else { take(a); return };",
         "let a = Some(entry()); match a { Some(b) if a.is_some() => take(b), other => take(other) };",
@@ -273,10 +252,13 @@ fn no_move_that_rustc_allows_is_refused() {
         "let a = (entry(), entry()); let (b, _) = a; let (_, c) = a;",
         "let a = entry(); Entry { op: a.op, ..a }; let b = &entry(); Entry { op: String::new(), ..*b };",
         "let a = &node(); match a.vote { Some(ref b) => {} None => {} } matches!(a.vote, Some(_)); let _ = a.log;",
+        // Borrowing moves nothing.
         "let a = &mut node(); take(a.vote.take()); take(a.log.len()); take(&a.log); a.log.iter().map(|b| b.term);",
         "fn g(_: &mut Node) {} let a = &mut node(); g(a); g(a);",
+        // The right side of an assignment comes first.
         "let mut a = std::collections::BTreeMap::new(); let b = String::new(); *a.entry(b).or_insert(0) += b.len();",
         "let mut a = std::collections::BTreeMap::new(); let b = String::new(); *a.entry(b).or_insert(0) = b.len();",
+        // The value is only borrowed or copied.
         "let mut a = [1].iter(); a.by_ref().take(1).count(); for b in &mut a {} a.count();",
         "let (a, b) = (..1, vec![1]); &b[a]; &b[a];",
         "let a = 0..2; a.len(); a.clone().count(); a.count();",
@@ -284,15 +266,17 @@ fn no_move_that_rustc_allows_is_refused() {
         "let a = None; take(a); take(a); let b: Option<u8> = a;",
         "let a = entry().op; assert_eq!(a, a); println!(\"{a}\"); _ = a; take(a);",
         "let a = entry(); let g = || { if take(1) { return 1; } a.term }; g(); g(); take(a);",
+        // No path leads from the move to the use.
         "let a = entry(); take(1) && { take(a); return }; take(a);",
         "let a = entry(); return; take(a); take(a);",
     ];
-    let mut wrong = String::new();
-    for (body, theirs) in bodies.iter().zip(errors_of_rustc(&bodies)) {
-        let own = error_here(body);
-        if !theirs.is_empty() || own.is_some() {
-            wrong += &format!("{body}\n  rustc: {theirs:?}\n  here:  {own:?}\n");
+
+    let mut failures = Vec::new();
+    for (body, theirs) in bodies.iter().zip(errors_of_rustc(TYPES, &bodies)) {
+        let ours = error_of_interpreter(body);
+        if !theirs.is_empty() || ours.is_some() {
+            failures.push(format!("{body}\nrustc: {theirs:?}\ninterpreter: {ours:?}"));
         }
     }
-    assert!(wrong.is_empty(), "{wrong}");
+    assert!(failures.is_empty(), "{}", failures.join("\n\n"));
 }

@@ -1,11 +1,19 @@
-//! Tests that the description and the promise of a store stay true when its options change.
+//! The texts that describe a store stay true when its options change. Its promise is the text that lists its
+//! guarantees.
+
+use kvs_process::store::{ClusterConfig, Introduction};
 
 use crate::catalog;
-use kvs_process::store::Introduction;
+
+fn store_with(name: &str, option: &str, value: &str) -> ClusterConfig {
+    let mut config = catalog::built_in().get(name).config();
+    config.set(option, value).unwrap();
+    config
+}
 
 /// A lease is safe only if clocks run at nearly the same speed, so each store that offers leases must say so.
 #[test]
-fn promise_of_a_store_with_leases_is_about_clocks() {
+fn promise_of_a_store_with_leases_depends_on_the_speed_of_clocks() {
     let mut with_leases = 0;
     for store in catalog::built_in().stores() {
         for option in ["reads", "primary-reads"] {
@@ -13,6 +21,7 @@ fn promise_of_a_store_with_leases_is_about_clocks() {
             if config.set(option, "lease").is_err() || config.validate().is_err() {
                 continue;
             }
+
             let promise = config.promise();
             assert!(promise.contains("as long as"), "{}: {promise}", store.name);
             assert!(
@@ -32,8 +41,8 @@ fn promise_of_a_store_with_leases_is_about_clocks() {
 
 #[test]
 fn shards_with_another_protocol_are_not_described_as_raft() {
-    let mut config = catalog::built_in().find("sharded-raft").expect("a store").config();
-    config.set("ordering", "multi-paxos").expect("an option");
+    let config = store_with("sharded-raft", "ordering", "multi-paxos");
+
     let Introduction { summary, experiment } = config.introduction();
 
     assert!(
@@ -48,25 +57,34 @@ fn shards_with_another_protocol_are_not_described_as_raft() {
 }
 
 #[test]
-fn promise_is_the_catalogs_only_if_options_change_no_guarantee() {
+fn store_with_default_options_has_the_promise_from_the_catalog() {
     for store in catalog::built_in().stores() {
-        assert_eq!(store.config().promise(), store.promise);
+        assert_eq!(store.config().promise(), store.promise, "{}", store.name);
     }
+}
 
-    let promise_with = |name, option, value| {
-        let mut config = catalog::built_in().find(name).expect("a store").config();
-        config.set(option, value).expect("an option");
-        config.promise()
-    };
-    let with_journal = "With these options: Linearizable, as long as no disk is lost. Durable, as long as no disk \
-        is lost and no disk is damaged.";
-    assert_eq!(promise_with("local", "journal", "on"), with_journal);
+#[test]
+fn option_that_changes_no_guarantee_keeps_the_promise() {
+    let config = store_with("raft", "heartbeat", "50ms");
+
+    assert_eq!(config.promise(), catalog::built_in().get("raft").promise);
+}
+
+#[test]
+fn journal_adds_durability_to_the_promise() {
+    let config = store_with("local", "journal", "on");
+
+    let expected = "With these options: Linearizable, as long as no disk is lost. \
+        Durable, as long as no disk is lost and no disk is damaged.";
+    assert_eq!(config.promise(), expected);
+}
+
+#[test]
+fn local_reads_remove_linearizability_from_the_promise() {
+    let config = store_with("raft", "reads", "local");
+
     assert_eq!(
-        promise_with("raft", "heartbeat", "50ms"),
-        catalog::built_in().find("raft").expect("a store").promise
-    );
-    assert_eq!(
-        promise_with("raft", "reads", "local"),
+        config.promise(),
         "With these options: Durable, as long as no disk is lost."
     );
 }

@@ -18,6 +18,7 @@ fn equal_configs_have_no_differences() {
 #[test]
 fn raft_adds_durability_to_a_single_server() {
     let changes = config("local").claim_changes(&config("raft"));
+
     assert!(
         changes.contains(&ClaimChange::Secured(Guarantee::Durability, Fault::Crash)),
         "{changes:?}"
@@ -29,13 +30,15 @@ fn raft_adds_durability_to_a_single_server() {
 fn switching_back_turns_gains_into_losses() {
     let changes = config("local").claim_changes(&config("raft"));
     let back = config("raft").claim_changes(&config("local"));
+
     assert_eq!(back.len(), changes.len());
     assert!(!back.iter().any(ClaimChange::is_gain), "{back:?}");
 }
 
 #[test]
-fn implied_guarantees_are_not_listed() {
+fn guarantees_that_linearizability_implies_are_not_listed_as_gains() {
     let changes = config("replicated").claim_changes(&config("local"));
+
     assert_eq!(
         changes,
         [
@@ -48,6 +51,7 @@ fn implied_guarantees_are_not_listed() {
 #[test]
 fn gossip_trades_linearizability_for_convergence() {
     let changes = config("local").claim_changes(&config("replicated"));
+
     assert!(
         changes.contains(&ClaimChange::Lost(Guarantee::Linearizability)),
         "{changes:?}"

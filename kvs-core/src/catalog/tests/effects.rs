@@ -2,7 +2,7 @@
 
 use alloc::string::ToString;
 
-use kvs_process::options::Condition;
+use kvs_process::options::{Condition, OptionSpec};
 use kvs_process::store::{ClusterConfig, DistinctOptions, OptionError};
 
 use crate::catalog;
@@ -21,25 +21,35 @@ fn store(text: &str) -> Result<ClusterConfig, OptionError> {
     Ok(config)
 }
 
-#[test]
-fn option_is_accepted_only_with_the_one_that_it_needs() {
-    for (name, option, needs) in [
-        ("primary-backup", "answered-by=head", "form=chain"),
-        ("primary-backup", "leases-bind=off", "primary-reads=lease"),
-        ("linearizable", "leases-bind=off", "reads=lease"),
-        ("local", "sync-before-reply=off", "journal=on"),
-        ("sharded", "disk=lying", "journal=on"),
-        ("raft", "heed-leader=off", "reads=lease"),
-        ("replicated", "heed-causes=off", "delivery=causal"),
-    ] {
-        let (option_name, _) = option.split_once('=').expect("a value");
-        let sentence =
-            format!("`{option_name}` has no effect without `{needs}`: set that too, or leave `{option_name}` out");
-        assert_eq!(store(&format!("{name} {option}")).unwrap_err().to_string(), sentence);
+/// A store, one of its options, and the option that this one needs.
+const DEPENDENCIES: [(&str, &str, &str); 7] = [
+    ("primary-backup", "answered-by=head", "form=chain"),
+    ("primary-backup", "leases-bind=off", "primary-reads=lease"),
+    ("linearizable", "leases-bind=off", "reads=lease"),
+    ("local", "sync-before-reply=off", "journal=on"),
+    ("sharded", "disk=lying", "journal=on"),
+    ("raft", "heed-leader=off", "reads=lease"),
+    ("replicated", "heed-causes=off", "delivery=causal"),
+];
 
-        let in_order = store(&format!("{name} {needs} {option}"));
-        assert!(in_order.is_ok(), "{name} {option}: {in_order:?}");
-        assert_eq!(store(&format!("{name} {option} {needs}")), in_order);
+#[test]
+fn option_is_refused_without_the_one_that_it_needs() {
+    for (store_name, option, needs) in DEPENDENCIES {
+        let error = store(&format!("{store_name} {option}")).expect_err(option);
+
+        let (name, _) = option.split_once('=').unwrap();
+        let expected = format!("`{name}` has no effect without `{needs}`: set that too, or leave `{name}` out");
+        assert_eq!(error.to_string(), expected, "{store_name}");
+    }
+}
+
+#[test]
+fn option_is_accepted_before_or_after_the_one_that_it_needs() {
+    for (store_name, option, needs) in DEPENDENCIES {
+        let before = store(&format!("{store_name} {option} {needs}")).expect(option);
+        let after = store(&format!("{store_name} {needs} {option}")).expect(option);
+
+        assert_eq!(before, after, "{store_name} {option}");
     }
 }
 
@@ -71,28 +81,31 @@ fn stores_that_always_use_a_disk_accept_its_options() {
 #[test]
 fn option_that_loses_its_effect_returns_to_its_default() {
     let mut chain = store("primary-backup form=chain answered-by=head").expect("a valid store");
+
     assert_eq!(chain.set("form", "primary-backup"), Ok(()));
+
     assert_eq!(Ok(chain), store("primary-backup"));
+}
+
+/// Whether all names and values in a condition belong to some option.
+fn is_known(condition: &Condition, options: &[&OptionSpec]) -> bool {
+    match *condition {
+        Condition::Is(name, text) | Condition::IsNot(name, text) => options
+            .iter()
+            .any(|option| option.name == name && option.kind.parse(text).is_some()),
+        Condition::Has(name) => options.iter().any(|option| option.name == name),
+        Condition::Any(conditions) => conditions.iter().all(|inner| is_known(inner, options)),
+    }
 }
 
 /// A condition with a misspelled name would always be met.
 #[test]
-fn conditions_name_options_and_their_values() {
-    fn is_known(condition: &Condition) -> bool {
-        match *condition {
-            Condition::Is(name, text) | Condition::IsNot(name, text) => catalog::built_in()
-                .options()
-                .into_iter()
-                .any(|option| option.name == name && option.kind.parse(text).is_some()),
-            Condition::Has(name) => catalog::built_in()
-                .options()
-                .into_iter()
-                .any(|option| option.name == name),
-            Condition::Any(conditions) => conditions.iter().all(is_known),
-        }
-    }
+fn conditions_refer_only_to_existing_options_and_values() {
+    let options = catalog::built_in().options();
 
-    for option in catalog::built_in().options() {
-        assert!(option.only_with.iter().all(is_known), "{}", option.name);
+    for option in &options {
+        for condition in option.only_with {
+            assert!(is_known(condition, &options), "{} needs {condition}", option.name);
+        }
     }
 }

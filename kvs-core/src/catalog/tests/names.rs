@@ -4,7 +4,7 @@
 use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
-use kvs_process::store::{GivenNames, Names};
+use kvs_process::store::{GivenNames, Names, OptionError};
 
 use crate::catalog;
 
@@ -12,6 +12,7 @@ use crate::catalog;
 fn ids_are_replaced_only_where_they_name_a_node() {
     let config = catalog::built_in().get("replicated").config();
     let names = Names::new(&config);
+    // The cluster has no node 9, and `in3` and `n` are not IDs.
     let text = "n0 has request 1 of n3, session 2, but n2 lacks it: n9, in3, n, no “n1”";
     assert_eq!(
         names.replace_ids(text),
@@ -33,7 +34,7 @@ fn playground_names(text: &str) -> Names {
 }
 
 #[test]
-fn plain_names_fill_in_for_the_given_ones() {
+fn nodes_without_a_given_name_get_unused_plain_names() {
     for (store, names) in [
         ("raft", "Berlin Tokyo Lima Alice Bob"),
         (
@@ -72,17 +73,17 @@ fn looks_standard(word: &str) -> bool {
 fn every_store_has_plain_names_in_the_playground() {
     for store in catalog::built_in().stores() {
         let names = Names::new(&store.with_plain_names().config());
-        let try_this = names.replace_standard(store.try_this);
-        let mut words = names
-            .iter()
-            .chain(try_this.split(|character: char| !character.is_alphanumeric()));
+        let suggested_experiment = names.replace_standard(store.try_this);
+        let words = suggested_experiment.split(|character: char| !character.is_alphanumeric());
 
-        assert_eq!(words.find(|word| looks_standard(word)), None, "{}", store.name);
+        for word in names.iter().chain(words) {
+            assert!(!looks_standard(word), "{} still shows {word}", store.name);
+        }
     }
 }
 
 #[test]
-fn each_name_of_a_node_finds_it_whichever_is_shown() {
+fn node_is_found_by_its_standard_and_its_plain_name() {
     for names in [
         playground_names("raft"),
         Names::new(&catalog::built_in().get("raft").config()),
@@ -105,13 +106,17 @@ fn standard_names_in_a_text_become_plain_names() {
 #[test]
 fn short_words_can_be_given_as_names() {
     for name in ["Al", "EU", "DC1", "Node2", "Zoë"] {
-        assert!(GivenNames::default().give("S1", name).is_ok(), "{name}");
+        assert_eq!(GivenNames::default().give("S1", name), Ok(()), "{name}");
     }
 }
 
 #[test]
 fn standard_or_malformed_names_cannot_be_given() {
     for name in ["A", "S2", "n0", "AL1", "VS", "bvs", "KV", "2nd", "a-b", "Thirteenchars"] {
-        assert!(GivenNames::default().give("S1", name).is_err(), "{name}");
+        let result = GivenNames::default().give("S1", name);
+        assert!(
+            matches!(result, Err(OptionError::BadValue { .. })),
+            "{name}: {result:?}"
+        );
     }
 }

@@ -1,105 +1,61 @@
-//! Tests of setting options as text: round trips, the order of settings, and invalid values.
+//! Setting the options of a store from text.
 
-use alloc::string::{String, ToString};
-use alloc::vec::Vec;
+use alloc::string::ToString;
 
-use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
-use kvs_process::store::{ClusterConfig, DistinctOptions};
+use kvs_process::options::{OptionKind, OptionValue};
 
+use super::settings::{
+    any_option, changes_parts, is_choice, rebuild_from_text, some_settings, try_settings, with_setting,
+};
 use crate::catalog;
 
 #[test]
-fn option_values_round_trip() {
+fn setting_an_option_to_its_printed_value_changes_nothing() {
     for store in catalog::built_in().stores() {
-        let mut config = store.config();
-        // Use this store's own options, because another store may have a different option with the same name.
-        for (option, _) in store.config().options() {
-            let Some(value) = config.option(option.name) else {
-                continue;
-            };
-            let before = config.clone();
-            assert_eq!(config.set(option.name, &value.to_string()), Ok(()));
-            assert_eq!(
-                config, before,
-                "setting {} to its current value changed something",
-                option.name
-            );
+        let default = store.config();
+        for (option, value) in default.options() {
+            let config = with_setting(&default, option.name, &value.to_string());
 
-            let OptionKind::Choice(names) = option.kind else {
+            assert_eq!(config, default, "{}: {}={value}", store.name, option.name);
+        }
+    }
+}
+
+#[test]
+fn each_choice_can_be_set_by_its_name() {
+    for store in catalog::built_in().stores() {
+        let default = store.config();
+        for (option, _) in default.options() {
+            let OptionKind::Choice(choices) = option.kind else {
                 continue;
             };
-            for (name, _) in names {
-                assert_eq!(config.set(option.name, name), Ok(()));
-                assert_eq!(config.option(option.name), Some(OptionValue::Choice(name)));
+            for (choice, _) in choices {
+                let found = with_setting(&default, option.name, choice).option(option.name);
+
+                assert_eq!(
+                    found,
+                    Some(OptionValue::Choice(choice)),
+                    "{}: {}",
+                    store.name,
+                    option.name
+                );
             }
         }
     }
 }
 
-/// Returns values to try for an option, as text.
-fn some_values(option: &OptionSpec) -> Vec<String> {
-    match option.kind {
-        OptionKind::Count { min, max } => [max.min(min + 5).to_string()].into(),
-        OptionKind::Span { max, .. } => [max.to_string()].into(),
-        OptionKind::Percent => ["2.5%".into()].into(),
-        OptionKind::Switch => ["on".into(), "off".into()].into(),
-        OptionKind::Choice(names) => names.iter().map(|(name, _)| (*name).into()).collect(),
-    }
-}
-
-/// Returns settings to try for a store: each of its options with some values.
-fn some_settings(config: &ClusterConfig) -> Vec<(&'static OptionSpec, String)> {
-    let mut settings = Vec::new();
-    for (option, _) in config.options() {
-        for value in some_values(option) {
-            settings.push((option, value));
-        }
-    }
-    settings
-}
-
-/// Applies two settings in order. None if the store refuses them.
-fn with_settings(mut config: ClusterConfig, settings: [(&str, &str); 2]) -> Option<ClusterConfig> {
-    let mut given = DistinctOptions::default();
-    for (name, value) in settings {
-        given.record(name, value).ok()?;
-        config.set(name, value).ok()?;
-    }
-    given.check_effects(&config).ok()?;
-    Some(config)
-}
-
-/// Whether an option can add, remove or replace parts of a store.
-fn changes_parts(option: &OptionSpec) -> bool {
-    option.group == "Cluster" || matches!(option.kind, OptionKind::Choice(_))
-}
-
 #[test]
 fn any_two_changes_round_trip_as_text() {
     for store in catalog::built_in().stores() {
-        let first = store.config();
-        for (option, value) in some_settings(&first) {
-            let mut changed = first.clone();
-            assert_eq!(changed.set(option.name, &value), Ok(()));
+        let default = store.config();
+        for (name, value) in some_settings(&default, any_option) {
+            let changed_once = with_setting(&default, name, &value);
+            for (other, choice) in some_settings(&changed_once, is_choice) {
+                let changed = with_setting(&changed_once, other, &choice);
 
-            for (other, _) in changed
-                .options()
-                .filter(|(option, _)| matches!(option.kind, OptionKind::Choice(_)))
-            {
-                for other_value in some_values(other) {
-                    let mut changed = changed.clone();
-                    assert_eq!(changed.set(other.name, &other_value), Ok(()));
+                let rebuilt = rebuild_from_text(&default, &changed);
 
-                    let mut again = first.clone();
-                    for (option, value) in changed.changes() {
-                        assert_eq!(again.set(option.name, &value.to_string()), Ok(()));
-                    }
-                    assert_eq!(
-                        again, changed,
-                        "{}: {}={value}, {}={other_value}",
-                        store.name, option.name, other.name
-                    );
-                }
+                assert_eq!(rebuilt, changed, "{}: {name}={value}, {other}={choice}", store.name);
             }
         }
     }
@@ -109,13 +65,15 @@ fn any_two_changes_round_trip_as_text() {
 fn order_of_settings_never_changes_the_store() {
     let mut compared = 0;
     for store in catalog::built_in().stores() {
-        let settings = some_settings(&store.config());
-        for (option, value) in settings.iter().filter(|(option, _)| changes_parts(option)) {
+        let settings = some_settings(&store.config(), any_option);
+        for (name, value) in some_settings(&store.config(), changes_parts) {
             for (other, other_value) in &settings {
-                let first = (option.name, value.as_str());
-                let second = (other.name, other_value.as_str());
-                let in_order = with_settings(store.config(), [first, second]);
-                let reversed = with_settings(store.config(), [second, first]);
+                let first = (name, value.as_str());
+                let second = (*other, other_value.as_str());
+
+                let in_order = try_settings(store.config(), [first, second]);
+                let reversed = try_settings(store.config(), [second, first]);
+
                 if in_order.is_some() && reversed.is_some() {
                     assert_eq!(in_order, reversed, "{}: {first:?}, {second:?}", store.name);
                     compared += 1;
@@ -127,9 +85,8 @@ fn order_of_settings_never_changes_the_store() {
 }
 
 #[test]
-fn invalid_values_get_clear_errors() {
-    let mut config = catalog::built_in().get("replicated").config();
-    let before = config.clone();
+fn invalid_setting_is_refused_with_an_explanation() {
+    let before = catalog::built_in().get("replicated").config();
     let refusals = [
         ("replicas", "0", "`replicas` must be a number from 1 to 1000, not `0`"),
         (
@@ -146,14 +103,16 @@ fn invalid_values_get_clear_errors() {
         ("heartbeat", "1s", "the store `gossip` has no option `heartbeat`"),
         ("colour", "red", "the store `gossip` has no option `colour`"),
     ];
-    for (name, value, sentence) in refusals {
+
+    for (name, value, message) in refusals {
+        let mut config = before.clone();
+
         assert_eq!(
             config.set(name, value).map_err(|error| error.to_string()),
-            Err(sentence.into())
+            Err(message.into())
         );
+        assert_eq!(config, before, "{name}={value}");
     }
-
-    assert_eq!(config, before);
 }
 
 #[test]
@@ -161,5 +120,10 @@ fn fanout_beyond_the_cluster_can_be_set_but_is_invalid() {
     let mut config = catalog::built_in().get("replicated").config();
 
     assert_eq!(config.set("fanout", "5"), Ok(()));
-    assert!(config.validate().is_err());
+
+    let error = config.validate().unwrap_err();
+    assert_eq!(
+        error.to_string(),
+        "fanout (5) must not exceed the number of other replicas: R1 has 2"
+    );
 }

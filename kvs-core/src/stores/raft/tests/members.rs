@@ -1,22 +1,23 @@
-//! Membership changes: how a leader and its followers behave when a server joins or leaves.
+//! Membership changes, as in chapter 4 of Ongaro's thesis. A spare is a server that isn't a member yet, and a learner
+//! is a spare that is receiving the log.
+//!
+//! A `Bench` runs the server `ME`. The test plays the two others, `YOU` and `THIRD`.
 
 use kvs_process::disk::{Disk, Honesty};
-use kvs_process::process::Event;
-use kvs_process::replication::LogCommand;
 use kvs_process::routing::view::{Shard, ShardName, ShardView};
 
-use super::super::*;
-use super::{Bench, FAR_AHEAD, at, entries, request_vote, vote_reply};
-use crate::consensus::test_host::{ME, THIRD, YOU, put};
+use super::*;
+use crate::consensus::test_host::put;
 
 impl Bench {
-    fn announce(&mut self, epoch: u32, nodes: &[NodeId]) -> Vec<(NodeId, Message)> {
+    /// Asks the leader to make these servers the members.
+    fn request_members(&mut self, nodes: &[NodeId]) -> Vec<(NodeId, Message)> {
         let all = Shard {
             name: ShardName::whole(),
             nodes: nodes.into(),
         };
         let view = ShardView {
-            epoch,
+            epoch: 2,
             shards: [all].into(),
         };
         self.with(|raft, cx| raft.request_members(&view, cx))
@@ -48,118 +49,157 @@ impl Bench {
     }
 }
 
-fn messages_to(sent: &[(NodeId, Message)], server: NodeId) -> usize {
-    sent.iter().filter(|(to, _)| *to == server).count()
-}
-
 fn with_one_spare(options: &mut RaftOptions) {
     options.spares = 1;
 }
 
 /// Thesis, section 4.2.1: a new server receives the log first and does not count before it has it.
 #[test]
-fn new_servers_start_as_learners() {
-    let mut bench = Bench::new(with_one_spare).elected();
-    assert_eq!(bench.members(), [ME, YOU]);
-    assert_eq!(messages_to(&bench.announce(2, &[ME, YOU, THIRD]), THIRD), 1);
+fn new_server_receives_the_log_before_it_becomes_a_member() {
+    let mut bench = Bench::with_options(with_one_spare).elected();
     assert_eq!(bench.members(), [ME, YOU]);
 
+    let sent = bench.request_members(&[ME, YOU, THIRD]);
+
+    assert_eq!(messages_to(&sent, THIRD), 1);
+    assert_eq!(bench.members(), [ME, YOU]);
+}
+
+/// Returns a leader with an uncommitted put at index 2. The learner `THIRD` has replied that its log is empty.
+fn leader_with_a_learner() -> Bench {
+    let mut bench = Bench::with_options(with_one_spare).elected();
+    bench.request_members(&[ME, YOU, THIRD]);
     bench.submit(1, put());
-    let commit = bench.raft.commit;
+    let result = AppendResult::Refused { term: None, index: 1 };
     bench.receive(
         THIRD,
         Message::AppendReply {
             term: 1,
             round: 1,
-            result: AppendResult::Refused { term: None, index: 1 },
+            result,
         },
     );
-    assert_eq!(bench.raft.commit, commit);
+    bench
+}
+
+#[test]
+fn members_commit_without_the_learner() {
+    let mut bench = leader_with_a_learner();
+    assert_eq!(bench.raft.commit, 1);
+
+    bench.acknowledge_all(YOU);
+
+    assert_eq!(bench.raft.commit, 2);
+}
+
+#[test]
+fn learner_that_has_caught_up_becomes_a_voting_member() {
+    let mut bench = leader_with_a_learner();
     assert_eq!(bench.members(), [ME, YOU]);
 
     bench.acknowledge_all(YOU);
-    assert_eq!(bench.raft.commit, commit + 1);
-
     bench.acknowledge_all(THIRD);
     assert_eq!(bench.members(), [ME, YOU, THIRD]);
 
+    // The leader and the new member are a majority, so they commit the change.
     bench.acknowledge_all(THIRD);
-    assert_eq!(bench.raft.commit, bench.raft.log.last().index, "two of three");
+    assert_eq!(bench.raft.commit, bench.raft.log.last().index);
 }
 
 /// A learner that was slow must also receive the entries added meanwhile.
 #[test]
-fn slow_learner_has_not_caught_up() {
-    let mut bench = Bench::new(with_one_spare).elected();
-    bench.announce(2, &[ME, YOU, THIRD]);
+fn learner_that_took_an_election_timeout_needs_another_round() {
+    let mut bench = Bench::with_options(with_one_spare).elected();
+    bench.request_members(&[ME, YOU, THIRD]);
+
     bench.host.now = Instant::START + bench.raft.options.election_timeout;
     bench.acknowledge_all(THIRD);
     assert_eq!(bench.members(), [ME, YOU]);
+
     bench.acknowledge_all(THIRD);
     assert_eq!(bench.members(), [ME, YOU, THIRD]);
 }
 
 #[test]
 fn without_catch_up_a_new_server_joins_at_once() {
-    let mut bench = Bench::new(|options| {
+    let mut bench = Bench::with_options(|options| {
         options.spares = 1;
         options.catch_up = false;
     })
     .elected();
-    bench.announce(2, &[ME, YOU, THIRD]);
+    bench.request_members(&[ME, YOU, THIRD]);
     assert_eq!(bench.members(), [ME, YOU, THIRD]);
 }
 
-/// A change waits until the previous one is committed, and the first one until an entry of the leader's own term is.
+/// Elects the server, and asks it to remove both others. Only `YOU` replies, and doesn't have any entry yet.
+fn new_leader_that_must_remove_both_followers(mut bench: Bench) -> Bench {
+    bench.step(Event::Timer(Timer::Election));
+    bench.receive(YOU, vote_granted(1));
+    bench.request_members(&[ME]);
+    bench.acknowledge(YOU, 0);
+    bench
+}
+
 #[test]
-fn servers_leave_one_by_one_and_the_own_entry_rule_delays_the_first() {
-    for (change_after_own_entry, early) in [(true, 3), (false, 2)] {
-        let mut bench = Bench::with_rule(Rule::ChangeAfterOwnEntry, change_after_own_entry);
-        bench.step(Event::Timer(Timer::Election));
-        bench.receive(YOU, vote_reply(1, true));
-        bench.announce(2, &[ME]);
-        bench.acknowledge(YOU, 0);
-        assert_eq!(bench.members().len(), early, "with the rule: {change_after_own_entry}");
+fn leader_changes_no_members_before_it_has_committed_an_entry_of_its_term() {
+    let bench = new_leader_that_must_remove_both_followers(Bench::new());
 
-        if change_after_own_entry {
-            bench.acknowledge_all(YOU);
-            bench.acknowledge_all(YOU);
-        }
+    assert_eq!(bench.members(), [ME, YOU, THIRD]);
+}
 
-        assert_eq!(
-            bench.members(),
-            [ME, YOU],
-            "one server leaves at a time, first the one that has not replied"
-        );
+#[test]
+fn servers_leave_one_at_a_time_starting_with_the_silent_one() {
+    let mut bench = new_leader_that_must_remove_both_followers(Bench::new());
 
-        bench.acknowledge_all(YOU);
-        assert_eq!(bench.members(), [ME]);
-        assert_eq!(bench.raft.commit, bench.raft.log.last().index);
-    }
+    bench.acknowledge_all(YOU);
+    bench.acknowledge_all(YOU);
+    assert_eq!(bench.members(), [ME, YOU]);
+
+    bench.acknowledge_all(YOU);
+    assert_eq!(bench.members(), [ME]);
+    assert_eq!(bench.raft.commit, bench.raft.log.last().index);
+}
+
+#[test]
+fn without_the_own_entry_rule_a_new_leader_starts_removing_servers_at_once() {
+    let mut bench = new_leader_that_must_remove_both_followers(Bench::without(Rule::ChangeAfterOwnEntry));
+    assert_eq!(bench.members(), [ME, YOU]);
+
+    bench.acknowledge_all(YOU);
+    assert_eq!(bench.members(), [ME]);
+    assert_eq!(bench.raft.commit, bench.raft.log.last().index);
 }
 
 #[test]
 fn without_one_change_at_a_time_two_servers_leave_at_once() {
-    let mut bench = Bench::with_rule(Rule::OneChangeAtATime, false).elected();
-    bench.announce(2, &[ME]);
+    let mut bench = Bench::without(Rule::OneChangeAtATime).elected();
+    bench.request_members(&[ME]);
     assert_eq!(bench.members(), [ME]);
 }
 
-/// Thesis, section 4.2.2: a removed leader leads until its removal is committed, and does not count itself.
 #[test]
-fn removed_leader_does_not_count_itself_and_steps_down() {
-    let mut bench = Bench::new(|_| {}).elected();
-    bench.announce(2, &[YOU, THIRD]);
+fn leader_removes_itself_only_after_both_others_have_replied() {
+    let mut bench = Bench::new().elected();
+    bench.request_members(&[YOU, THIRD]);
     assert_eq!(
         bench.members(),
         [ME, YOU, THIRD],
-        "the leader stays until both others have replied: they must commit its removal"
+        "the others must be able to commit the removal"
     );
 
     bench.acknowledge_all(YOU);
     bench.acknowledge_all(THIRD);
     assert_eq!(bench.members(), [YOU, THIRD]);
-    assert!(bench.raft.leads());
+}
+
+/// Thesis, section 4.2.2.
+#[test]
+fn removed_leader_steps_down_once_the_others_have_committed_its_removal() {
+    let mut bench = Bench::new().elected();
+    bench.request_members(&[YOU, THIRD]);
+    bench.acknowledge_all(YOU);
+    bench.acknowledge_all(THIRD);
+    assert!(bench.raft.leads(), "the removal is only in the leader's log");
 
     bench.acknowledge_all(YOU);
     assert!(bench.raft.leads(), "a removed leader's own copy does not count");
@@ -174,11 +214,9 @@ fn removed_leader_does_not_count_itself_and_steps_down() {
     assert_eq!(bench.step(Event::Timer(Timer::Election)), []);
 }
 
-/// Thesis, section 4.1: "a server always uses the latest configuration in its log, regardless of whether the entry is
-/// committed".
-#[test]
-fn uncommitted_membership_applies_until_it_is_deleted() {
-    let mut bench = Bench::new(|_| {});
+/// Returns a follower whose log has an uncommitted entry that removes it.
+fn removed_follower() -> Bench {
+    let mut bench = Bench::new();
     let change = Entry {
         term: 1,
         command: LogCommand::Members(Members::new(2, [YOU, THIRD])),
@@ -187,50 +225,64 @@ fn uncommitted_membership_applies_until_it_is_deleted() {
         YOU,
         Message::AppendEntries {
             term: 1,
-            prev: at(0, 0),
+            prev: EMPTY_LOG,
             entries: [change].into(),
             commit: 0,
             round: 1,
         },
     );
+    bench
+}
+
+#[test]
+fn removed_server_can_campaign_but_does_not_count_its_own_vote() {
+    let mut bench = removed_follower();
+
+    let requests = bench.step(Event::Timer(Timer::Election));
+    bench.receive(YOU, vote_granted(2));
+
+    assert_eq!(requests.len(), 2, "{requests:?}");
+    assert!(!bench.raft.leads());
+}
+
+/// Thesis, section 4.1: "a server always uses the latest configuration in its log, regardless of whether the entry is
+/// committed".
+#[test]
+fn uncommitted_membership_applies_until_it_is_deleted() {
+    let mut bench = removed_follower();
     assert_eq!(bench.members(), [YOU, THIRD]);
-    assert_eq!(
-        bench.step(Event::Timer(Timer::Election)).len(),
-        2,
-        "a removed server can still become a candidate"
-    );
 
-    bench.receive(YOU, vote_reply(2, true));
-    assert!(!bench.raft.leads(), "a removed server's own vote does not count");
-
-    bench.receive(THIRD, entries(3, at(0, 0), &[3], 0));
+    // A new leader overwrites the entry.
+    bench.receive(THIRD, Append::in_term(3).entry_terms(&[3]));
     assert_eq!(bench.members(), [ME, YOU, THIRD]);
 }
 
 /// Thesis, section 4.2.3: a removed server does not disrupt servers that hear from a leader.
 #[test]
 fn followers_of_a_live_leader_ignore_nonmember_candidates() {
-    let mut bench = Bench::new(with_one_spare);
-    bench.receive(YOU, entries(1, at(0, 0), &[1], 0));
+    let mut bench = Bench::with_options(with_one_spare);
+    bench.receive(YOU, Append::in_term(1).entry_terms(&[1]));
+
     let vote_request = request_vote(7, FAR_AHEAD);
     assert_eq!(bench.receive(THIRD, vote_request.clone()), []);
     assert_eq!(bench.raft.term, 1);
+
     bench.host.now = Instant::START + bench.raft.options.election_timeout;
-    assert_eq!(bench.receive(THIRD, vote_request), [(THIRD, vote_reply(7, true))]);
+    assert_eq!(bench.receive(THIRD, vote_request), [(THIRD, vote_granted(7))]);
 }
 
-/// A spare server never starts an election.
 #[test]
-fn nonmembers_start_no_election() {
-    let mut bench = Bench::new(with_one_spare);
-    // Restarts with an empty disk.
+fn learner_that_times_out_becomes_a_spare_instead_of_a_candidate() {
+    let mut bench = Bench::with_options(with_one_spare);
+    // Start over as the last of the servers, which is the spare.
     bench.host.disk = Arc::new(Disk::new(Honesty::Honest));
     bench.raft = Raft::new(bench.raft.options.clone(), [YOU, THIRD, ME].into(), ME);
     bench.step(Event::Boot);
     assert_eq!(bench.raft.status().role, Some(ServerRole::NotAMember));
 
-    bench.receive(YOU, entries(1, at(0, 0), &[1], 1));
+    bench.receive(YOU, Append::in_term(1).entry_terms(&[1]).commit(1));
     assert_eq!(bench.raft.status().role, Some(ServerRole::Learner));
+
     assert_eq!(bench.step(Event::Timer(Timer::Election)), []);
     assert_eq!(bench.raft.status().role, Some(ServerRole::NotAMember));
 }

@@ -15,6 +15,8 @@ use kvs_process::replication::LogCommand;
 use super::*;
 use crate::consensus::test_host::{ME, THIRD, TestHost, YOU, request};
 
+/// The end of a log without entries.
+const EMPTY_LOG: Position = Position { term: 0, index: 0 };
 /// The end of a log that is more up to date than any other in these tests.
 const FAR_AHEAD: Position = Position { term: 9, index: 9 };
 
@@ -26,7 +28,11 @@ struct Bench {
 
 impl Bench {
     /// Creates a server that follows figure 2, without pre-votes.
-    fn new(change: impl FnOnce(&mut RaftOptions)) -> Self {
+    fn new() -> Self {
+        Self::with_options(|_| {})
+    }
+
+    fn with_options(change: impl FnOnce(&mut RaftOptions)) -> Self {
         let mut options = RaftOptions {
             pre_vote: false,
             ..RaftOptions::default()
@@ -41,8 +47,8 @@ impl Bench {
         bench
     }
 
-    fn with_rule(rule: Rule, is_on: bool) -> Self {
-        Self::new(|options| options.rules = options.rules.with(rule, is_on))
+    fn without(rule: Rule) -> Self {
+        Self::with_options(|options| options.rules = options.rules.with(rule, false))
     }
 
     /// Handles an event and returns the messages sent.
@@ -55,7 +61,8 @@ impl Bench {
         host.step(|cx| act(raft, cx))
     }
 
-    fn receive(&mut self, from: NodeId, message: Message) -> Vec<(NodeId, Message)> {
+    fn receive(&mut self, from: NodeId, message: impl Into<Message>) -> Vec<(NodeId, Message)> {
+        let message = message.into();
         self.step(Event::Receive { from, message })
     }
 
@@ -70,7 +77,7 @@ impl Bench {
         self.receive(YOU, Message::VoteReply { term, granted: true });
         assert!(self.raft.leads());
         let index = self.raft.log.last().index;
-        self.receive(YOU, stored_up_to(term, index));
+        self.receive(YOU, stored_up_to(Position { term, index }));
         assert_eq!(self.raft.commit, index);
         self
     }
@@ -79,10 +86,6 @@ impl Bench {
     fn terms(&self) -> Vec<u64> {
         self.raft.log.iter().map(|(_, entry)| entry.term).collect()
     }
-}
-
-fn at(term: u64, index: u64) -> Position {
-    Position { term, index }
 }
 
 fn noops(terms: &[u64]) -> Arc<[Entry]> {
@@ -95,13 +98,49 @@ fn noops(terms: &[u64]) -> Arc<[Entry]> {
         .collect()
 }
 
-fn entries(term: u64, prev: Position, terms: &[u64], commit: u64) -> Message {
-    Message::AppendEntries {
-        term,
-        prev,
-        entries: noops(terms),
-        commit,
-        round: 1,
+/// Builds an `AppendEntries` message. By default, it has no entries, follows an empty log, and commits nothing.
+struct Append {
+    term: u64,
+    prev: Position,
+    entries: Arc<[Entry]>,
+    commit: u64,
+}
+
+impl Append {
+    fn in_term(term: u64) -> Self {
+        Self {
+            term,
+            prev: EMPTY_LOG,
+            entries: noops(&[]),
+            commit: 0,
+        }
+    }
+
+    fn after(mut self, prev: Position) -> Self {
+        self.prev = prev;
+        self
+    }
+
+    fn entry_terms(mut self, terms: &[u64]) -> Self {
+        self.entries = noops(terms);
+        self
+    }
+
+    fn commit(mut self, index: u64) -> Self {
+        self.commit = index;
+        self
+    }
+}
+
+impl From<Append> for Message {
+    fn from(append: Append) -> Self {
+        Self::AppendEntries {
+            term: append.term,
+            prev: append.prev,
+            entries: append.entries,
+            commit: append.commit,
+            round: 1,
+        }
     }
 }
 
@@ -109,12 +148,16 @@ fn request_vote(term: u64, last: Position) -> Message {
     Message::RequestVote { term, last }
 }
 
-fn vote_reply(term: u64, granted: bool) -> Message {
-    Message::VoteReply { term, granted }
+fn vote_granted(term: u64) -> Message {
+    Message::VoteReply { term, granted: true }
 }
 
-/// A follower's reply in the first round: it stores the log up to `index`.
-fn stored_up_to(term: u64, index: u64) -> Message {
+fn vote_refused(term: u64) -> Message {
+    Message::VoteReply { term, granted: false }
+}
+
+/// A follower's reply in the first round of `term`: it stores the log up to `index`.
+fn stored_up_to(Position { term, index }: Position) -> Message {
     Message::AppendReply {
         term,
         round: 1,
@@ -124,4 +167,8 @@ fn stored_up_to(term: u64, index: u64) -> Message {
 
 fn reply(term: u64, result: AppendResult) -> Vec<(NodeId, Message)> {
     [(YOU, Message::AppendReply { term, round: 1, result })].into()
+}
+
+fn messages_to(sent: &[(NodeId, Message)], server: NodeId) -> usize {
+    sent.iter().filter(|(to, _)| *to == server).count()
 }

@@ -1,4 +1,7 @@
-//! Reads that bypass the log: read index and leases.
+//! Reads that bypass the log. The leader must know that it still leads: either a majority confirms a new round of
+//! heartbeats (read index), or it has confirmed one recently (lease).
+//!
+//! A `Bench` runs the server `ME`. The test plays the two others, `YOU` and `THIRD`.
 
 use kvs_process::replication::ReadMode;
 use kvs_process::time::Span;
@@ -16,18 +19,10 @@ fn confirm_round(bench: &mut Bench, sent: &[(NodeId, Message)]) -> Vec<(NodeId, 
     bench.receive(THIRD, Message::AppendReply { term: 1, round, result })
 }
 
-fn read_index_leader(reads_start_round: bool) -> Bench {
-    let change = |options: &mut RaftOptions| {
-        options.reads = ReadMode::ReadIndex;
-        options.rules = options.rules.with(Rule::ReadsStartRound, reads_start_round);
-    };
-    Bench::new(change).elected()
-}
-
 /// Thesis, section 6.4: a read waits for a round that starts after the read arrived, not for the one in progress.
 #[test]
 fn reads_wait_for_a_new_round() {
-    let mut bench = read_index_leader(true);
+    let mut bench = Bench::with_options(|options| options.reads = ReadMode::ReadIndex).elected();
     let in_progress = bench.step(Event::Timer(Timer::Heartbeat));
     assert_eq!(bench.submit(1, get()), []);
 
@@ -41,7 +36,11 @@ fn reads_wait_for_a_new_round() {
 
 #[test]
 fn without_the_new_round_rule_the_round_in_progress_confirms_a_read() {
-    let mut bench = read_index_leader(false);
+    let mut bench = Bench::with_options(|options| {
+        options.reads = ReadMode::ReadIndex;
+        options.rules = options.rules.with(Rule::ReadsStartRound, false);
+    })
+    .elected();
     let in_progress = bench.step(Event::Timer(Timer::Heartbeat));
     assert_eq!(bench.submit(1, get()), []);
 
@@ -52,9 +51,10 @@ fn without_the_new_round_rule_the_round_in_progress_confirms_a_read() {
 /// A rejection answers a message from an earlier term, in which this server had other rounds.
 #[test]
 fn rejections_confirm_no_round() {
-    let mut bench = Bench::new(|options| options.reads = ReadMode::ReadIndex).elected();
+    let mut bench = Bench::with_options(|options| options.reads = ReadMode::ReadIndex).elected();
     bench.step(Event::Timer(Timer::Heartbeat));
     bench.submit(1, get());
+
     bench.receive(
         THIRD,
         Message::AppendReply {
@@ -67,19 +67,14 @@ fn rejections_confirm_no_round() {
     assert!(bench.host.replies.is_empty(), "{:?}", bench.host.replies);
 }
 
-/// Counts the answers to a read one lease period after the leader asked for the lease, if the reply came late.
-fn reads_answered_after_the_lease(lease_from_request: bool) -> usize {
+/// The leader sends a heartbeat, and the reply takes 150 ms. Returns when the heartbeat was sent.
+fn renew_lease_slowly(leader: &mut Bench) -> Instant {
     let asked = Instant::START + Span::from_ms(100);
-    let change = |options: &mut RaftOptions| {
-        options.reads = ReadMode::Lease;
-        options.lease_from_request = lease_from_request;
-    };
-    let mut bench = Bench::new(change).elected();
-    let lease = bench.raft.options.lease();
-    bench.host.now = asked;
-    bench.step(Event::Timer(Timer::Heartbeat));
-    bench.host.now = asked + Span::from_ms(150);
-    bench.receive(
+    leader.host.now = asked;
+    leader.step(Event::Timer(Timer::Heartbeat));
+
+    leader.host.now = asked + Span::from_ms(150);
+    leader.receive(
         YOU,
         Message::AppendReply {
             term: 1,
@@ -87,40 +82,63 @@ fn reads_answered_after_the_lease(lease_from_request: bool) -> usize {
             result: AppendResult::UpTo(1),
         },
     );
-
-    bench.host.now = asked + Span::from_us(lease.as_us() - 1);
-    bench.submit(1, get());
-    assert_eq!(bench.host.replies.len(), 1, "a read just before the period ends");
-
-    bench.host.now = asked + lease;
-    bench.submit(2, get());
-    bench.host.replies.len()
+    asked
 }
+
+const MICROSECOND: Span = Span::from_us(1);
 
 #[test]
 fn lease_starts_when_the_leader_asks_for_it() {
-    assert_eq!(reads_answered_after_the_lease(true), 0);
+    let mut leader = Bench::with_options(|options| options.reads = ReadMode::Lease).elected();
+    let lease = leader.raft.options.lease();
+    let asked = renew_lease_slowly(&mut leader);
+
+    leader.host.now = asked + (lease - MICROSECOND);
+    leader.submit(1, get());
+    assert_eq!(leader.host.replies.len(), 1, "the lease is still valid");
+
+    leader.host.now = asked + lease;
+    leader.submit(2, get());
+    assert_eq!(leader.host.replies.len(), 0, "the lease has ended");
 }
 
 #[test]
 fn lease_that_starts_with_the_reply_lasts_too_long() {
-    assert_eq!(reads_answered_after_the_lease(false), 1);
+    let mut leader = Bench::with_options(|options| {
+        options.reads = ReadMode::Lease;
+        options.lease_from_request = false;
+    })
+    .elected();
+    let lease = leader.raft.options.lease();
+    let asked = renew_lease_slowly(&mut leader);
+
+    leader.host.now = asked + (lease - MICROSECOND);
+    leader.submit(1, get());
+    assert_eq!(leader.host.replies.len(), 1, "the lease is still valid");
+
+    leader.host.now = asked + lease;
+    leader.submit(2, get());
+    assert_eq!(leader.host.replies.len(), 1, "the leader still trusts its lease");
 }
 
 #[test]
-fn follower_ignores_candidates_until_after_the_lease_has_ended() {
-    let wait = RaftOptions::default().election_timeout;
+fn lease_is_shorter_than_the_election_timeout() {
+    let timeout = RaftOptions::default().election_timeout;
     let lease = RaftOptions::default().lease();
-    assert!(lease < wait, "a lease of {lease} outlasts the timeout of {wait}");
 
-    for (after, votes) in [(wait.as_us() - 1, 0), (wait.as_us(), 1)] {
-        let mut follower = Bench::new(|options| options.reads = ReadMode::Lease);
-        follower.receive(YOU, entries(1, at(0, 0), &[], 0));
-        follower.host.now = Instant::START + Span::from_us(after);
-        assert_eq!(
-            follower.receive(THIRD, request_vote(2, FAR_AHEAD)).len(),
-            votes,
-            "after {after} µs"
-        );
-    }
+    assert!(lease < timeout, "a lease of {lease} outlasts the timeout of {timeout}");
+}
+
+#[test]
+fn follower_that_granted_a_lease_ignores_candidates_for_an_election_timeout() {
+    let mut follower = Bench::with_options(|options| options.reads = ReadMode::Lease);
+    let timeout = follower.raft.options.election_timeout;
+    follower.receive(YOU, Append::in_term(1));
+
+    follower.host.now = Instant::START + (timeout - MICROSECOND);
+    assert_eq!(follower.receive(THIRD, request_vote(2, FAR_AHEAD)), []);
+
+    follower.host.now = Instant::START + timeout;
+    let sent = follower.receive(THIRD, request_vote(2, FAR_AHEAD));
+    assert_eq!(sent, [(THIRD, vote_granted(2))]);
 }

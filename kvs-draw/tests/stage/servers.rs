@@ -1,0 +1,249 @@
+//! What servers show on the stage, the animated picture of the cluster. A server is a card, or just a dot in a large
+//! cluster.
+//!
+//! `texts` selects by node names and CSS classes.
+
+use kvs_draw::stage::{Interaction, Stage, StageOptions};
+use kvs_process::process::NodeId;
+
+use super::{drawn, stage_after, stage_after_a_stale_read};
+use crate::drawing::attribute;
+use crate::picture::{find, misfits_in, texts};
+use crate::runs::{run, run_on_page};
+
+#[test]
+fn each_server_shows_its_own_value() {
+    let stage = stage_after_a_stale_read();
+
+    assert_eq!(texts(&stage, "R1 token"), ["x=2"]);
+    assert_eq!(texts(&stage, "R2 token"), ["x=2"]);
+    assert_eq!(texts(&stage, "R3 token"), ["x=1"]);
+}
+
+#[test]
+fn value_has_the_color_of_its_writer_until_it_is_outdated() {
+    let stage = stage_after_a_stale_read();
+
+    // Hue 0 is the color of the first client.
+    assert_eq!(texts(&stage, "R1 f-hue0 token solid"), ["x=2"]);
+    assert_eq!(texts(&stage, "R3 values f-muted"), ["x=1"]);
+}
+
+#[test]
+fn a_card_has_no_fields_by_default() {
+    let player = run("
+        zoo raft
+        fire Election S2
+        run 500ms
+        crash S3
+    ");
+
+    assert_eq!(texts(&drawn(&player, &StageOptions::default()), "field"), [""; 0]);
+}
+
+#[test]
+fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
+    let player = run("
+        zoo raft
+        fire Election S2
+        run 500ms
+        crash S3
+    ");
+    let notes = vec![(NodeId(0), "follows".into())];
+    let options = StageOptions {
+        card_fields: vec!["voted-for".into()],
+        notes,
+        ..StageOptions::default()
+    };
+
+    let stage = drawn(&player, &options);
+
+    assert_eq!(texts(&stage, "field"), ["voted for:", "S2", "voted for:", "S2"]);
+    assert_eq!(misfits_in(&stage), [""; 0]);
+}
+
+#[test]
+fn a_queue_is_a_pile_with_a_dot_for_each_request() {
+    let player = run("
+        zoo local request-time=10ms
+        open-traffic 200/s keys 10 reads 100%
+        run 400ms
+    ");
+
+    let stage = drawn(&player, &StageOptions::default());
+    // The request in service doesn't wait.
+    let waiting = player.world().queue_length(NodeId(0)) - 1;
+
+    assert_eq!(texts(&stage, "activity"), [format!("{waiting} waiting")]);
+    // Each dot begins with the path command `M`.
+    let pile = find(&stage, "path", "queued").first().unwrap().element;
+    assert_eq!(attribute(pile, "d").matches('M').count(), waiting);
+}
+
+#[test]
+fn notes_are_shown_beside_the_count_of_dots_that_have_a_write() {
+    let player = run("
+        zoo replicated replicas=40 values=lww
+        put x=1 -> R1 expect ok
+        settle
+    ");
+    let notes = vec![
+        (player.names().node("R7").unwrap(), "is slow".into()),
+        (player.names().node("C1").unwrap(), "is in a hurry".into()),
+    ];
+    let options = StageOptions {
+        notes,
+        ..StageOptions::default()
+    };
+
+    assert_eq!(
+        texts(&drawn(&player, &options), "labels"),
+        ["40 of 40 have it", "is slow", "is in a hurry"]
+    );
+}
+
+#[test]
+fn dots_that_are_cut_off_or_down_do_not_count_as_having_a_write() {
+    let player = run("
+        zoo replicated replicas=40 values=lww
+        isolate R2
+        put x=1 -> R1 expect ok
+        run 30s
+        crash R3
+    ");
+
+    assert_eq!(
+        texts(&drawn(&player, &StageOptions::default()), "labels"),
+        ["38 of 40 have it"]
+    );
+}
+
+/// Plays some steps on five replicas, two of which are cut off. Returns the labels of the quorums.
+fn quorum_labels(steps: &str) -> Vec<String> {
+    let player = run(&format!(
+        "
+        zoo abd replicas=5 write-quorum=3 read-quorum=2 read-writes-back=off
+        cut R1 R4 R5 | R2 R3
+        {steps}
+        "
+    ));
+    let options = StageOptions {
+        shows_quorums: true,
+        ..StageOptions::default()
+    };
+    texts(&drawn(&player, &options), "labels")
+}
+
+#[test]
+fn quorums_count_the_servers_that_answered() {
+    let steps = "
+        put x=1 -> R1 expect ok
+        C2: get x -> R2 expect none
+    ";
+
+    assert_eq!(quorum_labels(steps), ["3 stored x=1", "2 answered C2"]);
+}
+
+#[test]
+fn incomplete_quorum_counts_the_servers_so_far() {
+    let steps = "
+        put x=1 -> R2
+        run 500ms
+    ";
+
+    assert_eq!(quorum_labels(steps), ["2 stored x=1"]);
+}
+
+#[test]
+fn quorum_does_not_count_a_server_whose_update_is_in_flight() {
+    let steps = "
+        hold Update R2->R3
+        put x=1 -> R2
+        run 500ms
+    ";
+
+    assert_eq!(quorum_labels(steps), ["1 stored x=1"]);
+}
+
+#[test]
+fn gossip_replica_shows_its_vector_clock() {
+    let stage = stage_after(
+        "
+        zoo replicated
+        put x=1 -> R2 expect ok
+        ",
+    );
+
+    assert_eq!(texts(&stage, "R2 clock").join(" "), "clock: [0,1,0]");
+}
+
+#[test]
+fn gossip_replica_shows_a_deleted_key() {
+    let stage = stage_after(
+        "
+        zoo replicated
+        put x=1 expect ok
+        delete x expect ok
+        ",
+    );
+
+    assert_eq!(texts(&stage, "R1 values").join(" "), "x deleted");
+}
+
+#[test]
+fn versioned_store_shows_the_version_of_a_value() {
+    let stage = stage_after(
+        "
+        zoo versioned
+        put x=1 expect ok
+        ",
+    );
+
+    assert_eq!(texts(&stage, "values").join(" "), "x=1 v1");
+}
+
+#[test]
+fn raft_leader_shows_its_term() {
+    let stage = stage_after(
+        "
+        zoo raft
+        fire Election S1
+        run 500ms
+        ",
+    );
+
+    assert_eq!(texts(&stage, "S1 role").join(" "), "leader, term 1");
+}
+
+#[test]
+fn isolated_raft_leader_shows_whom_its_uncommitted_entry_waits_for() {
+    let stage = stage_after(
+        "
+        zoo raft
+        fire Election S1
+        run 500ms
+        isolate S1
+        put x=1 -> S1
+        run 90ms
+        ",
+    );
+
+    assert_eq!(texts(&stage, "S1 log hollow").join(" "), "2: x=1");
+    assert_eq!(texts(&stage, "S1 wait").join(" "), "needs 2 1✓ 2✕ 3✕");
+}
+
+#[test]
+fn twelve_servers_keep_their_names_on_a_phone() {
+    for store in [
+        "replicated replicas=12",
+        "sharded-replicated shards=4",
+        "linearizable replicas=5",
+    ] {
+        let player = run_on_page(&format!("zoo {store}"));
+        let stage =
+            Stage::new(&player, &StageOptions::for_free_play(&player), 368.0, 440.0).draw(&Interaction::default());
+
+        assert_eq!(texts(&stage, "server name").len(), 12, "{store}");
+        assert_eq!(misfits_in(&stage), [""; 0], "{store}");
+    }
+}
