@@ -17,7 +17,9 @@ impl Process for Player {
     type Options = ();
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        cx.send(NodeId(cx.me().0 ^ 1), 0);
+        // Nodes 0 and 1 are partners, as are 2 and 3, and so on.
+        let NodeId(me) = cx.me();
+        cx.send(NodeId(me ^ 1), 0);
         cx.set_timer((), Span::from_ms(100));
         Self
     }
@@ -33,24 +35,32 @@ impl Process for Player {
     }
 }
 
+fn run_events(world: &mut World, count: u32) {
+    for _ in 0..count {
+        assert!(world.step(&mut ()), "no event is left");
+    }
+}
+
 #[test]
 fn simulator_allocates_once_for_each_event_in_steady_state() {
     const PLAYERS: u32 = 50;
     const WARM_UP_EVENTS: u32 = 10_000;
     const EVENTS: u32 = 100_000;
-    let players =
-        vec![Server::new::<Player, _>(().into(), (0..PLAYERS).map(NodeId).collect()).into(); PLAYERS as usize];
-    let mut world = World::new(players, 1, LinkOptions::default(), DiskOptions::default(), &mut ());
-    let mut deliver = |events: u32| (0..events).for_each(|_| assert!(world.step(&mut ())));
-    deliver(WARM_UP_EVENTS);
+    const SEED: u64 = 1;
+    let player = Server::new::<Player, _>(().into(), (0..PLAYERS).map(NodeId).collect());
+    let players = vec![player.into(); PLAYERS as usize];
+    let mut world = World::new(players, SEED, LinkOptions::default(), DiskOptions::default(), &mut ());
+    run_events(&mut world, WARM_UP_EVENTS);
 
-    let counted = allocation_counter::measure(|| deliver(EVENTS));
+    let counted = allocation_counter::measure(|| run_events(&mut world, EVENTS));
 
     assert_eq!(counted.count_total, u64::from(EVENTS), "{counted:?}");
 }
 
+/// A control for the measurement above.
 #[test]
 fn counter_counts_a_single_allocation() {
     let control = allocation_counter::measure(|| drop(std::hint::black_box(vec![1])));
+
     assert_eq!(control.count_total, 1);
 }

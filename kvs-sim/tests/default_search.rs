@@ -35,7 +35,7 @@ const VARIANTS: [&str; 22] = [
 ];
 
 /// Searches each store with this many runs. Panics with the failures of all of them.
-fn assert_pass<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
+fn assert_search_finds_no_failure<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
     let mut failures = Vec::new();
     for store in stores {
         let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
@@ -58,22 +58,22 @@ fn assert_pass<'a>(stores: impl IntoIterator<Item = &'a str>, runs: u32) {
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
-fn built_in() -> impl Iterator<Item = &'static str> {
+fn built_in_stores() -> impl Iterator<Item = &'static str> {
     catalog().stores().iter().map(|store| store.name)
 }
 
 #[test]
 fn each_store_passes_its_first_runs() {
     // Seeds take turns among the styles of run. This many have each style but the long one.
-    assert_pass(built_in(), 12);
+    assert_search_finds_no_failure(built_in_stores(), 12);
 }
 
 #[test]
 fn each_store_passes() {
-    assert_pass(built_in(), effort(500, 5_000));
+    assert_search_finds_no_failure(built_in_stores(), effort(500, 5_000));
 }
 
 #[test]
 fn each_variant_passes() {
-    assert_pass(VARIANTS, effort(120, 1_200));
+    assert_search_finds_no_failure(VARIANTS, effort(120, 1_200));
 }

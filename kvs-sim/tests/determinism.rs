@@ -1,4 +1,6 @@
-//! Equal recordings give equal runs. `tests/web.rs` in the top folder checks the same fingerprints in a browser.
+//! Runs are deterministic: their events depend only on the seed and the inputs so far, which a recording holds.
+//!
+//! A fingerprint is a hash of all events of a run. `tests/web` in the top folder checks the same ones in a browser.
 
 #[path = "../../tests/support/recordings.rs"]
 mod recordings;
@@ -11,36 +13,48 @@ use recordings::{END, Fixed};
 
 #[test]
 fn recorded_runs_keep_their_fingerprints() {
-    let differs = |Fixed { name, recording, hash }: Fixed| {
+    let mut changed = Vec::new();
+    for Fixed { name, recording, hash } in recordings::all() {
         let found = recordings::hash(&recording);
-        (found != hash).then(|| format!("{name}: {found:#x}"))
-    };
-    let found: Vec<String> = recordings::all().into_iter().filter_map(differs).collect();
-    assert_eq!(
-        found, [""; 0],
-        "if you changed the protocols on purpose, update the fingerprints"
+        if found != hash {
+            changed.push(format!("{name}: {found:#x}"));
+        }
+    }
+
+    assert!(
+        changed.is_empty(),
+        "if you changed the protocols on purpose, update the fingerprints: {changed:#?}"
     );
 }
 
 #[test]
-fn step_size_does_not_change_a_run() {
+fn replay_in_uneven_chunks_gives_the_same_run() {
     const UNEVEN_CHUNK: Span = Span::from_us(37_001);
     for Fixed { name, recording, hash } in recordings::all() {
         let mut found = TraceHash::default();
         let mut replay = Replay::new(&recording, &mut found);
+
         let mut time = Time::ZERO;
         while time < END {
             time += UNEVEN_CHUNK;
             replay.advance_to(time.min(END), &recording, &mut found);
         }
-        assert_eq!(found.digest(), hash, "{name}, in chunks");
 
+        assert_eq!(found.digest(), hash, "{name}");
+    }
+}
+
+#[test]
+fn replay_step_by_step_gives_the_same_run() {
+    for Fixed { name, recording, hash } in recordings::all() {
         let mut found = TraceHash::default();
         let mut replay = Replay::new(&recording, &mut found);
+
         while replay.next_moment(&recording).is_some_and(|next| next.time <= END) {
             replay.step(&recording, &mut found);
         }
-        assert_eq!(found.digest(), hash, "{name}, step by step");
+
+        assert_eq!(found.digest(), hash, "{name}");
     }
 }
 
@@ -49,14 +63,16 @@ fn cloned_replay_continues_like_the_original() {
     for Fixed { name, recording, hash } in recordings::all() {
         let mut found = TraceHash::default();
         let mut replay = Replay::new(&recording, &mut found);
-        for half in [Time::from_us(1_000_000), Time::from_us(2_500_001)] {
-            replay.advance_to(half, &recording, &mut found);
+
+        for cloned_at in [Time::from_us(1_000_000), Time::from_us(2_500_001)] {
+            replay.advance_to(cloned_at, &recording, &mut found);
             let copy = replay.clone();
             // Advancing the original must not affect the copy.
             replay.advance_to(END, &recording, &mut ());
             replay = copy;
         }
         replay.advance_to(END, &recording, &mut found);
+
         assert_eq!(found.digest(), hash, "{name}");
     }
 }
@@ -102,8 +118,10 @@ fn late_input_does_not_change_the_past() {
     assert_eq!(after, before);
 }
 
+/// A moment is a time and a count of events at that time. If a recorded count is never reached, the input is applied
+/// anyway, and a new input must still be recorded after it.
 #[test]
-fn inputs_stay_in_order_after_one_that_names_more_events_than_its_instant_has() {
+fn new_input_is_recorded_after_one_whose_event_count_was_never_reached() {
     const TOO_MANY_EVENTS: u32 = 7;
     let mut recording = recording_of("sharded-causal");
     recording.record(

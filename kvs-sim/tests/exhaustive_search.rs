@@ -15,33 +15,26 @@ use kvs_sim::explore::exhaustive::{
 use kvs_sim::explore::first_violation;
 use kvs_sim::schedule::Schedule;
 
-use crate::helpers::config;
-use crate::support::parse_schedule;
+use crate::helpers::{WITH_INVARIANTS, config, parse};
 
-fn put(client: u32, key: &str, value: &str, to: u32) -> (NodeId, Call) {
-    let op = KVSOperation::Put(Key::new(key).expect("short"), Value::new(value).expect("short"));
-    (
-        NodeId(client),
-        Call {
-            op,
-            to: Some(NodeId(to)),
-        },
-    )
+// Clients are numbered after the servers. These are the IDs in a cluster with one server.
+const S1: NodeId = NodeId(0);
+const C1: NodeId = NodeId(1);
+const C2: NodeId = NodeId(2);
+
+fn put(client: NodeId, value: &str) -> (NodeId, Call) {
+    let op = KVSOperation::Put(Key::abridged("k"), Value::abridged(value));
+    (client, Call { op, to: Some(S1) })
 }
 
-fn get(client: u32, key: &str, to: u32) -> (NodeId, Call) {
-    (
-        NodeId(client),
-        Call {
-            op: KVSOperation::Get(Key::new(key).expect("short")),
-            to: Some(NodeId(to)),
-        },
-    )
+fn get(client: NodeId) -> (NodeId, Call) {
+    let op = KVSOperation::Get(Key::abridged("k"));
+    (client, Call { op, to: Some(S1) })
 }
 
 #[test]
 fn every_run_of_a_small_single_server_is_linearizable() {
-    let calls = [put(1, "k", "1", 0), put(2, "k", "2", 0), get(1, "k", 0), get(2, "k", 0)];
+    let calls = [put(C1, "1"), put(C2, "2"), get(C1), get(C2)];
     let bounds = Bounds {
         duplicates: 1,
         drops: 1,
@@ -95,40 +88,46 @@ impl Invariant for ForbiddenOrder {
 /// Two reads lead to the same state in either order, so one of the orders ends in a state that the search has seen.
 #[test]
 fn a_violation_is_found_even_if_its_step_ends_in_a_known_state() {
-    let calls = [get(1, "k", 0), get(2, "k", 0)];
-    for clients in [[1, 2], [2, 1]] {
+    let calls = [get(C1), get(C2)];
+    for clients in [[C1, C2], [C2, C1]] {
         let config = ClusterConfig::new(ForbiddenOrder {
-            clients: clients.map(NodeId),
+            clients,
             answered: Vec::new(),
         });
+
         let explored = explore(&config, &calls, Bounds::default(), &mut |_| true);
-        assert!(explored.found.is_some(), "{clients:?}");
+
+        let violated = explored.found.map(|found| found.violation.name());
+        assert_eq!(violated, Some("order"), "{clients:?}");
     }
 }
 
 /// A state that is explored in every order of steps.
 #[derive(Clone)]
-struct AllOrders(ClusterState);
+struct AllOrders {
+    state: ClusterState,
+}
 
 impl StateSpace for AllOrders {
     type Choice = Transition;
 
     fn fingerprint(&self) -> u128 {
-        self.0.fingerprint()
+        self.state.fingerprint()
     }
 
     fn add_choices(&self, choices: &mut Vec<Transition>) {
-        self.0.add_choices(choices);
+        self.state.add_choices(choices);
     }
 
     fn after(self, step: &Transition) -> Self {
-        Self(self.0.after(step))
+        Self {
+            state: self.state.after(step),
+        }
     }
 }
 
 #[test]
 fn leaving_out_redundant_orders_misses_no_state() {
-    let calls = |first: u32| [put(first, "k", "1", 0), get(first + 1, "k", 0)];
     let no_faults = Bounds::default();
     let drop_and_crash = Bounds {
         drops: 1,
@@ -145,13 +144,17 @@ fn leaving_out_redundant_orders_misses_no_state() {
         ("abd", duplicate),
     ] {
         let config = exploration_config(&config(store, &[("replicas", "2"), ("clients", "2")]));
-        let first = ClusterState::new(&config, &calls(config.servers), bounds);
+        let writer = NodeId(config.servers);
+        let reader = NodeId(config.servers + 1);
+        let first = ClusterState::new(&config, &[put(writer, "1"), get(reader)], bounds);
         let limits = SearchLimits {
             states: 40_000,
             breadth: 1 << 10,
         };
 
-        let all = search(AllOrders(first.clone()), limits, |_| None::<()>, &mut |_| true);
+        let all = search(AllOrders { state: first.clone() }, limits, |_| None::<()>, &mut |_| {
+            true
+        });
         let fewer = search(first, limits, |_| None::<()>, &mut |_| true);
 
         assert!(all.is_complete, "{store}");
@@ -167,38 +170,36 @@ fn leaving_out_redundant_orders_misses_no_state() {
 }
 
 fn two_writes_and_two_reads() -> [(NodeId, Call); 4] {
-    [put(1, "k", "1", 0), put(2, "k", "2", 0), get(2, "k", 0), get(2, "k", 0)]
+    [put(C1, "1"), put(C2, "2"), get(C2), get(C2)]
 }
 
 #[test]
-fn without_dedupe_one_duplicate_breaks_linearizability() {
+fn search_with_one_duplicate_finds_a_replayable_violation_in_a_store_without_dedupe() {
     let calls = two_writes_and_two_reads();
     let without_dedupe = config("local", &[("dedupe", "off")]);
-    let found = explore(
-        &without_dedupe,
-        &calls,
-        Bounds {
-            duplicates: 1,
-            ..Bounds::default()
-        },
-        &mut |_| true,
-    );
+    let one_duplicate = Bounds {
+        duplicates: 1,
+        ..Bounds::default()
+    };
 
-    let found = found.found.expect("it is there");
+    let explored = explore(&without_dedupe, &calls, one_duplicate, &mut |_| true);
+
+    let found = explored.found.expect("a violation");
     assert_eq!(found.violation.name(), "reference map");
+
     let text = Schedule::from_recording(&found.recording).to_string();
-    let again = parse_schedule(&text)
-        .unwrap_or_else(|error| panic!("{error}\n{text}"))
-        .run(&mut ());
-    assert!(first_violation(&again.recording, found.at, true).is_some(), "{text}");
+    let replayed = parse(&text).run(&mut ());
+    let found_again = first_violation(&replayed.recording, found.at, WITH_INVARIANTS);
+    assert!(found_again.is_some(), "the replay has no violation:\n{text}");
 }
 
 #[test]
-fn without_duplicates_dedupe_is_not_needed() {
+fn search_without_duplicates_finds_no_violation_in_a_store_without_dedupe() {
     let calls = two_writes_and_two_reads();
     let without_dedupe = config("local", &[("dedupe", "off")]);
 
-    let without = explore(&without_dedupe, &calls, Bounds::default(), &mut |_| true);
-    assert!(without.is_complete, "{without:?}");
-    assert!(without.found.is_none(), "{without:?}");
+    let explored = explore(&without_dedupe, &calls, Bounds::default(), &mut |_| true);
+
+    assert!(explored.is_complete, "{explored:?}");
+    assert!(explored.found.is_none(), "{explored:?}");
 }

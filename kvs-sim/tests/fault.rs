@@ -1,8 +1,9 @@
-//! The stories of random faults are read as text, and their claims are compared with a plain replay of the run.
+//! A `FaultStory` describes in sentences what follows from a fault. These tests compare the sentences for random faults
+//! with a replay of the run.
 
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_process::store::Names;
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::Span;
 use kvs_sim::fault::FaultStory;
 use kvs_sim::{Input, Links, Recording, Replay, Runner};
@@ -26,19 +27,28 @@ const STORES: [&str; 11] = [
 ];
 const FAULTS_PER_STORE: usize = 12;
 
+fn first_client(config: &ClusterConfig) -> NodeId {
+    NodeId(config.servers)
+}
+
+/// Crashes or restarts a server, cuts it off together with the first client, or heals the network.
 fn random_fault(run: &Runner, random: &mut TestRng) -> Input {
     let server = NodeId(random.random_range(0..run.config().servers));
     let is_split = run.world().cuts().next().is_some();
-    match random.random_bool(0.5) {
-        true if run.world().is_up(server) => Input::Crash(server),
-        true => Input::Restart(server),
-        false if is_split => Input::HealAll,
-        false => {
-            let client = NodeId(run.config().servers);
-            let (inside, outside) = run.world().node_ids().partition(|node| [server, client].contains(node));
-            Input::Cut(Links::Between([inside, outside].into()))
-        }
+    let hits_the_server = random.random_bool(0.5);
+    if hits_the_server {
+        return if run.world().is_up(server) {
+            Input::Crash(server)
+        } else {
+            Input::Restart(server)
+        };
     }
+    if is_split {
+        return Input::HealAll;
+    }
+    let client = first_client(run.config());
+    let (inside, outside) = run.world().node_ids().partition(|node| [server, client].contains(node));
+    Input::Cut(Links::Between([inside, outside].into()))
 }
 
 /// Returns runs that each end with a fault, together with the story of that fault.
@@ -46,7 +56,12 @@ fn stories() -> Vec<(Recording, FaultStory)> {
     let mut random = TestRng::deterministic_rng(RngAlgorithm::ChaCha);
     let mut stories = Vec::new();
     for store in STORES {
-        let schedule = parse_schedule(&format!("zoo {store}\nrun 2s\nput x=1 expect ok")).unwrap();
+        let schedule = parse_schedule(&format!(
+            "zoo {store}
+             run 2s
+             put x=1 expect ok"
+        ))
+        .unwrap();
         let outcome = schedule.run(&mut ());
         let mut run = Runner::until(outcome.recording, outcome.end);
 
@@ -61,47 +76,58 @@ fn stories() -> Vec<(Recording, FaultStory)> {
     stories
 }
 
+struct LeadershipChange<'a> {
+    server: &'a str,
+    leads: bool,
+}
+
+/// Parses a sentence such as "S1 becomes the leader" or "S1 steps down".
+fn leadership_change(sentence: &str) -> Option<LeadershipChange<'_>> {
+    let (server, _) = sentence.split_once(' ')?;
+    let leads = sentence.contains("becomes the leader") || sentence.contains("now serves as");
+    (leads || sentence.contains("steps down")).then_some(LeadershipChange { server, leads })
+}
+
 #[test]
-fn a_server_is_told_to_lead_or_to_step_down_when_it_does() {
+fn leadership_changes_in_a_story_happen_at_the_stated_times() {
     let mut checked = 0;
     for (recording, story) in stories() {
         let names = Names::new(&recording.config);
         let mut run = Runner::new(recording, &mut ());
         for step in &story.steps {
-            let is_elected = step.sentence.contains("becomes the leader") || step.sentence.contains("now serves as");
-            if !is_elected && !step.sentence.contains("steps down") {
+            let Some(change) = leadership_change(&step.sentence) else {
                 continue;
-            }
-            let subject = names.node(step.sentence.split(' ').next().unwrap()).unwrap();
+            };
+            let server = names.node(change.server).unwrap();
 
             run.advance_to(step.at, &mut ());
 
-            assert_eq!(run.world().node(subject).status().leads, is_elected, "{story:#?}");
+            assert_eq!(run.world().node(server).status().leads, change.leads, "{story:#?}");
             checked += 1;
         }
     }
     assert!(checked >= 10, "only {checked} changes of leadership");
 }
 
+fn concludes_that_c1_can_write(story: &FaultStory) -> bool {
+    let claim = story.conclusion.split("**").find(|claim| claim.starts_with("C1"));
+    let claim = claim.unwrap_or_else(|| panic!("the conclusion doesn't mention C1: {story:#?}"));
+    claim.contains("and write") || claim.contains("can write")
+}
+
 #[test]
-fn what_a_client_is_told_to_be_able_to_do_still_holds_later() {
-    let mut verdicts = Vec::new();
+fn later_write_succeeds_exactly_if_the_story_concludes_that_its_client_can_write() {
+    let mut successes = Vec::new();
     for (recording, story) in stories() {
-        let client = NodeId(recording.config.servers);
-        let claim = story.conclusion.split("**").find(|claim| claim.starts_with("C1"));
-        let claim = claim.unwrap_or_else(|| panic!("nothing is said about C1: {story:#?}"));
+        let client = first_client(&recording.config);
         let mut run = Runner::until(recording, story.steps.last().unwrap().at + Span::from_secs(5));
         let put = KVSOperation::Put(Key::abridged("y"), Value::abridged("2"));
 
         let outcome = run.call(client, put, Span::from_secs(30), &mut ()).unwrap();
 
-        assert_eq!(
-            outcome.is_success(),
-            claim.contains("and write") || claim.contains("can write"),
-            "{story:#?}"
-        );
-        verdicts.push(outcome.is_success());
+        assert_eq!(outcome.is_success(), concludes_that_c1_can_write(&story), "{story:#?}");
+        successes.push(outcome.is_success());
     }
-    assert!(verdicts.contains(&true), "no write has succeeded");
-    assert!(verdicts.contains(&false), "no write has failed");
+    assert!(successes.contains(&true), "no write has succeeded");
+    assert!(successes.contains(&false), "no write has failed");
 }

@@ -1,10 +1,12 @@
 //! Which values a write replaces in gossip stores: all that its client has written or read, no matter which replica
 //! handled the request.
+//!
+//! `run` plays a schedule, and fails unless each `expect` in it holds.
 
-use kvs_check::Verdict;
-use kvs_process::store::Guarantee;
+mod clocks;
+mod own_writes;
 
-use crate::helpers::{judgment, run};
+use crate::helpers::run;
 
 /// The gossip stores, with every kind of value that has a correct merge.
 const STORES: [&str; 9] = [
@@ -20,7 +22,7 @@ const STORES: [&str; 9] = [
 ];
 
 #[test]
-fn a_client_replaces_and_deletes_its_own_writes() {
+fn put_or_delete_replaces_the_earlier_writes_of_its_client() {
     for store in STORES {
         // The client uses one replica for all requests, or a different one each time.
         for routing in ["sticky", "round-robin"] {
@@ -42,7 +44,7 @@ fn a_client_replaces_and_deletes_its_own_writes() {
 }
 
 #[test]
-fn a_client_reads_its_own_writes_at_once() {
+fn write_replaces_the_earlier_writes_of_its_client_without_waiting_for_gossip() {
     for store in STORES {
         run(&format!(
             "zoo {store}
@@ -145,7 +147,7 @@ fn late_copy_of_a_replaced_write_has_no_effect() {
 /// R1 has spread the write, then crashes and forgets the request before the retry arrives.
 #[test]
 fn retry_after_a_crash_is_no_second_write() {
-    for (change, left) in [("put k=2", "2"), ("delete k", "none")] {
+    for (change, final_value) in [("put k=2", "2"), ("delete k", "none")] {
         run(&format!(
             "zoo replicated retries=20
              drop next Response R1->C1
@@ -161,8 +163,8 @@ fn retry_after_a_crash_is_no_second_write() {
              C1: {change} -> R1 expect ok
              heal
              settle
-             expect R1 k = {left}
-             expect R2 k = {left}"
+             expect R1 k = {final_value}
+             expect R2 k = {final_value}"
         ));
     }
 }
@@ -189,85 +191,6 @@ fn new_owner_of_a_key_knows_earlier_writes() {
              C1: get photo expect none
              expect convergent holds
              expect durable holds"
-        ));
-    }
-}
-
-/// With the rule off, the lost delete breaks several guarantees. Each one is reported with the operations involved.
-#[test]
-fn delete_without_effect_breaks_guarantees() {
-    let delete = "own-writes=off
-                  C2: put j=1 -> R1 expect ok
-                  C1: put k=1 -> R1 expect ok
-                  C1: delete k -> R1 expect ok
-                  C1: get k -> R1 expect 1";
-    let overwrite =
-        "own-writes=off\nC1: put k=1 -> R1 expect ok\nC1: put k=2 -> R1 expect ok\nC1: get k -> R1 expect {1, 2}";
-    let seen_by_another = "own-writes=off
-                           C1: put k=1 -> R1 expect ok
-                           C1: put k=2 -> R1 expect ok
-                           C2: get k -> R1 expect {1, 2}
-                           C2: get k -> R1 expect {1, 2}";
-
-    for (text, guarantee, proof) in [
-        (delete, Guarantee::ReadYourWrites, Some(&[1, 2, 3][..])),
-        (delete, Guarantee::CausalConsistency, Some(&[1, 2, 3])),
-        (delete, Guarantee::Durability, Some(&[1, 2])),
-        (overwrite, Guarantee::ReadYourWrites, Some(&[0, 1, 2])),
-        (overwrite, Guarantee::CausalConsistency, Some(&[0, 1, 2])),
-        (overwrite, Guarantee::Durability, None),
-        (seen_by_another, Guarantee::MonotonicWrites, Some(&[0, 1, 2])),
-        (seen_by_another, Guarantee::ReadYourWrites, None),
-        (seen_by_another, Guarantee::MonotonicReads, None),
-    ] {
-        let outcome = run(&format!("zoo replicated {text}"));
-
-        let found = match judgment(&outcome, guarantee).verdict {
-            Verdict::Broken(proof) => Some(proof.operations),
-            _ => None,
-        };
-        assert_eq!(found.as_deref(), proof, "{guarantee:?}\n{text}");
-    }
-}
-
-/// With hybrid logical clocks, a write gets a later timestamp than everything its client has seen, even if the
-/// replica's clock is slow.
-#[test]
-fn clock_skew_loses_a_write_only_without_hybrid_clocks() {
-    let lost_and_kept = [("wall-clock", "old", "broken"), ("hybrid", "new", "holds")];
-    for (timestamps, left, durable) in lost_and_kept {
-        for (offset, first) in [("-5s", "C2"), ("-5s", "C1"), ("-3600s", "C1")] {
-            run(&format!(
-                "zoo replicated values=lww timestamps={timestamps}
-                 clock R2 {offset}
-                 run 6s
-                 {first}: put k=old -> R1 expect ok
-                 C1: get k -> R1 expect old
-                 C1: put k=new -> R2 expect ok
-                 settle
-                 expect R1 k = {left}
-                 expect R2 k = {left}
-                 expect durable {durable}"
-            ));
-        }
-    }
-}
-
-#[test]
-fn delete_from_a_fast_clock_removes_a_later_write_only_without_hybrid_clocks() {
-    for (timestamps, left) in [("wall-clock", "none"), ("hybrid", "new")] {
-        run(&format!(
-            "zoo replicated values=lww timestamps={timestamps} certificates=limited certificate-age=1s \
-             retention-sites=1 gossip-interval=100ms anti-entropy-interval=200ms
-             clock R1 +20s
-             C1: put k=old -> R1 expect ok
-             C1: delete k -> R1 expect ok
-             run 5s
-             expect mark \"lets a tombstone expire\" R1
-             C1: put k=new -> R2 expect ok
-             run 5s
-             expect R1 k = {left}
-             expect R3 k = {left}"
         ));
     }
 }

@@ -6,12 +6,17 @@ use kvs_check::Budget;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
-use kvs_sim::Replay;
-use kvs_sim::check::{CheckedRun, Judge, Judgment, play};
+use kvs_sim::check::{CheckedRun, Judge, Judgment, Violation, play};
+use kvs_sim::explore::first_violation;
 use kvs_sim::schedule::{Schedule, ScheduleOutcome, message_kinds};
 use kvs_sim::world::{Observer, World};
+use kvs_sim::{Recording, Replay, TraceHash};
 
 use crate::support::{catalog, parse_schedule};
+
+// The values of the last argument of `first_violation`.
+pub(crate) const WITH_INVARIANTS: bool = true;
+pub(crate) const WITHOUT_INVARIANTS: bool = false;
 
 pub(crate) fn config(name: &str, options: &[(&str, &str)]) -> ClusterConfig {
     let mut config = catalog().find(name).expect("it is in the catalog").config();
@@ -39,7 +44,20 @@ pub(crate) fn run(text: &str) -> ScheduleOutcome {
 
 /// Runs a schedule that must fail, and returns the message.
 pub(crate) fn failure_of(text: &str) -> String {
-    parse(text).run(&mut ()).failure.expect(text).to_string()
+    play(&parse(text), &mut ()).failure.expect(text).to_string()
+}
+
+/// Returns the first violation of an invariant or of a guarantee that the store claims.
+pub(crate) fn violation_in(outcome: &ScheduleOutcome) -> Option<Violation> {
+    first_violation(&outcome.recording, outcome.end, WITH_INVARIANTS).map(|found| found.violation)
+}
+
+/// Replays a recording, and returns a hash of its events.
+pub(crate) fn trace_hash(recording: &Recording, until: Time) -> u64 {
+    let mut hash = TraceHash::default();
+    let mut replay = Replay::new(recording, &mut hash);
+    replay.advance_to(until, recording, &mut hash);
+    hash.digest()
 }
 
 /// Returns the state of the cluster at the end of a run.

@@ -1,4 +1,4 @@
-//! The laws of lattices, checked on states that replicas really reach, and two types that violate them.
+//! Which types of replicated values obey the lattice laws: a merge must be idempotent, commutative and associative.
 
 use std::collections::BTreeMap;
 
@@ -7,75 +7,102 @@ use kvs_process::message::Traffic;
 use kvs_process::model::{Key, Law, Merge, ReplicaId, StoredCrdt, VectorClock, check_laws};
 use kvs_process::process::NodeId;
 use kvs_process::status::StorageRef;
+use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
+use kvs_sim::world::World;
 use kvs_sim::{Input, Recording, Replay};
 
-use crate::support::catalog;
+use crate::helpers::config;
+
+const RUNS: u64 = 12;
 
 // Associativity is a law about triples, so the samples must stay small.
 const STATES_PER_KEY_MAX: usize = 25;
 const CLOCKS_MAX: usize = 40;
 
-/// Returns the distinct states of each key that replicas reach while clients write over slow links.
-fn reached(values: &str) -> Vec<Vec<StoredCrdt>> {
-    let mut config = catalog().find("replicated").expect("a store").config();
-    for (name, value) in [
+type StatesByKey = BTreeMap<Key, Vec<StoredCrdt>>;
+
+/// Adds the new states that replicas have right now.
+fn sample(world: &World, states: &mut StatesByKey) {
+    for server in world.node_ids().filter_map(|node| world.node(node).as_server()) {
+        let StorageRef::Lattice(store) = server.storage() else {
+            continue;
+        };
+        for (key, stored) in store.iter() {
+            let known = states.entry(key.clone()).or_default();
+            if known.len() < STATES_PER_KEY_MAX && !known.contains(stored) {
+                known.push(stored.clone());
+            }
+        }
+    }
+}
+
+/// Samples the replicas after each step in six seconds of random traffic.
+fn states_of_one_run(config: &ClusterConfig, seed: u64) -> StatesByKey {
+    let mut recording = Recording::new(config.clone(), seed);
+    let mut replay = Replay::new(&recording, &mut ());
+    let traffic = Traffic {
+        every: Span::from_ms(30),
+        keys: 3,
+        reads_percent: 40,
+    };
+    replay
+        .act(&mut recording, Input::Traffic(Some(traffic)), &mut ())
+        .expect("clients");
+
+    let mut states = StatesByKey::new();
+    while replay.moment().time < Time::from_us(6_000_000) && replay.step(&recording, &mut ()) {
+        sample(replay.sim().world(), &mut states);
+    }
+    states
+}
+
+/// Returns the distinct states that replicas reach over slow links, with one list for each key and run.
+fn reached_states(values: &str) -> Vec<Vec<StoredCrdt>> {
+    let options = [
         ("values", values),
         ("clients", "3"),
         ("latency-max", "400ms"),
         ("loss", "10%"),
-    ] {
-        config.set(name, value).expect("an option");
-    }
-
-    let mut states: BTreeMap<Key, Vec<StoredCrdt>> = BTreeMap::new();
-    for seed in 0..12 {
-        let mut recording = Recording::new(config.clone(), seed);
-        let mut replay = Replay::new(&recording, &mut ());
-        let traffic = Traffic {
-            every: Span::from_ms(30),
-            keys: 3,
-            reads_percent: 40,
-        };
-        replay
-            .act(&mut recording, Input::Traffic(Some(traffic)), &mut ())
-            .expect("clients");
-        while replay.moment().time < Time::from_us(6_000_000) && replay.step(&recording, &mut ()) {
-            let world = replay.sim().world();
-            let servers = world.node_ids().filter_map(|node| world.node(node).as_server());
-            for (key, stored) in servers.flat_map(|server| match server.storage() {
-                StorageRef::Lattice(store) => store.iter().collect::<Vec<_>>(),
-                _ => Vec::new(),
-            }) {
-                let key = Key::new(&format!("{key} {seed}")).expect("short");
-                let known = states.entry(key).or_default();
-                if known.len() < STATES_PER_KEY_MAX && !known.contains(stored) {
-                    known.push(stored.clone());
-                }
-            }
+    ];
+    let config = config("replicated", &options);
+    let mut lists = BTreeMap::new();
+    for seed in 0..RUNS {
+        for (key, states) in states_of_one_run(&config, seed) {
+            lists.insert(format!("{key} {seed}"), states);
         }
     }
 
-    let states: Vec<Vec<StoredCrdt>> = states.into_values().collect();
-    let count: usize = states.iter().map(Vec::len).sum();
+    let count: usize = lists.values().map(Vec::len).sum();
     assert!(count > 200, "too few states of {values}: {count}");
-    states
+    lists.into_values().collect()
+}
+
+fn first_broken_law(values: &str) -> Option<Law> {
+    let broken = reached_states(values)
+        .iter()
+        .find_map(|states| check_laws(states).err())?;
+    Some(broken.law)
 }
 
 #[test]
-fn lattices_satisfy_the_laws_on_reached_states() {
+fn registers_satisfy_the_laws_on_reached_states() {
     for values in ["mv-register", "lww"] {
-        for states in reached(values) {
+        for states in reached_states(values) {
             assert_eq!(check_laws(&states), Ok(()), "{values}");
         }
     }
+}
 
-    let clocks: Vec<VectorClock> = reached("mv-register")
+#[test]
+fn vector_clocks_satisfy_the_laws_on_reached_states() {
+    let clocks: Vec<VectorClock> = reached_states("mv-register")
         .into_iter()
         .flatten()
         .map(|state| state.context())
         .take(CLOCKS_MAX)
         .collect();
+
     assert_eq!(check_laws(&clocks), Ok(()));
 }
 
@@ -85,63 +112,70 @@ fn set_union_satisfies_the_laws() {
     let sets: Vec<SetUnion<u8>> = (0..16_u8)
         .map(|bits| SetUnion((0..4).filter(|bit| bits >> bit & 1 == 1).collect()))
         .collect();
+
     assert_eq!(check_laws(&sets), Ok(()));
 }
 
 #[test]
-fn broken_merges_violate_the_laws_on_reached_states() {
-    let broken = |values: &str| {
-        reached(values)
-            .iter()
-            .filter_map(|states| check_laws(states).err())
-            .next()
-    };
-    assert_eq!(broken("lww-wrapper").unwrap().law, Law::Commutativity);
-    assert_eq!(broken("dom-pair").unwrap().law, Law::Associativity);
+fn lww_wrapper_is_not_commutative_on_reached_states() {
+    assert_eq!(first_broken_law("lww-wrapper"), Some(Law::Commutativity));
 }
 
 #[test]
-fn last_arrival_wins_is_not_commutative() {
+fn dom_pair_is_not_associative_on_reached_states() {
+    assert_eq!(first_broken_law("dom-pair"), Some(Law::Associativity));
+}
+
+/// An `LwwWrapper` keeps whichever value arrives last.
+#[test]
+fn lww_wrapper_is_not_commutative_on_two_different_values() {
     let states = [LwwWrapper(1), LwwWrapper(2)];
+
     let broken = check_laws(&states).unwrap_err();
+
     assert_eq!(broken.law, Law::Commutativity);
     assert_eq!(broken.operands, vec![LwwWrapper(1), LwwWrapper(2)]);
 }
 
-/// Three writes, each of which increments its own clock entry correctly: x at a; y at b, concurrent with x; z at a,
-/// which replaces x.
+type Register = DomPair<VectorClock, SetUnion<char>>;
+
+/// Returns a value whose clock counts one write for each entry of `writers`.
+fn register(value: char, writers: &[NodeId]) -> Register {
+    let mut clock = VectorClock::default();
+    for &node in writers {
+        clock.bump(ReplicaId {
+            node,
+            incarnation: 0,
+            epoch: 0,
+        });
+    }
+    DomPair {
+        clock,
+        value: SetUnion([value].into()),
+    }
+}
+
+fn merged(first: &Register, second: &Register, third: &Register) -> Register {
+    let mut state = first.clone();
+    state.merge(second);
+    state.merge(third);
+    state
+}
+
 #[test]
-fn dom_pair_brings_back_a_replaced_value() {
-    let [a, b] = [0, 1].map(|node| ReplicaId {
-        node: NodeId(node),
-        incarnation: 0,
-        epoch: 0,
-    });
-    let pair = |bumps: &[ReplicaId], value: char| {
-        let mut clock = VectorClock::default();
-        for replica in bumps {
-            clock.bump(*replica);
-        }
-        DomPair {
-            clock,
-            value: SetUnion([value].into()),
-        }
-    };
-    let x = pair(&[a], 'x');
-    let y = pair(&[b], 'y');
-    let z = pair(&[a, a], 'z');
-    let merged = |order: [&DomPair<VectorClock, SetUnion<char>>; 3]| {
-        let mut state = order[0].clone();
-        state.merge(order[1]);
-        state.merge(order[2]);
-        state
-    };
+fn dom_pair_keeps_a_replaced_value_in_one_merge_order() {
+    const A: NodeId = NodeId(0);
+    const B: NodeId = NodeId(1);
+    // z replaces x, and y is concurrent with both.
+    let x = register('x', &[A]);
+    let y = register('y', &[B]);
+    let z = register('z', &[A, A]);
 
-    let one = merged([&x, &y, &z]);
-    let other = merged([&x, &z, &y]);
+    let z_last = merged(&x, &y, &z);
+    let y_last = merged(&x, &z, &y);
 
-    assert_eq!(one.clock, other.clock);
-    assert_eq!(one.value.0, ['x', 'y', 'z'].into());
-    assert_eq!(other.value.0, ['y', 'z'].into());
+    assert_eq!(z_last.clock, y_last.clock);
+    assert_eq!(z_last.value, SetUnion(['x', 'y', 'z'].into()));
+    assert_eq!(y_last.value, SetUnion(['y', 'z'].into()));
     assert_eq!(check_laws(&[x, y, z]).unwrap_err().law, Law::Associativity);
 }

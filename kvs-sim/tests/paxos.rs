@@ -1,53 +1,22 @@
-//! Schedules for Multi-Paxos, most of which break an invariant if a rule is switched off.
+//! The safety rules of Multi-Paxos. Most tests play a schedule twice: with a rule, all invariants hold, and without it,
+//! one breaks.
+//!
+//! In the schedules, L1 is a proposer, A1 an acceptor, R1 a replica, P1 the proxy, and C1 a client.
 
-use kvs_process::process::NodeId;
-use kvs_process::status::{Ballot, EntryState, Term};
+mod progress;
+mod status;
+
+use kvs_sim::Replay;
 use kvs_sim::check::Violation;
 use kvs_sim::check::invariants::Invariants;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::{Replay, explore};
 
+use crate::helpers::{parse, run, violation_in};
 use crate::support::parse_schedule;
-
-#[test]
-fn a_server_with_all_roles_shows_its_ballot_timer_and_log() {
-    let text = "zoo paxos roles=together\nput x=1 expect ok\nrun 1s\nhold P2b\nput x=2\nrun 300ms\nexpect R2 x = 1";
-    let outcome = parse_schedule(text).expect("a schedule").run(&mut ());
-    assert_eq!(outcome.failure, None);
-    let mut replay = Replay::new(&outcome.recording, &mut ());
-    replay.advance_to(outcome.end, &outcome.recording, &mut ());
-
-    for server in 0..3 {
-        let status = replay
-            .sim()
-            .world()
-            .node(NodeId(server))
-            .status()
-            .snapshot()
-            .expect("it has a role");
-        assert_eq!(status.leads, server == 0, "server {server}");
-        assert_eq!(status.timer.is_some(), server != 0, "server {server}");
-        assert_eq!(
-            status.term,
-            Some(Term::Ballot(Ballot { num: 1, proposer_id: 1 })),
-            "server {server}"
-        );
-        let log: Vec<_> = status.log.iter().map(|entry| (entry.index, entry.state)).collect();
-        assert_eq!(
-            log,
-            [
-                (0, EntryState::Applied),
-                (1, EntryState::Applied),
-                (2, EntryState::Accepted)
-            ],
-            "server {server}"
-        );
-    }
-}
 
 /// Returns the first invariant that a schedule breaks.
 fn first_violation(text: &str) -> Option<Violation> {
-    first_violation_in(&parse_schedule(text).unwrap_or_else(|error| panic!("{error}\n{text}")))
+    first_violation_in(&parse(text))
 }
 
 fn first_violation_in(schedule: &Schedule) -> Option<Violation> {
@@ -69,6 +38,8 @@ fn first_violation_in(schedule: &Schedule) -> Option<Violation> {
 const VOTES_ACROSS_BALLOTS: &str = "
     run 100ms
     cut L1 | L2 L3
+
+    # A3 and A4 accept X, but their votes are held.
     hold P2b A3->L1
     hold P2b A4->L1
     cut L1 | A1 A2 A5
@@ -76,6 +47,8 @@ const VOTES_ACROSS_BALLOTS: &str = "
     run 100ms
     crash P1
     crash L1
+
+    # A3 and A5 accept Y from L2.
     cut L1 | A3
     drop next P1a L2->A3
     drop next P1a L2->A4
@@ -86,6 +59,8 @@ const VOTES_ACROSS_BALLOTS: &str = "
     hold P2b A5->L2
     fire CheckIAmLeader L2
     run 100ms
+
+    # L1 returns, and gets the old vote of A3 after two new ones.
     restart L1
     heal L1 | A1 A2
     hold P2a L1->A2
@@ -96,6 +71,8 @@ const VOTES_ACROSS_BALLOTS: &str = "
     run 70ms
     deliver P2b A3->L1
     run 100ms
+
+    # L2 returns.
     drop P2a L2->A1
     drop P2a L2->A1
     drop P2a L2->A2
@@ -113,15 +90,14 @@ const VOTES_ACROSS_BALLOTS: &str = "
 
 #[test]
 fn votes_count_only_in_their_own_ballot() {
-    let head = "zoo linearizable f=2 latency-min=10ms latency-max=10ms sync-latency=1ms i-am-leader-send=20s \
+    let store = "zoo linearizable f=2 latency-min=10ms latency-max=10ms sync-latency=1ms i-am-leader-send=20s \
                 i-am-leader-check=60s";
 
-    assert_eq!(first_violation(&format!("{head}\n{VOTES_ACROSS_BALLOTS}")), None);
-    let violation = first_violation(&format!("{head} votes-by-ballot=off\n{VOTES_ACROSS_BALLOTS}"));
-    assert_eq!(
-        violation.map(|violation| violation.name()),
-        Some("learned values are chosen")
-    );
+    let with_rule = first_violation(&format!("{store}\n{VOTES_ACROSS_BALLOTS}"));
+    let without_rule = first_violation(&format!("{store} votes-by-ballot=off\n{VOTES_ACROSS_BALLOTS}"));
+
+    assert_eq!(with_rule, None);
+    assert_eq!(without_rule.expect("a violation").name(), "learned values are chosen");
 }
 
 /// A2 accepts L1's proposal and then loses its disk, so L2 doesn't learn of the proposal.
@@ -141,94 +117,99 @@ fn acceptor_that_loses_its_disk_breaks_its_promise() {
              run 4s"
         )
     };
-    assert_eq!(first_violation(&text("crash A2")), None);
-    let violation = first_violation(&text("wipe A2")).map(|violation| violation.name());
+
+    let after_crash = first_violation(&text("crash A2"));
+    let after_wipe = first_violation(&text("wipe A2")).expect("a violation");
+
+    assert_eq!(after_crash, None);
     assert!(
-        matches!(violation, Some("monotonic promises" | "chosen values stay")),
-        "{violation:?}"
+        matches!(after_wipe.name(), "monotonic promises" | "chosen values stay"),
+        "{after_wipe}"
     );
 }
 
 /// A proposer that forgets its ballot number reuses it for a different command.
 #[test]
-fn reused_ballot_proposes_two_commands() {
-    let rest = "run 200ms
-                cut L1 | A2 A3
-                C1: put k=v
-                run 100ms
-                crash L1
-                crash P1
-                restart P1
-                heal
-                cut L1 | A1 L2 L3
-                restart L1
-                fire CheckIAmLeader L1
-                C2: put k=w
-                run 1s";
-    let head = "zoo linearizable latency-min=10ms latency-max=10ms i-am-leader-check=20s";
+fn proposer_that_forgets_its_ballot_proposes_two_commands_in_it() {
+    let statements = "run 200ms
+        cut L1 | A2 A3
+        C1: put k=v
+        run 100ms
+        crash L1
+        crash P1
+        restart P1
+        heal
+        cut L1 | A1 L2 L3
+        restart L1
+        fire CheckIAmLeader L1
+        C2: put k=w
+        run 1s";
+    let store = "zoo linearizable latency-min=10ms latency-max=10ms i-am-leader-check=20s";
 
-    assert_eq!(first_violation(&format!("{head}\n{rest}")), None);
-    let violation = first_violation(&format!("{head} ballot-journal=off\n{rest}"));
-    assert_eq!(
-        violation.map(|violation| violation.name()),
-        Some("one proposal per ballot")
-    );
+    let with_rule = first_violation(&format!("{store}\n{statements}"));
+    let without_rule = first_violation(&format!("{store} ballot-journal=off\n{statements}"));
+
+    assert_eq!(with_rule, None);
+    assert_eq!(without_rule.expect("a violation").name(), "one proposal per ballot");
 }
 
 /// A1 has accepted v in slot 1 at L1's ballot. At L2's higher ballot, A2 and A3 have chosen w. L3 then learns of both,
 /// from A1 and A2.
 #[test]
 fn new_leader_adopts_the_command_with_the_highest_ballot() {
-    let rest = "run 300ms
-                cut L1 | A2 A3
-                C1: put k=v
-                run 200ms
-                crash L1
-                crash P1
-                cut A1 | L2 L3
-                fire CheckIAmLeader L2
-                fire CheckIAmLeader L2
-                run 500ms
-                restart P1
-                C2: put k=w
-                run 3s
-                crash L2
-                heal
-                cut L3 | A3
-                fire CheckIAmLeader L3
-                fire CheckIAmLeader L3
-                run 3s";
-    let head = "zoo linearizable latency-min=10ms latency-max=10ms batch=1 i-am-leader-check=20s";
+    let statements = "run 300ms
+        cut L1 | A2 A3
+        C1: put k=v
+        run 200ms
+        crash L1
+        crash P1
+        cut A1 | L2 L3
+        fire CheckIAmLeader L2
+        fire CheckIAmLeader L2
+        run 500ms
+        restart P1
+        C2: put k=w
+        run 3s
+        crash L2
+        heal
+        cut L3 | A3
+        fire CheckIAmLeader L3
+        fire CheckIAmLeader L3
+        run 3s";
+    let store = "zoo linearizable latency-min=10ms latency-max=10ms batch=1 i-am-leader-check=20s";
 
-    assert_eq!(first_violation(&format!("{head}\n{rest}")), None);
-    let violation = first_violation(&format!("{head} adopts=any\n{rest}"));
-    assert_eq!(violation.map(|violation| violation.name()), Some("chosen values stay"));
+    let with_rule = first_violation(&format!("{store}\n{statements}"));
+    let without_rule = first_violation(&format!("{store} adopts=any\n{statements}"));
+
+    assert_eq!(with_rule, None);
+    assert_eq!(without_rule.expect("a violation").name(), "chosen values stay");
 }
 
 /// L1, L2 and L3 know nothing of each other, so their ballots are 1.1, 1.2 and 1.3. One acceptor has accepted v at 1.1.
 /// The other two have chosen a no-op at 1.2. L3 learns of both, in either order.
 #[test]
 fn ballots_with_equal_numbers_are_ordered_by_their_proposers() {
-    for (old, new, other) in [("A1", "A3", "A2"), ("A3", "A1", "A2")] {
+    for (accepts_v, accepts_no_op) in [("A1", "A3"), ("A3", "A1")] {
         let text = format!(
             "zoo linearizable latency-min=10ms latency-max=10ms i-am-leader-check=20s
              cut L1 | L2 L3
              cut L2 | L3
              run 300ms
-             cut L1 | {new} {other}
+             cut L1 | {accepts_no_op} A2
              C1: put k=v
              run 100ms
              crash L1
              crash P1
-             cut L2 | {old}
+             cut L2 | {accepts_v}
              fire CheckIAmLeader L2
              run 300ms
              crash L2
-             cut L3 | {other}
+             cut L3 | A2
              fire CheckIAmLeader L3
              run 300ms
              expect mark \"wins the election\" L3"
         );
+
         assert_eq!(first_violation(&text), None, "{text}");
     }
 }
@@ -236,59 +217,30 @@ fn ballots_with_equal_numbers_are_ordered_by_their_proposers() {
 /// L1 holds a lease and is cut off. If leases don't bind acceptors, they follow L2, which writes a new value.
 #[test]
 fn deposed_leader_answers_if_acceptors_ignore_leases() {
-    let rest = "run 600ms
-                C1: put k=1 expect ok
-                run 100ms
-                cut L1 A1 R1 | L2 L3 A2 A3 R2 R3
-                fire CheckIAmLeader L2
-                fire CheckIAmLeader L2
-                run 200ms
-                cut P1 | L1
-                C1: put k=2
-                run 4s
-                heal P1 | L1
-                cut P1 | L2 L3
-                C2: get k
-                run 4s";
-    let head = "zoo linearizable reads=lease lease=20s latency-min=20ms latency-max=20ms";
-    let broken_in = |head: &str| {
-        let schedule = parse_schedule(&format!("{head}\n{rest}")).unwrap_or_else(|error| panic!("{error}"));
-        let run = schedule.run(&mut ());
-        assert_eq!(run.failure, None);
-        explore::first_violation(&run.recording, run.end, true).map(|found| found.violation.name())
-    };
+    let statements = "run 600ms
+        C1: put k=1 expect ok
+        run 100ms
+        cut L1 A1 R1 | L2 L3 A2 A3 R2 R3
+        fire CheckIAmLeader L2
+        fire CheckIAmLeader L2
+        run 200ms
+        cut P1 | L1
+        C1: put k=2
+        run 4s
+        heal P1 | L1
+        cut P1 | L2 L3
+        C2: get k
+        run 4s";
+    let store = "zoo linearizable reads=lease lease=20s latency-min=20ms latency-max=20ms";
 
-    assert_eq!(broken_in(head), None);
-    assert_eq!(broken_in(&format!("{head} leases-bind=off")), Some("ballot lease"));
+    let with_rule = violation_in(&run(&format!("{store}\n{statements}")));
+    let without_rule = violation_in(&run(&format!("{store} leases-bind=off\n{statements}")));
+
+    assert_eq!(with_rule, None);
+    assert_eq!(without_rule.expect("a violation").name(), "ballot lease");
 }
 
-/// A2 has heard nothing of the leader's ballot, and no write comes that would tell it.
-#[test]
-fn an_acceptor_that_missed_the_election_confirms_reads() {
-    for reads in ["read-index", "lease"] {
-        let faults = "isolate A2\nrun 2s\nheal\ncrash A1\nrun 10s";
-        let text = format!("zoo linearizable reads={reads}\n{faults}\nget k expect none");
-        assert_eq!(first_violation(&text), None, "{reads}");
-    }
-}
-
-/// L1 has crashed and L3 leads. L2, which only the proxy can reach, still names L1 as the leader.
-#[test]
-fn proxy_finds_the_leader_despite_a_stale_hint() {
-    let text = "zoo linearizable latency-min=10ms latency-max=10ms
-                run 300ms
-                C1: put a=1 expect ok
-                crash L1
-                cut L2 | L1 L3 A1 A2 A3 R1 R2 R3
-                run 5s
-                C1: put k=v
-                run 8s
-                expect C1 ok
-                C1: put k=w expect ok";
-    assert_eq!(first_violation(text), None);
-}
-
-/// The known runs must also pass with all invariants checked, unless they switch off a rule or lose a disk.
+/// These schedule files are about Paxos. If one shows a failure, its last part has the fix.
 #[test]
 fn known_runs_with_all_rules_break_no_invariant() {
     let names = [
@@ -306,7 +258,7 @@ fn known_runs_with_all_rules_break_no_invariant() {
     let texts = crate::known::schedules();
     for name in names {
         let schedule = parse_schedule(&texts[name]).unwrap_or_else(|error| panic!("{name}: {error}"));
-        let whole = schedule.parts().last().expect("one with the fix, or the only one");
-        assert_eq!(first_violation_in(whole), None, "{name}");
+        let with_all_rules = schedule.parts().last().expect("one with the fix, or the only one");
+        assert_eq!(first_violation_in(with_all_rules), None, "{name}");
     }
 }

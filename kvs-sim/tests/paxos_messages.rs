@@ -1,95 +1,160 @@
-//! Multi-Paxos: the number of messages per operation.
+//! Multi-Paxos: the number of messages per operation. `P2a` asks an acceptor to accept a command, and `P2b` is its
+//! vote.
+
+use std::collections::BTreeMap;
 
 use kvs_sim::schedule::message_kinds;
 
 use crate::helpers::{parse, sent_messages};
 
-/// Returns how many messages of each kind the lines `rest` cause, without the periodic ones.
-fn cost(head: &str, rest: &str) -> Vec<(&'static str, u32)> {
-    let head = format!("{head}\nrun 600ms\nC1: put a=1 expect ok\nrun 600ms\n");
-    let before = sent_messages(&head);
-    let after = sent_messages(&format!("{head}{rest}\nrun 600ms\n"));
+const STEADY: &str = "zoo linearizable clients=3 latency-min=10ms latency-max=10ms sync-latency=1ms";
+
+/// Returns how many messages of each kind the statements cause, without the periodic ones.
+fn cost(options: &str, statements: &str) -> Vec<(&'static str, u32)> {
+    let warm_up = format!(
+        "{STEADY} {options}
+         run 600ms
+         C1: put a=1 expect ok
+         run 600ms\n"
+    );
+    let before = sent_messages(&warm_up);
+    let after = sent_messages(&format!("{warm_up}{statements}\nrun 600ms\n"));
 
     let periodic = ["IAmLeader", "Applied", "Lease", "LeaseGrant", "Truncate"];
-    let costs = message_kinds(&parse(&head).config)
+    let costs = message_kinds(&parse(&warm_up).config)
         .into_iter()
         .filter(|kind| !periodic.contains(&kind.name))
         .map(|kind| (kind.name, after[kind.name] - before[kind.name]));
     costs.filter(|(_, count)| *count > 0).collect()
 }
 
-const STEADY: &str = "zoo linearizable clients=3 latency-min=10ms latency-max=10ms sync-latency=1ms";
+const THROUGH_THE_LOG: [(&str, u32); 6] = [
+    ("Request", 1),
+    ("Response", 4),
+    ("Propose", 1),
+    ("P2a", 3),
+    ("P2b", 3),
+    ("Decide", 3),
+];
 
 #[test]
-fn with_a_stable_leader_an_operation_takes_one_round_trip() {
-    let write = [
-        ("Request", 1),
-        ("Response", 4),
-        ("Propose", 1),
-        ("P2a", 3),
-        ("P2b", 3),
-        ("Decide", 3),
-    ];
-    assert_eq!(cost(STEADY, "C1: put b=2 expect ok"), write);
-    assert_eq!(cost(STEADY, "C1: get a expect 1"), write);
+fn write_takes_one_round_trip_to_the_acceptors() {
+    let sent = cost("", "C1: put b=2 expect ok");
 
-    let of_five = [
-        ("Request", 1),
-        ("Response", 4),
-        ("Propose", 1),
-        ("P2a", 5),
-        ("P2b", 5),
-        ("Decide", 3),
-    ];
-    assert_eq!(cost(&format!("{STEADY} f=2"), "C1: put b=2 expect ok"), of_five);
+    assert_eq!(sent, THROUGH_THE_LOG);
 }
 
 #[test]
-fn reads_outside_the_log_need_fewer_messages() {
-    let read = |mode: &str| cost(&format!("{STEADY} reads={mode}"), "C1: get a expect 1");
-    let asked = [("ReadIndex", 3), ("ReadIndexReply", 3)];
-    let read_at = [("ReadAt", 1)];
-    let ends = [("Request", 1), ("Response", 2)];
-    let by_leader = [("Propose", 1)];
+fn read_through_the_log_costs_as_much_as_a_write() {
+    let sent = cost("", "C1: get a expect 1");
 
-    assert_eq!(read("read-index"), [&ends[..], &by_leader, &asked, &read_at].concat());
-    assert_eq!(read("lease"), [&ends[..], &by_leader, &read_at].concat());
-    assert_eq!(read("local"), [&ends[..], &read_at].concat());
+    assert_eq!(sent, THROUGH_THE_LOG);
 }
 
-/// C1 asks the leader, and C2 a follower. The leader's own vote is a message, because it waits for the disk.
 #[test]
-fn roles_of_one_server_need_no_messages() {
-    let together = format!("{STEADY} roles=together");
-    let ends = [("Request", 1), ("Response", 1)];
-    let round = [("P2a", 2), ("P2b", 3), ("Decide", 2)];
-    assert_eq!(cost(&together, "C1: put b=2 expect ok"), [&ends[..], &round].concat());
-    assert_eq!(
-        cost(&together, "C2: put b=2 expect ok"),
-        [&ends[..], &[("Propose", 1)], &round].concat()
-    );
+fn write_goes_to_five_acceptors_if_two_may_fail() {
+    let sent = cost("f=2", "C1: put b=2 expect ok");
 
-    let leased = format!("{together} reads=lease");
-    assert_eq!(cost(&leased, "C1: get a expect 1"), ends);
     assert_eq!(
-        cost(&leased, "C2: get a expect 1"),
-        [&ends[..], &[("Propose", 1), ("ReadAt", 1)]].concat()
+        sent,
+        [
+            ("Request", 1),
+            ("Response", 4),
+            ("Propose", 1),
+            ("P2a", 5),
+            ("P2b", 5),
+            ("Decide", 3)
+        ]
     );
+}
+
+#[test]
+fn read_with_a_read_index_needs_no_slot() {
+    let sent = cost("reads=read-index", "C1: get a expect 1");
+
+    assert_eq!(
+        sent,
+        [
+            ("Request", 1),
+            ("Response", 2),
+            ("Propose", 1),
+            ("ReadIndex", 3),
+            ("ReadIndexReply", 3),
+            ("ReadAt", 1)
+        ]
+    );
+}
+
+#[test]
+fn read_with_a_lease_skips_the_acceptors() {
+    let sent = cost("reads=lease", "C1: get a expect 1");
+
+    assert_eq!(sent, [("Request", 1), ("Response", 2), ("Propose", 1), ("ReadAt", 1)]);
+}
+
+#[test]
+fn local_read_skips_the_leader() {
+    let sent = cost("reads=local", "C1: get a expect 1");
+
+    assert_eq!(sent, [("Request", 1), ("Response", 2), ("ReadAt", 1)]);
+}
+
+// With `roles=together`, each server has all roles. C1 talks to the leader, and C2 to a follower.
+
+/// The leader's own vote is a message, because it waits for the disk.
+#[test]
+fn leader_with_all_roles_sends_itself_only_its_vote() {
+    let sent = cost("roles=together", "C1: put b=2 expect ok");
+
+    assert_eq!(
+        sent,
+        [("Request", 1), ("Response", 1), ("P2a", 2), ("P2b", 3), ("Decide", 2)]
+    );
+}
+
+#[test]
+fn follower_forwards_a_write_with_one_more_message() {
+    let sent = cost("roles=together", "C2: put b=2 expect ok");
+
+    assert_eq!(
+        sent,
+        [
+            ("Request", 1),
+            ("Response", 1),
+            ("Propose", 1),
+            ("P2a", 2),
+            ("P2b", 3),
+            ("Decide", 2)
+        ]
+    );
+}
+
+#[test]
+fn leader_with_a_lease_answers_a_read_alone() {
+    let sent = cost("roles=together reads=lease", "C1: get a expect 1");
+
+    assert_eq!(sent, [("Request", 1), ("Response", 1)]);
+}
+
+#[test]
+fn follower_asks_only_the_leaseholder_before_a_read() {
+    let sent = cost("roles=together reads=lease", "C2: get a expect 1");
+
+    assert_eq!(sent, [("Request", 1), ("Response", 1), ("Propose", 1), ("ReadAt", 1)]);
+}
+
+fn slots_for_three_concurrent_puts(options: &str) -> u32 {
+    const DECIDES_PER_SLOT: u32 = 3;
+    let puts = "C1: put x=1
+                C2: put y=1
+                C3: put z=1";
+    let sent = BTreeMap::from_iter(cost(options, puts));
+    sent["Decide"] / DECIDES_PER_SLOT
 }
 
 #[test]
 fn requests_share_a_slot_only_if_they_wait_and_fit_in_a_batch() {
-    const DECIDES_PER_SLOT: u32 = 3;
-    let three = "C1: put x=1\nC2: put y=1\nC3: put z=1";
-    let slots = |options: &str| {
-        let costs = cost(&format!("{STEADY} {options}"), three);
-        costs
-            .iter()
-            .find(|(kind, _)| *kind == "Decide")
-            .map(|(_, count)| count / DECIDES_PER_SLOT)
-    };
-
-    assert_eq!(slots("window=1 batch=4"), Some(2));
-    assert_eq!(slots("window=1 batch=1"), Some(3));
-    assert_eq!(slots("window=4 batch=4"), Some(3));
+    assert_eq!(slots_for_three_concurrent_puts("window=1 batch=4"), 2);
+    assert_eq!(slots_for_three_concurrent_puts("window=1 batch=1"), 3);
+    assert_eq!(slots_for_three_concurrent_puts("window=4 batch=4"), 3);
 }

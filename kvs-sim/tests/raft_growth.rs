@@ -1,4 +1,4 @@
-//! Raft with much data: snapshots become rare, and a follower that lags gets log entries instead of all data.
+//! How Raft's use of snapshots depends on the amount of data.
 
 use std::fmt::Write;
 
@@ -31,7 +31,7 @@ impl Observer for Snapshots {
     }
 }
 
-fn run(text: &str) -> Snapshots {
+fn count_snapshots(text: &str) -> Snapshots {
     let schedule = parse_schedule(text).unwrap_or_else(|error| panic!("{error}"));
     let mut snapshots = Snapshots::default();
     assert_eq!(schedule.run(&mut snapshots).failure, None);
@@ -49,12 +49,17 @@ fn puts(value: &str) -> String {
 /// Returns a schedule that starts a cluster and fills it with this value.
 fn filled_with(value: &str) -> String {
     let store = format!("zoo raft snapshot-every={SNAPSHOT_EVERY} latency-min=1ms latency-max=1ms");
-    format!("{store}\nrun 2s\n{}settle\n", puts(value))
+    format!(
+        "{store}
+         run 2s
+         {}settle\n",
+        puts(value)
+    )
 }
 
 #[test]
 fn little_data_makes_snapshots_frequent() {
-    let Snapshots { taken, .. } = run(&filled_with("1"));
+    let Snapshots { taken, .. } = count_snapshots(&filled_with("1"));
 
     // A snapshot replaces at least `SNAPSHOT_EVERY` entries. The bound allows for one more.
     let taken_min = SERVERS * KEYS / (SNAPSHOT_EVERY + 1);
@@ -65,9 +70,9 @@ fn little_data_makes_snapshots_frequent() {
 fn much_data_makes_snapshots_rare() {
     const PER_SERVER_MAX: u32 = 3;
     let full = filled_with(&"x".repeat(LONG_VALUE_BYTES));
-    let before = run(&full);
+    let before = count_snapshots(&full);
 
-    let after = run(&format!("{full}{}settle\n", puts("1")));
+    let after = count_snapshots(&format!("{full}{}settle\n", puts("1")));
 
     let taken = after.taken - before.taken;
     assert!(taken <= SERVERS * PER_SERVER_MAX, "too many snapshots: {taken}");
@@ -75,17 +80,20 @@ fn much_data_makes_snapshots_rare() {
 
 #[test]
 fn with_much_data_a_lagging_follower_catches_up_without_a_snapshot() {
-    let long = "x".repeat(LONG_VALUE_BYTES);
-    let full = filled_with(&long);
-    let before = run(&full);
-    let missed = puts(&long).repeat(2);
+    let full = filled_with(&"x".repeat(LONG_VALUE_BYTES));
+    let before = count_snapshots(&full);
+    let new_value = "y".repeat(LONG_VALUE_BYTES);
+    let missed = puts(&new_value).repeat(2);
     let last = KEYS - 1;
 
-    let after = run(&format!(
-        "{full}isolate S3\n{missed}heal\nrun 5s\nexpect S3 k{last} = {long}\n"
+    let after = count_snapshots(&format!(
+        "{full}isolate S3
+         {missed}heal
+         run 5s
+         expect S3 k{last} = {new_value}\n"
     ));
 
     // The others replace the entries that S3 lacks with a snapshot, but keep them in memory.
     assert!(after.taken > before.taken, "no new snapshot: {before:?}, {after:?}");
-    assert_eq!(after.sent, before.sent);
+    assert_eq!(after.sent, before.sent, "the follower S3 was sent a snapshot");
 }

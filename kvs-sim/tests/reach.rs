@@ -1,10 +1,16 @@
-//! Checks that tests can reach each limit and each mark of the protocols.
+//! Scans the source code of the protocols for behavior that no test can reach.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Returns every source file of a crate, with its path relative to `src` and its text.
-fn sources(name: &str) -> Vec<(PathBuf, String)> {
+struct Source {
+    /// Relative to `src`.
+    path: PathBuf,
+    text: String,
+}
+
+/// Returns every source file of a crate.
+fn sources(name: &str) -> Vec<Source> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(name).join("src");
     let mut folders = vec![root.clone()];
     let mut files = Vec::new();
@@ -15,7 +21,8 @@ fn sources(name: &str) -> Vec<(PathBuf, String)> {
                 folders.push(path);
             } else if path.extension().is_some_and(|ending| ending == "rs") {
                 let text = fs::read_to_string(&path).expect("text");
-                files.push((path.strip_prefix(&root).expect("below src").to_owned(), text));
+                let path = path.strip_prefix(&root).expect("below src").to_owned();
+                files.push(Source { path, text });
             }
         }
     }
@@ -37,36 +44,45 @@ fn unsigned_constant(line: &str) -> Option<(&str, u32)> {
     Some((name, number.trim_end_matches(';').parse().ok()?))
 }
 
+/// Returns the names of the constants in a file that are too large for a simulation to reach.
+fn large_limits(source: &Source) -> Vec<&str> {
+    const LARGE: u32 = 16;
+    /// These don't limit anything that fills up during a run.
+    const EXEMPT: [&str; 2] = ["JITTER_STEPS", "FANOUT_MAX"];
+    code(&source.text)
+        .filter_map(unsigned_constant)
+        .filter(|(name, value)| *value >= LARGE && !EXEMPT.contains(name))
+        .map(|(name, _)| name)
+        .collect()
+}
+
+/// Whether `user` passes a constant of `owner` to `Limits::records`. A sibling file counts, unless it has its own
+/// constant of this name.
+fn passes_to_limits(user: &Source, owner: &Source, name: &str) -> bool {
+    let is_sibling = user.path.parent() == owner.path.parent();
+    let has_its_own = || user.text.contains(&format!("const {name}:"));
+    let sees_constant = user.path == owner.path || (is_sibling && !has_its_own());
+    sees_constant && user.text.contains(&format!("records({name})"))
+}
+
+fn is_protocol(source: &Source) -> bool {
+    let folders = ["consensus", "gossip", "sharding", "server/direct", "stores"];
+    folders.iter().any(|folder| source.path.starts_with(folder))
+}
+
 /// Simulations are too short to fill a journal or a message with dozens of records. So each such limit goes through
 /// `Limits`, with which tests make it small.
 #[test]
 fn limits_of_protocols_can_be_made_small() {
-    /// These don't limit anything that fills up during a run.
-    const OTHERS: [&str; 2] = ["JITTER_STEPS", "FANOUT_MAX"];
-    const LARGE_LIMIT: u32 = 16;
-    let folders = ["consensus", "gossip", "sharding", "server/direct", "stores"];
+    let files = sources("kvs-core");
 
     let mut limits = 0;
-    let files = sources("kvs-core");
-    for (path, text) in files
-        .iter()
-        .filter(|(path, _)| folders.iter().any(|folder| path.starts_with(folder)))
-    {
-        for line in code(text) {
-            if let Some((name, LARGE_LIMIT..)) = unsigned_constant(line)
-                && !OTHERS.contains(&name)
-            {
-                // A use in a sibling file counts, unless that file has its own constant of this name.
-                let mut users = files.iter().filter(|(other, text)| {
-                    other == path || (other.parent() == path.parent() && !text.contains(&format!("const {name}:")))
-                });
-                assert!(
-                    users.any(|(_, text)| text.contains(&format!("records({name})"))),
-                    "{}: {name} is out of reach of tests",
-                    path.display()
-                );
-                limits += 1;
-            }
+    for owner in files.iter().filter(|source| is_protocol(source)) {
+        for name in large_limits(owner) {
+            let is_adjustable = files.iter().any(|user| passes_to_limits(user, owner, name));
+
+            assert!(is_adjustable, "{}: tests can't lower {name}", owner.path.display());
+            limits += 1;
         }
     }
     assert!(limits >= 7, "only {limits} limits are found");
@@ -83,38 +99,46 @@ fn read_all(folder: &Path) -> String {
         .collect::<String>()
 }
 
-#[test]
-fn every_mark_occurs_in_a_test_or_scene() {
+/// Returns the text of the tests, and of the schedules that the book plays.
+fn tests_and_scenes() -> String {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let tests_and_scenes = [
+    [
         "tests",
         "tests/commands",
         "tests/primary_backup",
+        "tests/paxos",
+        "tests/rabia",
+        "tests/gossip",
         "tests/random_runs",
         "tests/cases",
         "tests/schedules",
         "../book/src/scenes",
     ]
     .map(|folder| read_all(&root.join(folder)))
-    .concat();
+    .concat()
+}
+
+/// Parses a line such as `const EXAMPLE: Mark = Mark("does something");` into its name and its words.
+fn mark_constant(line: &str) -> Option<(&str, &str)> {
+    let (declaration, value) = line.split_once(": Mark = Mark(")?;
+    let name = declaration.rsplit(' ').next().expect("a name");
+    let words = value.split('"').nth(1).expect("a string literal");
+    Some((name, words))
+}
+
+/// A mark is a note with which a node explains what it does.
+#[test]
+fn every_mark_occurs_in_a_test_or_scene() {
+    let tests = tests_and_scenes();
 
     let mut marks = 0;
-    for (path, text) in [sources("kvs-process"), sources("kvs-core")].concat() {
-        for line in text.lines().filter(|line| line.contains(": Mark = Mark(")) {
-            let name = line
-                .split(':')
-                .next()
-                .and_then(|start| start.rsplit(' ').next())
-                .expect("a name");
-            let words = line.split('"').nth(1).expect("its words");
-            assert!(
-                // The tests of explanations reach the marks of rules.
-                text.contains(&format!(".marked({name})"))
-                    || tests_and_scenes.contains(name)
-                    || tests_and_scenes.contains(words),
-                "{}: no test or scene mentions {name}",
-                path.display()
-            );
+    for Source { path, text } in ["kvs-process", "kvs-core"].into_iter().flat_map(sources) {
+        for (name, words) in text.lines().filter_map(mark_constant) {
+            // The tests of explanations reach the marks of safety rules.
+            let belongs_to_a_rule = text.contains(&format!(".marked({name})"));
+            let is_tested = belongs_to_a_rule || tests.contains(name) || tests.contains(words);
+
+            assert!(is_tested, "{}: no test or scene mentions {name}", path.display());
             marks += 1;
         }
     }

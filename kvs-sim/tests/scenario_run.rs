@@ -1,25 +1,26 @@
-//! Runs one fault scenario on several stores: all of them get the same requests and faults, and the measurements are
-//! correct.
+//! `ScenarioInputs` gives every store the same requests and faults. Faults hit *sites*, to which the servers of each
+//! role and the clients are assigned round-robin.
 
-use std::collections::BTreeSet;
+mod measurements;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::{Span, Time};
-use kvs_sim::explore::{FaultScenario, Measurements, ScenarioInputs};
+use kvs_sim::explore::{FaultScenario, ScenarioInputs};
 use kvs_sim::world::Observer;
 use kvs_sim::{History, Input, Recording, Replay};
 use proptest::prelude::*;
 
-use crate::support::{catalog, parse_schedule};
+use crate::support::catalog;
 
 fn config(name: &str) -> ClusterConfig {
     catalog().find(name).expect("a store").config()
 }
 
-fn horizon() -> Time {
+fn end_of_scenario() -> Time {
     Time::ZERO + ScenarioInputs::LENGTH
 }
 
@@ -30,217 +31,200 @@ fn replay_until(recording: &Recording, until: Time, observer: &mut impl Observer
     replay
 }
 
-/// Runs a schedule. Returns its recording and its end.
-fn run_schedule(text: &str) -> (Recording, Time) {
-    let schedule = parse_schedule(text).expect("a schedule");
-    let outcome = kvs_sim::check::play(&schedule, &mut ());
-    assert_eq!(outcome.failure.map(|failure| failure.to_string()), None);
-    (outcome.recording, outcome.end)
-}
-
 /// Returns the errors for inputs that were refused, such as a fault that a configuration can't have.
 fn refusals(recording: &Recording) -> Vec<String> {
-    let mut lived = Recording::new(recording.config.clone(), recording.seed);
-    let mut replay = Replay::new(&lived, &mut ());
+    let mut copy = Recording::new(recording.config.clone(), recording.seed);
+    let mut replay = Replay::new(&copy, &mut ());
     let mut refused = Vec::new();
     for (at, input) in recording.inputs() {
-        replay.advance_to_moment(*at, &lived, &mut ());
-        if let Err(error) = replay.act(&mut lived, input.clone(), &mut ()) {
+        replay.advance_to_moment(*at, &copy, &mut ());
+        if let Err(error) = replay.act(&mut copy, input.clone(), &mut ()) {
             refused.push(format!("{input:?}: {error}"));
         }
     }
     refused
 }
 
-/// Returns the time, the index of the client, and the operation of each request.
-fn asked(recording: &Recording) -> Vec<(Time, u32, KVSOperation)> {
-    let servers = recording.config.servers;
+#[derive(Debug, PartialEq)]
+struct Request {
+    time: Time,
+    /// Counted from the first client, whose ID differs between stores.
+    client: usize,
+    op: KVSOperation,
+}
+
+fn requests(recording: &Recording) -> Vec<Request> {
+    let servers = recording.config.server_ids().len();
     let calls = recording.inputs().iter().filter_map(|(at, input)| match input {
-        Input::Call { client, call } => Some((at.time, client.0 - servers, call.op.clone())),
+        Input::Call { client, call } => Some(Request {
+            time: at.time,
+            client: client.index() - servers,
+            op: call.op.clone(),
+        }),
         _ => None,
     });
     calls.collect()
 }
 
+const SEED: u64 = 7;
+
+#[test]
+fn requests_are_spread_over_all_clients() {
+    for scenario in FaultScenario::ALL {
+        let recording = ScenarioInputs::new(scenario, SEED).recording(&config("local"));
+
+        let clients: BTreeSet<_> = requests(&recording).iter().map(|request| request.client).collect();
+        assert_eq!(clients.len(), ScenarioInputs::CLIENTS as usize, "{scenario:?}");
+    }
+}
+
 #[test]
 fn all_stores_get_the_same_requests_at_the_same_times() {
     for scenario in FaultScenario::ALL {
-        let run = ScenarioInputs::new(scenario, 7);
-        let expected = asked(&run.recording(&config("local")));
-        assert_eq!(expected.len(), run.requests());
-        let clients: BTreeSet<_> = expected.iter().map(|(_, client, _)| client).collect();
-        assert_eq!(clients.len(), ScenarioInputs::CLIENTS as usize);
+        let inputs = ScenarioInputs::new(scenario, SEED);
+        let expected = requests(&inputs.recording(&config("local")));
+        assert_eq!(expected.len(), inputs.requests(), "{scenario:?}");
 
         for store in catalog().stores() {
-            let recording = run.recording(&store.config());
-            assert_eq!(asked(&recording), expected, "{} under {}", store.name, scenario.title());
-            let mut history = History::default();
-            replay_until(&recording, horizon() + Span::from_secs(600), &mut history);
-            // In the end, every request has started, in the order of its client's requests.
-            assert_eq!(
-                history.operations().len(),
-                expected.len(),
-                "{} under {}",
-                store.name,
-                scenario.title()
-            );
+            let recording = inputs.recording(&store.config());
+
+            assert_eq!(requests(&recording), expected, "{} under {scenario:?}", store.name);
         }
     }
 }
 
 #[test]
-fn every_fault_can_be_applied_and_ends() {
-    for (seed, scenario) in (0..).zip(FaultScenario::ALL) {
-        let run = ScenarioInputs::new(scenario, seed);
+fn clients_eventually_begin_every_request() {
+    let much_later = end_of_scenario() + Span::from_secs(600);
+    for scenario in FaultScenario::ALL {
+        let inputs = ScenarioInputs::new(scenario, SEED);
         for store in catalog().stores() {
-            let recording = run.recording(&store.config());
-            assert_eq!(
-                refusals(&recording),
-                Vec::<String>::new(),
-                "{} with seed {seed}",
-                store.name
-            );
+            let mut history = History::default();
 
-            let replay = replay_until(&recording, horizon(), &mut ());
-            let world = replay.sim().world();
-            assert_eq!(world.cuts().count(), 0, "{} with seed {seed}", store.name);
-            let is_well = |server: NodeId| world.is_up(server) && !world.is_paused(server);
-            assert!(
-                recording.config.server_ids().all(is_well),
-                "{} with seed {seed}",
-                store.name
-            );
+            replay_until(&inputs.recording(&store.config()), much_later, &mut history);
+
+            let begun = history.operations().len();
+            assert_eq!(begun, inputs.requests(), "{} under {scenario:?}", store.name);
         }
     }
+}
+
+/// Returns a recording of each scenario on each store, by the name of that case.
+fn all_recordings() -> BTreeMap<String, Recording> {
+    let mut recordings = BTreeMap::new();
+    for (seed, scenario) in (0..).zip(FaultScenario::ALL) {
+        let inputs = ScenarioInputs::new(scenario, seed);
+        for store in catalog().stores() {
+            let case = format!("{} under {scenario:?}", store.name);
+            recordings.insert(case, inputs.recording(&store.config()));
+        }
+    }
+    recordings
+}
+
+#[test]
+fn no_store_refuses_an_input() {
+    for (case, recording) in all_recordings() {
+        let refused = refusals(&recording);
+
+        assert!(refused.is_empty(), "{case}: {refused:?}");
+    }
+}
+
+#[test]
+fn all_faults_are_repaired_by_the_end() {
+    for (case, recording) in all_recordings() {
+        let replay = replay_until(&recording, end_of_scenario(), &mut ());
+
+        let world = replay.sim().world();
+        assert_eq!(world.cuts().count(), 0, "{case}");
+        for server in recording.config.server_ids() {
+            assert!(world.is_up(server), "{case}: {server:?} is down");
+            assert!(!world.is_paused(server), "{case}: {server:?} is paused");
+        }
+    }
+}
+
+/// Whether a link such as "R1->R2" is cut.
+fn is_cut(replay: &Replay, config: &ClusterConfig, link: &str) -> bool {
+    let names = Names::new(config);
+    let (from, to) = link.split_once("->").expect(link);
+    let world = replay.sim().world();
+    world.is_cut(names.node(from).expect(from), names.node(to).expect(to))
+}
+
+fn partition_of_the_second_site() -> ScenarioInputs {
+    let spares_the_other_sites = |inputs: &ScenarioInputs| {
+        let recording = inputs.recording(&config("replicated"));
+        let replay = replay_until(&recording, ScenarioInputs::FAULTS_FROM, &mut ());
+        !is_cut(&replay, &recording.config, "R1->R3")
+    };
+    (0..20)
+        .map(|seed| ScenarioInputs::new(FaultScenario::Cut, seed))
+        .find(spares_the_other_sites)
+        .expect("some seed cuts the second site off")
 }
 
 #[test]
 fn partition_isolates_a_site_with_its_servers_and_client() {
-    let cuts_off_second_site = |run: &ScenarioInputs| {
-        let recording = run.recording(&config("replicated"));
-        let replay = replay_until(&recording, ScenarioInputs::FAULTS_FROM, &mut ());
-        !replay.sim().world().is_cut(NodeId(0), NodeId(2))
-    };
-    let mut runs = (0..20).map(|seed| ScenarioInputs::new(FaultScenario::Cut, seed));
-    let run = runs
-        .find(cuts_off_second_site)
-        .expect("some seed cuts the second site off");
-
-    for (name, apart, together) in [
-        (
-            "replicated",
-            [("R2", "R1"), ("C2", "R3"), ("C1", "R2")],
-            [("R1", "R3"), ("C2", "R2")],
-        ),
-        (
-            "linearizable",
-            [("A2", "A1"), ("R2", "L1"), ("C2", "P1")],
-            [("A1", "R3"), ("A2", "R2")],
-        ),
-        (
-            "primary-backup",
-            [("S2", "S1"), ("S2", "VS"), ("C2", "S1")],
-            [("S1", "VS"), ("C2", "S2")],
-        ),
-        (
-            "local",
-            [("C2", "S1"), ("S1", "C2"), ("C2", "C1")],
-            [("C1", "S1"), ("C3", "S1")],
-        ),
+    let inputs = partition_of_the_second_site();
+    for (store, cut, intact) in [
+        ("replicated", ["R2->R1", "C2->R3", "C1->R2"], ["R1->R3", "C2->R2"]),
+        ("linearizable", ["A2->A1", "R2->L1", "C2->P1"], ["A1->R3", "A2->R2"]),
+        ("primary-backup", ["S2->S1", "S2->VS", "C2->S1"], ["S1->VS", "C2->S2"]),
+        ("local", ["C2->S1", "S1->C2", "C2->C1"], ["C1->S1", "C3->S1"]),
     ] {
-        let recording = run.recording(&config(name));
-        let names = Names::new(&recording.config);
-        let node = |name: &str| names.node(name).unwrap_or_else(|| panic!("{name} is there"));
-        let replay = replay_until(&recording, ScenarioInputs::FAULTS_FROM + Span::from_ms(1), &mut ());
-        let is_cut = |(from, to): &(&str, &str)| replay.sim().world().is_cut(node(from), node(to));
+        let recording = inputs.recording(&config(store));
 
-        assert!(apart.iter().all(is_cut), "{name}");
-        assert!(!together.iter().any(is_cut), "{name}");
+        let replay = replay_until(&recording, ScenarioInputs::FAULTS_FROM + Span::from_ms(1), &mut ());
+
+        for link in cut {
+            assert!(is_cut(&replay, &recording.config, link), "{store}: {link} is intact");
+        }
+        for link in intact {
+            assert!(!is_cut(&replay, &recording.config, link), "{store}: {link} is cut");
+        }
     }
 }
 
 #[test]
 fn crash_at_a_site_without_servers_hits_another_server() {
+    const ONLY_SERVER: NodeId = NodeId(0);
     for seed in 0..6 {
-        let run = ScenarioInputs::new(FaultScenario::OneDown, seed);
-        let recording = run.recording(&config("local"));
+        let inputs = ScenarioInputs::new(FaultScenario::OneDown, seed);
+        let recording = inputs.recording(&config("local"));
+
         let replay = replay_until(&recording, ScenarioInputs::FAULTS_FROM + Span::from_ms(1), &mut ());
-        assert!(!replay.sim().world().is_up(NodeId(0)), "seed {seed}");
+
+        assert!(!replay.sim().world().is_up(ONLY_SERVER), "seed {seed}");
     }
+}
+
+fn any_scenario() -> impl Strategy<Value = FaultScenario> {
+    prop::sample::select(FaultScenario::ALL.to_vec())
+}
+
+fn any_store() -> impl Strategy<Value = ClusterConfig> {
+    (0..catalog().stores().len()).prop_map(|index| catalog().stores()[index].config())
 }
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
+
     #[test]
-    fn equal_seeds_give_equal_runs(seed: u64, scenario in 0..5_usize, kind in 0..catalog().stores().len()) {
-        let scenario = FaultScenario::ALL[scenario];
-        let config = catalog().stores()[kind].config();
-        let recording = ScenarioInputs::new(scenario, seed).recording(&config);
-        prop_assert_eq!(&recording, &ScenarioInputs::new(scenario, seed).recording(&config));
-        prop_assert!(recording.inputs().is_sorted_by_key(|(at, _)| *at));
+    fn equal_seeds_give_equal_recordings(seed: u64, scenario in any_scenario(), store in any_store()) {
+        let first = ScenarioInputs::new(scenario, seed).recording(&store);
+        let second = ScenarioInputs::new(scenario, seed).recording(&store);
+
+        prop_assert_eq!(first, second);
+    }
+
+    #[test]
+    fn recordings_are_well_formed(seed: u64, scenario in any_scenario(), store in any_store()) {
+        let recording = ScenarioInputs::new(scenario, seed).recording(&store);
+
+        let inputs = recording.inputs();
+        prop_assert!(inputs.is_sorted_by_key(|(at, _)| *at), "{:?}", inputs);
         prop_assert_eq!(recording.config.clients, ScenarioInputs::CLIENTS);
-
-        let end = Time::ZERO + Span::from_secs(5);
-        let figures = Measurements::from_recording(&recording, end);
-        prop_assert_eq!(&figures, &Measurements::from_recording(&recording, end));
-        let inputs = recording.inputs().iter();
-        let asked = inputs.filter(|(at, input)| at.time <= end && matches!(input, Input::Call { .. }));
-        prop_assert_eq!(figures.requested, asked.count() as u64);
     }
-}
-
-#[test]
-fn in_a_partition_raft_replies_later_than_gossip() {
-    let run = ScenarioInputs::new(FaultScenario::Cut, 1);
-    let latency = |name: &str| {
-        let figures = Measurements::from_recording(&run.recording(&config(name)), horizon());
-        figures.latency.expect("some requests are answered")
-    };
-
-    let [gossip, raft] = ["replicated", "raft"].map(latency);
-
-    assert!(gossip.p99 < raft.p99);
-    assert!([gossip.p50, gossip.p95, gossip.p99].is_sorted());
-}
-
-/// Counts the sent messages independently.
-#[derive(Default)]
-struct Sent(u64);
-
-impl Observer for Sent {
-    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
-        if let WorldEvent::Sent { .. } = event {
-            self.0 += 1;
-        }
-    }
-}
-
-#[test]
-fn requests_and_messages_are_counted() {
-    let (recording, end) = run_schedule("zoo local\nput k=a\nrun 1s\ncrash S1\nput k=b\nget k\nrun 60s\n");
-    let figures = Measurements::from_recording(&recording, end);
-    let mut sent = Sent::default();
-    let mut history = History::default();
-    replay_until(&recording, end, &mut (&mut sent, &mut history));
-
-    assert_eq!(figures.requested, 3);
-    assert_eq!(figures.messages, sent.0);
-    assert_eq!(figures.messages_per_ten_operations(), Some(sent.0 * 10 / 3));
-
-    let first = &history.operations()[0];
-    let took = first.ended.as_ref().map(|ended| ended.at.since(first.called));
-    let latency = figures.latency.expect("the first request is answered");
-    assert_eq!(Some(latency.p50), took);
-    assert_eq!(Some(latency.p99), took);
-}
-
-#[test]
-fn latency_includes_waiting_for_a_busy_client() {
-    // One client gets three requests at once, so the third waits for the first two.
-    let (recording, end) = run_schedule("zoo local clients=1\nput k=a\nput k=b\nput k=c\nrun 5s\n");
-    let mut history = History::default();
-    replay_until(&recording, end, &mut history);
-    let last = history.operations()[2].ended.as_ref().expect("it is answered").at;
-    let figures = Measurements::from_recording(&recording, end);
-    assert_eq!(figures.latency.map(|latency| latency.p99), Some(last.since(Time::ZERO)));
 }

@@ -1,67 +1,21 @@
-//! The checker for sequential consistency, tested against a brute-force search and a textbook history.
+//! The checker for sequential consistency, mostly tested against a brute-force search. An *open* operation has been
+//! called but has not returned, so it may or may not have taken effect.
 
-use kvs_check::model::{Model, ModelState, StoreModel, StoreOp};
+mod brute_force;
+
+use kvs_check::model::{Model, StoreModel, StoreOp};
 use kvs_check::sequential::SequentialConsistency;
 use kvs_check::{Budget, Verdict};
 use proptest::collection::vec;
 use proptest::prelude::*;
+
+use self::brute_force::{has_order, is_valid_proof};
 
 #[derive(Clone, Debug)]
 struct Operation {
     process: u32,
     key: u32,
     op: StoreOp,
-}
-
-/// Whether all operations of `left`, and any of `open`, can follow `state` in the order of their processes.
-fn has_order(state: &ModelState, left: &[Operation], open: &[Operation]) -> bool {
-    if left.is_empty() {
-        return true;
-    }
-    for (at, next) in left.iter().enumerate() {
-        if let Some(state) = step(state, next, &left[..at])
-            && has_order(&state, &without(left, at), open)
-        {
-            return true;
-        }
-    }
-    // An open operation is the last of its process, so all others of that process must have happened.
-    open.iter()
-        .enumerate()
-        .any(|(at, next)| step(state, next, left).is_some_and(|state| has_order(&state, left, &without(open, at))))
-}
-
-/// Applies `next`, unless the model forbids it or its process has an operation in `earlier`.
-fn step(state: &ModelState, next: &Operation, earlier: &[Operation]) -> Option<ModelState> {
-    if earlier.iter().any(|other| other.process == next.process) {
-        return None;
-    }
-    StoreModel::default().step(state, &next.op)
-}
-
-fn without(operations: &[Operation], at: usize) -> Vec<Operation> {
-    [&operations[..at], &operations[at + 1..]].concat()
-}
-
-/// Whether the operations of `proof` have no order, even if the others happen at any time or never.
-fn is_valid_proof(proof: &[u32], finished: &[Operation], open: &[Operation]) -> bool {
-    const FIRST_UNUSED_PROCESS: u32 = 100;
-    let mut required = Vec::new();
-    let mut optional = Vec::new();
-    for (number, operation) in (0..).zip(finished.iter().chain(open)) {
-        let is_open = number as usize >= finished.len();
-        match (proof.contains(&number), is_open) {
-            (true, false) => required.push(operation.clone()),
-            (true, true) => optional.push(operation.clone()),
-            (false, false) if StoreModel::default().is_read(&operation.op) => {}
-            // In a process of its own, it can happen at any time.
-            (false, _) => optional.push(Operation {
-                process: FIRST_UNUSED_PROCESS + number,
-                ..operation.clone()
-            }),
-        }
-    }
-    !has_order(&StoreModel::default().initial(), &required, &optional)
 }
 
 fn write(process: u32, key: u32, value: Option<u64>) -> Operation {
@@ -76,9 +30,10 @@ fn read(process: u32, key: u32, value: Option<u64>) -> Operation {
 
 /// Operations of three processes on two keys. A third of them are writes.
 fn operation() -> impl Strategy<Value = Operation> {
-    (0..3_u32, 0..2_u32, 0..3_u64, 0..3).prop_map(|(process, key, value, kind)| {
+    let is_write = prop::bool::weighted(1.0 / 3.0);
+    (0..3_u32, 0..2_u32, 0..3_u64, is_write).prop_map(|(process, key, value, is_write)| {
         let value = (value > 0).then_some(value);
-        if kind == 0 {
+        if is_write {
             write(process, key, value)
         } else {
             read(process, key, value)
@@ -86,13 +41,25 @@ fn operation() -> impl Strategy<Value = Operation> {
     })
 }
 
-/// Judges a history. If `is_asked_often`, the checker also judges each prefix, and can reuse what it has found.
-fn judge(finished: &[Operation], open: &[Operation], is_asked_often: bool) -> Verdict<Vec<u32>> {
+/// When the checker is asked for a verdict.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Judging {
+    AtTheEnd,
+    /// The checker can reuse what it has found for each prefix.
+    AfterEachOperation,
+}
+
+fn any_judging() -> impl Strategy<Value = Judging> {
+    prop_oneof![Just(Judging::AtTheEnd), Just(Judging::AfterEachOperation)]
+}
+
+/// Returns the verdict on a history. A proof of a violation lists operations by their positions.
+fn judge(finished: &[Operation], open: &[Operation], judging: Judging) -> Verdict<Vec<u32>> {
     let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
     for Operation { process, key, op } in finished {
         let number = check.call(*process, *key, op.clone());
         check.returned(number, op.clone());
-        if is_asked_often {
+        if judging == Judging::AfterEachOperation {
             let _so_far = check.judge(Budget::LIVE);
         }
     }
@@ -106,18 +73,19 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(5_000) })]
 
     #[test]
-    fn matches_a_brute_force_search(
+    fn verdict_matches_a_brute_force_search(
         finished in vec(operation(), 1..9),
         open in vec(operation(), 0..=1),
-        is_asked_often in any::<bool>(),
+        judging in any_judging(),
     ) {
-        let verdict = judge(&finished, &open, is_asked_often);
+        let verdict = judge(&finished, &open, judging);
 
-        prop_assert_eq!(verdict.is_broken(), !has_order(&StoreModel::default().initial(), &finished, &open));
+        let is_broken = !has_order(&StoreModel::default().initial(), &finished, &open);
+        prop_assert_eq!(verdict.is_broken(), is_broken);
     }
 
     #[test]
-    fn matches_a_brute_force_search_after_each_operation(finished in vec(operation(), 1..9)) {
+    fn verdict_matches_a_brute_force_search_after_each_operation(finished in vec(operation(), 1..9)) {
         let mut check = SequentialConsistency::new(StoreModel { has_one_key: true });
         for (fed, Operation { process, key, op }) in (1..).zip(&finished) {
             let number = check.call(*process, *key, op.clone());
@@ -129,12 +97,12 @@ proptest! {
     }
 
     #[test]
-    fn operations_of_a_proof_have_no_order(
+    fn operations_in_a_proof_suffice_for_the_violation(
         finished in vec(operation(), 1..9),
         open in vec(operation(), 0..=1),
-        is_asked_often in any::<bool>(),
+        judging in any_judging(),
     ) {
-        if let Verdict::Broken(proof) = judge(&finished, &open, is_asked_often) {
+        if let Verdict::Broken(proof) = judge(&finished, &open, judging) {
             prop_assert!(is_valid_proof(&proof, &finished, &open), "{:?}", proof);
         }
     }
@@ -143,14 +111,16 @@ proptest! {
 /// Each process writes one key, and then misses the other's write.
 #[test]
 fn sequential_consistency_is_not_composable() {
+    const ALICE: u32 = 0;
+    const BOB: u32 = 1;
     const X: u32 = 0;
     const Y: u32 = 1;
-    let verdict = |history: &[Operation]| judge(history, &[], false);
+    let verdict = |history: &[Operation]| judge(history, &[], Judging::AtTheEnd);
     let history = [
-        write(0, X, Some(1)),
-        read(0, Y, None),
-        write(1, Y, Some(1)),
-        read(1, X, None),
+        write(ALICE, X, Some(1)),
+        read(ALICE, Y, None),
+        write(BOB, Y, Some(1)),
+        read(BOB, X, None),
     ];
     let (of_x, of_y): (Vec<_>, Vec<_>) = history.iter().cloned().partition(|operation| operation.key == X);
 

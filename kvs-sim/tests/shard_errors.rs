@@ -1,7 +1,6 @@
 //! The error messages for invalid schedules of sharded stores.
 
-use crate::helpers::failure_of;
-use crate::support::parse_schedule;
+use crate::helpers::{failure_of, parse_error};
 
 #[test]
 fn invalid_options_and_statements_do_not_parse() {
@@ -17,11 +16,9 @@ fn invalid_options_and_statements_do_not_parse() {
         "zoo sharded\nview S1",
         "zoo sharded\njoin C1",
         "zoo sharded\nmget",
-        "ask \"why?\" = \"so\"",
-        "say hello",
     ];
 
-    let errors = schedules.map(|text| format!("{text}\n=> {}", parse_schedule(text).expect_err(text)));
+    let errors = schedules.map(|text| format!("{text}\n=> {}", parse_error(text)));
 
     insta::assert_snapshot!(errors.join("\n\n"));
 }

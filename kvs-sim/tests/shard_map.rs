@@ -1,4 +1,4 @@
-//! The mapping of keys to shards: keys are spread evenly, and a view change moves only the keys that it must.
+//! The mapping of keys to shards, by consistent hashing on a ring or by a hash modulo the number of shards.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -31,6 +31,8 @@ fn map(placement: Placement, names: &[&str]) -> ShardMap {
     )
 }
 
+const MANY_VIRTUAL_NODES: u32 = 100;
+
 fn ring(virtual_nodes: u32) -> Placement {
     Placement::Ring(RingOptions {
         virtual_nodes,
@@ -38,6 +40,7 @@ fn ring(virtual_nodes: u32) -> Placement {
     })
 }
 
+const THREE: [&str; 3] = ["Shard1", "Shard2", "Shard3"];
 const FOUR: [&str; 4] = ["Shard1", "Shard2", "Shard3", "Shard4"];
 
 /// Returns the percentage of keys in each shard.
@@ -52,7 +55,7 @@ fn virtual_nodes_spread_keys_evenly() {
     let about_a_quarter = 18.75..=31.25;
 
     let few = shares(&map(ring(1), &FOUR));
-    let many = shares(&map(ring(100), &FOUR));
+    let many = shares(&map(ring(MANY_VIRTUAL_NODES), &FOUR));
 
     assert!(many.iter().all(|share| about_a_quarter.contains(share)), "{many:?}");
     assert!(few.iter().any(|share| !about_a_quarter.contains(share)), "{few:?}");
@@ -66,23 +69,30 @@ fn modulo_placement_spreads_keys_evenly() {
 }
 
 #[test]
-fn joining_shard_takes_its_share_and_no_other_keys_move() {
-    let before = map(ring(100), &FOUR[..3]);
-    let after = map(ring(100), &FOUR);
-    let all = keys(10_000);
+fn keys_move_only_to_a_joining_shard() {
+    let before = map(ring(MANY_VIRTUAL_NODES), &THREE);
+    let after = map(ring(MANY_VIRTUAL_NODES), &FOUR);
 
-    for key in &all {
+    for key in &keys(10_000) {
         let from = &before.shard_of(key).name;
         let to = &after.shard_of(key).name;
         assert!(from == to || to.as_str() == "Shard4", "{key} moved from {from} to {to}");
     }
-    let share = count_moved_keys(&before, &after, &all);
+}
+
+#[test]
+fn fourth_shard_takes_about_a_quarter_of_the_keys() {
+    let before = map(ring(MANY_VIRTUAL_NODES), &THREE);
+    let after = map(ring(MANY_VIRTUAL_NODES), &FOUR);
+
+    let share = count_moved_keys(&before, &after, &keys(10_000));
+
     assert!((1_900..=3_100).contains(&share), "{share} of 10000 moved");
 }
 
 #[test]
 fn with_modulo_placement_a_joining_shard_moves_most_keys() {
-    let before = map(Placement::Modulo, &FOUR[..3]);
+    let before = map(Placement::Modulo, &THREE);
     let after = map(Placement::Modulo, &FOUR);
 
     let by_modulo = count_moved_keys(&before, &after, &keys(10_000));
@@ -92,7 +102,7 @@ fn with_modulo_placement_a_joining_shard_moves_most_keys() {
 
 /// Counts the keys that move from other shards when the second one leaves.
 fn moved_from_others(placed_by: PlacedBy) -> usize {
-    let without_second = [FOUR[0], FOUR[2], FOUR[3]];
+    let without_second = ["Shard1", "Shard3", "Shard4"];
     let placement = Placement::Ring(RingOptions {
         placed_by,
         ..RingOptions::default()
@@ -119,54 +129,78 @@ fn with_placement_by_index_a_leaving_shard_moves_other_keys() {
     assert!(moved > 1_000, "only {moved} of 10000 moved");
 }
 
+const UNUSUAL_KEYS: [&str; 5] = ["", "🦓", "Größe", " ", "a\nb"];
+
 #[test]
-fn every_key_belongs_to_a_shard() {
-    let map = map(ring(100), &FOUR);
-    for text in ["", "🦓", "Größe", " ", "a\nb"] {
-        let key = Key::new(text).expect("short");
-        assert!(map.owner(&key) < FOUR.len(), "{text:?}");
-        assert_eq!(
-            map.owner(&key),
-            map.with_view(map.view().clone()).owner(&key),
-            "{text:?}"
-        );
+fn unusual_keys_belong_to_a_shard() {
+    let map = map(ring(MANY_VIRTUAL_NODES), &FOUR);
+
+    for key in UNUSUAL_KEYS.map(Key::abridged) {
+        assert!(map.owner(&key) < FOUR.len(), "{key:?}");
     }
 }
 
-fn view() -> impl Strategy<Value = BTreeSet<usize>> {
-    proptest::collection::btree_set(0..6_usize, 1..6)
+#[test]
+fn rebuilding_a_map_with_the_same_shards_moves_no_key() {
+    let original = map(ring(MANY_VIRTUAL_NODES), &FOUR);
+
+    let rebuilt = original.with_view(original.view().clone());
+
+    for key in UNUSUAL_KEYS.map(Key::abridged) {
+        assert_eq!(rebuilt.owner(&key), original.owner(&key), "{key:?}");
+    }
+}
+
+const SHARD_OF_SERVER: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
+
+fn any_servers() -> impl Strategy<Value = BTreeSet<NodeId>> {
+    proptest::collection::btree_set((0..6_u32).prop_map(NodeId), 1..6)
+}
+
+/// Returns a ring on which each server is a shard of its own.
+fn ring_of(servers: &BTreeSet<NodeId>, virtual_nodes: u32) -> ShardMap {
+    let shard = |server: &NodeId| Shard {
+        name: ShardName::new(SHARD_OF_SERVER[server.index()]).expect("a name"),
+        nodes: [*server].into(),
+    };
+    let view = ShardView {
+        epoch: 1,
+        shards: servers.iter().map(shard).collect(),
+    };
+    ShardMap::new(ring(virtual_nodes), Arc::new(view))
+}
+
+/// Returns the shards from which each server gets keys, in a sample of keys.
+fn sampled_sources(before: &ShardMap, after: &ShardMap) -> BTreeMap<NodeId, SortedSet<ShardName>> {
+    let mut sources: BTreeMap<NodeId, SortedSet<ShardName>> = BTreeMap::new();
+    for key in keys(2_000) {
+        let from = before.shard_of(&key);
+        let to = after.shard_of(&key);
+        if from.name != to.name {
+            let only_server = to.nodes[0];
+            sources.entry(only_server).or_default().insert(from.name.clone());
+        }
+    }
+    sources
 }
 
 proptest! {
-    /// After a view change, a server waits for every shard that hands keys over to it.
+    /// After a change of shards, a server waits for every shard that hands keys over to it.
     #[test]
-    fn sources_include_every_shard_that_hands_over_keys(before in view(), after in view(), virtual_nodes in 1..9_u32) {
-        const NAMES: [&str; 6] = ["a", "b", "c", "d", "e", "f"];
-        let of = |members: &BTreeSet<usize>| {
-            let shard = |place: &usize| Shard {
-                name: ShardName::new(NAMES[*place]).expect("a name"),
-                nodes: [NodeId(u32::try_from(*place).expect("few"))].into(),
-            };
-            let view = ShardView { epoch: 1, shards: members.iter().map(shard).collect() };
-            ShardMap::new(ring(virtual_nodes), Arc::new(view))
-        };
-        let before = of(&before);
-        let after = of(&after);
+    fn handoff_sources_include_every_shard_that_hands_over_keys(
+        old_servers in any_servers(),
+        new_servers in any_servers(),
+        virtual_nodes in 1..9_u32,
+    ) {
+        let before = ring_of(&old_servers, virtual_nodes);
+        let after = ring_of(&new_servers, virtual_nodes);
+        let mut sampled = sampled_sources(&before, &after);
 
-        let mut moves: BTreeMap<NodeId, SortedSet<ShardName>> = BTreeMap::new();
-        for key in keys(2_000) {
-            let from = before.shard_of(&key);
-            let to = after.shard_of(&key);
-            if from.name != to.name {
-                moves.entry(to.nodes[0]).or_default().insert(from.name.clone());
-            }
-        }
+        for server in new_servers {
+            let sources = after.handoff_sources(&before, server);
 
-        for shard in after.view().shards.iter() {
-            let node = shard.nodes[0];
-            let seen = moves.remove(&node).unwrap_or_default();
-            let sources = after.handoff_sources(&before, node);
-            prop_assert!(seen.is_subset(&sources), "{:?} gets keys from {:?}, not {:?}", node, seen, sources);
+            let needed = sampled.remove(&server).unwrap_or_default();
+            prop_assert!(needed.is_subset(&sources), "{:?} gets keys from {:?}, not {:?}", server, needed, sources);
         }
     }
 }

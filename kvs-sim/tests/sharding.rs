@@ -1,17 +1,21 @@
-//! Shards that join or leave a running cluster.
+//! The handoff of keys when shards join or leave a running cluster.
+//!
+//! `run` plays a schedule, and fails unless each `expect` in it holds.
+
+mod judge;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kvs_process::model::Key;
 use kvs_sim::Input;
-use kvs_sim::check::{Judge, play};
+use kvs_sim::check::play;
 use kvs_sim::schedule::ScheduleOutcome;
 
-use crate::helpers::{judgments, parse, run, world_of};
+use crate::helpers::{parse, run, world_of};
 
-/// Runs a scene or a scenario, and its fix if it has one. Returns the run without the fix.
-fn known(name: &str) -> ScheduleOutcome {
+/// Runs all parts of a schedule file, and returns the outcome of the first.
+fn run_schedule_file(name: &str) -> ScheduleOutcome {
     let schedule = parse(&crate::known::schedules()[name]);
     let mut outcomes: Vec<_> = schedule.parts().map(|part| play(part, &mut ())).collect();
     for outcome in &outcomes {
@@ -20,8 +24,15 @@ fn known(name: &str) -> ScheduleOutcome {
     outcomes.remove(0)
 }
 
-/// Returns the number of keys at the end of a run, and how many of them moved to each shard.
-fn moves(outcome: &ScheduleOutcome) -> (usize, BTreeMap<String, u32>) {
+struct MovedKeys {
+    /// The number of all keys, moved or not.
+    total: usize,
+    /// How many keys each shard has gained.
+    gained: BTreeMap<String, u32>,
+}
+
+/// Compares the owners of the stored keys before and after the first change of shards.
+fn moved_keys(outcome: &ScheduleOutcome) -> MovedKeys {
     let recording = &outcome.recording;
     let first = recording.config.initial_shard_map();
     let view = recording.inputs().iter().find_map(|(_, input)| match input {
@@ -42,46 +53,53 @@ fn moves(outcome: &ScheduleOutcome) -> (usize, BTreeMap<String, u32>) {
         }
     }
 
-    let mut moved = BTreeMap::new();
+    let mut gained = BTreeMap::new();
     for (key, shards) in &kept {
         assert_eq!(shards.len(), 1, "{key} is kept by {shards:?}");
         let from = &first.shard_of(key).name;
         let to = &last.shard_of(key).name;
         if from != to {
-            *moved.entry(to.to_string()).or_default() += 1;
+            *gained.entry(to.to_string()).or_default() += 1;
         }
     }
-    (kept.len(), moved)
+    MovedKeys {
+        total: kept.len(),
+        gained,
+    }
 }
 
-/// The captions of the scene state this share.
+/// The captions of the book's scene state this share.
 #[test]
-fn growing_pains_moves_three_quarters_of_the_keys() {
-    let (keys, moved) = moves(&known("growing_pains"));
+fn fourth_shard_with_modulo_placement_moves_three_quarters_of_the_keys() {
+    let MovedKeys { total, gained } = moved_keys(&run_schedule_file("growing_pains"));
 
-    assert_eq!(keys, 240);
-    assert_eq!(moved.len(), 4, "{moved:?}");
-    assert!((165..=195).contains(&moved.values().sum::<u32>()), "{moved:?}");
+    assert_eq!(total, 240);
+    assert_eq!(gained.len(), 4, "{gained:?}");
+    assert!((165..=195).contains(&gained.values().sum::<u32>()), "{gained:?}");
 }
 
 #[test]
 fn fourth_shard_on_a_ring_takes_a_quarter_of_the_keys() {
-    let (keys, moved) = moves(&run(
-        "zoo sharded routing=sticky router=ring virtual-nodes=3 clients=8\nfill 240\nsettle\njoin S4\nsettle\nrun 3s",
-    ));
+    let MovedKeys { total, gained } =
+        moved_keys(&run("zoo sharded routing=sticky router=ring virtual-nodes=3 clients=8
+            fill 240
+            settle
+            join S4
+            settle
+            run 3s"));
 
-    assert_eq!(keys, 240);
-    assert_eq!(moved.len(), 1, "{moved:?}");
-    assert!((40..=80).contains(&moved["S4"]), "{moved:?}");
+    assert_eq!(total, 240);
+    assert_eq!(gained.len(), 1, "{gained:?}");
+    assert!((40..=80).contains(&gained["S4"]), "{gained:?}");
 }
 
 #[test]
 fn third_shard_takes_a_third_of_the_keys() {
-    let (keys, moved) = moves(&known("a_shard_joins"));
+    let MovedKeys { total, gained } = moved_keys(&run_schedule_file("a_shard_joins"));
 
-    assert_eq!(keys, 60);
-    assert_eq!(moved.len(), 1, "{moved:?}");
-    assert!((12..=28).contains(&moved["C"]), "{moved:?}");
+    assert_eq!(total, 60);
+    assert_eq!(gained.len(), 1, "{gained:?}");
+    assert!((12..=28).contains(&gained["C"]), "{gained:?}");
 }
 
 #[test]
@@ -101,6 +119,7 @@ fn reads_of_lost_keys_wait_until_the_loss_is_declared() {
          expect C1 none");
 }
 
+/// The expected values are those that `fill` has written.
 #[test]
 fn paused_server_catches_up_after_two_view_changes() {
     run("zoo sharded routing=sticky
@@ -116,20 +135,4 @@ fn paused_server_catches_up_after_two_view_changes() {
          get k4 expect 5.4
          get k12 expect 5.12
          expect linearizable holds");
-}
-
-/// A judge that first saw another future of the run must return the same verdicts as a new one.
-#[test]
-fn reused_judge_ignores_an_undone_view() {
-    let puts: String = (1..=9).map(|key| format!("C1: put k{key}=1 expect ok\n")).collect();
-    let leaves = run("zoo sharded routing=sticky\nleave S1\nsettle");
-    let joins = run(&format!(
-        "zoo sharded routing=sticky\njoin S4\nsettle\n{puts}C1: getall -> S2\nsettle"
-    ));
-    let mut reused = Judge::new(&joins.recording.config);
-    let mut fresh = Judge::new(&joins.recording.config);
-
-    judgments(&mut reused, &leaves);
-
-    assert_eq!(judgments(&mut reused, &joins), judgments(&mut fresh, &joins));
 }

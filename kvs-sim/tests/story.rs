@@ -1,80 +1,72 @@
-//! Replays every scene and scenario: its expectations must hold, and the run must be reproducible from its
-//! recording and from its text.
+//! Plays the known runs, which are the schedule files in `book/src/scenes` and `tests/schedules`. A file can have a
+//! second part, which repeats the run with a fix or another ending.
 
-use kvs_process::time::Time;
-use kvs_sim::check::play;
 use kvs_sim::explore::verify;
-use kvs_sim::schedule::Schedule;
-use kvs_sim::{Recording, Replay, TraceHash};
+use kvs_sim::schedule::{Schedule, ScheduleOutcome, Statement};
 
-use crate::helpers::parse;
+use crate::helpers::{failure_of, parse, run, trace_hash};
 use crate::known;
 use crate::support::parse_schedule;
-
-fn trace_hash(recording: &Recording, until: Time) -> u64 {
-    let mut hash = TraceHash::default();
-    let mut replay = Replay::new(recording, &mut hash);
-    replay.advance_to(until, recording, &mut hash);
-    hash.digest()
-}
 
 #[test]
 fn known_runs_break_exactly_what_they_expect() {
     let mut failures = Vec::new();
     for (name, text) in known::schedules() {
-        let schedule = parse_schedule(&text).map_err(|error| failures.push(format!("{name}: {error}")));
-        for half in schedule.iter().flat_map(Schedule::parts) {
-            failures.extend(
-                verify(half, &mut ())
-                    .failure
-                    .map(|failure| format!("{name}: {failure}")),
-            );
+        let schedule = parse_schedule(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
+        for part in schedule.parts() {
+            if let Some(failure) = verify(part, &mut ()).failure {
+                failures.push(format!("{name}: {failure}"));
+            }
         }
     }
+
     assert!(failures.is_empty(), "\n{}", failures.join("\n"));
 }
 
-/// The scenario shows what a leader may answer alone, so S1 must still take itself for the leader when C2 reads from
-/// it.
-#[test]
-fn replaced_leader_has_not_stepped_down_when_it_answers() {
-    let text = include_str!("schedules/raft_stale_read.kvs");
-    let (before, _) = text.split_once("C2: get x -> S1").expect("the read");
-    let steps_down = |then: &str| {
-        let text = format!("{before}{then}\nexpect mark \"has not heard from a majority in time\" S1");
-        play(&parse_schedule(&text).expect("a valid schedule"), &mut ())
-            .failure
-            .is_none()
-    };
-
-    assert!(!steps_down("C2: get x -> S1 expect 1"));
-    assert!(steps_down("run 2s"));
+fn statements(schedule: &Schedule) -> Vec<&Statement> {
+    let lines = schedule.parts().flat_map(|part| &part.lines);
+    lines.map(|line| &line.statement).collect()
 }
 
 #[test]
-fn known_runs_round_trip_as_text_and_as_recordings() {
+fn known_runs_round_trip_as_text() {
     for (name, text) in known::schedules() {
         let schedule = parse(&text);
-        let printed =
-            parse_schedule(&schedule.to_string()).unwrap_or_else(|error| panic!("{name}: {error}\n{schedule}"));
-        let statements = |schedule: &Schedule| {
-            let lines = schedule.parts().flat_map(|half| &half.lines);
-            lines.map(|line| line.statement.clone()).collect::<Vec<_>>()
-        };
-        assert_eq!(statements(&printed), statements(&schedule), "{name}");
-        for half in schedule.parts() {
-            let outcome = half.run(&mut ());
-            same_run_from_text(&outcome.recording, outcome.end);
+
+        let reparsed = parse(&schedule.to_string());
+
+        assert_eq!(statements(&reparsed), statements(&schedule), "{name}");
+    }
+}
+
+#[test]
+fn known_runs_can_be_repeated_from_their_printed_recordings() {
+    for (name, text) in known::schedules() {
+        for part in parse(&text).parts() {
+            let ScheduleOutcome { recording, end, .. } = part.run(&mut ());
+
+            let repeated = run(&Schedule::from_recording(&recording).to_string()).recording;
+
+            assert_eq!(repeated, recording, "{name}");
+            assert_eq!(trace_hash(&repeated, end), trace_hash(&recording, end), "{name}");
         }
     }
 }
 
-/// Checks that a recording, printed as a schedule and run again, gives the same recording.
-fn same_run_from_text(recording: &Recording, until: Time) {
-    let text = Schedule::from_recording(recording).to_string();
-    let schedule = parse_schedule(&text).unwrap_or_else(|error| panic!("{error}\n{text}"));
-    let outcome = schedule.run(&mut ());
-    assert_eq!(outcome.failure, None, "{text}");
-    assert_eq!(&outcome.recording, recording, "{text}");
-    assert_eq!(trace_hash(&outcome.recording, until), trace_hash(recording, until));
+/// The file is meant to show a stale read from a leader, so it must not drift into one from a follower.
+#[test]
+fn leader_in_raft_stale_read_steps_down_only_after_the_read() {
+    const READ: &str = "C2: get x -> S1 expect 1";
+    const STEPS_DOWN: &str = "mark \"has not heard from a majority in time\"";
+    let text = include_str!("schedules/raft_stale_read.kvs");
+    let (before_read, _) = text.split_once(READ).expect("the read");
+
+    let at_the_read = failure_of(&format!("{before_read}{READ}\nexpect {STEPS_DOWN} S1"));
+    let later = parse(&format!("{before_read}run 2s\nexpect {STEPS_DOWN} S1")).run(&mut ());
+
+    assert!(
+        at_the_read.contains(&format!("expected the {STEPS_DOWN}")),
+        "{at_the_read}"
+    );
+    assert_eq!(later.failure, None);
 }

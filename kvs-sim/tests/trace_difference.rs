@@ -1,72 +1,63 @@
 //! Finds the first event in which two traces differ.
 
-use kvs_process::time::Time;
+use kvs_process::store::invariant::Sequence;
 use kvs_sim::schedule::ScheduleOutcome;
-use kvs_sim::{Input, Recording, Replay, Trace, TraceEvent, first_difference};
+use kvs_sim::{Replay, Trace, TraceEntry, TraceEvent, first_difference};
 
 use crate::helpers::run;
 
-fn traces(one: &Recording, other: &Recording, until: Time) -> [Trace; 2] {
-    [one, other].map(|recording| {
-        let mut trace = Trace::default();
-        Replay::new(recording, &mut trace).advance_to(until, recording, &mut trace);
-        trace
-    })
+const ONE_PUT: &str = "zoo replicated replicas=3\nput k=a -> R1";
+
+/// Returns the events of a schedule and of the three seconds after it.
+fn trace(text: &str) -> Vec<TraceEntry> {
+    let ScheduleOutcome { recording, end, .. } = run(&format!("{text}\nrun 3s"));
+    let mut trace = Trace::default();
+    Replay::new(&recording, &mut trace).advance_to(end, &recording, &mut trace);
+    trace.entries().to_vec()
 }
 
 #[test]
 fn equal_runs_have_no_difference() {
-    let ScheduleOutcome { recording, end, .. } = run("zoo replicated replicas=3\nput k=a -> R1\nrun 3s\n");
-    let [one, other] = traces(&recording, &recording, end);
-    assert_eq!(first_difference(one.entries(), other.entries()), None);
+    assert_eq!(first_difference(&trace(ONE_PUT), &trace(ONE_PUT)), None);
+}
+
+/// Returns the position of the first loss, and the ID of the lost message.
+fn find_loss(entries: &[TraceEntry]) -> Option<(usize, Sequence)> {
+    entries
+        .iter()
+        .enumerate()
+        .find_map(|(position, entry)| match entry.event {
+            TraceEvent::Lost { id, .. } => Some((position, id)),
+            _ => None,
+        })
 }
 
 #[test]
-fn first_difference_is_an_event_of_only_one_run() {
-    let ScheduleOutcome { recording, end, .. } = run("zoo replicated replicas=3\nput k=a -> R1\nrun 3s\n");
+fn after_a_message_is_dropped_the_first_difference_is_its_delivery() {
+    let original = trace(ONE_PUT);
+    let changed = trace(&format!("{ONE_PUT}\ndrop Request"));
+    let (loss, request) = find_loss(&changed).expect("a lost message");
 
-    // The same run, but the first message to a server is lost.
-    let mut changed = Recording::new(recording.config.clone(), recording.seed);
-    let mut replay = Replay::new(&changed, &mut ());
-    for (_, input) in recording.inputs() {
-        replay
-            .act(&mut changed, input.clone(), &mut ())
-            .expect("it was done before");
-    }
-    let first = replay.sim().world().in_flight()[0].0;
-    let fate = kvs_sim::Fate::Drop;
-    replay
-        .act(&mut changed, Input::Message { id: first, fate }, &mut ())
-        .expect("it is in flight");
+    // The loss itself is skipped, because it would be the first difference.
+    let difference = first_difference(&original[loss..], &changed[loss + 1..]).expect("a difference");
 
-    let [one, other] = traces(&recording, &changed, end);
-    let dropped = other
-        .entries()
-        .iter()
-        .position(|entry| matches!(entry.event, TraceEvent::Lost { .. }))
-        .expect("it is lost");
-    let difference = first_difference(&one.entries()[dropped..], &other.entries()[dropped + 1..]).expect("they differ");
-
-    // The first difference is the delivery of the lost message, which happens only in the original run.
-    let arrives = difference.one.expect("an event of the original run");
+    let delivery = difference.one.expect("an event of the original run");
     assert!(
-        matches!(arrives.event, TraceEvent::Delivered { id, .. } if id == first),
-        "{arrives:?}"
+        matches!(delivery.event, TraceEvent::Delivered { id, .. } if id == request),
+        "{delivery:?}"
     );
-    assert_eq!(difference.time, arrives.time);
+    assert_eq!(difference.time, delivery.time);
     assert_eq!(difference.other, None);
 }
 
 #[test]
 fn shorter_trace_differs_at_its_end() {
-    let ScheduleOutcome { recording, end, .. } = run("zoo local\nput k=a\nrun 2s\n");
-    let [trace, _] = traces(&recording, &recording, end);
-    let whole = trace.entries();
-    let (last, part) = whole.split_last().expect("there are entries");
+    let whole = trace("zoo local\nput k=a");
+    let (last, shorter) = whole.split_last().expect("an event");
 
-    let difference = first_difference(whole, part).expect("one goes on");
+    let difference = first_difference(&whole, shorter).expect("a difference");
+
     assert_eq!(difference.one, Some(last));
     assert_eq!(difference.other, None);
     assert_eq!(difference.time, last.time);
-    assert_eq!(first_difference(part, part), None);
 }

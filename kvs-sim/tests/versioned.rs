@@ -1,15 +1,14 @@
-//! Versioned values: equal behavior on all engines, and packet loss.
+//! The storage engines of the versioned store differ only in what survives a crash. `put x=a @0` writes only if x has
+//! version 0.
+//!
+//! `run` plays a schedule, and fails unless each `expect` in it holds.
 
 use kvs_process::model::Outcome;
-use kvs_sim::schedule::Schedule;
+use kvs_sim::Operation;
 
-use crate::helpers::{failure_of, run};
-use crate::support::parse_schedule;
+use crate::helpers::run;
 
-/// The same script gives the same replies on all engines.
-#[test]
-fn all_engines_give_the_same_replies() {
-    const SCRIPT: &str = "
+const SCRIPT: &str = "
         C1: put x=a @0
         C2: put x=b @0
         C1: put x=b @1
@@ -21,20 +20,20 @@ fn all_engines_give_the_same_replies() {
         C1: put x=d @2
         C2: get none
         run 5s";
-    let answers = |options: &str| -> Vec<Option<Outcome>> {
-        let text = format!(
-            "zoo versioned {options} latency-min=5ms latency-max=5ms fifo=on\n{}",
-            SCRIPT.replace("\n", "\nrun 200ms\n")
-        );
-        let outcome = parse_schedule(&text).expect("a valid schedule").run(&mut ());
-        assert_eq!(outcome.failure, None);
-        let ended = |operation: &kvs_sim::Operation| operation.ended.as_ref().map(|ended| ended.outcome.clone());
-        outcome.history.operations().iter().map(ended).collect()
-    };
 
-    let memory = answers("engine=memory");
-    assert_eq!(memory.len(), 10, "one for each request: {memory:?}");
-    assert!(memory.iter().all(Option::is_some), "{memory:?}");
+/// Plays `SCRIPT` with a pause between its lines, and returns the outcome of each request.
+fn replies(engine: &str) -> Vec<Outcome> {
+    let store = format!("zoo versioned engine={engine} latency-min=5ms latency-max=5ms fifo=on");
+    let script = SCRIPT.replace('\n', "\nrun 200ms\n");
+    let history = run(&format!("{store}\n{script}")).history;
+    let reply = |operation: &Operation| operation.ended.as_ref().expect("a reply").outcome.clone();
+    history.operations().iter().map(reply).collect()
+}
+
+#[test]
+fn all_engines_give_the_same_replies() {
+    let in_memory = replies("memory");
+    assert_eq!(in_memory.len(), 10, "one for each request: {in_memory:?}");
 
     for engine in [
         "flat-file flat-file=append",
@@ -42,85 +41,34 @@ fn all_engines_give_the_same_replies() {
         "flat-file",
         "embedded",
     ] {
-        assert_eq!(answers(&format!("engine={engine}")), memory, "{engine}");
+        assert_eq!(replies(engine), in_memory, "{engine}");
     }
 }
 
-/// One scenario runs on each engine: replies are the same until the power fails.
+const WRITES_AND_A_CRASH: &str = "C1: put x=a @0 expect ok @1
+    C1: put x=b @1 expect ok @2
+    C2: put x=c @1 expect refused @2
+    C2: get x expect b @2
+    run 1ms
+    crash S1
+    restart S1";
+
 #[test]
-fn engines_differ_only_after_a_crash() {
-    let text = include_str!("schedules/three_disks_embedded.kvs");
-    let whole = parse_schedule(text).expect("a valid schedule");
-    let (before, _) = text.split_once("crash S1").expect("the scenario has a crash");
-    let before = parse_schedule(before).expect("its beginning");
-    let run_on = |engine: &str, schedule: &Schedule| {
-        let mut schedule = schedule.clone();
-        schedule.config.set("engine", engine).expect("an engine");
-        schedule.run(&mut ())
-    };
-
-    for (engine, left) in [("memory", "none"), ("flat-file", "b @2"), ("embedded", "b @2")] {
-        let begun = run_on(engine, &before);
-        assert_eq!(begun.failure, None, "{engine}");
-
-        let failure = run_on(engine, &whole).failure;
-        assert_eq!(failure.is_some(), engine == "memory", "{engine}: {failure:?}");
-
-        let read = format!("{before}crash S1\nrestart S1\nC2: get x expect {left}");
-        let read = parse_schedule(&read).expect("a valid schedule");
-        assert_eq!(run_on(engine, &read).failure, None, "{engine}");
-    }
+fn memory_engine_loses_its_values_in_a_crash() {
+    run(&format!(
+        "zoo versioned engine=memory
+         {WRITES_AND_A_CRASH}
+         C2: get x expect none"
+    ));
 }
 
 #[test]
-fn packet_loss_can_change_during_a_run_and_survives_a_crash() {
-    let text = "
-        zoo versioned engine=flat-file
-        C1: put x=a @0 expect ok @1
-        packet-loss replies=100%
-        C1: put x=b @1
-        run 100ms
-        expect S1 x = b
-        expect mark \"handles the request, but drops its reply\" S1
-        crash S1
-        restart S1
-        C2: get x expect unavailable
-        packet-loss replies=0%
-        C2: get x expect b @2
-        packet-loss requests=100%
-        C2: put y=c @0 expect unavailable
-        expect mark \"drops the request before sending it\" C2
-        expect S1 y = none
-        packet-loss requests=0% replies=0%
-        C2: put y=c @0 expect ok @1";
-
-    run(text);
-}
-
-#[test]
-fn packet_loss_is_recorded_with_both_rates() {
-    let outcome = run("zoo versioned\npacket-loss replies=0%\npacket-loss requests=100%");
-
-    let recorded = Schedule::from_recording(&outcome.recording).to_string();
-    assert!(recorded.contains("packet-loss requests=100% replies=0%"), "{recorded}");
-}
-
-#[test]
-fn other_stores_refuse_packet_loss() {
-    let why = failure_of("zoo replicated\npacket-loss requests=10%");
-
-    assert!(why.contains("only the network loses messages"), "{why}");
-}
-
-#[test]
-fn malformed_packet_loss_does_not_parse() {
-    for (text, expected) in [
-        ("packet-loss", "`requests=` or `replies=`"),
-        ("packet-loss replies=7", "a percentage"),
-    ] {
-        let error = parse_schedule(&format!("zoo versioned\n{text}"))
-            .expect_err("an invalid schedule")
-            .to_string();
-        assert!(error.contains(expected), "{text}: {error}");
+fn disk_engines_keep_their_values_in_a_crash() {
+    for engine in ["flat-file", "embedded"] {
+        run(&format!(
+            "zoo versioned engine={engine}
+             {WRITES_AND_A_CRASH}
+             C2: get x expect b @2"
+        ));
     }
 }

@@ -1,130 +1,88 @@
 //! Which runs count as violations of a guarantee.
 
+use std::collections::BTreeMap;
+
+use kvs_check::Budget;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{StoreModel, StoreOp};
-use kvs_check::{Budget, Verdict};
 use kvs_process::model::{KVSOperation, KVSResponse, Outcome};
 use kvs_process::store::{Fault, Faults};
-use kvs_process::time::Time;
-use kvs_sim::check::{CheckedRun, Judge};
 use kvs_sim::explore::{RandomRun, RandomRuns, first_violation};
-use kvs_sim::{History, HistoryEvent, Runner};
+use kvs_sim::{History, HistoryEvent, Operation};
 
-use crate::helpers::{config, run};
-use crate::support::parse_schedule;
+use crate::helpers::{WITHOUT_INVARIANTS, config, parse, run, violation_in};
 
-fn judge_after_each_event(judge: &mut Judge, runner: &mut Runner, until: Time) {
-    let mut seen = 0;
-    while runner.has_step_by(until) {
-        runner.step(&mut ());
-        let events = runner.history().events().len();
-        if events > seen {
-            seen = events;
-            let _so_far = judge.judge(&CheckedRun::so_far(runner), Budget::LIVE);
-        }
+/// Numbers distinct texts in the order of their first appearance.
+#[derive(Default)]
+struct Numbering {
+    numbers: BTreeMap<String, u32>,
+}
+
+impl Numbering {
+    fn of(&mut self, text: &str) -> u32 {
+        let next = u32::try_from(self.numbers.len()).expect("few texts");
+        *self.numbers.entry(text.to_owned()).or_insert(next)
     }
 }
 
-/// Checking the guarantees after every return gives the same verdicts as checking once at the end.
-#[test]
-fn incremental_and_final_verdicts_agree() {
-    for (name, options) in [
-        ("local", &[("dedupe", "off"), ("duplication", "25%")][..]),
-        ("replicated", &[]),
-        ("local", &[]),
-    ] {
-        for seed in 0..30 {
-            let config = config(name, options);
-            let mut hunt = RandomRuns::new(config.clone());
-            // With hundreds of requests, judging after each return takes minutes.
-            hunt.faults = hunt.faults.without(&[Fault::Overload]);
-            let mut observer = ();
-            let mut run = RandomRun::new(&hunt, seed, &mut observer);
-            let _breach = run.play_fault_phase();
-            let recording = run.runner().recording().clone();
-            let until = run.runner().now();
-
-            let mut runner = Runner::new(recording, &mut ());
-            let mut follows = Judge::new(&config);
-            judge_after_each_event(&mut follows, &mut runner, until);
-
-            let run = CheckedRun::so_far(&runner);
-            let late = Judge::new(&config).judge(&run, Budget::PATIENT);
-            for (followed, late) in follows.judge(&run, Budget::LIVE).into_iter().zip(late) {
-                assert_eq!(followed.guarantee, late.guarantee, "{name} {seed}");
-                let kind = |verdict: &Verdict<_>| match verdict {
-                    Verdict::Holds => "holds",
-                    Verdict::Broken(_) => "broken",
-                    Verdict::Undecided(_) => "undecided",
-                };
-                assert_eq!(
-                    kind(&followed.verdict),
-                    kind(&late.verdict),
-                    "{name} {seed} {:?}",
-                    followed.guarantee
-                );
-            }
+/// Translates an operation for the model of a single key. Returns `None` if it got no reply.
+fn answered_op(operation: &Operation, values: &mut Numbering) -> Option<StoreOp> {
+    const ONLY_KEY: u64 = 0;
+    match (operation.op(), &operation.ended.as_ref()?.outcome) {
+        (_, Outcome::Maybe | Outcome::Unavailable) => None,
+        (KVSOperation::Put(_, value), _) => Some(StoreOp::write(ONLY_KEY, Some(values.of(value.as_str()).into()))),
+        (KVSOperation::Delete(_), _) => Some(StoreOp::write(ONLY_KEY, None)),
+        (KVSOperation::Get(_), Outcome::Ok(KVSResponse::GetResult { values: found, .. })) => {
+            let found = found.first().map(|value| u64::from(values.of(value.as_str())));
+            Some(StoreOp::read(ONLY_KEY, found))
         }
+        _ => panic!("an unexpected operation: {operation:?}"),
     }
 }
 
 /// Checks linearizability as if operations with an unknown outcome had never happened.
 fn is_broken_without_unknown_outcomes(history: &History) -> bool {
-    let mut mistaken = Linearizability::new(StoreModel { has_one_key: true });
-    let mut numbers = vec![None; history.operations().len()];
-    let hash = |text: &str| {
-        text.bytes()
-            .fold(7, |sum: u32, byte| sum.wrapping_mul(31) + u32::from(byte))
-    };
+    let mut checker = Linearizability::new(StoreModel { has_one_key: true });
+    let mut keys = Numbering::default();
+    let mut values = Numbering::default();
+    let mut calls = BTreeMap::new();
     for event in history.events() {
-        let (HistoryEvent::Called(place) | HistoryEvent::Returned(place)) = *event;
-        let operation = &history.operations()[place];
-        let outcome = operation.ended.as_ref().map(|ended| &ended.outcome);
-        let op = match (operation.op(), outcome) {
-            (_, None | Some(Outcome::Maybe | Outcome::Unavailable)) => continue,
-            (KVSOperation::Put(_, value), _) => StoreOp::write(0, Some(hash(value.as_str()).into())),
-            (KVSOperation::Delete(_), _) => StoreOp::write(0, None),
-            (KVSOperation::Get(_), Some(Outcome::Ok(KVSResponse::GetResult { values, .. }))) => {
-                StoreOp::read(0, values.first().map(|value| hash(value.as_str()).into()))
-            }
-            _ => panic!("an answer of another kind"),
+        let (HistoryEvent::Called(index) | HistoryEvent::Returned(index)) = *event;
+        let operation = &history.operations()[index];
+        let Some(op) = answered_op(operation, &mut values) else {
+            continue;
         };
         match event {
             HistoryEvent::Called(_) => {
-                let part = hash(operation.op().key().expect("one key").as_str()) % 100;
-                numbers[place] = Some(mistaken.call(part, op));
+                let key = keys.of(operation.op().key().expect("one key").as_str());
+                calls.insert(index, checker.call(key, op));
             }
-            HistoryEvent::Returned(_) => {
-                if let Some(number) = numbers[place] {
-                    mistaken.returned(number, op);
-                }
-            }
+            HistoryEvent::Returned(_) => checker.returned(calls[&index], op),
         }
     }
-    mistaken.judge(Budget::LIVE).is_broken()
+    checker.judge(Budget::LIVE).is_broken()
 }
 
-/// If the checker treats operations with an unknown outcome as failed, it accuses a correct store.
+/// As a control, some of these runs must look broken if such writes are left out.
 #[test]
-fn an_unknown_outcome_is_not_a_failure() {
-    let hunt = RandomRuns {
+fn write_with_an_unknown_outcome_may_take_effect() {
+    let search = RandomRuns {
         faults: Faults::INJECTABLE.without(&[Fault::Crash, Fault::Wipe, Fault::FlippedBit, Fault::DamagedFile]),
         ..RandomRuns::new(config("local", &[("retries", "1"), ("loss", "25%")]))
     };
 
-    let mut accused = 0;
+    let mut relevant_runs = 0;
     for seed in 0..60 {
         let mut observer = ();
-        let mut run = RandomRun::new(&hunt, seed, &mut observer);
-        assert_eq!(
-            run.play_fault_phase().map_err(|violation| violation.to_string()),
-            Ok(()),
-            "seed {seed}"
-        );
-        accused += u32::from(is_broken_without_unknown_outcomes(run.runner().history()));
+        let mut run = RandomRun::new(&search, seed, &mut observer);
+
+        let result = run.play_fault_phase();
+
+        assert_eq!(result, Ok(()), "seed {seed}");
+        relevant_runs += u32::from(is_broken_without_unknown_outcomes(run.runner().history()));
     }
 
-    assert!(accused > 0, "the mistake was never noticed");
+    assert!(relevant_runs > 0, "no read has seen a write with an unknown outcome");
 }
 
 /// Without a journal, a crash erases the server's memory of finished requests. A late copy of a request then runs again
@@ -132,47 +90,38 @@ fn an_unknown_outcome_is_not_a_failure() {
 #[test]
 fn late_duplicate_after_a_crash_is_no_violation() {
     let text = "zoo local clients=2 latency-min=1ms latency-max=1ms
-        hold Request C1->S1
-        C1: put k=old
-        run 1ms
-        release Request C1->S1
-        duplicate Request C1->S1
-        hold Request C1->S1 #1
-        run 1s
-        crash S1
-        restart S1
-        C2: put k=new expect ok
-        release Request C1->S1 #1
-        run 1s
-        expect S1 k = old";
-    let outcome = parse_schedule(text)
-        .unwrap_or_else(|error| panic!("{error}"))
-        .run(&mut ());
-    assert_eq!(outcome.failure, None);
+                hold Request C1->S1
+                C1: put k=old
+                run 1ms
+                release Request C1->S1
+                duplicate Request C1->S1
+                hold Request C1->S1 #1
+                run 1s
+                crash S1
+                restart S1
+                C2: put k=new expect ok
+                release Request C1->S1 #1
+                run 1s
+                expect S1 k = old";
 
-    let found = first_violation(&outcome.recording, outcome.end, true);
-    assert!(found.is_none(), "{found:?}");
+    assert_eq!(violation_in(&run(text)), None);
 }
 
-/// A client reads an answer but not the question that it replies to. That breaks causal
-/// consistency.
+/// A client reads an answer but not the question that it replies to. The file's second part fixes the store.
 #[test]
 fn missing_dependency_breaks_causal_consistency() {
-    let schedule = parse_schedule(include_str!("schedules/effect_without_cause.kvs")).expect("a valid schedule");
-    let broken = schedule.parts().map(|half| {
-        let outcome = half.run(&mut ());
-        first_violation(&outcome.recording, outcome.end, false).map(|found| found.violation)
-    });
+    let schedule = parse(include_str!("schedules/effect_without_cause.kvs"));
+    let broken = schedule.run(&mut ());
+    let fixed = schedule.second_part.expect("a fix").run(&mut ());
 
-    let broken: Vec<_> = broken.collect();
-    let [Some(violation), None] = &broken[..] else {
-        panic!("must break without causal delivery, and only then: {broken:?}")
-    };
-    assert!(
-        matches!(violation.name(), "Causal, converging" | "Causal")
-            || violation.to_string().contains("had seen something that depends on"),
-        "{violation}"
-    );
+    let before_fix = first_violation(&broken.recording, broken.end, WITHOUT_INVARIANTS);
+    let after_fix = first_violation(&fixed.recording, fixed.end, WITHOUT_INVARIANTS);
+
+    let violation = before_fix.expect("a violation").violation;
+    let is_causal = matches!(violation.name(), "Causal, converging" | "Causal")
+        || violation.to_string().contains("had seen something that depends on");
+    assert!(is_causal, "{violation}");
+    assert_eq!(after_fix, None);
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! Which stores accept the state machine's commands.
+//! Which stores accept commands beyond put, get and delete. `smr` has a state machine with such commands, and `local`
+//! doesn't.
 
 use kvs_process::message::Call;
 use kvs_process::model::KVSOperation;
@@ -11,8 +12,10 @@ use crate::support::catalog;
 
 #[test]
 fn simple_stores_refuse_state_machine_operations() {
+    const SEED: u64 = 1;
+    const CLIENT: NodeId = NodeId(1);
     let config = catalog().find("local").expect("a store").config();
-    let sim = Sim::new(&config, 1, &mut ());
+    let sim = Sim::new(&config, SEED, &mut ());
     for op in [
         KVSOperation::Size,
         KVSOperation::Clear,
@@ -21,15 +24,12 @@ fn simple_stores_refuse_state_machine_operations() {
     ] {
         let call = Call { op, to: None };
         let input = Input::Call {
-            client: NodeId(1),
+            client: CLIENT,
             call: call.into(),
         };
 
-        let error = sim
-            .check(&input)
-            .err()
-            .map(|error| error.to_string())
-            .unwrap_or_default();
+        let error = sim.check(&input).expect_err("an unsupported operation").to_string();
+
         assert!(error.contains("only put, get and delete"), "{input:?}: {error}");
     }
 }
@@ -43,12 +43,13 @@ fn simple_stores_refuse_a_ttl() {
 
 #[test]
 fn stores_without_notifications_refuse_subscriptions() {
-    for head in [
+    for text in [
         "zoo local\nsubscribe k -> S1",
         "zoo smr notifications=off\nsubscribe k -> N1",
     ] {
-        let failure = failure_of(head);
-        assert!(failure.contains("can't subscribe to changes"), "{head}: {failure}");
+        let failure = failure_of(text);
+
+        assert!(failure.contains("can't subscribe to changes"), "{text}: {failure}");
     }
 }
 

@@ -1,170 +1,72 @@
-//! The linearizability checker on histories with batches, key lists and values that expire.
+//! The linearizability checker on hand-written histories with commands beyond put, get and delete.
 
-use std::sync::Arc;
-
-use kvs_check::{Budget, Verdict};
+use kvs_check::Verdict;
 use kvs_core::storage::smr::{Batches, Eviction, KVStoreConfig, KVStoreSMR};
-use kvs_process::message::{Message, Return};
-use kvs_process::model::{
-    BatchOperation, BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, Outcome, RequestId, StateMachine,
-};
-use kvs_process::process::NodeId;
-use kvs_process::store::invariant::WorldEvent;
-use kvs_process::store::{ClusterConfig, Guarantee};
-use kvs_process::time::{Span, Time};
-use kvs_sim::check::{CheckedRun, Judge};
-use kvs_sim::world::Observer;
-use kvs_sim::{History, Sim};
-use proptest::prelude::*;
+use kvs_process::model::{BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, StateMachine};
+use kvs_process::time::Span;
 
-use super::{batch, found, key, put, request, set, value};
-use crate::support::catalog;
+use super::history::HistoryBuilder;
+use super::{batch, found, get, key, not_found, put, set, value};
 
-fn cluster_with(smr: KVStoreConfig) -> ClusterConfig {
-    let local = catalog().find("local").expect("a store").config();
-    ClusterConfig {
-        clients: 4,
-        ..local.with_values(smr)
-    }
-}
+const BROKEN: Verdict<()> = Verdict::Broken(());
 
-/// A history under construction, with its clock.
-#[derive(Default)]
-struct HistoryBuilder {
-    history: History,
-    events: usize,
-    now: u64,
-}
+/// An operation with its response.
+type Step = (KVSOperation, KVSResponse);
 
-impl HistoryBuilder {
-    fn record(&mut self, message: &Message) {
-        self.now += 1;
-        self.events += 1;
-        self.history.on_event(
-            Time::from_us(self.now),
-            WorldEvent::ToOutside {
-                node: NodeId(1),
-                message,
-            },
-        );
-    }
-
-    fn call(&mut self, client: u32, sequence: u32, op: KVSOperation) -> RequestId {
-        let request = request(client, sequence, op);
-        let id = request.id;
-        self.record(&Message::Called(request.into()));
-        id
-    }
-
-    fn reply(&mut self, id: RequestId, response: KVSResponse) {
-        self.record(&Message::Returned(
-            Return {
-                id,
-                outcome: Outcome::Ok(response),
-            }
-            .into(),
-        ));
-    }
-
-    /// Creates a history in which each operation ends before the next begins.
-    fn of(steps: &[(KVSOperation, KVSResponse)]) -> Self {
-        let mut builder = Self::default();
-        for (sequence, (op, response)) in (1..).zip(steps) {
-            let id = builder.call(1, sequence, op.clone());
-            builder.reply(id, response.clone());
-        }
-        builder
-    }
-
-    fn judge(&self, smr: KVStoreConfig) -> Verdict<()> {
-        let config = cluster_with(smr);
-        let mut sim = Sim::new(&config, 1, &mut ());
-        while sim.world().now() < Time::from_us(self.now) && sim.step(&mut ()) {}
-        let run = CheckedRun::new(&config, sim.world(), &self.history, self.events, &[]);
-        let judgments = Judge::new(&config).judge(&run, Budget::PATIENT);
-        let of = |guarantee| {
-            judgments
-                .iter()
-                .find(|judgment| judgment.guarantee == guarantee)
-                .expect("it is judged")
-        };
-        let linearizable = of(Guarantee::Linearizability).verdict.clone();
-        if linearizable == Verdict::Holds {
-            for implied in Guarantee::Linearizability.implied() {
-                assert_eq!(of(*implied).verdict, Verdict::Holds, "{implied:?}");
-            }
-        }
-        linearizable.map(|_| ())
-    }
-
-    fn holds(&self) -> bool {
-        self.judge(KVStoreConfig::default()) == Verdict::Holds
-    }
+/// Judges operations that run one after the other.
+fn verdict(steps: &[Step]) -> Verdict<()> {
+    HistoryBuilder::sequential(steps).verdict(KVStoreConfig::default())
 }
 
 #[test]
-fn batches_must_become_visible_at_once() {
-    let both = batch(&[set("a", "1"), set("b", "1")]);
-    let done = KVSResponse::Batch([BatchResult::DONE, BatchResult::DONE].into());
-    let mut builder = HistoryBuilder::default();
-    let id = builder.call(1, 1, both);
-    for (sequence, (name, text)) in (1..).zip([("a", "1"), ("b", "")]) {
-        let read = builder.call(2, sequence, KVSOperation::Get(key(name)));
-        builder.reply(read, found(text));
-    }
+fn reader_must_not_see_half_of_a_batch() {
+    const WRITER: u32 = 1;
+    const READER: u32 = 2;
+    let mut history = HistoryBuilder::default();
+    let write = history.call(WRITER, 1, batch(&[set("a", "1"), set("b", "1")]));
+    let read_a = history.call(READER, 1, get("a"));
+    history.reply(read_a, found("1"));
+    let read_b = history.call(READER, 2, get("b"));
+    history.reply(read_b, not_found());
 
-    assert!(!builder.holds(), "a read saw half of the batch");
-    builder.reply(id, done);
-    assert!(!builder.holds());
+    let while_open = history.verdict(KVStoreConfig::default());
+    history.reply(write, KVSResponse::Batch([BatchResult::DONE, BatchResult::DONE].into()));
+    let after_reply = history.verdict(KVStoreConfig::default());
+
+    assert_eq!(while_open, BROKEN);
+    assert_eq!(after_reply, BROKEN);
 }
 
 #[test]
-fn refused_commands_have_no_effect() {
-    let refused = |op: KVSOperation, error| (op, KVSResponse::Refused(error));
-    let steps = [
-        (put("a", "1"), KVSResponse::PutOk),
-        refused(put("a", "2"), KVStoreError::StoreFull),
-        (KVSOperation::Get(key("a")), found("1")),
-    ];
-    assert!(HistoryBuilder::of(&steps).holds());
+fn refused_put_must_have_no_effect() {
+    let reading = |text: &str| {
+        [
+            (put("a", "1"), KVSResponse::PutOk),
+            (put("a", "2"), KVSResponse::Refused(KVStoreError::StoreFull)),
+            (get("a"), found(text)),
+        ]
+    };
 
-    let seen = [
-        steps[0].clone(),
-        steps[1].clone(),
-        (KVSOperation::Get(key("a")), found("2")),
-    ];
-    assert!(!HistoryBuilder::of(&seen).holds());
+    assert_eq!(verdict(&reading("1")), Verdict::Holds);
+    assert_eq!(verdict(&reading("2")), BROKEN);
 }
 
-/// The empty key makes the batch's second command fail.
-#[test]
-fn failed_batch_is_linearizable_only_if_it_is_rolled_back() {
-    let op = batch(&[set("a", "2"), set("", "2"), set("b", "2")]);
-    for batches in [Batches::Atomic, Batches::StopAtError] {
-        let mut store = KVStoreSMR::new(
-            KVStoreConfig {
-                batches,
-                ..KVStoreConfig::default()
-            }
-            .into(),
-        );
-        let ops = [
-            put("a", "1"),
-            op.clone(),
-            KVSOperation::Get(key("a")),
-            KVSOperation::Size,
-        ];
-        let steps: Vec<_> = ops
-            .into_iter()
-            .map(|op| (op.clone(), store.apply_command(&op)))
-            .collect();
+/// Executes a batch whose second command fails because of its empty key, and reads what it has left.
+fn steps_around_a_failed_batch(batches: Batches) -> [Step; 4] {
+    let config = KVStoreConfig {
+        batches,
+        ..KVStoreConfig::default()
+    };
+    let mut store = KVStoreSMR::new(config.into());
+    let failing = batch(&[set("a", "2"), set("", "2"), set("b", "2")]);
+    let ops = [put("a", "1"), failing, get("a"), KVSOperation::Size];
+    ops.map(|op| (op.clone(), store.apply_command(&op)))
+}
 
-        assert_eq!(
-            HistoryBuilder::of(&steps).holds(),
-            batches == Batches::Atomic,
-            "{batches:?}"
-        );
-    }
+#[test]
+fn failed_batch_must_be_rolled_back() {
+    assert_eq!(verdict(&steps_around_a_failed_batch(Batches::Atomic)), Verdict::Holds);
+    assert_eq!(verdict(&steps_around_a_failed_batch(Batches::StopAtError)), BROKEN);
 }
 
 #[test]
@@ -181,111 +83,41 @@ fn key_lists_and_sizes_must_match_the_writes() {
         ]
     };
 
-    assert!(HistoryBuilder::of(&steps(&["a", "b"], 2)).holds());
-    assert!(!HistoryBuilder::of(&steps(&["a"], 2)).holds());
-    assert!(!HistoryBuilder::of(&steps(&["a", "b"], 1)).holds());
+    assert_eq!(verdict(&steps(&["a", "b"], 2)), Verdict::Holds);
+    assert_eq!(verdict(&steps(&["a"], 2)), BROKEN, "the list lacks a key");
+    assert_eq!(verdict(&steps(&["a", "b"], 1)), BROKEN, "the size is too small");
 }
 
-/// Returns a history in which a read finds no value after a write of `k`.
-fn gone(write: KVSOperation) -> HistoryBuilder {
-    HistoryBuilder::of(&[(write, KVSResponse::PutOk), (KVSOperation::Get(key("k")), found(""))])
-}
-
-#[test]
-fn only_values_with_a_ttl_may_expire() {
-    assert!(gone(KVSOperation::PutFor(key("k"), value("x"), Span::from_ms(1))).holds());
-    assert!(!gone(put("k", "x")).holds());
+fn put_with_ttl(name: &str, text: &str) -> KVSOperation {
+    KVSOperation::PutFor(key(name), value(text), Span::from_ms(1))
 }
 
 #[test]
-fn any_value_may_disappear_from_a_store_that_evicts() {
+fn value_with_a_ttl_may_disappear() {
+    let steps = [(put_with_ttl("k", "x"), KVSResponse::PutOk), (get("k"), not_found())];
+
+    assert_eq!(verdict(&steps), Verdict::Holds);
+}
+
+#[test]
+fn value_without_a_ttl_may_disappear_only_from_a_store_that_evicts() {
+    let history = HistoryBuilder::sequential(&[(put("k", "x"), KVSResponse::PutOk), (get("k"), not_found())]);
     let evicts = KVStoreConfig {
         eviction: Eviction::LruLogged,
         ..KVStoreConfig::default()
     };
-    assert_eq!(
-        gone(put("k", "x")).judge(evicts),
-        Verdict::Holds,
-        "the value may have been evicted"
-    );
+
+    assert_eq!(history.verdict(evicts), Verdict::Holds);
+    assert_eq!(history.verdict(KVStoreConfig::default()), BROKEN);
 }
 
 #[test]
 fn expired_value_must_not_reappear() {
-    let back = [
-        (
-            KVSOperation::PutFor(key("k"), value("x"), Span::from_ms(1)),
-            KVSResponse::PutOk,
-        ),
-        (KVSOperation::Get(key("k")), found("")),
-        (KVSOperation::Get(key("k")), found("x")),
+    let steps = [
+        (put_with_ttl("k", "x"), KVSResponse::PutOk),
+        (get("k"), not_found()),
+        (get("k"), found("x")),
     ];
 
-    assert!(!HistoryBuilder::of(&back).holds());
-}
-
-fn any_operation() -> impl Strategy<Value = KVSOperation> {
-    let name = || (0..3_u8).prop_map(|number| key(["a", "b", "c"][usize::from(number)]));
-    let text = || (0..200_u8).prop_map(|number| value(&format!("{number}")));
-    let command = prop_oneof![
-        3 => (name(), text()).prop_map(|(key, value)| BatchOperation::Put(key, value)),
-        2 => name().prop_map(BatchOperation::Get),
-        1 => name().prop_map(BatchOperation::Delete),
-        1 => name().prop_map(BatchOperation::Exists),
-        1 => Just(set("", "x")),
-    ];
-    prop_oneof![
-        4 => (name(), text()).prop_map(|(key, value)| KVSOperation::Put(key, value)),
-        4 => name().prop_map(KVSOperation::Get),
-        1 => name().prop_map(KVSOperation::Delete),
-        1 => name().prop_map(KVSOperation::Exists),
-        3 => proptest::collection::vec(command, 1..3).prop_map(|commands| KVSOperation::Batch(commands.into())),
-    ]
-}
-
-proptest! {
-    #![proptest_config(ProptestConfig { cases: 400, failure_persistence: None, ..ProptestConfig::default() })]
-
-    /// The checker returns the same verdict whether it splits the history by key or checks it as a whole. A store that
-    /// loses no writes is never accused.
-    #[test]
-    fn checking_each_key_alone_gives_the_same_verdict(
-        steps in proptest::collection::vec((0..3_u32, any_operation(), any::<bool>(), 0..12_u8), 1..16),
-        is_good in any::<bool>(),
-    ) {
-        let [split, whole] = [false, true].map(|as_one| {
-            let mut store = KVStoreSMR::new(Arc::new(KVStoreConfig::default()));
-            let mut builder = HistoryBuilder::default();
-            if as_one {
-                // This open operation reads all keys, so the history cannot be split.
-                builder.call(9, 1, KVSOperation::Size);
-            }
-
-            let mut open: [Option<(RequestId, KVSResponse)>; 3] = [None, None, None];
-            for (sequence, (client, op, at_once, luck)) in (1..).zip(&steps) {
-                let slot = &mut open[*client as usize];
-                if let Some((id, response)) = slot.take() {
-                    builder.reply(id, response);
-                }
-                let id = builder.call(*client + 1, sequence, op.clone());
-                let is_lost = *luck == 0 && !is_good;
-                let response = if is_lost {
-                    store.clone().apply_command(op)
-                } else {
-                    store.apply_command(op)
-                };
-                if *at_once {
-                    builder.reply(id, response);
-                } else {
-                    *slot = Some((id, response));
-                }
-            }
-            builder.judge(KVStoreConfig::default())
-        });
-
-        prop_assert_eq!(&split, &whole);
-        if is_good {
-            prop_assert_eq!(&split, &Verdict::Holds);
-        }
-    }
+    assert_eq!(verdict(&steps), BROKEN);
 }

@@ -1,9 +1,14 @@
 //! Commands of the state machine, such as batches and other operations on several keys.
 
 mod accepted;
+mod foreign_disk;
+mod history;
 mod linearizability;
 mod machine;
+mod machine_snapshots;
 mod options;
+mod random_steps;
+mod split_by_key;
 mod syntax;
 
 use kvs_process::model::{
@@ -24,6 +29,7 @@ fn put(name: &str, text: &str) -> KVSOperation {
     KVSOperation::Put(key(name), value(text))
 }
 
+/// A put inside a batch.
 fn set(name: &str, text: &str) -> BatchOperation {
     BatchOperation::Put(key(name), value(text))
 }
@@ -32,10 +38,20 @@ fn batch(commands: &[BatchOperation]) -> KVSOperation {
     KVSOperation::Batch(commands.into())
 }
 
+fn get(name: &str) -> KVSOperation {
+    KVSOperation::Get(key(name))
+}
+
 fn found(text: &str) -> KVSResponse {
-    let values = if text.is_empty() { Vec::new() } else { vec![value(text)] };
     KVSResponse::GetResult {
-        values,
+        values: vec![value(text)],
+        context: VectorClock::default(),
+    }
+}
+
+fn not_found() -> KVSResponse {
+    KVSResponse::GetResult {
+        values: Vec::new(),
         context: VectorClock::default(),
     }
 }

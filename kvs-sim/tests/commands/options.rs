@@ -1,4 +1,4 @@
-//! Which options of the state machine go together.
+//! Which options of the replicated state machine (the store `smr`) go together.
 
 use crate::helpers::parse_error;
 use crate::support::parse_schedule;
@@ -22,6 +22,7 @@ fn contradictory_options_get_clear_errors() {
 
     for (options, sentence) in refusals {
         let error = parse_error(&format!("zoo smr {options}"));
+
         assert!(error.contains(sentence), "{options}: {error}");
     }
 }
@@ -29,6 +30,7 @@ fn contradictory_options_get_clear_errors() {
 #[test]
 fn reads_with_a_lease_are_refused() {
     let error = parse_error("zoo smr reads=lease");
+
     assert!(error.contains("reads must be log or local"), "{error}");
 }
 

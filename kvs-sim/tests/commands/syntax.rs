@@ -1,39 +1,54 @@
 //! How a schedule spells the state machine's commands.
 
-use crate::helpers::parse_error;
+use crate::helpers::{parse, parse_error};
 use crate::support::parse_schedule;
 
-#[test]
-fn commands_in_schedules_round_trip() {
-    let printed_verbatim = "\
-        C1: put k=x ttl=2s expect ok\n\
-        C1: exists k expect yes\n\
-        C1: keys expect {k, l}\n\
-        C1: size expect 2\n\
-        C1: clear expect ok\n\
-        C1: batch { put a=1 ttl=5ms, put \"\"=\"b c\", get a, delete b, exists c, keys, size, clear } expect refused\n";
-    let others = "\
-        C1: batch { get a, exists a } expect batch { 1, yes }\n\
-        C1: batch { put batch=\"refused\" } -> S1 expect ok\n";
-    let text = format!("zoo local\nseed 1\n{printed_verbatim}{others}");
-    let schedule = parse_schedule(&text).expect("a valid schedule");
+/// Puts a line below the header that printed schedules have.
+fn schedule_with(store: &str, line: &str) -> String {
+    format!("zoo {store}\nseed 1\n{line}\n")
+}
 
-    let printed = schedule.to_string();
-    assert_eq!(
-        parse_schedule(&printed).expect("it parses again"),
-        schedule,
-        "{printed}"
-    );
-    for line in printed_verbatim.lines() {
-        assert!(printed.contains(line), "{line}\n{printed}");
+#[test]
+fn commands_are_printed_as_they_were_written() {
+    for line in [
+        "C1: put k=x ttl=2s expect ok",
+        "C1: exists k expect yes",
+        "C1: keys expect {k, l}",
+        "C1: size expect 2",
+        "C1: clear expect ok",
+        r#"C1: batch { put a=1 ttl=5ms, put ""="b c", get a, delete b, exists c, keys, size, clear } expect refused"#,
+    ] {
+        let text = schedule_with("local", line);
+
+        assert_eq!(parse(&text).to_string(), text);
     }
 }
 
 #[test]
-fn subscriptions_in_schedules_round_trip() {
-    let text = "zoo smr\nseed 1\nC2: subscribe k -> N1\nC2: subscribe -> N1\nC2: unsubscribe \"a b\" -> N1\n\
-        expect heard C2 \"k = 1\" \"too slow: 2 changes lost\"\nexpect heard C2 nothing\n";
-    assert_eq!(parse_schedule(text).expect("a valid schedule").to_string(), text);
+fn batches_keep_their_meaning_when_they_are_printed() {
+    for line in [
+        "C1: batch { get a, exists a } expect batch { 1, yes }",
+        r#"C1: batch { put batch="refused" } -> S1 expect ok"#,
+    ] {
+        let schedule = parse(&schedule_with("local", line));
+
+        assert_eq!(parse(&schedule.to_string()), schedule, "{line}");
+    }
+}
+
+#[test]
+fn subscriptions_are_printed_as_they_were_written() {
+    for line in [
+        "C2: subscribe k -> N1",
+        "C2: subscribe -> N1",
+        r#"C2: unsubscribe "a b" -> N1"#,
+        r#"expect heard C2 "k = 1" "too slow: 2 changes lost""#,
+        "expect heard C2 nothing",
+    ] {
+        let text = schedule_with("smr", line);
+
+        assert_eq!(parse(&text).to_string(), text);
+    }
 }
 
 #[test]

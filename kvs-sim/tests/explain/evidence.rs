@@ -1,4 +1,5 @@
-//! Checks an explanation against its run, and replays its remedy as any recording is replayed.
+//! Checks an explanation against its run. The explanation has a *path* of messages, each of which was delivered or is
+//! missing, and may have a *fix*: an option or a store with which a replay avoids the anomaly.
 
 use kvs_process::model::{OperationKind, Outcome};
 use kvs_sim::check::AnomalyKind;
@@ -9,61 +10,57 @@ use kvs_sim::{Operation, Runner, Trace, TraceEvent};
 
 use super::runs::{Found, first_anomaly};
 
-/// Panics if an arrow or the remedy is false.
-pub(crate) fn check(found: &Found, explanation: &Explanation, name: &str) {
-    let mut runner = Runner::new(found.recording.clone(), &mut ());
+/// Checks that the path and the fix of an explanation are true of its run.
+pub(super) fn assert_matches_run(explanation: &Explanation, found: &Found, name: &str) {
+    let mut run = Runner::new(found.recording.clone(), &mut ());
     let mut trace = Trace::default();
-    runner.advance_to(found.anomaly.at, &mut trace);
+    run.advance_to(found.anomaly.at, &mut trace);
 
-    for hop in &explanation.path {
-        let is_on_link = |event: &TraceEvent| match *event {
-            TraceEvent::Delivered { from, to, .. } => (from, to) == (hop.from, hop.to),
-            _ => false,
-        };
-        if hop.role != HopRole::Missing {
-            assert!(
-                trace.entries().iter().any(|entry| is_on_link(&entry.event)),
-                "{name}: no message was delivered for {hop:?}"
-            );
-        } else if let Contradiction::Missed { key, write, .. } = &explanation.contradiction {
-            let operations = runner.history().operations();
-            let then = Runner::until(found.recording.clone(), operations[found.anomaly.subject].called);
-            let values = then
-                .world()
-                .node(hop.to)
-                .as_server()
-                .expect("a server")
-                .storage()
-                .entry(key)
-                .values;
-            let put = operations[*write]
-                .op()
-                .puts()
-                .into_iter()
-                .rfind(|(written, _)| *written == key);
-            assert_ne!(hop.from, hop.to, "{name}: {hop:?}");
-            assert!(
-                put.is_none_or(|(_, value)| !values.contains(value)),
-                "{name}: the write has arrived: {hop:?}"
-            );
-        }
-    }
-
-    if let Some(remedy) = &explanation.fix {
+    assert_messages_were_delivered(explanation, &trace, name);
+    assert_missing_write_had_not_arrived(explanation, found, &run, name);
+    if let Some(fix) = &explanation.fix {
         let about = format!("{name}: {:?}", explanation.prevention());
-        assert_has_the_change(remedy, &runner, &about);
+        assert_replay_has_the_change(fix, &run, &about);
         assert!(
-            ends_as_told(found, &runner, &remedy.experiment),
-            "{about}: the replay ends differently"
+            replay_ends_as_claimed(found, &run, &fix.experiment),
+            "{about}: the replay doesn't end with {:?}",
+            fix.experiment.result
         );
     }
 }
 
-/// Checks that the replay of a remedy differs from the run in what it says.
-fn assert_has_the_change(remedy: &Fix, run: &Runner, about: &str) {
+fn assert_messages_were_delivered(explanation: &Explanation, trace: &Trace, name: &str) {
+    for hop in explanation.path.iter().filter(|hop| hop.role != HopRole::Missing) {
+        let is_delivered = trace.entries().iter().any(|entry| match entry.event {
+            TraceEvent::Delivered { from, to, .. } => from == hop.from && to == hop.to,
+            _ => false,
+        });
+        assert!(is_delivered, "{name}: no message was delivered for {hop:?}");
+    }
+}
+
+fn assert_missing_write_had_not_arrived(explanation: &Explanation, found: &Found, run: &Runner, name: &str) {
+    let Contradiction::Missed { key, write, .. } = &explanation.contradiction else {
+        return;
+    };
+    let operations = run.history().operations();
+    for hop in explanation.path.iter().filter(|hop| hop.role == HopRole::Missing) {
+        assert_ne!(hop.from, hop.to, "{name}: {hop:?}");
+
+        let before_read = Runner::until(found.recording.clone(), operations[found.anomaly.subject].called);
+        let receiver = before_read.world().node(hop.to).as_server().expect("a server");
+        let stored = receiver.storage().entry(key).values;
+        let puts = operations[*write].op().puts();
+        if let Some((_, value)) = puts.into_iter().rfind(|(written, _)| *written == key) {
+            assert!(!stored.contains(value), "{name}: the write has arrived: {hop:?}");
+        }
+    }
+}
+
+fn assert_replay_has_the_change(fix: &Fix, run: &Runner, about: &str) {
     let before = run.config();
-    let after = &remedy.experiment.recording.config;
-    match &remedy.change {
+    let after = &fix.experiment.recording.config;
+    match &fix.change {
         FixKind::Option(option, value) => assert_eq!(after.option(option.name), Some(*value), "{about}"),
         FixKind::Store { .. } => {
             assert_eq!(after.servers, before.servers, "{about}");
@@ -87,7 +84,7 @@ fn outcome(operation: Option<&Operation>) -> Option<Outcome> {
     Some(operation?.ended.as_ref()?.outcome.clone())
 }
 
-fn ends_as_told(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
+fn replay_ends_as_claimed(found: &Found, run: &Runner, experiment: &Experiment) -> bool {
     let replay = Runner::until(experiment.recording.clone(), experiment.at);
     let anomaly = || first_anomaly(&experiment.recording, experiment.at);
     match &experiment.result {

@@ -1,5 +1,7 @@
-//! Each fact in an explanation is true of its run.
+//! The explanation of an anomaly (a broken guarantee) matches its run: the messages that it names were delivered or
+//! missing as it says, and its fix works in a replay.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -7,39 +9,43 @@ use kvs_sim::explore::Counterexample;
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_sim::story::Story;
 
-use super::runs::{self, Found};
-use super::{checked_report, evidence, explain, random_runs, small};
+use super::evidence::assert_matches_run;
+use super::runs::{Found, first_anomaly};
+use super::{explain, random_runs, report, shrunk};
 use crate::effort::effort;
 use crate::support::parse_schedule;
 
+fn can_be_described_step_by_step(found: &Found) -> bool {
+    Story::if_short(&Counterexample::from_anomaly(&found.recording, &found.anomaly)).is_some()
+}
+
+fn describe(seed: u64, found: &Found) -> String {
+    let schedule = Schedule::from_recording(&found.recording);
+    format!("== seed {seed}\n{schedule}{:?}\n", found.anomaly)
+}
+
 #[test]
-fn facts_of_random_runs_have_their_evidence() {
+fn nine_in_ten_random_anomalies_get_a_true_step_by_step_explanation() {
     let count = effort(20, 160);
-    let mut unexplained = Vec::new();
-    for (seed, found) in random_runs(count) {
-        let long = format!(
-            "== seed {seed}, not shrunk\n{}{:?}\n",
-            Schedule::from_recording(&found.recording),
-            found.anomaly
-        );
-        let Some(found) = small(found) else {
-            unexplained.push(long);
+    let mut too_long = Vec::new();
+    for (seed, original) in random_runs(count) {
+        let Some(found) = shrunk(&original) else {
+            too_long.push(describe(seed, &original));
             continue;
         };
 
         let explanation = explain(&found);
 
-        evidence::check(&found, &explanation, &format!("seed {seed}"));
-        if Story::if_short(&Counterexample::from_anomaly(&found.recording, &found.anomaly)).is_none() {
-            let schedule = Schedule::from_recording(&found.recording);
-            unexplained.push(format!("== seed {seed}\n{schedule}{}\n", explanation.outcome()));
+        assert_matches_run(&explanation, &found, &format!("seed {seed}"));
+        if !can_be_described_step_by_step(&found) {
+            too_long.push(describe(seed, &found));
         }
     }
 
     assert!(
-        unexplained.len() * 10 <= count,
-        "more than a tenth of {count} explanations have no steps:\n{}",
-        unexplained.concat()
+        too_long.len() * 10 <= count,
+        "more than a tenth of {count} runs stay too long:\n{}",
+        too_long.concat()
     );
 }
 
@@ -53,25 +59,35 @@ fn files_under(path: PathBuf) -> Vec<PathBuf> {
         .collect()
 }
 
-#[test]
-fn facts_of_scenes_have_their_evidence() {
+/// Plays the scenes of the book and the files in `tests/schedules`. Returns the runs with an anomaly, by name.
+fn anomalies_in_scenes() -> BTreeMap<String, Found> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let folders = [root.join("../book/src/scenes"), root.join("tests/schedules")];
 
-    let mut reports = Vec::new();
+    let mut anomalies = BTreeMap::new();
     for path in folders.into_iter().flat_map(files_under) {
+        let Ok(text) = fs::read_to_string(&path) else { continue };
         // Scenes that run the book's own stores don't parse here.
-        let Ok(Ok(scene)) = fs::read_to_string(&path).map(|text| parse_schedule(&text)) else {
-            continue;
-        };
-        for schedule in scene.parts() {
+        let Ok(scene) = parse_schedule(&text) else { continue };
+        for (part, schedule) in scene.parts().enumerate() {
             let ScheduleOutcome { recording, end, .. } = schedule.run(&mut ());
-            if let Some(anomaly) = runs::first_anomaly(&recording, end) {
-                let found = Found { recording, anomaly };
-                reports.push(checked_report(&found, &path.to_string_lossy()).to_string());
+            if let Some(anomaly) = first_anomaly(&recording, end) {
+                anomalies.insert(format!("{}, part {part}", path.display()), Found { recording, anomaly });
             }
         }
     }
+    anomalies
+}
 
-    assert!(reports.len() >= 20, "too few scenes have an anomaly: {reports:#?}");
+#[test]
+fn each_anomaly_in_a_scene_gets_a_true_explanation() {
+    let anomalies = anomalies_in_scenes();
+    assert!(anomalies.len() >= 20, "too few anomalies: {:#?}", anomalies.keys());
+
+    for (name, found) in &anomalies {
+        let explanation = explain(found);
+
+        assert_matches_run(&explanation, found, name);
+        assert_ne!(report(found, name), "", "{name}");
+    }
 }

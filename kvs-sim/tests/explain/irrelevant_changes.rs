@@ -1,108 +1,159 @@
-//! A change of a run that has nothing to do with its anomaly leaves the explanation as it is.
+//! A change to a run that is unrelated to its anomaly (a broken guarantee) doesn't change the explanation.
 
 use std::sync::Arc;
 
 use kvs_process::model::{KVSOperation, OperationKind, Value};
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
-use kvs_sim::check::explain::{Explanation, Fix};
+use kvs_sim::check::explain::{Fix, Hop};
 use kvs_sim::world::Moment;
 
 use super::runs::Found;
-use super::{cases, explain, first_anomaly, random_runs, small};
+use super::{cases, explain, first_anomaly, random_runs, shrunk};
 use crate::effort::effort;
 
-fn case(name: &str) -> &'static str {
-    cases().find(|(each, _)| *each == name).expect("a case").1
+/// What an explanation claims, without its wording.
+#[derive(Debug, PartialEq)]
+struct Facts {
+    /// The messages between the write and the wrong answer.
+    path: Vec<Hop>,
+    /// The title of the change that prevents the anomaly.
+    fix: Option<String>,
 }
 
-/// Returns the arrows and the remedy.
-fn gist(explanation: &Explanation) -> Vec<String> {
-    let arrows = explanation.path.iter().map(|hop| format!("{hop:?}"));
-    arrows.chain(explanation.fix.as_ref().map(Fix::title)).collect()
-}
-
-fn gist_of_schedule(schedule: &str) -> Vec<String> {
-    gist(&explain(&first_anomaly(schedule)))
-}
-
-/// Returns the facts of a run after a change of its inputs that leaves the anomaly as it is.
-fn gist_after(found: &Found, change: impl FnOnce(&mut Vec<(Moment, Input)>)) -> Vec<String> {
-    let mut recording = found.recording.clone();
-    let mut inputs = recording.swap_tail(0, Vec::new());
-    change(&mut inputs);
-    recording.swap_tail(0, inputs);
-    gist(&explain(&Found {
-        recording,
-        anomaly: found.anomaly.clone(),
-    }))
-}
-
-/// Replaces the digits in the value of a put with letters, so that values keep their length and their order.
-fn rename((_, input): &mut (Moment, Input)) {
-    if let Input::Call { call, .. } = input
-        && let KVSOperation::Put(_, value) = &mut Arc::make_mut(call).op
-    {
-        let letters = value.as_str().chars().map(|character| match character.to_digit(10) {
-            Some(digit) => char::from_u32(u32::from('A') + digit).unwrap(),
-            None => character,
-        });
-        *value = Value::new(&String::from_iter(letters)).expect("as long as before");
+fn facts(found: &Found) -> Facts {
+    let explanation = explain(found);
+    Facts {
+        fix: explanation.fix.as_ref().map(Fix::title),
+        path: explanation.path,
     }
 }
 
+fn facts_of_schedule(schedule: &str) -> Facts {
+    facts(&first_anomaly(schedule))
+}
+
+/// Returns the schedule with this name in `cases.txt`.
+fn case(wanted: &str) -> &'static str {
+    let (_, schedule) = cases().find(|(name, _)| *name == wanted).expect(wanted);
+    schedule
+}
+
+#[track_caller]
+fn replace_first(schedule: &str, old: &str, new: &str) -> String {
+    assert!(schedule.contains(old), "no {old:?} in:\n{schedule}");
+    schedule.replacen(old, new, 1)
+}
+
+#[track_caller]
+fn without_lines(schedule: &str, lines: &[&str]) -> String {
+    replace_first(schedule, &lines.join("\n"), "")
+}
+
 #[test]
-fn renamed_values_and_a_harmless_fault_change_no_fact() {
-    let mut compared = 0;
-    for (seed, found) in random_runs(effort(8, 64)) {
-        let Some(found) = small(found) else { continue };
-        let facts = gist(&explain(&found));
+fn crash_of_an_empty_spare_changes_no_fact() {
+    let original = case("crash_of_an_empty_spare");
 
-        let blink = [Input::Pause(NodeId(0)), Input::Resume(NodeId(0))].map(|input| (Moment::default(), input));
-        let with_fault = gist_after(&found, |inputs| _ = inputs.splice(..0, blink));
-        assert_eq!(with_fault, facts, "seed {seed}: a pause that takes no time");
+    let changed = without_lines(original, &["crash S4", "restart S4"]);
 
-        // These operations write or compare values, too.
-        if !found.recording.config.supports(OperationKind::Command) {
-            assert_eq!(
-                gist_after(&found, |inputs| inputs.iter_mut().for_each(rename)),
-                facts,
-                "seed {seed}: renamed values"
-            );
+    assert_eq!(facts_of_schedule(&changed), facts_of_schedule(original));
+}
+
+/// The write goes to R1, and the stale read to R3.
+#[test]
+fn crash_of_an_uninvolved_replica_changes_no_fact() {
+    let original = case("cut");
+
+    let changed = replace_first(original, "run 5s", "crash R2\nrun 5s");
+
+    assert_eq!(facts_of_schedule(&changed), facts_of_schedule(original));
+}
+
+/// The read misses the write `x=1`.
+#[test]
+fn equal_value_under_another_key_changes_no_fact() {
+    let original = case("same_value_under_another_key");
+
+    let changed = replace_first(original, "y=1", "y=7");
+
+    assert_eq!(facts_of_schedule(&changed), facts_of_schedule(original));
+}
+
+/// The read misses the second of two writes `x=1`.
+#[test]
+fn earlier_write_of_an_equal_value_changes_no_fact() {
+    let original = case("same_value_written_again");
+
+    let changed = replace_first(original, "put x=1", "put x=0");
+
+    assert_eq!(facts_of_schedule(&changed), facts_of_schedule(original));
+}
+
+#[test]
+fn unrelated_fault_that_defeats_the_fix_leaves_the_path_unchanged() {
+    let schedule = case("wipe_that_does_not_matter");
+
+    let with_wipe = facts_of_schedule(schedule);
+    let without_wipe = facts_of_schedule(&without_lines(schedule, &["wipe T1", "restart T1"]));
+
+    assert_eq!(with_wipe.path, without_wipe.path);
+    assert_eq!(with_wipe.fix, None);
+    assert_eq!(
+        without_wipe.fix.as_deref(),
+        Some("With “Isolation” “Snapshot isolation”")
+    );
+}
+
+fn with_inputs(found: &Found, inputs: Vec<(Moment, Input)>) -> Found {
+    let mut changed = found.clone();
+    changed.recording.swap_tail(0, inputs);
+    changed
+}
+
+/// Pauses a server at the start, and resumes it at once.
+fn with_empty_pause(found: &Found) -> Found {
+    let start = Moment::default();
+    let mut inputs = vec![(start, Input::Pause(NodeId(0))), (start, Input::Resume(NodeId(0)))];
+    inputs.extend_from_slice(found.recording.inputs());
+    with_inputs(found, inputs)
+}
+
+/// Replaces the digits in the values of puts with letters, so that values keep their length and their order.
+fn with_renamed_values(found: &Found) -> Found {
+    let mut inputs = found.recording.inputs().to_vec();
+    for (_, input) in &mut inputs {
+        if let Input::Call { call, .. } = input
+            && let KVSOperation::Put(_, value) = &mut Arc::make_mut(call).op
+        {
+            let renamed: String = value.as_str().chars().map(digit_to_letter).collect();
+            *value = Value::new(&renamed).expect("as long as before");
         }
-        compared += 1;
     }
-
-    assert_ne!(compared, 0, "no run is small enough to explain");
+    with_inputs(found, inputs)
 }
 
-#[test]
-fn an_unneeded_fault_or_another_key_change_no_fact() {
-    for (name, old, new) in [
-        ("crash_of_an_empty_spare", "crash S4\nrestart S4\n", ""),
-        ("same_value_under_another_key", "y=1", "y=7"),
-        (
-            "same_value_written_again",
-            "replicated\nC1: put x=1",
-            "replicated\nC1: put x=0",
-        ),
-        ("cut", "run 5s", "crash R2\nrun 5s"),
-    ] {
-        assert!(case(name).contains(old), "{name} lacks {old:?}:\n{}", case(name));
-
-        let changed = case(name).replace(old, new);
-
-        assert_eq!(gist_of_schedule(&changed), gist_of_schedule(case(name)), "{name}");
+fn digit_to_letter(character: char) -> char {
+    match character.to_digit(10) {
+        Some(digit) => char::from_u32(u32::from('A') + digit).unwrap(),
+        None => character,
     }
 }
 
+/// Finding and shrinking the runs is slow, so both edits use the same ones.
 #[test]
-fn a_fault_that_would_defeat_the_remedy_changes_no_other_fact() {
-    let with_wipe = case("wipe_that_does_not_matter");
-    let without_wipe = with_wipe.replace("wipe T1\nrestart T1\n", "");
+fn harmless_edits_of_random_runs_change_no_fact() {
+    let runs: Vec<_> = random_runs(effort(8, 64))
+        .filter_map(|(seed, found)| Some((seed, shrunk(&found)?)))
+        .collect();
+    assert!(!runs.is_empty(), "no run is small enough to explain");
 
-    let mut expected = gist_of_schedule(with_wipe);
-    expected.push("With “Isolation” “Snapshot isolation”".into());
+    for (seed, found) in &runs {
+        let original = facts(found);
 
-    assert_eq!(gist_of_schedule(&without_wipe), expected);
+        assert_eq!(facts(&with_empty_pause(found)), original, "seed {seed}");
+        // Commands also write or compare values, and those aren't renamed.
+        if !found.recording.config.supports(OperationKind::Command) {
+            assert_eq!(facts(&with_renamed_values(found)), original, "seed {seed}");
+        }
+    }
 }

@@ -17,7 +17,7 @@ use runs::Found;
 use crate::support::{catalog, parse_schedule};
 
 /// Returns the names and schedules in a file.
-fn named(file: &str) -> impl Iterator<Item = (&str, &str)> {
+fn named_schedules(file: &str) -> impl Iterator<Item = (&str, &str)> {
     file.split("\n== ")
         .skip(1)
         .map(|case| case.split_once('\n').expect("a name"))
@@ -25,7 +25,7 @@ fn named(file: &str) -> impl Iterator<Item = (&str, &str)> {
 
 fn cases() -> impl Iterator<Item = (&'static str, &'static str)> {
     crate::file_stores::load();
-    named(include_str!("cases.txt"))
+    named_schedules(include_str!("cases.txt"))
 }
 
 fn any_anomaly(schedule: &str) -> Option<Found> {
@@ -48,10 +48,10 @@ fn explain(found: &Found) -> Explanation {
     Explanation::new(&found.recording, &found.anomaly).expect("the run has the anomaly")
 }
 
-/// Returns the run itself if it is small, and otherwise the small run that is made of it.
-fn small(found: Found) -> Option<Found> {
+/// Returns the run itself if it is small, and otherwise tries to shrink it.
+fn shrunk(found: &Found) -> Option<Found> {
     if is_small(&found.recording, found.anomaly.at) {
-        return Some(found);
+        return Some(found.clone());
     }
     let small = shrink_anomaly(&found.recording, &found.anomaly)?;
     Some(Found {
@@ -69,24 +69,19 @@ fn random_runs(count: usize) -> impl Iterator<Item = (u64, Found)> {
             .find_map(|seed| Some((seed, runs::run(store, seed)?)))
             .expect("seeds don't end")
     };
-    Vec::from_iter(catalog().stores().iter())
-        .into_iter()
-        .cycle()
-        .take(count)
-        .map(next_of)
+    catalog().stores().iter().cycle().take(count).map(next_of)
 }
 
-/// Checks the explanation of a run, and returns its report.
-fn checked_report(found: &Found, name: &str) -> Report {
-    evidence::check(found, &explain(found), name);
+/// Returns the text that a reader gets about the anomaly.
+fn report(found: &Found, name: &str) -> String {
     let mut report = Report::from_anomaly(&found.recording, &found.anomaly);
     assert_eq!(
         report.counterexample.recording, found.recording,
-        "{name}: telling a run never changes it"
+        "{name}: the report is about another run"
     );
     // The lines of rules move with each edit of a store.
     for step in report.story.iter_mut().flat_map(|story| &mut story.steps) {
         step.missed_rule_line = None;
     }
-    report
+    report.to_string()
 }

@@ -1,4 +1,5 @@
-//! A rule that is switched off leaves a mark where it would have applied, so that an explanation can name it.
+//! A protocol rule that is switched off leaves a *mark* (a note in the trace) wherever it would have applied, so that
+//! an explanation can name the rule.
 
 use kvs_process::time::Time;
 use kvs_sim::schedule::ScheduleOutcome;
@@ -55,54 +56,18 @@ const WEAKENED: &[&str] = &[
     "versioned drop-copies=off duplication=25%",
 ];
 
-/// Returns the option that switches the rule off in a line of [`WEAKENED`].
-fn rule_option(store: &str) -> &str {
-    store
-        .split([' ', '='])
-        .find(|word| {
-            catalog()
-                .options()
-                .into_iter()
-                .any(|option| option.name == *word && option.mark.is_some())
-        })
-        .expect("an option")
-}
+#[test]
+fn rule_leaves_its_mark_in_random_runs_only_if_it_is_off() {
+    let failures: Vec<_> = WEAKENED
+        .iter()
+        .filter_map(|store| search_for_mark(store).err())
+        .collect();
 
-/// Returns the options whose marks are in a run.
-fn rules_missed(recording: Recording, until: Time) -> Vec<&'static str> {
-    let store = recording.config.clone();
-    let mut trace = Trace::default();
-    Runner::new(recording, &mut ()).advance_to(until, &mut trace);
-    let marks = trace.entries().iter().filter_map(|entry| match entry.event {
-        TraceEvent::Marked { mark, .. } => store.rule_of(mark),
-        _ => None,
-    });
-    marks.map(|option| option.name).collect()
+    assert!(failures.is_empty(), "{failures:#?}");
 }
 
 #[test]
-fn a_rule_leaves_its_mark_only_if_it_is_off() {
-    for store in WEAKENED {
-        let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
-        let option = rule_option(store);
-
-        let has_mark = |seed| {
-            let (recording, until) = runs::run_of(config.clone(), seed);
-            let rules = rules_missed(recording.clone(), until);
-            let safe = config.store_defaults();
-            let mut same = Recording::new(safe, seed);
-            same.swap_tail(0, recording.inputs().into());
-            assert_eq!(rules_missed(same, until), [""; 0], "{store}, seed {seed}");
-            rules.contains(&option)
-        };
-
-        assert!((0..RUNS).any(has_mark), "{store}: no mark of {option} in {RUNS} runs");
-    }
-}
-
-/// Random runs rarely reach these rules.
-#[test]
-fn rare_rules_leave_their_marks() {
+fn rarely_needed_rule_leaves_its_mark_in_a_handwritten_schedule() {
     for (scenario, rule) in [
         ("a_hole_left_open", "fill-holes"),
         ("album_and_acl", "wait-for-causes"),
@@ -114,8 +79,56 @@ fn rare_rules_leave_their_marks() {
         let schedule = parse_schedule(&std::fs::read_to_string(path).expect("a file")).expect("a schedule");
         let ScheduleOutcome { recording, end, .. } = schedule.run(&mut ());
 
-        let missed = rules_missed(recording, end);
+        let marked = marked_rules(recording, end);
 
-        assert!(missed.contains(&rule), "{scenario}: {rule} is not among {missed:?}");
+        assert!(marked.contains(&rule), "{scenario}: {rule} is not among {marked:?}");
     }
+}
+
+/// Returns the option that switches the rule off in a line of [`WEAKENED`].
+fn rule_option(store: &str) -> &str {
+    let mut rules = catalog().options();
+    rules.retain(|option| option.mark.is_some());
+    store
+        .split([' ', '='])
+        .find(|word| rules.iter().any(|rule| rule.name == *word))
+        .expect("an option with a mark")
+}
+
+/// Returns the options whose marks are in a run.
+fn marked_rules(recording: Recording, until: Time) -> Vec<&'static str> {
+    let store = recording.config.clone();
+    let mut trace = Trace::default();
+    Runner::new(recording, &mut ()).advance_to(until, &mut trace);
+    let marks = trace.entries().iter().filter_map(|entry| match entry.event {
+        TraceEvent::Marked { mark, .. } => store.rule_of(mark),
+        _ => None,
+    });
+    marks.map(|option| option.name).collect()
+}
+
+/// Returns the same requests and faults for the store with its default options.
+fn with_all_rules_on(recording: &Recording) -> Recording {
+    let mut safe = Recording::new(recording.config.store_defaults(), recording.seed);
+    safe.swap_tail(0, recording.inputs().into());
+    safe
+}
+
+/// Makes random runs until the disabled rule leaves its mark. The same runs must have no mark with all rules on.
+fn search_for_mark(store: &str) -> Result<(), String> {
+    let config = parse_schedule(&format!("zoo {store}")).expect("a store").config;
+    let rule = rule_option(store);
+
+    for seed in 0..RUNS {
+        let (recording, end) = runs::run_of(config.clone(), seed);
+
+        let marked_if_on = marked_rules(with_all_rules_on(&recording), end);
+        if !marked_if_on.is_empty() {
+            return Err(format!("{store}, seed {seed}: {marked_if_on:?} with all rules on"));
+        }
+        if marked_rules(recording, end).contains(&rule) {
+            return Ok(());
+        }
+    }
+    Err(format!("{store}: no mark of {rule} in {RUNS} runs"))
 }

@@ -20,6 +20,7 @@ const STEPS_MAX: u64 = 20_000;
 const KEYS_AFTER_INPUT: usize = 64;
 
 /// A run with an anomaly.
+#[derive(Clone)]
 pub(crate) struct Found {
     pub(crate) recording: Recording,
     pub(crate) anomaly: Anomaly,

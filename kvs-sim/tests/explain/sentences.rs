@@ -1,42 +1,63 @@
-//! The wording of explanations, as snapshots.
+//! Snapshots of the reports that explain an anomaly (a broken guarantee) to a reader.
 
 use std::fmt::Write;
 
 use kvs_sim::check::explain::is_small;
 use kvs_sim::schedule::Schedule;
 
-use super::{any_anomaly, cases, checked_report, first_anomaly, named, small};
+use super::evidence::assert_matches_run;
+use super::runs::Found;
+use super::{any_anomaly, cases, explain, first_anomaly, named_schedules, report, shrunk};
 use crate::support::catalog;
 
+/// Returns the report on a run. Panics if its facts are false, so that nobody can accept them into a snapshot.
+fn verified_report(found: &Found, name: &str) -> String {
+    assert_matches_run(&explain(found), found, name);
+    report(found, name)
+}
+
+/// `cases.txt` has each kind of anomaly, and runs whose explanations were once misleading.
 #[test]
-fn sentences_of_the_cases() {
+fn reports_on_known_anomalies_keep_their_wording() {
     let mut text = String::new();
     for (name, schedule) in cases() {
         let found = first_anomaly(schedule);
-        writeln!(text, "== {name}\n{}\n", checked_report(&found, name)).unwrap();
-        if !is_small(&found.recording, found.anomaly.at)
-            && let Some(found) = small(found)
-        {
-            let schedule = Schedule::from_recording(&found.recording);
-            writeln!(text, "-- shrunk\n{schedule}\n{}\n", checked_report(&found, name)).unwrap();
+        writeln!(text, "== {name}\n{}\n", verified_report(&found, name)).unwrap();
+
+        // Only a small run is described step by step, so a long one is also shown after shrinking.
+        let is_long = !is_small(&found.recording, found.anomaly.at);
+        if is_long && let Some(small) = shrunk(&found) {
+            writeln!(text, "-- shrunk\n{}", Schedule::from_recording(&small.recording)).unwrap();
+            writeln!(text, "{}\n", verified_report(&small, name)).unwrap();
         }
     }
+
     insta::assert_snapshot!(text);
 }
 
+/// Returns the names and schedules of the runs that follow a store's "Try it" suggestion.
+fn suggested_runs(store: &str) -> Vec<(&'static str, &'static str)> {
+    named_schedules(include_str!("try_it.txt"))
+        .filter(|(name, _)| name.split(' ').next() == Some(store))
+        .collect()
+}
+
 #[test]
-fn sentences_of_what_each_store_tells_readers_to_try() {
+fn reports_on_suggested_runs_keep_their_wording() {
     let mut text = String::new();
     for store in catalog().stores() {
+        let runs = suggested_runs(store.name);
+        assert!(!runs.is_empty(), "try_it.txt has no run of {}", store.name);
+
         writeln!(text, "# {}: {}\n", store.name, store.try_this).unwrap();
-        let is_own = |(name, _): &(&str, &str)| name.split(' ').next() == Some(store.name);
-        let own = Vec::from_iter(named(include_str!("try_it.txt")).filter(is_own));
-        assert!(!own.is_empty(), "try_it.txt has no run of {}", store.name);
-        for (name, schedule) in own {
-            let sentences =
-                any_anomaly(schedule).map_or("No anomaly.".into(), |found| checked_report(&found, name).to_string());
-            writeln!(text, "== {name}\n{sentences}\n").unwrap();
+        for (name, schedule) in runs {
+            let report = match any_anomaly(schedule) {
+                Some(found) => verified_report(&found, name),
+                None => "No anomaly.".to_owned(),
+            };
+            writeln!(text, "== {name}\n{report}\n").unwrap();
         }
     }
+
     insta::assert_snapshot!(text);
 }

@@ -6,9 +6,63 @@ use kvs_process::model::{
     BatchData, BatchOperation, BatchResult, Generation, KVSOperation, KVSResponse, KVStoreError, Key, Outcome, Value,
     Version,
 };
-use kvs_sim::Operation;
+use kvs_process::time::Time;
+use kvs_sim::{History, Operation};
 
 use super::edn::Edn;
+use super::lines::Line;
+
+/// Returns the expected lines of a history, sorted by process.
+pub(super) fn expected_lines(history: &History) -> Vec<Line> {
+    let mut lines = Vec::new();
+    for (process, operations) in (0..).zip(processes(history)) {
+        for operation in operations {
+            lines.push(Line {
+                process,
+                kind: "invoke".to_owned(),
+                time_ns: nanoseconds(operation.called),
+                operation: expected_call(operation),
+                error: None,
+            });
+            if let Some(ended) = &operation.ended {
+                lines.push(Line {
+                    process,
+                    kind: expected_type(&ended.outcome).to_owned(),
+                    time_ns: nanoseconds(ended.at),
+                    operation: expected_return(operation),
+                    error: expected_error(&ended.outcome),
+                });
+            }
+        }
+    }
+    lines
+}
+
+/// Groups operations by the process that Jepsen sees, in the order of their first calls. After an operation with an
+/// unknown outcome, the session continues as another process, even if the outcome is final.
+fn processes(history: &History) -> Vec<Vec<&Operation>> {
+    let mut processes = Vec::new();
+    let mut process_of = BTreeMap::new();
+    for operation in history.operations() {
+        let process = *process_of.entry(operation.id.client).or_insert_with(|| {
+            processes.push(Vec::new());
+            processes.len() - 1
+        });
+        processes[process].push(operation);
+        if outcome(operation) == Some(&Outcome::MaybeClosed) {
+            process_of.remove(&operation.id.client);
+        }
+    }
+    processes
+}
+
+pub(super) fn outcome(operation: &Operation) -> Option<&Outcome> {
+    operation.ended.as_ref().map(|ended| &ended.outcome)
+}
+
+fn nanoseconds(time: Time) -> u128 {
+    u128::from(time.as_us()) * 1_000
+}
 
 fn key(key: &Key) -> Edn {
     Edn::Text(key.as_str().to_owned())
@@ -27,7 +81,7 @@ fn versioned(value: &Value, of: Version) -> Edn {
 }
 
 /// Returns the expected `:type` of a return.
-pub(super) fn expected_type(outcome: &Outcome) -> &'static str {
+fn expected_type(outcome: &Outcome) -> &'static str {
     match outcome {
         Outcome::Maybe | Outcome::MaybeClosed => "info",
         Outcome::Unavailable => "fail",
@@ -37,7 +91,7 @@ pub(super) fn expected_type(outcome: &Outcome) -> &'static str {
 }
 
 /// Returns the expected `:error`: the reason for a refusal, or that the outcome is unknown but final.
-pub(super) fn expected_error(outcome: &Outcome) -> Option<Edn> {
+fn expected_error(outcome: &Outcome) -> Option<Edn> {
     match outcome {
         Outcome::MaybeClosed => Some(Edn::word("maybe-closed")),
         Outcome::Ok(KVSResponse::Refused(KVStoreError::KeyNotFound)) => Some(Edn::word("no-key")),
@@ -50,7 +104,7 @@ pub(super) fn expected_error(outcome: &Outcome) -> Option<Edn> {
 }
 
 /// Returns the expected `:f`, `:key` and `:value` of an operation's call.
-pub(super) fn expected_call(operation: &Operation) -> [Edn; 3] {
+fn expected_call(operation: &Operation) -> [Edn; 3] {
     match operation.op() {
         KVSOperation::Put(k, value) => [Edn::word("put"), key(k), Edn::values(std::slice::from_ref(value))],
         KVSOperation::PutIf(k, value, version) => [Edn::word("put"), key(k), versioned(value, *version)],
@@ -73,9 +127,9 @@ pub(super) fn expected_call(operation: &Operation) -> [Edn; 3] {
 }
 
 /// Returns the same for its return, where a result replaces the `:value`.
-pub(super) fn expected_return(operation: &Operation) -> [Edn; 3] {
+fn expected_return(operation: &Operation) -> [Edn; 3] {
     let [function, called_key, mut result] = expected_call(operation);
-    if let Some(Outcome::Ok(response)) = operation.ended.as_ref().map(|ended| &ended.outcome) {
+    if let Some(Outcome::Ok(response)) = outcome(operation) {
         match response {
             KVSResponse::GetResult { values, .. } => result = Edn::values(values),
             KVSResponse::GetAt(read) => result = versioned(&read.value, read.version),

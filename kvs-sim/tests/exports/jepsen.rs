@@ -1,145 +1,95 @@
-//! The history in Jepsen's format: every call and return.
+//! The export of a history in Jepsen's format has a line for each call and each return.
+//!
+//! A call has the type `invoke`. A return has `ok`, `fail`, or `info` if the outcome is unknown. Jepsen calls a
+//! sequential client a *process*.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use kvs_check::foreign;
 use kvs_process::message::{Message, Return};
 use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Key, Outcome, Request, RequestId, VectorClock};
 use kvs_process::process::NodeId;
-use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
+use kvs_sim::History;
 use kvs_sim::world::Observer;
-use kvs_sim::{History, Operation};
 
-use super::edn::Edn;
-use super::expected::{expected_call, expected_error, expected_return, expected_type};
-use super::{exported, runs_of_gets_and_puts};
+use super::expected::{expected_lines, outcome};
+use super::lines::{Line, parse_history};
+use super::{Run, exported, runs_of_gets_and_puts};
 use crate::support::catalog;
 
-/// One line of a history.
-struct Told {
-    process: u128,
-    kind: String,
-    time: u128,
-    /// `:f`, `:key` and `:value`.
-    what: [Edn; 3],
-    error: Option<Edn>,
-}
+/// The sequence numbers of a client's requests.
+const FIRST: u32 = 1;
+const SECOND: u32 = 2;
 
-/// Splits a text into lines and checks that the last one is terminated.
-fn lines(text: &str) -> Vec<&str> {
-    let text = text.strip_suffix('\n').expect("it ends with the end of a line");
-    text.split('\n').collect()
-}
+#[test]
+fn export_of_each_known_run_is_a_faithful_jepsen_history() {
+    let runs = runs_of_gets_and_puts();
+    assert_runs_include_rare_outcomes(&runs);
 
-fn read_jepsen(text: &str) -> Vec<Told> {
-    let lines = lines(text);
-    let Some((head, lines)) = lines.split_first() else {
-        panic!("it names its model")
-    };
-    assert!(head.starts_with(foreign::MODEL_COMMENT), "{head}");
-    let read = |(index, line): (usize, &&str)| {
-        let (Edn::Map(mut map), "") = Edn::read(line) else {
-            panic!("not a map: {line}")
-        };
-        let mut take = |key: &str| map.remove(&Edn::word(key)).expect(key);
-        assert_eq!(take("index"), Edn::Number(index as u128), "{line}");
-        let (Edn::Number(process), Edn::Number(time)) = (take("process"), take("time")) else {
-            panic!("process and time must be numbers: {line}")
-        };
-        let Edn::Word(kind) = take("type") else {
-            panic!("the type must be a keyword: {line}")
-        };
-        let what = [take("f"), take("key"), take("value")];
-        let error = map.remove(&Edn::word("error"));
-        assert!(map.is_empty(), "unknown fields: {line}");
-        Told {
-            process,
-            kind,
-            time,
-            what,
-            error,
-        }
-    };
-    lines.iter().enumerate().map(read).collect()
-}
+    for run in &runs {
+        let lines = parse_history(&exported(&run.recording.config, &run.history));
 
-/// Groups operations by the process that Jepsen sees, in the order of their first calls. After an operation with an
-/// unknown outcome, the session continues as another process, even if the outcome is final.
-fn processes(history: &History) -> Vec<Vec<&Operation>> {
-    let mut processes = Vec::new();
-    let mut process_of = BTreeMap::new();
-    for operation in history.operations() {
-        let process = *process_of.entry(operation.id.client).or_insert_with(|| {
-            processes.push(Vec::new());
-            processes.len() - 1
-        });
-        processes[process].push(operation);
-        if outcome(operation) == Some(&Outcome::MaybeClosed) {
-            process_of.remove(&operation.id.client);
-        }
+        assert_sorted_by_time(&lines, &run.name);
+        assert_processes_call_only_after_a_known_outcome(&lines, &run.name);
+        assert_has_each_call_and_return(&lines, &run.history, &run.name);
     }
-    processes
-}
-
-fn outcome(operation: &Operation) -> Option<&Outcome> {
-    operation.ended.as_ref().map(|ended| &ended.outcome)
-}
-
-fn nanoseconds(time: Time) -> u128 {
-    u128::from(time.as_us()) * 1_000
-}
-
-/// Checks that the lines of a process are the calls and returns of its operations, in turn.
-fn check_process<'a>(name: &str, operations: &[&Operation], mut lines: impl Iterator<Item = &'a Told>) {
-    for (index, operation) in operations.iter().enumerate() {
-        let is_last = index + 1 == operations.len();
-        let call = lines.next().unwrap_or_else(|| panic!("{name}: a call is missing"));
-        assert_eq!(call.kind, "invoke", "{name}");
-        assert_eq!(call.what, expected_call(operation), "{name}");
-        assert_eq!(call.time, nanoseconds(operation.called), "{name}");
-
-        let Some(ended) = &operation.ended else {
-            assert!(is_last, "{name}: a process has only one open call");
-            return;
-        };
-        let back = lines.next().unwrap_or_else(|| panic!("{name}: a return is missing"));
-        assert_eq!(back.kind, expected_type(&ended.outcome), "{name}");
-        assert_eq!(back.what, expected_return(operation), "{name}");
-        assert_eq!(back.error, expected_error(&ended.outcome), "{name}");
-        assert_eq!(back.time, nanoseconds(ended.at), "{name}");
-        assert!(is_last || back.kind != "info", "{name}: a process goes on after :info");
-    }
-}
-
-fn check_jepsen(name: &str, config: &ClusterConfig, history: &History) {
-    let told = read_jepsen(&exported(config, history));
-    let operations = history.operations();
-    let ended = operations.iter().filter(|operation| operation.ended.is_some()).count();
-    assert_eq!(told.len(), operations.len() + ended, "{name}");
-    let times: Vec<_> = told.iter().map(|line| line.time).collect();
-    assert!(times.is_sorted(), "{name}: lines are out of order: {times:?}");
-
-    for (process, operations) in (0..).zip(processes(history)) {
-        let lines = told.iter().filter(|line| line.process == process);
-        check_process(&format!("{name}, process {process}"), &operations, lines);
-    }
-}
-
-fn has_siblings(outcome: &Outcome) -> bool {
-    matches!(outcome, Outcome::Ok(KVSResponse::GetResult { values, .. }) if values.len() > 1)
 }
 
 #[test]
-fn jepsen_export_contains_every_call_and_return() {
-    let runs = runs_of_gets_and_puts();
+fn simultaneous_events_keep_their_order() {
+    let client = client_on(NodeId(5));
+    let new_session = ClientId { session: 1, ..client };
+    let other_client = client_on(NodeId(4));
+    let now = Time::from_us(7);
+    let history = history_of(&[
+        (Time::ZERO, called(client, FIRST)),
+        (now, returned(client, FIRST, no_value())),
+        (now, called(client, SECOND)),
+        (now, returned(client, SECOND, Outcome::Maybe)),
+        (now, called(new_session, FIRST)),
+        (now, called(other_client, FIRST)),
+    ]);
 
-    for run in &runs {
-        check_jepsen(&run.name, &run.recording.config, &run.history);
-    }
+    let lines = parse_history(&export_from_single_server(&history));
 
+    assert_has_each_call_and_return(&lines, &history, "simultaneous events");
+    assert_eq!(
+        summaries(&lines),
+        [
+            "0 ns: process 0 invoke",
+            "7000 ns: process 0 ok",
+            "7000 ns: process 0 invoke",
+            "7000 ns: process 0 info",
+            "7000 ns: process 1 invoke",
+            "7000 ns: process 2 invoke",
+        ]
+    );
+}
+
+#[test]
+fn time_in_nanoseconds_may_exceed_64_bits() {
+    let client = client_on(NodeId(4));
+    let history = history_of(&[
+        (Time::ZERO, called(client, FIRST)),
+        (Time::from_us(u64::MAX), returned(client, FIRST, no_value())),
+    ]);
+
+    let lines = parse_history(&export_from_single_server(&history));
+
+    assert_has_each_call_and_return(&lines, &history, "late return");
+    assert_eq!(lines.last().unwrap().time_ns, u128::from(u64::MAX) * 1_000);
+}
+
+#[test]
+fn export_of_an_empty_history_has_only_its_header() {
+    let text = export_from_single_server(&History::default());
+
+    assert_eq!(text.lines().count(), 1, "{text}");
+}
+
+fn assert_runs_include_rare_outcomes(runs: &[Run]) {
     let operations = runs.iter().flat_map(|run| run.history.operations());
     let outcomes: Vec<_> = operations.map(outcome).collect();
     assert!(outcomes.contains(&None), "no operation is pending");
@@ -147,11 +97,50 @@ fn jepsen_export_contains_every_call_and_return() {
     assert!(outcomes.into_iter().flatten().any(has_siblings), "no read has siblings");
 }
 
-fn client(node: u32, session: u32) -> ClientId {
-    ClientId {
-        node: NodeId(node),
-        session,
+fn has_siblings(outcome: &Outcome) -> bool {
+    matches!(outcome, Outcome::Ok(KVSResponse::GetResult { values, .. }) if values.len() > 1)
+}
+
+fn assert_sorted_by_time(lines: &[Line], name: &str) {
+    let times: Vec<_> = lines.iter().map(|line| line.time_ns).collect();
+    assert!(times.is_sorted(), "{name}: {times:?}");
+}
+
+fn assert_processes_call_only_after_a_known_outcome(lines: &[Line], name: &str) {
+    let mut last_kinds = BTreeMap::new();
+    for line in lines {
+        let previous = last_kinds.insert(line.process, line.kind.as_str());
+        if line.kind == "invoke" {
+            let is_idle = matches!(previous, None | Some("ok" | "fail"));
+            assert!(is_idle, "{name}: {line:?} follows {previous:?}");
+        }
     }
+}
+
+fn assert_has_each_call_and_return(lines: &[Line], history: &History, name: &str) {
+    let expected = expected_lines(history);
+    let mut by_process: Vec<&Line> = lines.iter().collect();
+    by_process.sort_by_key(|line| line.process);
+
+    assert_eq!(by_process.len(), expected.len(), "{name}");
+    for (line, expected) in by_process.into_iter().zip(&expected) {
+        assert_eq!(line, expected, "{name}");
+    }
+}
+
+fn export_from_single_server(history: &History) -> String {
+    exported(&catalog().get("local").config(), history)
+}
+
+fn summaries(lines: &[Line]) -> Vec<String> {
+    lines
+        .iter()
+        .map(|line| format!("{} ns: process {} {}", line.time_ns, line.process, line.kind))
+        .collect()
+}
+
+fn client_on(node: NodeId) -> ClientId {
+    ClientId { node, session: 0 }
 }
 
 fn called(client: ClientId, sequence: u32) -> Message {
@@ -179,54 +168,12 @@ fn no_value() -> Outcome {
     })
 }
 
-/// Builds a history from calls and returns, with their times in microseconds.
-fn history_of(events: &[(u64, Message)]) -> History {
+/// Builds a history from calls and returns.
+fn history_of(events: &[(Time, Message)]) -> History {
     let mut history = History::default();
     for (time, message) in events {
         let node = NodeId(0);
-        history.on_event(Time::from_us(*time), WorldEvent::ToOutside { node, message });
+        history.on_event(*time, WorldEvent::ToOutside { node, message });
     }
     history
-}
-
-#[test]
-fn simultaneous_events_keep_their_order() {
-    let config = catalog().get("local").config();
-    let history = history_of(&[
-        (0, called(client(5, 0), 1)),
-        (7, returned(client(5, 0), 1, no_value())),
-        (7, called(client(5, 0), 2)),
-        (7, returned(client(5, 0), 2, Outcome::Maybe)),
-        (7, called(client(5, 1), 1)),
-        (7, called(client(4, 0), 1)),
-        // In nanoseconds, this time doesn't fit in 64 bits.
-        (u64::MAX, returned(client(4, 0), 1, no_value())),
-    ]);
-
-    check_jepsen("one instant", &config, &history);
-
-    let told = read_jepsen(&exported(&config, &history));
-    let order: Vec<_> = told
-        .iter()
-        .map(|line| (line.time, line.process, line.kind.as_str()))
-        .collect();
-    assert_eq!(
-        order,
-        [
-            (0, 0, "invoke"),
-            (7_000, 0, "ok"),
-            (7_000, 0, "invoke"),
-            (7_000, 0, "info"),
-            (7_000, 1, "invoke"),
-            (7_000, 2, "invoke"),
-            (u128::from(u64::MAX) * 1_000, 2, "ok"),
-        ]
-    );
-}
-
-#[test]
-fn empty_history_has_only_the_line_of_its_model() {
-    let text = exported(&catalog().get("local").config(), &History::default());
-
-    assert_eq!(text.lines().count(), 1, "{text}");
 }

@@ -3,8 +3,11 @@
 mod edn;
 mod expected;
 mod jepsen;
-mod read_back;
+mod lines;
+mod models;
+mod verdicts;
 
+use kvs_check::{Budget, foreign};
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::{History, Recording, export};
@@ -142,4 +145,20 @@ fn exported(config: &ClusterConfig, history: &History) -> String {
     let mut text = String::new();
     export::jepsen(&mut text, config, history).expect("writing to a string succeeds");
     text
+}
+
+/// Reads an export as the checker for histories from other systems does.
+fn import(text: &str) -> foreign::ForeignHistory {
+    let mut reader = foreign::Reader::default();
+    let history = reader.read(text.as_bytes()).and_then(|()| reader.finish());
+    history.unwrap_or_else(|error| panic!("{error}\n{text}"))
+}
+
+/// Runs a schedule, and returns that checker's report on its export.
+fn report_on_export(schedule: &str) -> foreign::HistoryReport {
+    let schedule = parse_schedule(schedule).unwrap_or_else(|error| panic!("{error}\n{schedule}"));
+    let text = exported(&schedule.config, &schedule.run(&mut ()).history);
+    import(&text)
+        .report(&foreign::CheckOptions::default(), Budget::LIVE, &mut |_| {})
+        .unwrap_or_else(|error| panic!("{error}\n{text}"))
 }

@@ -1,4 +1,9 @@
 //! One exchange of anti-entropy repairs both replicas, and sends only what differs.
+//!
+//! A replica sends a `Digest` of its store. The peer's `DigestReply` carries the peer's values, and asks for those of
+//! the replica, which follow as `MissingData`.
+//!
+//! The `expect` lines of a schedule are assertions, which `Run::play` checks.
 
 use kvs_core::gossip::Message;
 
@@ -7,6 +12,7 @@ use super::run::Run;
 /// Two replicas that talk only when the test fires their timer.
 const PAIR: &str = "zoo replicated replicas=2 rumors=off anti-entropy-interval=60s";
 
+/// Returns the keys in the sent messages that match `selector`.
 fn keys_in<'a>(run: &'a Run, selector: &str) -> Vec<&'a str> {
     run.messages(selector)
         .into_iter()
@@ -39,7 +45,7 @@ fn exchange_pulls_what_only_the_peer_has() {
              expect R1 x = 1"
         ));
 
-        assert_eq!(run.sent("MissingData"), 0, "{delivery}");
+        assert_eq!(run.sent("MissingData"), 0, "{delivery}: R1 has nothing to push");
     }
 }
 
@@ -57,6 +63,7 @@ fn equal_replica_does_not_answer_a_digest() {
     }
 }
 
+/// Direct mail brings `shared` to both replicas, but neither `x` nor `y`.
 #[test]
 fn exchange_leaves_out_what_both_replicas_have() {
     for delivery in ["eventual", "causal"] {

@@ -1,7 +1,11 @@
-//! Tests which data a server writes to its disk, and when.
+//! What a server writes to its journal, and when. The journal is a log of records on disk, which a checkpoint of the
+//! whole state replaces from time to time.
+//!
+//! The `expect` lines of a schedule are assertions, which `Run::play` checks.
 
 use super::run::Run;
 
+/// Two replicas with journals, and without anti-entropy, which would repair a lost write.
 const REPLICAS: &str = "zoo replicated replicas=2 journal=on anti-entropy=off";
 
 #[test]
@@ -13,7 +17,9 @@ fn checkpoints_keep_the_journal_from_growing() {
         ("smr snapshot-every=2", "N1"),
     ] {
         let early = Run::play(&format!(
-            "zoo {store} limits=small\ntraffic every 200ms keys 1 reads 0%\nrun 1s"
+            "zoo {store} limits=small
+             traffic every 200ms keys 1 reads 0%
+             run 1s"
         ));
 
         let late = early.then("run 5s");

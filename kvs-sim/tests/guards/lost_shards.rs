@@ -1,8 +1,17 @@
-//! Shards that an administrator has declared lost, and whose servers may still be running.
+//! Shards that an administrator has declared `lost`, so that the others stop waiting for them. Their servers may still
+//! be running.
+//!
+//! `view S2 = S2` announces a shard map in which S2 owns all keys. The old owner then sends those in a `Handoff`.
+//!
+//! The `expect` lines of a schedule are assertions, which `Run::play` checks.
 
 use super::run::Run;
 
+/// S1 has all keys, and S2 and S3 are spares. C1 is the client.
 const SERVERS: &str = "zoo sharded routing=sticky shards=1 spares=2 journal=on";
+/// Shard A, with the replicas A1 and A2, has all keys. B1 and CR1 are servers of the spare shards B and C. Values are
+/// mergeable, so a write usually doesn't wait for a handoff.
+const REPLICAS: &str = "zoo sharded-replicated values=mv-register shards=1 spares=2 replicas=2";
 
 #[test]
 fn lost_shard_gets_no_handoff_even_if_it_asks() {
@@ -18,8 +27,8 @@ fn lost_shard_gets_no_handoff_even_if_it_asks() {
          run 1s",
     );
 
-    assert_ne!(later.sent("HandoffRequest S2->S1"), 0);
-    assert_eq!(later.sent("Handoff"), 0);
+    assert_ne!(later.sent("HandoffRequest S2->S1"), 0, "S2 must ask for its keys");
+    assert_eq!(later.sent("Handoff"), 0, "S1 must not send keys to the lost S2");
 }
 
 #[test]
@@ -52,7 +61,7 @@ fn handoff_to_another_shard_is_still_resent() {
 
     let later = run.then("run 1s");
 
-    assert_ne!(later.sent("Handoff S1->S3"), 0);
+    assert_ne!(later.sent("Handoff S1->S3"), 0, "S1 must keep resending to S3");
 }
 
 #[test]
@@ -76,12 +85,14 @@ fn lost_shard_serves_no_read_of_all_keys() {
 }
 
 #[test]
-fn lost_shard_takes_no_write_that_could_be_merged() {
-    Run::play(
-        "zoo sharded-replicated values=mv-register shards=1 spares=1
+fn lost_shard_accepts_no_write_even_if_values_can_be_merged() {
+    Run::play(&format!(
+        "{REPLICAS}
          lost A
-         put x=1 expect unknown",
-    );
+         put x=1 expect unknown
+         expect A1 x = none
+         expect A2 x = none"
+    ));
 }
 
 #[test]
@@ -96,23 +107,26 @@ fn server_remembers_after_a_crash_that_its_shard_is_lost() {
     ));
 }
 
-/// The restarted S3 hears of the old loss again.
+/// After its restart, S3 hears again that S1 was once lost. It must still wait for the keys of S1.
 #[test]
-fn shard_that_returns_in_a_later_view_is_waited_for() {
+fn new_owner_waits_for_the_handoff_of_a_lost_shard_that_has_returned() {
     Run::play(&format!(
         "{SERVERS}
          lost S1
          view S2 = S2
          view S1 = S1
          run 1s
+
          put x=1 expect ok
          hold Handoff
          view S3 = S3
          run 100ms
          crash S3
          restart S3
+
          get x
          run 100ms
+         expect C1 pending
          release Handoff
          run 100ms
          expect C1 1"
@@ -120,17 +134,17 @@ fn shard_that_returns_in_a_later_view_is_waited_for() {
 }
 
 #[test]
-fn merged_values_for_a_lost_shard_go_to_their_next_owner() {
-    Run::play(
-        "zoo sharded-replicated values=mv-register shards=1 spares=2 replicas=2
+fn key_on_its_way_to_a_lost_shard_goes_to_the_next_owner() {
+    Run::play(&format!(
+        "{REPLICAS}
          put x=1 expect ok
          crash B1
          view B = B1
          lost B
          view C = CR1
          run 1s
-         expect CR1 x = 1",
-    );
+         expect CR1 x = 1"
+    ));
 }
 
 #[test]

@@ -68,7 +68,7 @@ impl Run {
         self.messages(selector).len()
     }
 
-    /// Counts how often a node has made a mark.
+    /// Counts how often a node has logged a mark: a notable step of its protocol.
     pub(super) fn marks(&self, name: &str, wanted: Mark) -> usize {
         let wanted = (self.node(name), wanted);
         self.events()

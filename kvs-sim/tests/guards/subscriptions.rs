@@ -1,4 +1,9 @@
-//! Which subscription a notice belongs to, and when notices end.
+//! Subscriptions to the changes of keys with a prefix. A replica reports changes in `Notify`. A client sends
+//! `Subscribe` to begin or renew a subscription, and also to acknowledge a notification.
+//!
+//! N1 and N2 are replicas, and C1 to C3 are clients. A line that names no client is for C1.
+//!
+//! The `expect` lines of a schedule are assertions, which `Run::play` checks.
 
 use super::run::Run;
 
@@ -27,12 +32,12 @@ fn client_subscribes_to_a_prefix_once_at_each_replica() {
          subscribe x -> N2",
     );
 
-    assert_eq!(run.sent("Subscribe C1->N1"), 1);
-    assert_eq!(run.sent("Subscribe C1->N2"), 1);
+    assert_eq!(run.sent("Subscribe C1->N1"), 1, "the repetition must not be sent");
+    assert_eq!(run.sent("Subscribe C1->N2"), 1, "N2 needs its own subscription");
 }
 
 #[test]
-fn unsubscribing_ends_notices_and_renewals() {
+fn unsubscribing_ends_the_subscription_on_both_sides() {
     let run = Run::play(
         "zoo smr
          C2: subscribe x -> N1
@@ -45,12 +50,12 @@ fn unsubscribing_ends_notices_and_renewals() {
          run 500ms",
     );
 
-    assert_eq!(later.sent("Notify"), 0);
-    assert_eq!(later.timers("C2"), 0);
+    assert_eq!(later.sent("Notify"), 0, "N1 no longer reports changes");
+    assert_eq!(later.timers("C2"), 0, "C2 no longer renews its subscription");
 }
 
 #[test]
-fn unwanted_notice_makes_the_client_unsubscribe_again() {
+fn unwanted_notification_makes_the_client_unsubscribe_again() {
     let run = Run::play(
         "zoo smr
          C2: subscribe x -> N1
@@ -61,11 +66,11 @@ fn unwanted_notice_makes_the_client_unsubscribe_again() {
          run 500ms",
     );
 
-    assert_eq!(run.sent("Unsubscribe"), 2);
+    assert_eq!(run.sent("Unsubscribe"), 2, "the dropped one, and its repetition");
 }
 
 #[test]
-fn duplicate_of_a_notice_is_not_acknowledged() {
+fn duplicate_of_a_notification_is_not_acknowledged() {
     let run = Run::play(
         "zoo smr
          links N1 -> C2 duplication=100%
@@ -76,7 +81,7 @@ fn duplicate_of_a_notice_is_not_acknowledged() {
     assert_eq!(
         run.sent("Subscribe"),
         2,
-        "one to subscribe, and one to acknowledge the notice"
+        "one to subscribe, and one to acknowledge the notification"
     );
 }
 
@@ -95,7 +100,7 @@ fn change_is_on_disk_before_a_subscriber_hears_of_it() {
 }
 
 #[test]
-fn subscriber_that_has_seen_no_change_is_told_what_it_may_have_missed_in_a_crash() {
+fn restarted_replica_notifies_a_subscriber_that_may_have_missed_its_first_change() {
     let run = Run::play(
         "zoo smr
          C2: subscribe x -> N1
@@ -112,5 +117,5 @@ fn subscriber_that_has_seen_no_change_is_told_what_it_may_have_missed_in_a_crash
          run 100ms",
     );
 
-    assert_ne!(later.sent("Notify"), 0);
+    assert_ne!(later.sent("Notify"), 0, "N1 must notify C2 after the renewal");
 }

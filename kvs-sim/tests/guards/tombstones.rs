@@ -1,10 +1,17 @@
-//! Tombstones that expire, stay dormant for a while, and awaken.
+//! The lifetime of a tombstone, which marks a deleted key.
+//!
+//! When it expires, only a few replicas, its *retention sites*, keep a *dormant* copy, which their status lists in
+//! `tombstones`. If an older value of the key arrives there, the tombstone *awakens* and spreads again.
+//!
+//! R1 and R2 are the replicas. In a sharded store, A1 and A2 begin with all keys, and B1 is in the spare shard B.
+//!
+//! The `expect` lines of a schedule are assertions, which `Run::play` checks.
 
 use kvs_core::gossip::{AWAKENED, DROPPED};
 
 use super::run::Run;
 
-/// A tombstone expires after a second, and then only the replica that made it keeps a dormant copy.
+/// A tombstone expires after a second. Only the replica that made it keeps a dormant copy, for five more seconds.
 const EXPIRING: &str = "replicas=2 values=lww certificates=limited certificate-age=1s dormant-age=5s \
                         retention-sites=1 direct-mail=on anti-entropy=off";
 
@@ -16,8 +23,8 @@ fn only_retention_sites_keep_a_dormant_copy() {
          run 2s"
     ));
 
-    assert_eq!(run.status("R1").tombstones.len(), 1);
-    assert_eq!(run.status("R2").tombstones.len(), 0);
+    assert_eq!(run.status("R1").tombstones.len(), 1, "R1 is the retention site");
+    assert_eq!(run.status("R2").tombstones.len(), 0, "R2 is no retention site");
 }
 
 #[test]
@@ -28,11 +35,11 @@ fn dormant_copy_expires() {
          run 7s"
     ));
 
-    assert_eq!(run.status("R1").tombstones.len(), 0);
+    assert_eq!(run.status("R1").tombstones.len(), 0, "the copy must be gone after 6 s");
 }
 
 #[test]
-fn newer_write_passes_a_dormant_copy() {
+fn dormant_copy_does_not_block_a_newer_write() {
     Run::play(&format!(
         "zoo replicated {EXPIRING} rumors=off
          delete x -> R1
@@ -58,7 +65,7 @@ fn awakened_tombstone_spreads_as_a_rumor() {
          expect R2 x = none"
     ));
 
-    assert_eq!(run.status("R1").tombstones.len(), 0);
+    assert_eq!(run.status("R1").tombstones.len(), 0, "the copy is no longer dormant");
 }
 
 #[test]
@@ -73,7 +80,7 @@ fn old_value_awakens_nothing_once_the_key_is_written_again() {
          deliver Mail R2->R1"
     ));
 
-    assert_eq!(run.marks("R1", AWAKENED), 0);
+    assert_eq!(run.marks("R1", AWAKENED), 0, "`x=2` has replaced the tombstone");
 }
 
 #[test]
@@ -101,8 +108,8 @@ fn late_copy_of_an_expired_tombstone_is_not_spread_again() {
          deliver Rumor R2->R1"
     ));
 
-    assert_eq!(run.status("R1").spreading, 0);
-    assert_eq!(run.status("R2").spreading, 0);
+    assert_eq!(run.status("R1").spreading, 0, "R1 must start no rumor");
+    assert_eq!(run.status("R2").spreading, 0, "R2 must start no rumor");
 }
 
 #[test]

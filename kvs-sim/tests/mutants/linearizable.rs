@@ -5,7 +5,7 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     // Random runs almost never need `votes-by-ballot`, `ballot-journal`, `adopts` and `leases-bind`. The tests in
-    // `paxos` have schedules that do, and `model_checked.rs` finds such runs.
+    // `paxos` have schedules that do, and `model_checked` finds such runs.
     Mutant {
         id: "Multi-Paxos: an acceptor loses its state in a crash",
         kind: "linearizable",

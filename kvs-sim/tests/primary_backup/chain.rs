@@ -1,4 +1,7 @@
-//! Chain replication under crashes, lost messages and partitions.
+//! Chain replication under faults. The chain begins as S1 (the head), S2 and S3 (the tail). VS is the view service,
+//! whose views list the head as the primary.
+//!
+//! `run` plays a schedule, and fails unless each `expect` in it holds.
 
 use super::{S1, S2, S3, last_view};
 use crate::helpers::run;
@@ -6,11 +9,11 @@ use crate::helpers::run;
 /// Section 3 of the chain replication paper: the head, middle or tail fails.
 #[test]
 fn chain_survives_a_crash_of_any_server() {
-    for (gone, head, tail) in [("S1", S2, S3), ("S2", S1, S3), ("S3", S1, S2)] {
+    for (crashed, head, tail) in [("S1", S2, S3), ("S2", S1, S3), ("S3", S1, S2)] {
         let outcome = run(&format!(
             "zoo primary-backup form=chain backups=2
              C1: put k=1 expect ok
-             crash {gone}
+             crash {crashed}
              C1: put k=2 expect ok
              C2: get k expect 2
              run 2s
@@ -19,24 +22,24 @@ fn chain_survives_a_crash_of_any_server() {
         ));
 
         let view = last_view(&outcome);
-        assert_eq!(view.primary, head, "without {gone}");
-        assert_eq!(view.backups, [tail], "without {gone}");
-        assert!(view.is_acknowledged, "without {gone}");
+        assert_eq!(view.primary, head, "without {crashed}");
+        assert_eq!(view.backups, [tail], "without {crashed}");
+        assert!(view.is_acknowledged, "without {crashed}");
     }
 }
 
 #[test]
 fn restarted_head_joins_at_the_end_of_the_chain() {
     let outcome = run("zoo primary-backup form=chain backups=2
-         C1: put k=1 expect ok
-         crash S1
-         run 2s
-         restart S1
-         run 2s
-         expect S1 k = 1
-         C1: put k=2 expect ok
-         expect S1 k = 2
-         expect agree");
+        C1: put k=1 expect ok
+        crash S1
+        run 2s
+        restart S1
+        run 2s
+        expect S1 k = 1
+        C1: put k=2 expect ok
+        expect S1 k = 2
+        expect agree");
 
     let view = last_view(&outcome);
     assert_eq!(view.number, 3, "the crash and the restart each change the view");

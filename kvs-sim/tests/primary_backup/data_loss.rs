@@ -1,4 +1,5 @@
-//! The checker's verdicts on runs in which the servers that have the data crash.
+//! Primary-backup stores whose servers crash with the data. `is_stuck` says whether a store is expected to stop
+//! serving, because every server that could lead has lost its state.
 
 use kvs_check::Verdict;
 use kvs_process::store::{Fault, Guarantee};
@@ -14,7 +15,6 @@ const BOTH_CRASH: &str = "C1: put k=1 expect ok
     restart S2
     run 2s";
 
-/// The checker distinguishes a store that is stuck by design from one with a bug.
 #[test]
 fn store_is_stuck_when_every_copy_of_the_state_is_lost() {
     let text = format!("zoo primary-backup journal=off\n{BOTH_CRASH}");
@@ -22,7 +22,15 @@ fn store_is_stuck_when_every_copy_of_the_state_is_lost() {
     let outcome = run(&text);
 
     assert!(is_stuck(&outcome.recording.config, &world_of(&outcome)));
-    run(&format!("{text}\nC1: get k expect unavailable"));
+}
+
+#[test]
+fn read_is_unavailable_when_every_copy_of_the_state_is_lost() {
+    run(&format!(
+        "zoo primary-backup journal=off
+         {BOTH_CRASH}
+         C1: get k expect unavailable"
+    ));
 }
 
 #[test]
@@ -32,19 +40,30 @@ fn store_with_journals_is_not_stuck_after_both_servers_crash() {
     let outcome = run(&text);
 
     assert!(!is_stuck(&outcome.recording.config, &world_of(&outcome)));
-    run(&format!("{text}\nC1: get k expect 1"));
+}
+
+#[test]
+fn journals_keep_a_write_when_both_servers_crash() {
+    run(&format!(
+        "zoo primary-backup journal=on
+         {BOTH_CRASH}
+         C1: get k expect 1"
+    ));
 }
 
 #[test]
 fn store_is_not_stuck_after_one_crash() {
-    let one_crashes = run("zoo primary-backup\ncrash S1\nrun 2s\n");
+    let one_crashes = run("zoo primary-backup
+        crash S1
+        run 2s");
+
     assert!(!is_stuck(&one_crashes.recording.config, &world_of(&one_crashes)));
 }
 
 #[test]
-fn durability_ends_when_the_last_server_with_the_state_crashes() {
+fn durability_ends_when_the_only_server_of_the_view_crashes() {
     for form in ["primary-backup", "chain"] {
-        let alone = format!(
+        let text = format!(
             "zoo primary-backup form={form} views=external
              view all = S1
              run 500ms
@@ -54,7 +73,19 @@ fn durability_ends_when_the_last_server_with_the_state_crashes() {
              view all = S1 S2 S3
              run 60s"
         );
-        let left_out = format!(
+
+        let durability = judgment(&run(&text), Guarantee::Durability);
+
+        assert_eq!(durability.ended_by, [Fault::LostMemory].into(), "{form}");
+        assert!(durability.verdict.is_broken(), "{form}: {:?}", durability.verdict);
+    }
+}
+
+/// The view service VS can't reach S2, and removes it from the view.
+#[test]
+fn durability_ends_when_the_primary_crashes_after_losing_its_backup() {
+    for form in ["primary-backup", "chain"] {
+        let text = format!(
             "zoo primary-backup form={form} replicas=2
              cut VS | S2
              run 2s
@@ -65,11 +96,10 @@ fn durability_ends_when_the_last_server_with_the_state_crashes() {
              run 60s"
         );
 
-        for text in [alone, left_out] {
-            let lost = judgment(&run(&text), Guarantee::Durability);
-            assert_eq!(lost.ended_by, [Fault::LostMemory].into(), "{text}");
-            assert!(lost.verdict.is_broken(), "{:?}\n{text}", lost.verdict);
-        }
+        let durability = judgment(&run(&text), Guarantee::Durability);
+
+        assert_eq!(durability.ended_by, [Fault::LostMemory].into(), "{form}");
+        assert!(durability.verdict.is_broken(), "{form}: {:?}", durability.verdict);
     }
 }
 

@@ -1,4 +1,7 @@
-//! How a primary and its backups get past failures and view changes.
+//! How a primary and its backups get past failures. A *view* names the primary, at first S1, and its backups. Views
+//! come from the view service VS, or from the schedule with `views=external`.
+//!
+//! `run` plays a schedule, and fails unless each `expect` in it holds.
 
 use super::{S1, S2, S3, last_view};
 use crate::helpers::run;
@@ -6,15 +9,15 @@ use crate::helpers::run;
 /// The view service can't reach the primary and replaces it. The old primary forwards a read to its backup, which
 /// rejects it.
 #[test]
-fn deposed_primary_is_rejected_and_its_client_redirected() {
+fn deposed_primary_redirects_clients_once_its_backup_rejects_it() {
     let outcome = run("zoo primary-backup
-                       C1: put k=1 expect ok
-                       cut VS | S1
-                       run 2s
-                       C1: get k -> S1 expect 1
-                       expect mark \"refuses, because the sender is in an older view\" S2
-                       expect mark \"redirects clients from now on, because it has been replaced\" S1
-                       expect linearizable holds");
+        C1: put k=1 expect ok
+        cut VS | S1
+        run 2s
+        C1: get k -> S1 expect 1
+        expect mark \"refuses, because the sender is in an older view\" S2
+        expect mark \"redirects clients from now on, because it has been replaced\" S1
+        expect linearizable holds");
 
     let view = last_view(&outcome);
     assert_eq!(view.number, 2);
@@ -111,20 +114,20 @@ fn servers_learn_of_new_views_from_each_other() {
 #[test]
 fn crashed_new_backup_does_not_block_the_primary() {
     let outcome = run("zoo primary-backup replicas=3
-         C1: put k=1 expect ok
-         hold StateTransfer S1->S3
-         crash S2
-         run 2s
-         crash S3
-         run 2s
-         C1: put k=2 expect ok
-         C2: get k expect 2
-         expect linearizable holds");
+        C1: put k=1 expect ok
+        hold StateTransfer S1->S3
+        crash S2
+        run 2s
+        crash S3
+        run 2s
+        C1: put k=2 expect ok
+        C2: get k expect 2
+        expect linearizable holds");
 
     let view = last_view(&outcome);
-    assert_eq!(view.number, 3);
+    assert_eq!(view.number, 3, "each crash changes the view");
     assert_eq!(view.primary, S1);
-    assert_eq!(view.backups, [0_u32; 0]);
+    assert!(view.backups.is_empty(), "{:?}", view.backups);
     assert!(view.is_acknowledged);
 }
 
@@ -132,21 +135,20 @@ fn crashed_new_backup_does_not_block_the_primary() {
 #[test]
 fn view_service_recovers_its_view_after_a_crash() {
     let outcome = run("zoo primary-backup
-         crash S1
-         run 2s
-         crash VS
-         C1: put k=1 expect ok
-         restart VS
-         run 2s
-         C1: get k expect 1
-         expect linearizable holds");
+        crash S1
+        run 2s
+        crash VS
+        C1: put k=1 expect ok
+        restart VS
+        run 2s
+        C1: get k expect 1
+        expect linearizable holds");
 
     assert_eq!(last_view(&outcome).primary, S2);
 }
 
-/// A late copy of the state transfer must not undo newer writes.
 #[test]
-fn the_state_is_installed_once() {
+fn late_copy_of_a_state_transfer_undoes_no_write() {
     run("zoo primary-backup
          hold StateTransfer S1->S3
          crash S2

@@ -2,6 +2,7 @@
 
 mod chain;
 mod data_loss;
+mod external_views;
 mod failover;
 mod options;
 

@@ -1,21 +1,22 @@
-//! The options of primary-backup replication, and the statements that depend on them.
+//! Which options of primary-backup replication are valid, and which servers they call for.
 
-use kvs_process::process::NodeId;
-use kvs_sim::Input;
-use kvs_sim::schedule::Schedule;
+use crate::helpers::config;
 
-use super::{S1, S2, S3};
-use crate::helpers::{config, run};
-use crate::support::parse_schedule;
-
-/// Leases need a view service that hears from the servers. Views from outside can't grant any.
 #[test]
-fn leases_need_a_view_service() {
-    let mut config = config("primary-backup", &[("primary-reads", "lease")]);
-    assert_eq!(config.validate(), Ok(()));
+fn leases_are_accepted_with_a_view_service() {
+    let config = config("primary-backup", &[("primary-reads", "lease")]);
 
-    config.set("views", "external").expect("a valid option");
-    assert!(config.validate().is_err());
+    assert_eq!(config.validate(), Ok(()));
+}
+
+#[test]
+fn leases_are_refused_with_external_views() {
+    let config = config("primary-backup", &[("primary-reads", "lease"), ("views", "external")]);
+
+    assert_eq!(
+        config.validate().unwrap_err().to_string(),
+        "primary-reads=lease needs views=service: only the view service grants leases"
+    );
 }
 
 #[test]
@@ -40,31 +41,8 @@ fn external_views_need_no_view_service() {
 fn six_replicas_are_too_many() {
     let config = config("primary-backup", &[("views", "external"), ("replicas", "6")]);
 
-    assert!(config.validate().is_err());
-}
-
-/// Schedules can express views from outside in the same way as shard maps.
-#[test]
-fn external_views_round_trip_through_schedules() {
-    let outcome = run("zoo primary-backup views=external\nview 2: all = S2 S3 -> S2\nleave S2\njoin S1 S2\n");
-    let again = run(&Schedule::from_recording(&outcome.recording).to_string());
-    assert_eq!(again.recording, outcome.recording);
-
-    let epochs = outcome.recording.inputs().iter().filter_map(|(_, input)| match input {
-        Input::View { view, .. } => Some((view.epoch, view.nodes().collect::<Vec<NodeId>>())),
-        _ => None,
-    });
-    let nodes = |nodes: &[u32]| nodes.iter().copied().map(NodeId).collect::<Vec<_>>();
     assert_eq!(
-        epochs.collect::<Vec<_>>(),
-        [(2, nodes(&[S2, S3])), (3, nodes(&[S3])), (4, nodes(&[S1, S2, S3]))]
+        config.validate().unwrap_err().to_string(),
+        "a primary-backup store needs 2 to 5 replicas besides the view service, not 6"
     );
-}
-
-#[test]
-fn join_is_refused_if_there_is_a_view_service() {
-    let refused = parse_schedule("zoo primary-backup\njoin S1\n")
-        .expect("a valid schedule")
-        .run(&mut ());
-    assert!(refused.failure.is_some());
 }

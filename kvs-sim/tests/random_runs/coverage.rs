@@ -1,12 +1,14 @@
-//! Counts what the random runs reach, and fails on a zero. Runs that never hit a server, or never use an option, would
-//! pass as well as those that do.
+//! The random runs exercise every fault, option and *mark* (a notable step that a protocol logs). Without this check,
+//! runs that never hit a server, or never use an option, would pass as well as those that do.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Mutex;
 use std::{fs, thread};
 
+use kvs_core::consensus::FOREIGN_SNAPSHOT;
 use kvs_process::options::OptionKind;
+use kvs_process::process::Mark;
 use kvs_process::store::{Fault, Replication, Role, Store};
 
 use super::all_runs;
@@ -15,19 +17,19 @@ use crate::rig::declared::is_safe;
 use crate::support::catalog;
 
 /// The marks that occur only if a safety option is off.
-const UNSAFE_MARKS: [&str; 6] = [
-    "deletes its copy of the keys without an acknowledgment",
-    "gave up an operation that a backup had not acknowledged",
-    "found that the key exists, and went on to overwrite it",
-    "checks the version now, but stores the value later",
-    "took a refused retry for the success of its write",
-    "got a version conflict, and overwrote the new version unread",
+const UNSAFE_MARKS: [Mark; 6] = [
+    Mark("deletes its copy of the keys without an acknowledgment"),
+    Mark("gave up an operation that a backup had not acknowledged"),
+    Mark("found that the key exists, and went on to overwrite it"),
+    Mark("checks the version now, but stores the value later"),
+    Mark("took a refused retry for the success of its write"),
+    Mark("got a version conflict, and overwrote the new version unread"),
 ];
 
 /// The runs take long, so one test makes them for all three checks.
 #[test]
-fn all_runs_pass_and_reach_each_fault_option_and_mark() {
-    let reached = check_all_runs();
+fn random_runs_pass_with_full_coverage() {
+    let reached = simulate_all_runs();
 
     assert_each_fault_hits_each_role(&reached);
     assert_each_option_and_choice_is_used(&reached);
@@ -35,10 +37,10 @@ fn all_runs_pass_and_reach_each_fault_option_and_mark() {
 }
 
 /// The coverage of the runs, by kind of store.
-type Reached = BTreeMap<&'static str, Vec<Coverage>>;
+type Reached = BTreeMap<&'static str, Coverage>;
 
 /// Makes all runs, on all cores. Panics if any fail.
-fn check_all_runs() -> Reached {
+fn simulate_all_runs() -> Reached {
     let queue = Mutex::new(all_runs());
     let next_run = || queue.lock().unwrap().next();
     let results = Mutex::new(Vec::new());
@@ -57,7 +59,7 @@ fn check_all_runs() -> Reached {
     let mut failures = Vec::new();
     for (kind, result) in results.into_inner().unwrap() {
         match result {
-            Ok(coverage) => reached.entry(kind).or_default().push(coverage),
+            Ok(coverage) => reached.entry(kind).or_default().merge(coverage),
             Err(failure) => failures.push(failure),
         }
     }
@@ -65,123 +67,135 @@ fn check_all_runs() -> Reached {
     reached
 }
 
-/// Returns the faults that can hit a server with this role.
-fn possible_faults(store: &Store, role: Role, has_disk: bool) -> Vec<Fault> {
-    use Fault::{Crash, CutLink, DamagedFile, Delay, Drift, EarlyTimer, FlippedBit, Overload, Pause, Skew, Wipe};
-    let applies = |fault: &Fault| match fault {
-        FlippedBit | DamagedFile => has_disk,
-        Wipe => store.config().replication().gossips(),
-        // The clocks of clients are set instead.
-        Skew | Drift => store.name != "transactions",
-        // These have no timers.
-        EarlyTimer => {
-            !matches!(store.name, "local" | "versioned")
-                && !matches!(role, Role::Acceptor | Role::TimestampServer)
-                && (role != Role::Proxy || matches!(store.config().replication(), Replication::Log { .. }))
-        }
+fn has_timers(store: &Store, role: Role) -> bool {
+    if matches!(store.name, "local" | "versioned") {
+        return false;
+    }
+    match role {
+        Role::Acceptor | Role::TimestampServer => false,
+        Role::Proxy => matches!(store.config().replication(), Replication::Log { .. }),
         _ => true,
-    };
-    let faults = [
-        Crash,
-        Wipe,
-        FlippedBit,
-        DamagedFile,
-        Pause,
-        Overload,
-        Skew,
-        Drift,
-        EarlyTimer,
-        CutLink,
-        Delay,
+    }
+}
+
+/// Returns the faults that can hit a server with this role.
+fn possible_faults(store: &Store, role: Role, coverage: &Coverage) -> Vec<Fault> {
+    let mut faults = vec![
+        Fault::Crash,
+        Fault::Pause,
+        Fault::Overload,
+        Fault::CutLink,
+        Fault::Delay,
     ];
-    faults.into_iter().filter(applies).collect()
+    if coverage.with_disk.contains(&role) {
+        faults.extend([Fault::FlippedBit, Fault::DamagedFile]);
+    }
+    if store.config().replication().gossips() {
+        faults.push(Fault::Wipe);
+    }
+    // With transactions, the clocks of clients are set instead.
+    if store.name != "transactions" {
+        faults.extend([Fault::Skew, Fault::Drift]);
+    }
+    if has_timers(store, role) {
+        faults.push(Fault::EarlyTimer);
+    }
+    faults
+}
+
+/// Describes each possible fault that has never hit a server of some role.
+fn missing_faults(store: &Store, coverage: &Coverage) -> Vec<String> {
+    let mut missing = Vec::new();
+    for &role in &coverage.roles {
+        for fault in possible_faults(store, role, coverage) {
+            if !coverage.faults.contains(&(role, fault)) {
+                missing.push(format!("{}, {}: {fault}", store.name, role.title()));
+            }
+        }
+    }
+    for role in coverage.with_disk.difference(&coverage.damaged_starts) {
+        missing.push(format!("{}, {}: a start from a damaged disk", store.name, role.title()));
+    }
+    missing
 }
 
 fn assert_each_fault_hits_each_role(reached: &Reached) {
     let mut missing = Vec::new();
     for store in catalog().stores() {
-        let all = reached.get(store.name).map(Vec::as_slice).unwrap_or_default();
-        let roles: BTreeSet<Role> = all.iter().flat_map(|coverage| &coverage.roles).copied().collect();
-        assert!(!roles.is_empty(), "{} has no random runs", store.name);
-        for role in roles {
-            let has_disk = all.iter().any(|coverage| coverage.with_disk.contains(&role));
-            for fault in possible_faults(store, role, has_disk) {
-                if !all.iter().any(|coverage| coverage.faults.contains(&(role, fault))) {
-                    missing.push(format!("{}, {}: {fault}", store.name, role.title()));
-                }
-            }
-            if has_disk && !all.iter().any(|coverage| coverage.damaged_starts.contains(&role)) {
-                missing.push(format!("{}, {}: a start from a damaged disk", store.name, role.title()));
-            }
+        match reached.get(store.name) {
+            Some(coverage) if !coverage.roles.is_empty() => missing.extend(missing_faults(store, coverage)),
+            _ => panic!("{} has no random runs", store.name),
         }
     }
+
     assert!(missing.is_empty(), "no run had: {missing:#?}");
 }
 
-fn assert_each_option_and_choice_is_used(reached: &Reached) {
-    let used: BTreeSet<&(&str, String)> = reached
-        .values()
-        .flatten()
-        .flat_map(|coverage| &coverage.settings)
-        .collect();
-    let mut missing = BTreeSet::new();
+/// Returns `name=value` for each safe value of a choice, and the name of each other option that is safe to change.
+fn safe_settings() -> BTreeSet<String> {
+    let mut settings = BTreeSet::new();
     for option in catalog().options() {
-        match option.kind {
-            OptionKind::Choice(names) => {
-                let safe = names.iter().map(|(name, _)| *name).filter(|name| is_safe(option, name));
-                let unused = safe.filter(|name| !used.contains(&(option.name, (*name).to_owned())));
-                missing.extend(unused.map(|name| format!("{}={name}", option.name)));
-            }
-            _ if is_safe(option, "off") && used.iter().all(|(name, _)| *name != option.name) => {
-                missing.insert(option.name.to_owned());
-            }
-            _ => {}
+        if let OptionKind::Choice(choices) = option.kind {
+            let safe = choices.iter().filter(|(value, _)| is_safe(option, value));
+            settings.extend(safe.map(|(value, _)| format!("{}={value}", option.name)));
+        } else if is_safe(option, "off") {
+            settings.insert(option.name.to_owned());
         }
     }
+    settings
+}
+
+fn assert_each_option_and_choice_is_used(reached: &Reached) {
+    let mut missing = safe_settings();
+    for (name, value) in reached.values().flat_map(|coverage| &coverage.settings) {
+        missing.remove(*name);
+        missing.remove(&format!("{name}={value}"));
+    }
+
     assert!(missing.is_empty(), "no run had: {missing:?}");
 }
 
-/// Adds the texts of the marks that the source files in a folder declare.
-fn find_marks(folder: &Path, marks: &mut BTreeSet<String>) {
-    for path in fs::read_dir(folder)
-        .expect("a folder")
-        .map(|entry| entry.expect("an entry").path())
-    {
+/// Returns the texts of the marks that the source files in a folder declare, as in `const A: Mark = Mark("text")`.
+fn declared_marks(folder: &Path) -> BTreeSet<String> {
+    let mut marks = BTreeSet::new();
+    for entry in fs::read_dir(folder).unwrap() {
+        let path = entry.unwrap().path();
         if path.is_dir() {
-            find_marks(&path, marks);
+            marks.extend(declared_marks(&path));
             continue;
         }
-        let text = fs::read_to_string(&path).expect("text");
-        let declared = text.split(": Mark =").skip(1);
-        marks.extend(declared.map(|rest| rest.split('"').nth(1).expect("its words").to_owned()));
+        let source = fs::read_to_string(&path).unwrap();
+        for definition in source.split(": Mark =").skip(1) {
+            let quoted = definition.split('"').nth(1).expect("the text of a mark");
+            marks.insert(quoted.to_owned());
+        }
     }
+    marks
+}
+
+/// Returns the texts of the marks that a simulation with all safety options on can reach.
+fn reachable_marks() -> BTreeSet<String> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let mut marks = declared_marks(&root.join("../kvs-process/src"));
+    marks.extend(declared_marks(&root.join("../kvs-core/src")));
+    assert!(marks.len() > 50, "too few marks were found in the source: {marks:#?}");
+
+    // `FOREIGN_SNAPSHOT` takes servers with different state machines. The tests in `commands` reach it.
+    for Mark(text) in UNSAFE_MARKS.into_iter().chain([FOREIGN_SNAPSHOT]) {
+        assert!(marks.remove(text), "there is no mark {text:?}");
+    }
+    // The tests in `explain` reach the marks of rules that are switched off.
+    for Mark(text) in catalog().options().into_iter().filter_map(|option| option.mark) {
+        marks.remove(text);
+    }
+    marks
 }
 
 fn assert_each_mark_is_reached(reached: &Reached) {
-    let mut missing = BTreeSet::new();
-    for folder in ["../kvs-process/src", "../kvs-core/src"] {
-        find_marks(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder), &mut missing);
+    let mut missing = reachable_marks();
+    for mark in reached.values().flat_map(|coverage| &coverage.marks) {
+        missing.remove(*mark);
     }
-    assert!(missing.len() > 50, "the marks are found");
 
-    for mark in UNSAFE_MARKS {
-        assert!(missing.remove(mark), "there is no mark {mark:?}");
-    }
-    // All servers of a simulation run one type of machine. The tests in `commands.rs` reach this mark.
-    assert!(missing.remove(kvs_core::consensus::FOREIGN_SNAPSHOT.0));
-    // The tests of explanations reach the marks of rules that are switched off.
-    missing.retain(|mark| {
-        catalog()
-            .options()
-            .into_iter()
-            .all(|option| option.mark.is_none_or(|rule| rule.0 != mark))
-    });
-
-    missing.retain(|mark| {
-        reached
-            .values()
-            .flatten()
-            .all(|coverage| !coverage.marks.contains(mark.as_str()))
-    });
     assert!(missing.is_empty(), "no run had: {missing:#?}");
 }

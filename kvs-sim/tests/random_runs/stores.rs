@@ -1,9 +1,15 @@
-//! The runs of one store at a time, for running by hand. The test in `coverage` makes the same runs and checks.
+//! Each store keeps its invariants under random options, requests and faults.
+//!
+//! These tests are for working on one store. CI skips them, because `coverage` makes the same runs for all stores.
 
 use super::all_runs;
 
-fn check(kind: &str) {
-    for run in all_runs().filter(|run| run.kind == kind) {
+#[track_caller]
+fn assert_random_runs_pass(store: &str) {
+    let runs: Vec<_> = all_runs().filter(|run| run.kind == store).collect();
+    assert!(!runs.is_empty(), "{store} has no random runs");
+
+    for run in runs {
         if let Err(failure) = run.check() {
             panic!("{failure}");
         }
@@ -12,65 +18,65 @@ fn check(kind: &str) {
 
 #[test]
 fn abd_keeps_its_invariants() {
-    check("abd");
+    assert_random_runs_pass("abd");
 }
 
 #[test]
 fn linearizable_keeps_its_invariants() {
-    check("linearizable");
+    assert_random_runs_pass("linearizable");
 }
 
 #[test]
 fn local_keeps_its_invariants() {
-    check("local");
+    assert_random_runs_pass("local");
 }
 
 #[test]
 fn primary_backup_keeps_its_invariants() {
-    check("primary-backup");
+    assert_random_runs_pass("primary-backup");
 }
 
 #[test]
 fn raft_keeps_its_invariants() {
-    check("raft");
+    assert_random_runs_pass("raft");
 }
 
 #[test]
 fn replicated_keeps_its_invariants() {
-    check("replicated");
+    assert_random_runs_pass("replicated");
 }
 
 #[test]
 fn sharded_keeps_its_invariants() {
-    check("sharded");
+    assert_random_runs_pass("sharded");
 }
 
 #[test]
 fn sharded_causal_keeps_its_invariants() {
-    check("sharded-causal");
+    assert_random_runs_pass("sharded-causal");
 }
 
 #[test]
 fn sharded_raft_keeps_its_invariants() {
-    check("sharded-raft");
+    assert_random_runs_pass("sharded-raft");
 }
 
 #[test]
 fn sharded_replicated_keeps_its_invariants() {
-    check("sharded-replicated");
+    assert_random_runs_pass("sharded-replicated");
 }
 
 #[test]
 fn smr_keeps_its_invariants() {
-    check("smr");
+    assert_random_runs_pass("smr");
 }
 
 #[test]
 fn transactions_keep_their_invariants() {
-    check("transactions");
+    assert_random_runs_pass("transactions");
 }
 
 #[test]
 fn versioned_keeps_its_invariants() {
-    check("versioned");
+    assert_random_runs_pass("versioned");
 }

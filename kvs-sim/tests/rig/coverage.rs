@@ -31,6 +31,19 @@ pub(crate) struct Coverage {
 }
 
 impl Coverage {
+    /// Adds the events of another series.
+    pub(crate) fn merge(&mut self, other: Self) {
+        self.marks.extend(other.marks);
+        self.losses.extend(other.losses);
+        self.undecided.extend(other.undecided);
+        self.roles.extend(other.roles);
+        self.faults.extend(other.faults);
+        self.with_disk.extend(other.with_disk);
+        self.damaged_starts.extend(other.damaged_starts);
+        self.settings.extend(other.settings);
+        self.siblings |= other.siblings;
+    }
+
     /// Adds the options and faults of a run that has ended.
     pub(super) fn count(&mut self, runner: &Runner) {
         let config = runner.config();

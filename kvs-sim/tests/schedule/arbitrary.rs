@@ -329,10 +329,10 @@ fn lines(first: usize, statements: Vec<Statement>) -> (Vec<Line>, usize) {
 /// Any store, with some changed options.
 fn config() -> impl Strategy<Value = ClusterConfig> {
     static OPTIONS: LazyLock<Vec<&OptionSpec>> = LazyLock::new(|| catalog().options());
-    let turns = proptest::collection::vec((any::<Index>(), any::<Index>()), 0..6);
-    (0..catalog().stores().len(), turns).prop_map(|(kind, turns)| {
+    let changes = proptest::collection::vec((any::<Index>(), any::<Index>()), 0..6);
+    (0..catalog().stores().len(), changes).prop_map(|(kind, changes)| {
         let mut config = catalog().stores()[kind].config();
-        for (option, choice) in turns {
+        for (option, choice) in changes {
             let option = *option.get(&OPTIONS);
             let value = match option.kind {
                 OptionKind::Count { max, .. } => max.min(5).to_string(),
@@ -359,9 +359,9 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
     (config(), any::<u64>()).prop_flat_map(|(config, seed)| {
         let statements = || proptest::collection::vec(statement(&config), 0..20);
         let fix = proptest::option::of((statements(), any::<Index>()));
-        (statements(), fix, front()).prop_map(move |(statements, fix, front)| {
+        (statements(), fix, header()).prop_map(move |(statements, fix, header)| {
             // The header has `zoo`, `seed` and these texts.
-            let first = 3 + [&front.title, &front.rule].into_iter().flatten().count();
+            let first = 3 + [&header.title, &header.rule].into_iter().flatten().count();
             let (lines, next) = lines(first, statements);
             let fixes = changeable_switches(&config);
             let can_be_fixed = !lines.is_empty() && !fixes.is_empty();
@@ -370,7 +370,7 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
                 let (name, value) = option.get(&fixes);
                 let mut config = config.clone();
                 config.set(name, value).expect("it was tried");
-                let lines = self::lines(next + 1, statements).0;
+                let (lines, _) = self::lines(next + 1, statements);
                 Schedule {
                     header: SceneHeader::default(),
                     config,
@@ -381,7 +381,7 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
                 .into()
             });
             Schedule {
-                header: front,
+                header,
                 config: config.clone(),
                 seed,
                 lines,
@@ -392,7 +392,7 @@ pub(super) fn schedule() -> impl Strategy<Value = Schedule> {
 }
 
 /// The texts at the head of a scene.
-fn front() -> impl Strategy<Value = SceneHeader> {
+fn header() -> impl Strategy<Value = SceneHeader> {
     let words = proptest::option::of(text()).boxed();
     (words.clone(), words).prop_map(|(title, rule)| SceneHeader {
         title,

@@ -1,14 +1,9 @@
-//! Invalid schedules, and schedules that fail, give one clear error.
+//! The error messages for schedules that are invalid or whose run fails.
 
 use kvs_sim::schedule::ParseProblem;
 
-use crate::helpers::parse_error;
+use crate::helpers::{failure_of, parse_error};
 use crate::support::parse_schedule;
-
-fn run_failure(text: &str) -> String {
-    let outcome = parse_schedule(text).expect(text).run(&mut ());
-    outcome.failure.expect(text).to_string()
-}
 
 /// Lists each schedule with its error.
 fn transcript(schedules: &[&str], error_of: fn(&str) -> String) -> String {
@@ -126,6 +121,23 @@ fn invalid_arguments_are_refused() {
 }
 
 #[test]
+fn question_cannot_have_its_answer_on_the_same_line() {
+    let error = parse_error("ask \"why?\" = \"so\"");
+
+    assert_eq!(error, "line 1, column 12: expected the end of the line, not `=`");
+}
+
+#[test]
+fn caption_without_quotes_is_refused() {
+    let error = parse_error("say hello");
+
+    assert_eq!(
+        error,
+        "line 1, column 5: expected a caption, in quotes and with at most 300 characters, not `hello`"
+    );
+}
+
+#[test]
 fn key_of_more_than_64_bytes_is_refused() {
     let text = format!("put {}=x", "k".repeat(65));
 
@@ -153,18 +165,7 @@ fn failed_lines_report_what_was_found() {
         "ask \"Who?\"\nright \"a\": \"so\"\nwrong \"b\": \"so\"\nrun 1s\nsay \"Well.\"\nexpect agree",
     ];
 
-    insta::assert_snapshot!(transcript(&schedules, run_failure));
-}
-
-#[test]
-fn failed_run_is_recorded_up_to_the_failed_line() {
-    let schedule = parse_schedule("put k=x -> R1 expect ok\nexpect R1 k = y\nput k=z -> R1").expect("a valid schedule");
-
-    let outcome = schedule.run(&mut ());
-
-    assert_eq!(outcome.failure.map(|failure| failure.line), Some(2));
-    assert_eq!(outcome.recording.inputs().len(), 1);
-    assert_eq!(outcome.history.operations().len(), 1);
+    insta::assert_snapshot!(transcript(&schedules, failure_of));
 }
 
 #[test]
@@ -174,7 +175,8 @@ fn endless_schedules_are_refused() {
         "step 4294967295",
         "traffic every 1us\nrun 18446744073709s",
     ] {
-        let sentence = run_failure(text);
+        let sentence = failure_of(text);
+
         assert!(sentence.contains("let less time pass"), "{text}: {sentence}");
     }
 }

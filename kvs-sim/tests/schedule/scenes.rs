@@ -1,15 +1,20 @@
-//! The statements of scenes: questions, controls, tasks and other endings.
+//! The statements for scenes: schedules that the book plays, with captions and things for the reader to do.
 
 use kvs_process::time::Time;
 use kvs_sim::schedule::Narration;
 
 use super::helpers::{holds, statements};
+use crate::helpers::parse_error;
 use crate::support::parse_schedule;
 
 #[test]
 fn next_expectation_answers_a_question() {
-    let text =
-        "ask \"What?\"\nwrong \"x\": \"no\"\nright \"none\": \"yes\"\nrun 1s\nget k -> R1 expect none\nexpect agree";
+    let text = "ask \"What?\"
+                wrong \"x\": \"no\"
+                right \"none\": \"yes\"
+                run 1s
+                get k -> R1 expect none
+                expect agree";
 
     let outcome = parse_schedule(text).expect("a valid schedule").run(&mut ());
 
@@ -25,28 +30,29 @@ fn next_expectation_answers_a_question() {
     );
 }
 
+/// A scene with most kinds of statement.
 const SCENE: &str = "zoo abd read-quorum=1
-names C1=Alice C2=Bob
-show quorums clocks path
-speed 1/2
-button Alice: put x=2 -> R1
-button \"Reboot\" crash R1; restart R1
-setting read-quorum \"R\" 1 to 3
-dial \"Clock\" -200 to 200 by 100 from 0: clock R2 {}ms
-cut R1 R2 | R3
-Alice: put x=1 -> R1 expect ok
-heal
-Bob: get x -> R3 expect none
-task \"Make Bob find it.\"
-goal Bob 1
-goal linearizable holds
-done \"The quorums meet.\"
-note R3 \"lacks it\"
-set read-quorum=2
-expect Bob 1
-ask \"Why?\"
-right \"R + W > N\": \"Yes.\"
-wrong \"Luck\": \"No.\"";
+    names C1=Alice C2=Bob
+    show quorums clocks path
+    speed 1/2
+    button Alice: put x=2 -> R1
+    button \"Reboot\" crash R1; restart R1
+    setting read-quorum \"R\" 1 to 3
+    dial \"Clock\" -200 to 200 by 100 from 0: clock R2 {}ms
+    cut R1 R2 | R3
+    Alice: put x=1 -> R1 expect ok
+    heal
+    Bob: get x -> R3 expect none
+    task \"Make Bob find it.\"
+    goal Bob 1
+    goal linearizable holds
+    done \"The quorums meet.\"
+    note R3 \"lacks it\"
+    set read-quorum=2
+    expect Bob 1
+    ask \"Why?\"
+    right \"R + W > N\": \"Yes.\"
+    wrong \"Luck\": \"No.\"";
 
 #[test]
 fn scenes_round_trip_as_text() {
@@ -62,7 +68,9 @@ fn scenes_round_trip_as_text() {
 fn button_can_have_several_statements() {
     let scene = parse_schedule(SCENE).expect("a valid schedule");
 
-    let reboot = &scene.header.buttons[1];
+    let [_put, reboot] = &scene.header.buttons[..] else {
+        panic!("expected two buttons: {:?}", scene.header.buttons)
+    };
     assert_eq!(reboot.statements.len(), 2);
 }
 
@@ -80,17 +88,18 @@ fn set_repeats_the_run_with_another_option() {
     assert_eq!(recording.config.option("read-quorum").unwrap().to_string(), "2");
 }
 
+/// `instead` begins another ending, which replaces everything from the last caption on.
 const TWO_ENDINGS: &str = "zoo local
-say \"a\"
-put x=1 expect ok
-say \"b\"
-put x=2 expect ok
-instead
-say \"c\"
-get x expect 1";
+    say \"a\"
+    put x=1 expect ok
+    say \"b\"
+    put x=2 expect ok
+    instead
+    say \"c\"
+    get x expect 1";
 
 #[test]
-fn another_ending_goes_on_from_the_last_text() {
+fn another_ending_goes_on_from_the_last_caption() {
     let schedule = parse_schedule(TWO_ENDINGS).expect("a valid schedule");
 
     let failures: Vec<_> = schedule.parts().map(|part| part.run(&mut ()).failure).collect();
@@ -102,13 +111,16 @@ fn another_ending_goes_on_from_the_last_text() {
 fn another_ending_is_printed_without_the_shared_start() {
     let printed = parse_schedule(TWO_ENDINGS).expect("a valid schedule").to_string();
 
-    assert!(
-        printed.ends_with("x=2 expect ok\ninstead\nsay \"c\"\nC1: get x expect 1\n"),
-        "{printed}"
-    );
+    let ending = ["x=2 expect ok\n", "instead\n", "say \"c\"\n", "C1: get x expect 1\n"];
+    assert!(printed.ends_with(&ending.concat()), "{printed}");
 }
 
 #[test]
 fn fix_cannot_follow_another_ending() {
-    assert!(parse_schedule(&format!("{TWO_ENDINGS}\nfix dedupe=off")).is_err());
+    let error = parse_error(&format!("{TWO_ENDINGS}\nfix dedupe=off"));
+
+    assert_eq!(
+        error,
+        "line 9, column 1: a schedule has at most two parts: only one `fix` or `instead`"
+    );
 }

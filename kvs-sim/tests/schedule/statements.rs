@@ -1,72 +1,107 @@
-//! The meaning of statements.
+//! What the statements of a schedule do.
+//!
+//! `holds` plays a schedule, and fails unless each `expect` in it is met.
 
-use kvs_process::process::NodeId;
-use kvs_process::store::Fault::{
-    BadLinks, Crash, CutLink, Delay, Duplicate, EarlyTimer, Loss, Partition, Pause, Skew, Wipe,
-};
-use kvs_sim::{Fate, Input, Links};
+use kvs_sim::{Fate, Input};
 
 use super::helpers::holds;
 use crate::support::parse_schedule;
 
 #[test]
-fn written_order_of_messages_holds_with_any_seed() {
+fn manual_delivery_gives_the_same_result_with_any_seed() {
     for seed in 1..=20 {
         holds(&format!(
             "zoo raft pre-vote=off election-timeout=60s
-            seed {seed}
-            hold all
-            fire Election Berlin
-            fire Election Lima
-            deliver RequestVote from Lima to Tokyo Berlin
-            deliver RequestVote from Berlin to Tokyo
-            deliver VoteReply from Berlin Tokyo to Lima
-            expect mark \"wins the election\" Lima
-            Alice: put x=1 -> Lima
-            deliver from Alice
-            drop all
-            run 200ms
-            expect Alice pending
-            release all
-            settle
-            expect Alice ok"
+             seed {seed}
+             hold all
+
+             fire Election Berlin
+             fire Election Lima
+             deliver RequestVote from Lima to Tokyo Berlin
+             deliver RequestVote from Berlin to Tokyo
+             deliver VoteReply from Berlin Tokyo to Lima
+             expect mark \"wins the election\" Lima
+
+             Alice: put x=1 -> Lima
+             deliver from Alice
+             drop all
+             run 200ms
+             expect Alice pending
+             release all
+             settle
+             expect Alice ok"
         ));
     }
 }
 
 #[test]
 fn drop_all_drops_every_message_in_flight() {
-    holds("C1: put a=1 -> R1\nC2: put b=1 -> R2\ndrop all\nrun 200ms\nexpect R1 a = none\nexpect R2 b = none");
+    holds(
+        "C1: put a=1 -> R1
+         C2: put b=1 -> R2
+         drop all
+         run 200ms
+         expect R1 a = none
+         expect R2 b = none",
+    );
 }
 
 #[test]
 fn expectations_wait_for_their_own_operation() {
-    holds("zoo local\nput k=1\nput k=2\nget k expect 2\nput k=3 expect ok\nC2: get k expect 3\nexpect C1 ok");
+    holds(
+        "zoo local
+         put k=1
+         put k=2
+         get k expect 2
+         put k=3 expect ok
+         C2: get k expect 3
+         expect C1 ok",
+    );
 }
 
 #[test]
 fn drop_hits_a_message_in_flight() {
-    let on_its_way = holds("zoo local\nput k=1\ndrop Request\nrun 1s\nexpect C1 ok");
+    let recording = holds(
+        "zoo local
+         put k=1
+         drop Request
+         run 1s
+         expect C1 ok",
+    );
 
-    let inputs = on_its_way.inputs();
+    let inputs = recording.inputs();
     let is_drop = |input: &Input| matches!(input, Input::Message { fate: Fate::Drop, .. });
     assert!(inputs.iter().any(|(_, input)| is_drop(input)), "{inputs:?}");
 }
 
 #[test]
 fn drop_next_ignores_messages_in_flight() {
-    let to_come = holds(
-        "zoo local\nC1: put k=1\ndrop next Request\nC2: put k=2\nrun 100ms\nexpect S1 k = 1\nrun 2s\nexpect S1 k = 2",
+    let recording = holds(
+        "zoo local
+         C1: put k=1
+         drop next Request
+         C2: put k=2
+         run 100ms
+         expect S1 k = 1
+         run 2s
+         expect S1 k = 2",
     );
 
-    let inputs = to_come.inputs();
+    let inputs = recording.inputs();
     let has_drop_next = inputs.iter().any(|(_, input)| matches!(input, Input::DropNext(_)));
     assert!(has_drop_next, "{inputs:?}");
 }
 
 #[test]
 fn links_keep_options_that_a_line_does_not_set() {
-    let recording = holds("links R1->R2 loss=100%\nlinks R1 | R2 R3 latency-max=80ms\nlinks latency-min=5ms");
+    const TOTAL_LOSS_PPM: u32 = 1_000_000;
+
+    let recording = holds(
+        "links R1->R2 loss=100%
+         links R1 | R2 R3 latency-max=80ms
+         links latency-min=5ms",
+    );
+
     let mut losses: Vec<u32> = Vec::new();
     for (_, input) in recording.inputs() {
         if let Input::LinksBetween(_, options) | Input::LinksEverywhere(options) = input {
@@ -75,131 +110,87 @@ fn links_keep_options_that_a_line_does_not_set() {
     }
     assert_eq!(
         losses,
-        [1_000_000, 1_000_000, 0, 0, 0, 0],
+        [TOTAL_LOSS_PPM, TOTAL_LOSS_PPM, 0, 0, 0, 0],
         "R1 to R2, then each of four directions, then all"
     );
 }
 
 #[test]
-fn repairs_do_not_count_as_faults() {
-    let text = "zoo replicated
-        traffic every 1s keys 2 reads 50%
-        cut R1 | R2 R3
-        heal
-        isolate R2
-        heal R2 | R1 R3
-        crash R1
-        restart R1
-        wipe R1
-        restart R1
-        pause R2
-        resume R2
-        clock R3 +1s
-        clock R3 +0s
-        drop next Rumor
-        hold Rumor
-        put x=1 -> R2
-        run 500ms
-        release Rumor
-        links loss=10%
-        fire GossipTick R1
-        C2: put y=1 -> R1
-        duplicate Request
-        hold Request #1
-        release Request #1
-        deliver Request #1
-        drop Request #1";
-
-    let recording = holds(text);
-
-    let kinds: Vec<_> = recording
-        .inputs()
-        .iter()
-        .filter_map(|(_, input)| input.fault())
-        .collect();
-    assert_eq!(
-        kinds,
-        [
-            Partition, Partition, Crash, Wipe, Pause, Skew, Loss, Delay, BadLinks, EarlyTimer, Duplicate, Delay, Delay,
-            Loss
-        ]
-    );
-}
-
-#[test]
-fn cut_between_two_nodes_is_no_partition() {
-    let cut = Input::Cut(Links::pair(NodeId(0), NodeId(1)));
-
-    assert_eq!(cut.fault(), Some(CutLink));
-}
-
-#[test]
-fn isolated_server_still_reaches_clients() {
+fn isolate_cuts_a_server_off_from_other_servers_until_heal() {
     holds(
         "isolate R1
-        put k=x -> R1 expect ok
-        run 10s
-        expect R2 k = none
-        expect disagree
-        heal
-        settle
-        expect R2 k = x
-        expect agree",
+         put k=x -> R1 expect ok
+         run 10s
+         expect R2 k = none
+         expect disagree
+         heal
+         settle
+         expect R2 k = x
+         expect agree",
     );
 }
 
 #[test]
-fn statements_crash_and_restart_servers() {
+fn crashed_server_is_down_until_it_is_restarted() {
     holds(
         "crash R2
-        expect R2 down
-        restart R2
-        expect R2 up
-        wipe R2
-        restart R2
-        pause R3
-        run 1s
-        resume R3
-        clock R3 -500ms",
+         expect R2 down
+         restart R2
+         expect R2 up",
     );
 }
 
 #[test]
-fn client_of_a_crashed_server_gives_up() {
+fn wiped_server_can_be_restarted() {
+    holds(
+        "wipe R2
+         restart R2
+         expect R2 up",
+    );
+}
+
+#[test]
+fn server_is_still_up_after_a_pause_and_a_clock_jump() {
+    holds(
+        "pause R3
+         run 1s
+         resume R3
+         clock R3 -500ms
+         expect R3 up",
+    );
+}
+
+#[test]
+fn expect_unknown_matches_a_write_whose_client_gives_up() {
     holds(
         "zoo local retries=1
-        crash S1
-        put k=x expect unknown
-        expect mark \"gives up, because no result has arrived in time\" C1",
+         crash S1
+         put k=x expect unknown
+         expect mark \"gives up, because no result has arrived in time\" C1",
     );
 }
 
 #[test]
 fn example_in_the_language_description_runs() {
     let description = include_str!("../../src/schedule/language.md");
-    let example = description
-        .split("```text\n")
-        .nth(1)
-        .and_then(|rest| rest.split("```").next())
-        .expect("an example");
-    let schedule = parse_schedule(example).expect("it is right");
-    assert_eq!(schedule.run(&mut ()).failure, None);
+    let (_, from_example) = description.split_once("```text\n").expect("a code block");
+    let (example, _) = from_example.split_once("```").expect("the end of the block");
+
+    holds(example);
 }
 
-/// At this length, work that grows quadratically shows as a slow test.
 #[test]
-fn schedule_of_99_000_lines_runs_and_round_trips() {
-    let mut text = String::from("zoo local\nC2: put a=1 expect ok\n");
-    for line in 0..33_000 {
-        text += &format!(
-            "put k{}=v{line} expect ok\nexpect C2 ok\nlinks S1->C1 loss=0%\n",
-            line % 50
-        );
-    }
-    let schedule = parse_schedule(&text).expect("a valid schedule");
-    assert_eq!(schedule.run(&mut ()).failure, None);
-    assert_eq!(
-        parse_schedule(&schedule.to_string()).map(|again| again.lines.len()),
-        Ok(schedule.lines.len())
-    );
+fn failed_run_is_recorded_up_to_the_failed_line() {
+    let schedule = parse_schedule(
+        "put k=x -> R1 expect ok
+         expect R1 k = y
+         put k=z -> R1",
+    )
+    .expect("a valid schedule");
+
+    let outcome = schedule.run(&mut ());
+
+    assert_eq!(outcome.failure.map(|failure| failure.line), Some(2));
+    assert_eq!(outcome.recording.inputs().len(), 1);
+    assert_eq!(outcome.history.operations().len(), 1);
 }

@@ -5,7 +5,9 @@ use kvs_sim::check::play;
 
 use crate::support::parse_schedule;
 
-const STALE_READ: &str = "zoo replicated\nput k=x -> R1 expect ok\nget k -> R3 expect none\n";
+const STALE_READ: &str = "zoo replicated
+    put k=x -> R1 expect ok
+    get k -> R3 expect none";
 
 fn failure(text: &str) -> Option<String> {
     let schedule = parse_schedule(text).unwrap_or_else(|error| panic!("{error}\n{text}"));
@@ -14,14 +16,18 @@ fn failure(text: &str) -> Option<String> {
 
 #[test]
 fn expected_verdicts_pass() {
-    let text = format!("{STALE_READ}expect linearizable broken\nexpect durable holds\n");
+    let text = format!(
+        "{STALE_READ}
+         expect linearizable broken
+         expect durable holds"
+    );
 
     assert_eq!(failure(&text), None);
 }
 
 #[test]
 fn unexpected_violation_fails_its_line() {
-    let message = failure(&format!("{STALE_READ}expect linearizable holds\n")).unwrap();
+    let message = failure(&format!("{STALE_READ}\nexpect linearizable holds")).unwrap();
 
     assert!(
         message.starts_with("line 4: expected linearizable holds, found it is broken: "),
@@ -31,21 +37,35 @@ fn unexpected_violation_fails_its_line() {
 
 #[test]
 fn missing_violation_fails_its_line() {
-    let message = failure("zoo local\nput k=x expect ok\nexpect linearizable broken\nget k expect y").unwrap();
+    let message = failure(
+        "zoo local
+         put k=x expect ok
+         expect linearizable broken
+         get k expect y",
+    )
+    .unwrap();
 
     assert_eq!(message, "line 3: expected linearizable broken, found it holds");
 }
 
 #[test]
 fn guarantee_is_judged_by_the_history_up_to_its_line() {
-    let text = "zoo replicated\nput k=x -> R1 expect ok\nexpect linearizable holds\nget k -> R3 expect none";
+    let text = "zoo replicated
+                put k=x -> R1 expect ok
+                expect linearizable holds
+                get k -> R3 expect none";
 
     assert_eq!(failure(text), None);
 }
 
 #[test]
 fn undecided_guarantee_fails_its_line() {
-    let message = failure("zoo replicated\nput k=x -> R1 expect ok\nexpect convergent holds").unwrap();
+    let message = failure(
+        "zoo replicated
+         put k=x -> R1 expect ok
+         expect convergent holds",
+    )
+    .unwrap();
 
     assert_eq!(
         message,
@@ -57,7 +77,12 @@ fn undecided_guarantee_fails_its_line() {
 fn guarantee_that_does_not_apply_has_no_verdict() {
     for verdict in ["holds", "broken"] {
         // A single server can't diverge.
-        let message = failure(&format!("zoo local\nput k=x expect ok\nexpect convergent {verdict}")).expect(verdict);
+        let message = failure(&format!(
+            "zoo local
+             put k=x expect ok
+             expect convergent {verdict}"
+        ))
+        .expect(verdict);
 
         assert_eq!(
             message,
@@ -68,8 +93,9 @@ fn guarantee_that_does_not_apply_has_no_verdict() {
 
 #[test]
 fn each_guarantee_round_trips_as_text() {
+    let header = "zoo local\nseed 1\n";
     for guarantee in Guarantee::ALL {
-        let text = format!("zoo local\nseed 1\nexpect {} holds\n", guarantee.name());
+        let text = format!("{header}expect {} holds\n", guarantee.name());
 
         assert_eq!(parse_schedule(&text).expect(&text).to_string(), text);
     }

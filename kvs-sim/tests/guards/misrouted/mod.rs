@@ -1,0 +1,5 @@
+//! Requests that reach the wrong shard.
+
+mod forwarding;
+mod proxy;
+mod refusals;

@@ -1,0 +1,4 @@
+//! The replicated state machine on Rabia.
+
+mod recovery;
+mod slots;

@@ -1,0 +1,5 @@
+//! Rumor mongering: replicas repeat recent writes to random peers.
+
+mod cooling;
+mod rounds;
+mod starting;
