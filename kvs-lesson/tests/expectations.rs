@@ -9,7 +9,9 @@ use crate::support::parse_schedule;
 
 #[test]
 fn invariant_that_is_expected_to_break_must_break() {
-    let schedule = parse_schedule("zoo raft\nexpect invariant \"election safety\" broken").unwrap();
+    let text = r#"zoo raft
+        expect invariant "election safety" broken"#;
+    let schedule = parse_schedule(text).unwrap();
 
     let error = Scene::new(&schedule, library()).expect_err("no invariant breaks");
 
@@ -18,7 +20,7 @@ fn invariant_that_is_expected_to_break_must_break() {
 }
 
 #[test]
-fn schedule_of_a_search_opens_as_a_puzzle_with_buttons() {
+fn violation_found_by_a_search_opens_as_a_puzzle_with_buttons() {
     let config = parse_schedule("zoo raft vote-once=off pre-vote=off").unwrap().config;
     let verdict = Search::new(config, CheckTarget::Claims, &[]).run(&mut |_| true);
     let SearchVerdict::Failed { run, .. } = verdict else {
@@ -29,6 +31,7 @@ fn schedule_of_a_search_opens_as_a_puzzle_with_buttons() {
     let puzzle = Scene::new(&schedule, library()).unwrap().puzzle.unwrap();
 
     assert_eq!(puzzle.solution.len(), run.play().unwrap().moves().len());
-    let timer = puzzle.header.allowed_moves[0].timer.as_ref().unwrap();
+    let button = puzzle.header.allowed_moves.first().expect("a button");
+    let timer = button.timer.as_ref().expect("a timer");
     assert_eq!(&*timer.name, "Election");
 }

@@ -1,4 +1,5 @@
-//! The HTML that stands in for a scene. The browser tests check its layout.
+//! A poster is the static HTML that stands in for an interactive scene. It has a cover, followed by the story of the
+//! run. The browser tests check its layout.
 
 use std::rc::Rc;
 
@@ -32,10 +33,11 @@ fn the_story_has_every_caption_as_html() {
 
 #[test]
 fn only_the_story_shows_how_the_run_ends() {
-    let html = poster(
-        "say \"Look.\"\nsay \"Alice writes.\"\nput cart=milk expect ok",
-        BlockKind::Scene,
-    );
+    let text = r#"say "Look."
+        say "Alice writes."
+        put cart=milk expect ok"#;
+
+    let html = poster(text, BlockKind::Scene);
 
     let (cover, story) = html.split_once("kvs-story").unwrap();
     assert!(!cover.contains("milk"), "{cover}");
@@ -43,7 +45,7 @@ fn only_the_story_shows_how_the_run_ends() {
 }
 
 #[test]
-fn a_diagram_of_the_whole_run_is_only_repeated_on_request() {
+fn only_a_block_of_steps_repeats_the_diagram_for_each_caption() {
     let panels = |kind| poster(TWO_STEPS, kind).matches("kvs-panel").count();
 
     assert_eq!(panels(BlockKind::Still), 1);
@@ -58,18 +60,18 @@ fn a_poster_has_nothing_to_click_or_focus() {
     assert!(!html.contains(r#"role="button""#), "{html}");
 }
 
+/// In Markdown, a blank line would end the block of HTML.
 #[test]
-fn no_text_can_end_a_block_of_markdown() {
-    let html = poster(
-        &TWO_STEPS.replace("milk", r#""a\n\nb""#).replace("Now", r"\n\n"),
-        BlockKind::Scene,
-    );
+fn a_poster_is_one_line_even_if_its_texts_have_line_breaks() {
+    let text = TWO_STEPS.replace("milk", r#""a\n\nb""#).replace("Now", r"\n\n");
+
+    let html = poster(&text, BlockKind::Scene);
 
     assert_eq!(html.lines().count(), 1, "{html}");
 }
 
 #[test]
-fn a_diagram_shows_the_contact_that_makes_a_rumor_go_cold_for_good() {
+fn a_poster_of_gossip_shows_the_ack_that_stops_a_rumor() {
     let rumor = "zoo replicated replicas=5 cooling=coin tombstone-prob=100% anti-entropy=off
         figure time
         put news=hello expect ok

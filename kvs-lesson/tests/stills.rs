@@ -8,97 +8,154 @@ use kvs_draw::stage::{StageOptions, to_bare_svg};
 
 use crate::support::parse_schedule;
 
+/// The name of each snapshot, and the schedule at whose end its picture is taken.
 const STILLS: [(&str, &str); 14] = [
     ("local_fresh", "zoo local"),
-    ("local_asking", "zoo local\nput x=1\nC2: get x\nrun 30ms"),
+    (
+        "local_asking",
+        "zoo local
+        put x=1
+        C2: get x
+        run 30ms",
+    ),
     (
         "replicated_spreading",
-        "zoo replicated\nput x=1 expect ok\nC2: put x=2 expect ok\nrun 530ms",
+        "zoo replicated
+        put x=1 expect ok
+        C2: put x=2 expect ok
+        run 530ms",
     ),
     (
         "replicated_cut_and_down",
-        "zoo replicated\nput x=1 expect ok\ncut R1 | R2\ncut R2 -> R3\ncrash R3\nhold *->*\nget x\nrun 200ms",
+        "zoo replicated
+        put x=1 expect ok
+        cut R1 | R2
+        cut R2 -> R3
+        crash R3
+        hold *->*
+        get x
+        run 200ms",
     ),
     (
         "sharded_handing_over",
-        "zoo sharded routing=sticky\nfill 12\nrun 1s\nhold Handoff\njoin S4\nrun 30ms",
+        "zoo sharded routing=sticky
+        fill 12
+        run 1s
+        hold Handoff
+        join S4
+        run 30ms",
     ),
     (
         "sharded_replicated",
-        "zoo sharded-replicated values=mv-register\nput x=1 expect ok\nC2: put y=2 expect ok\nrun 600ms",
+        "zoo sharded-replicated values=mv-register
+        put x=1 expect ok
+        C2: put y=2 expect ok
+        run 600ms",
     ),
     (
         "sharded_paxos",
-        "zoo sharded-raft ordering=multi-paxos shards=2 spares=1\nput x=1 expect ok\nrun 500ms\nput y=2\nrun 45ms",
+        "zoo sharded-raft ordering=multi-paxos shards=2 spares=1
+        put x=1 expect ok
+        run 500ms
+        put y=2
+        run 45ms",
     ),
     (
         "sharded_chain",
-        "zoo sharded-raft ordering=chain shards=2\nput x=1 expect ok\nput y=2\nrun 45ms",
+        "zoo sharded-raft ordering=chain shards=2
+        put x=1 expect ok
+        put y=2
+        run 45ms",
     ),
     (
         "sharded_causal_waiting",
-        "zoo sharded-causal replicas=2\ncut B1 | B2\nput x=1 -> B1 expect ok\nget x -> B2\nrun 100ms",
+        "zoo sharded-causal replicas=2
+        cut B1 | B2
+        put x=1 -> B1 expect ok
+        get x -> B2
+        run 100ms",
     ),
     (
         "versioned_unknown",
-        "zoo versioned\nput y=7 @0 expect ok\ndrop next Response S1->C1\nput x=1 @0 expect unknown-closed\nC2: get x \
-         expect 1\nput x=2 @1\nrun 15ms",
+        "zoo versioned
+        put y=7 @0 expect ok
+        drop next Response S1->C1
+        put x=1 @0 expect unknown-closed
+        C2: get x expect 1
+        put x=2 @1
+        run 15ms",
     ),
     (
         "versioned_unsynced",
-        "zoo versioned engine=flat-file flat-file=rewrite-in-place write-back=10s\nput x=1 @0 expect ok\nput x=2 @1\n\
-         run 60ms",
+        "zoo versioned engine=flat-file flat-file=rewrite-in-place write-back=10s
+        put x=1 @0 expect ok
+        put x=2 @1
+        run 60ms",
     ),
     (
         "raft_learner",
-        "zoo raft spares=2\nfire Election S1\nrun 300ms\nput x=1 expect ok\nhold AppendReply S4->S1\njoin S4\nrun \
-         130ms",
+        "zoo raft spares=2
+        fire Election S1
+        run 300ms
+        put x=1 expect ok
+        hold AppendReply S4->S1
+        join S4
+        run 130ms",
     ),
     (
         "replicated_many",
-        "zoo replicated replicas=12 clients=3 fanout=3\ntraffic every 100ms\nrun 900ms",
+        "zoo replicated replicas=12 clients=3 fanout=3
+        traffic every 100ms
+        run 900ms",
     ),
     (
         "chain",
-        "zoo primary-backup form=chain backups=2\nput x=1 expect ok\nrun 100ms\nput x=2\nrun 70ms",
+        "zoo primary-backup form=chain backups=2
+        put x=1 expect ok
+        run 100ms
+        put x=2
+        run 70ms",
     ),
 ];
 
-/// Returns a line for each group of a picture, such as a node, link or message: its classes, its position, its label
-/// and its texts.
-fn outline(svg: &str) -> String {
-    let line = |group: &str| {
-        let (tag, content) = group.split_once('>').expect("the tag ends");
-        let attribute = |name| tag.split_once(&format!(" {name}=\""))?.1.split('"').next();
-        let attributes = ["class", "transform", "aria-label"].into_iter().filter_map(attribute);
-        let texts = content
-            .split('<')
-            .filter_map(|element| Some(element.split_once('>')?.1));
-        attributes
-            .chain(texts.filter(|text| !text.is_empty()))
-            .collect::<Vec<_>>()
-            .join(" | ")
-            + "\n"
-    };
-    svg.split("<g").skip(1).map(line).collect()
+fn attribute<'a>(tag: &'a str, name: &str) -> Option<&'a str> {
+    let (_, rest) = tag.split_once(&format!(" {name}=\""))?;
+    rest.split('"').next()
+}
+
+/// Describes an SVG group, such as a node, link or message, in one line: its classes, position, label and texts.
+fn outline_group(group: &str) -> String {
+    let (tag, content) = group.split_once('>').expect("the tag ends");
+    let mut fields = Vec::new();
+    for name in ["class", "transform", "aria-label"] {
+        fields.extend(attribute(tag, name));
+    }
+    for element in content.split('<') {
+        if let Some((_, text)) = element.split_once('>')
+            && !text.is_empty()
+        {
+            fields.push(text);
+        }
+    }
+    fields.join(" | ") + "\n"
+}
+
+/// Plays a schedule, and returns its last picture as SVG.
+fn last_picture(text: &str) -> String {
+    let outcome = parse_schedule(text).expect(text).run(&mut ());
+    assert_eq!(outcome.failure, None, "{text}");
+
+    let mut player = Player::new(outcome.recording);
+    let _changes = player.apply(Command::Seek(outcome.end)).expect("a seek");
+    to_bare_svg(&player, &StageOptions::for_free_play(&player), 850.0, 500.0)
 }
 
 #[test]
 fn pictures_match_the_approved_ones() {
     for (name, text) in STILLS {
-        let outcome = parse_schedule(text)
-            .unwrap_or_else(|error| panic!("{name}: {error}"))
-            .run(&mut ());
+        let svg = last_picture(text);
 
-        assert_eq!(outcome.failure, None, "{name}");
-        let mut player = Player::new(outcome.recording.clone());
-        let _changes = player.apply(Command::Seek(outcome.end)).expect("a seek");
-        let picture = outline(&to_bare_svg(
-            &player,
-            &StageOptions::for_free_play(&player),
-            850.0,
-            500.0,
-        ));
+        let picture: String = svg.split("<g").skip(1).map(outline_group).collect();
         insta::assert_snapshot!(name, picture);
     }
 }

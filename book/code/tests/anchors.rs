@@ -1,4 +1,6 @@
-//! Each chapter prints its whole listing, piece by piece, and a reader can compile it without the rest of this crate.
+//! A chapter shows all the code that a reader needs to build its store.
+//!
+//! That code is the chapter's listing. The chapter includes it in pieces, which `// ANCHOR` comments mark.
 
 use std::fs;
 
@@ -31,42 +33,59 @@ fn with_parts(chapter: &str) -> String {
     files.map(|file| read("../src", file)).collect()
 }
 
+/// Returns the functions that are in no anchor but `all`, which spans the whole program.
+fn functions_outside_of_anchors(code: &str) -> Vec<&str> {
+    let mut is_in_anchor = false;
+    let mut functions = Vec::new();
+    for line in code.lines().map(str::trim) {
+        if let Some(anchor) = line.strip_prefix("// ANCHOR: ") {
+            is_in_anchor = anchor != "all";
+        } else if line.starts_with("// ANCHOR_END: ") {
+            is_in_anchor = false;
+        } else if !is_in_anchor && let Some(signature) = line.strip_prefix("fn ") {
+            let (name, _) = signature.split_once('(').unwrap();
+            functions.push(name);
+        }
+    }
+    functions
+}
+
 #[test]
 fn each_chapter_shows_each_anchor_of_its_listing() {
     for (listing, chapter) in LISTINGS {
         let text = with_parts(chapter);
-        for anchor in read("src", listing).lines().filter_map(|line| line.trim().strip_prefix("// ANCHOR: ")) {
-            assert!(text.contains(&format!("{listing}:{anchor}}}}}")), "{chapter} lacks {listing}:{anchor}");
+        let code = read("src", listing);
+
+        let anchors: Vec<&str> = code.lines().filter_map(|line| line.trim().strip_prefix("// ANCHOR: ")).collect();
+
+        assert!(!anchors.is_empty(), "{listing} has no anchors");
+        for anchor in anchors {
+            let end_of_include = format!("{listing}:{anchor}") + "}}";
+            assert!(text.contains(&end_of_include), "{chapter} lacks {listing}:{anchor}");
         }
     }
 }
 
 #[test]
-fn the_chapter_on_gossip_shows_its_protocol_before_the_whole_program() {
-    let mut is_shown = false;
-    let mut left_out = Vec::new();
-    let listing = read("src", "merge.rs");
-    for line in listing.lines().map(str::trim) {
-        if let Some(anchor) = line.strip_prefix("// ANCHOR: ") {
-            is_shown = anchor != "all";
-        } else if line.starts_with("// ANCHOR_END: ") {
-            is_shown = false;
-        } else if !is_shown && let Some(signature) = line.strip_prefix("fn ") {
-            left_out.push(signature.split_once('(').unwrap().0);
-        }
-    }
+fn anchors_of_the_gossip_store_leave_out_only_its_helpers() {
+    let code = read("src", "merge.rs");
+
+    let left_out = functions_outside_of_anchors(&code);
+
     assert_eq!(left_out, ["status", "values", "describe", "describe_timer", "random_others"]);
 }
 
 #[test]
 fn no_listing_uses_the_rest_of_this_crate() {
-    // The adapter is no whole program: two releases of noraft share it.
+    // The adapter isn't a whole program: two releases of noraft share it.
     for (listing, _) in LISTINGS.into_iter().filter(|(listing, _)| *listing != "noraft/adapter.rs") {
-        assert!(!read("src", listing).contains("super::"), "{listing}");
-        let show = listing.replace(".rs", "/show.rs");
-        let files = if read("src", listing).contains("mod show;") { vec![listing, &show] } else { vec![listing] };
-        for file in files {
-            assert!(!read("src", file).contains("crate::"), "{file}");
+        let code = read("src", listing);
+
+        assert!(!code.contains("super::"), "{listing} uses `super::`");
+        assert!(!code.contains("crate::"), "{listing} uses `crate::`");
+        if code.contains("mod show;") {
+            let submodule = listing.replace(".rs", "/show.rs");
+            assert!(!read("src", &submodule).contains("crate::"), "{submodule} uses `crate::`");
         }
     }
 }

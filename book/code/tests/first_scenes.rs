@@ -1,14 +1,18 @@
-//! A quick check of the whole book: the first scene of each chapter. `scenes::playing` plays all scenes.
+//! A quick check of the whole book: the first scene (interactive example) of each chapter. `scenes::playing` plays them
+//! all.
 
 use crate::pages::{SCENE, chapters};
-use crate::scenes::{check_all, play_as_reader, text_of};
+use crate::scenes::{play_as_reader, text_of};
 
 #[test]
 fn the_first_scene_of_each_chapter_plays_to_its_end() {
-    check_all(&chapters(), &|_, chapter| {
-        let (_, rest) = chapter.split_once(SCENE).ok_or("it has no scene")?;
-        let (name, _) = rest.split_once(".kvs").unwrap();
+    let chapters = chapters();
+    assert!(!chapters.is_empty(), "the book has no chapters");
 
-        play_as_reader(&text_of(name)).map_err(|problem| format!("{name}: {problem}"))
-    });
+    for (file, text) in chapters {
+        let (_, rest) = text.split_once(SCENE).unwrap_or_else(|| panic!("{file} has no scene"));
+        let (scene, _) = rest.split_once(".kvs").unwrap();
+
+        assert_eq!(play_as_reader(&text_of(scene)), Ok(()), "{scene} in {file}");
+    }
 }

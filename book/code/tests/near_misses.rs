@@ -1,18 +1,18 @@
-//! Mutation testing of the holes: each small change of the book's answer fails, unless `near_misses.txt` says why it
-//! is right.
+//! Mutation testing of the holes, the gaps in a store's code that the reader fills in: each small change of the book's
+//! answer fails, unless `near_misses.txt` says why it is right.
 //!
-//! A new one that passes is either right, and gets a line there, or it needs an attack. `KVS_SCENES=raft/` selects
-//! holes, and `KVS_EFFORT=long` tries all of them.
+//! A new mutant that passes is either right, and gets a line there, or it needs a scene that breaks it.
+//! `KVS_SCENES=raft/` selects holes, and `KVS_EFFORT=long` tries all of them.
 
 use std::collections::BTreeSet;
 
 use kvs_lesson::workbench::TestVerdict;
 
 use crate::effort::effort;
-use crate::scenes::{check_all, scenes_with};
+use crate::scenes::{assert_book_has, scenes_with};
 use crate::workbench::Page;
 
-/// The random runs after a difference.
+/// The number of random runs for a mutant that acts differently from the book's answer.
 const RUNS: u32 = 60;
 
 /// Words of the code, each with what a reader might write instead.
@@ -60,38 +60,44 @@ fn mutants(lines: &[String]) -> BTreeSet<String> {
     mutants
 }
 
-/// Returns the lines that `near_misses.txt` has for a hole.
-fn right_changes(name: &str) -> Vec<&'static str> {
+/// Whether `near_misses.txt` lists a mutant for this hole. A line has a part of the code, or `;` for no code at all.
+fn is_listed_as_right(name: &str, code: &str) -> bool {
     let text = include_str!("near_misses.txt");
     let section = text.split(&format!("[{}]\n", name.trim_end_matches(".kvs"))).nth(1).unwrap_or_default();
     let lines = section.lines().take_while(|line| !line.is_empty());
-    lines.filter(|line| !line.starts_with('#')).collect()
+    let mut entries = lines.filter(|line| !line.starts_with('#'));
+    entries.any(|entry| if entry == ";" { code.is_empty() } else { code.contains(entry) })
+}
+
+/// Whether the page accepts some code. `None` if it isn't valid Rust.
+fn passes(page: &mut Page, code: &str) -> Option<bool> {
+    match page.write(code).test_with_search(RUNS) {
+        TestVerdict::Error(_) => None,
+        TestVerdict::Fails(_) => Some(false),
+        TestVerdict::Judged(lattice) => Some(lattice.counterexample.is_none()),
+        TestVerdict::Differs(_) | TestVerdict::MatchesReference(_) => Some(true),
+    }
 }
 
 #[test]
 fn each_small_change_of_an_answer_fails_unless_it_is_right() {
+    let name_filter = effort("who_wins", "");
     let mut holes = scenes_with("hole");
-    holes.retain(|(name, _)| effort(name.contains("who_wins"), true));
-    check_all(&holes, &|name, _| {
-        let mut page = Page::open(name);
+    holes.retain(|(name, _)| name.contains(name_filter));
+    assert_book_has(&holes, "hole to mutate");
+
+    let mut surprises = Vec::new();
+    for (name, _) in holes {
+        let mut page = Page::open(&name);
         let exercise = page.bench.exercise();
-        let right = right_changes(name);
-        let mut problems = Vec::new();
         for code in mutants(&exercise.hole.suggestions[exercise.solution].code) {
-            let fails = match page.write(&code).test(RUNS) {
-                // It isn't valid Rust.
-                TestVerdict::Error(_) => continue,
-                TestVerdict::Fails(_) => true,
-                TestVerdict::Judged(judgment) => judgment.counterexample.is_some(),
-                TestVerdict::Differs(_) | TestVerdict::MatchesReference(_) => false,
-            };
-            let is_right = right.iter().any(|words| if *words == ";" { code.is_empty() } else { code.contains(words) });
-            match (fails, is_right) {
-                (true, true) => problems.push(format!("this is right, but fails: {code}")),
-                (false, false) => problems.push(format!("this passes: {code}")),
-                _ => {}
+            let Some(has_passed) = passes(&mut page, &code) else { continue };
+            if has_passed != is_listed_as_right(&name, &code) {
+                let outcome = if has_passed { "passes" } else { "is right, but fails" };
+                surprises.push(format!("{name}: this {outcome}: {code}"));
             }
         }
-        if problems.is_empty() { Ok(()) } else { Err(problems.join("\n")) }
-    });
+    }
+
+    assert!(surprises.is_empty(), "{}", surprises.join("\n"));
 }

@@ -1,16 +1,22 @@
-//! Scenes with the line `show path`. Their sentences are generated, so read a changed one against the store's code.
+//! A scene with the line `show path` follows one request through the cluster, step by step, up to a conclusion.
+//!
+//! Its sentences are generated, so read a changed one against the store's code.
 
 use kvs_lesson::author::SimulatedReader;
 use kvs_lesson::playthrough::SceneAction;
 
-use crate::scenes::{open, scenes_with};
+use crate::scenes::{open, scenes_matching};
 
-fn scenes() -> impl Iterator<Item = (String, String)> {
-    let mut scenes = scenes_with("show");
+/// Returns the name and the text of each such scene. Ignores `KVS_SCENES`, because one snapshot has them all.
+fn scenes() -> Vec<(String, String)> {
+    let mut scenes = scenes_matching("");
     scenes.sort();
-    scenes.into_iter().filter(|(_, text)| text.contains("\nshow path\n"))
+    scenes.retain(|(_, text)| text.contains("\nshow path\n"));
+    assert!(!scenes.is_empty(), "no scene shows a path");
+    scenes
 }
 
+/// Lets a reader watch the author's solution.
 fn after_show_me(text: &str) -> SimulatedReader {
     let mut reader = open(text);
     reader.perform(SceneAction::ShowMe).unwrap();
@@ -19,12 +25,13 @@ fn after_show_me(text: &str) -> SimulatedReader {
 }
 
 #[test]
-fn steps_and_conclusions() {
+fn each_path_is_narrated_in_the_reviewed_sentences() {
     let mut lines = Vec::new();
     for (name, text) in scenes() {
         let reader = after_show_me(&text);
         let followed = reader.player.followed().unwrap();
         assert_eq!(followed.caption(), followed.path.conclusion, "{name}: the solution ends too early");
+
         lines.push(name);
         for (number, step) in (1..).zip(&followed.path.steps) {
             lines.push(format!("  {number}. {}", step.sentence));
@@ -33,19 +40,23 @@ fn steps_and_conclusions() {
         let (_, done) = reader.playthrough().text_below().done.unwrap();
         lines.push(format!("  Done: {done}"));
     }
-    insta::assert_snapshot!(lines.join("\n"));
+
+    insta::assert_snapshot!("steps_and_conclusions", lines.join("\n"));
 }
 
 #[test]
 fn stepping_to_the_conclusion_completes_the_task() {
     for (name, text) in scenes() {
         let mut reader = open(&text);
-        reader.perform(SceneAction::Press(0)).unwrap();
-        assert!(!reader.has_won(), "{name}");
+        let request_button = 0;
+        reader.perform(SceneAction::Press(request_button)).unwrap();
+        assert!(!reader.has_won(), "{name}: sending the request is enough");
+
         let steps = reader.player.followed().unwrap().path.steps.len();
         for position in 1..=steps {
             reader.show_step(position).unwrap();
         }
-        assert!(reader.has_won(), "{name}");
+
+        assert!(reader.has_won(), "{name}: the task is still open after {steps} steps");
     }
 }

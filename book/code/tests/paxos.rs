@@ -1,72 +1,89 @@
-//! The small Paxos is right with all its rules, and the search finds most missing ones.
+//! What the chapter on Paxos claims about its store. A rule is a safety check in the store's code that an option can
+//! switch off.
 
 use kvs_book::paxos::{Rule, server, store};
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_process::options::SafetyRule;
 use kvs_sim::explore::{RandomRuns, first_violation};
 use kvs_zoo::prelude::*;
+use kvs_zoo::values::KVStoreError;
 
 use crate::claims::assert_says;
 use crate::effort::effort;
+use crate::known_seed;
+use crate::runs::{first_failure, runs_without};
 
 #[test]
-fn it_is_linearizable() {
+fn paxos_is_linearizable() {
     for replicas in [1, 3, 5] {
-        let hunt = hunt(&server().replicas(replicas)).runs(60).with(Fault::EarlyTimer);
-        hunt.check(Guarantee::Linearizability).unwrap();
+        let search = hunt(&server().replicas(replicas)).runs(60).with(Fault::EarlyTimer);
+
+        assert_eq!(search.check(Guarantee::Linearizability).err(), None, "{replicas} servers");
     }
 }
 
+/// This store lets the key `seat` be written only once.
 #[test]
-fn any_two_servers_go_on_and_the_seat_stays_sold() {
+fn seat_stays_sold_whichever_server_is_down() {
     let mut cluster = Cluster::new(&server(), Seed(1)).unwrap();
     cluster.client("Alice").at(NodeId(0)).put("seat", "Alice").unwrap();
+
     for (down, up) in [(NodeId(0), NodeId(1)), (NodeId(1), NodeId(2)), (NodeId(2), NodeId(0))] {
         cluster.crash(down).unwrap();
-        assert!(cluster.client("Bob").at(up).put("seat", "Bob").is_err(), "sold twice without {down}");
+
+        let second_sale = cluster.client("Bob").at(up).put("seat", "Bob");
+
+        assert_eq!(second_sale, Err(Error::Refused(KVStoreError::Declined)), "without {down}");
         assert_eq!(cluster.client("Bob").at(up).get("seat").unwrap().as_deref(), Some("Alice"), "without {down}");
         cluster.restart(down).unwrap();
     }
 }
 
 #[test]
-fn the_most_frequent_value_passes_with_three_servers() {
+fn proposer_that_adopts_the_most_frequent_value_passes_with_three_servers() {
     let store = server().option("take-highest", "off").option("take-frequent", "on");
+
     hunt(&store).runs(100).check(Guarantee::Linearizability).unwrap();
 }
 
+/// Tiny runs use a single key, and continue from rare states that other runs have reached.
 #[test]
 fn tiny_runs_find_an_acceptor_that_goes_back_to_a_lower_ballot() {
-    let mut config = store().unwrap().config();
-    config.set("accepting-promises", "off").unwrap();
-    let search = RandomRuns::new(config);
-    let known_seed = 79;
-    let found =
-        crate::known_seed::find_from("accepting-promises", known_seed, 1..=1_000, |seed| search.tiny_runs(seed))
-            .unwrap();
-    // The run may have gone on from the states of others, but its recording is complete.
-    assert_eq!(first_violation(&found.recording, found.at, true).unwrap().violation, found.violation);
+    const KNOWN_FAILING_SEED: u64 = 79;
+    let rule = "accepting-promises";
+    let runs = runs_without(&store().unwrap(), &[rule]);
+
+    let found = known_seed::find_from(rule, KNOWN_FAILING_SEED, 1..=1_000, |seed| runs.tiny_runs(seed)).unwrap();
+
+    let checks_invariants = true;
+    let replayed = first_violation(&found.recording, found.at, checks_invariants).unwrap();
+    assert_eq!(replayed.violation, found.violation, "the recording should be complete");
 }
 
 #[test]
-fn the_search_passes_the_finished_store() {
+fn store_with_all_rules_passes_the_search_that_the_chapter_describes() {
     assert_says("paxos-store.md", "and then a thousand random runs");
     assert_says("paxos-proof.md", "The search tries a thousand runs");
     assert_eq!(SCENE_SEARCH_RUNS, 1_000);
     let search = RandomRuns::new(store().unwrap().config());
     let runs = u64::from(effort(100, SCENE_SEARCH_RUNS));
-    assert_eq!((1..=runs).find_map(|seed| search.run(seed)).map(|found| found.violation), None);
+
+    let failure = first_failure(&search, runs);
+
+    assert_eq!(failure.map(|found| found.violation), None);
 }
 
 #[test]
 fn the_search_soon_finds_most_missing_rules() {
     assert_says("paxos-proof.md", "the same search finds most of our mistakes so quickly");
-    let is_found = |rule: &str| {
-        let mut config = store().unwrap().config();
-        config.set(rule, "off").unwrap();
-        let search = RandomRuns::new(config);
-        (1..=100).any(|seed| search.run(seed).is_some())
-    };
-    let found: Vec<_> = Rule::OPTIONS.iter().map(|rule| rule.name).filter(|rule| is_found(rule)).collect();
+    let mut found = Vec::new();
+
+    for rule in Rule::OPTIONS {
+        let runs = runs_without(&store().unwrap(), &[rule.name]);
+        if first_failure(&runs, 100).is_some() {
+            found.push(rule.name);
+        }
+    }
+
     assert!(2 * found.len() > Rule::OPTIONS.len(), "too few rules are found: {found:?}");
 }

@@ -1,6 +1,6 @@
 //! Pictures of the book's stores, which the tests of `kvs-draw` can't run.
 
-use kvs_draw::figure::{FigureOptions, draw};
+use kvs_draw::figure::{Drawing, FigureOptions, draw};
 use kvs_draw::player::Player;
 use kvs_draw::stage::{StageOptions, to_bare_svg};
 use kvs_process::store::Figure;
@@ -14,8 +14,16 @@ fn run(text: &str) -> Player {
     player
 }
 
+/// Returns the CSS class that colors a text. Spaces in the text are ignored.
+fn hue_of<'a>(drawing: &'a Drawing, words: &str) -> &'a str {
+    let mut parts = drawing.root.children.iter().flat_map(|layer| &layer.children);
+    let text = parts.find(|part| part.text.replace(' ', "") == words).expect(words);
+    let (_, classes) = text.attributes.iter().find(|(name, _)| name == "class").unwrap();
+    classes.split(' ').find(|class| class.starts_with("f-hue")).expect(classes)
+}
+
 #[test]
-fn a_refused_write_does_not_give_its_color_to_a_value() {
+fn value_has_the_color_of_the_client_whose_write_succeeded() {
     let player = run("zoo one-server-cas
         names C1=Alice C2=Bob S1=Server
         Alice: put count=5  expect ok
@@ -23,14 +31,8 @@ fn a_refused_write_does_not_give_its_color_to_a_value() {
         Bob: cas count=5 to 6  expect refused");
 
     let drawing = draw(Figure::Time, &player, &FigureOptions::new(780.0, 290.0));
-    let hue_of = |words: &str| {
-        let mut parts = drawing.root.children.iter().flat_map(|layer| &layer.children);
-        let text = parts.find(|part| part.text.replace(' ', "") == words).expect(words);
-        let (_, classes) = text.attributes.iter().find(|(name, _)| name == "class").unwrap();
-        classes.split(' ').find(|class| class.starts_with("f-hue")).expect(classes)
-    };
 
-    assert_eq!(hue_of("count=6"), hue_of("Alice"));
+    assert_eq!(hue_of(&drawing, "count=6"), hue_of(&drawing, "Alice"));
 }
 
 #[test]
@@ -48,7 +50,7 @@ fn screen_readers_get_all_siblings_of_a_server() {
 }
 
 #[test]
-fn a_question_that_a_proposer_sends_to_itself_is_not_counted_as_an_answer() {
+fn picture_of_a_request_does_not_count_a_proposers_message_to_itself_as_an_answer() {
     let mut player = run("zoo small-paxos
         crash S3
         links S1 | S2 latency-min=1ms latency-max=1ms

@@ -1,6 +1,9 @@
-//! Each store that says what it survives keeps its word.
+//! After random faults, each store of the book answers again, even without as many servers as it claims it can lose.
 
 use kvs_sim::explore::{RandomRun, RandomRuns, Tally};
+
+use crate::runs::parse_schedule;
+use crate::sweep::sweep;
 
 /// Stores with their options, and how many servers they can lose.
 const STORES: &[(&str, usize)] = &[
@@ -44,25 +47,21 @@ const STORES: &[(&str, usize)] = &[
 /// `KVS_RUNS` sets the number of runs of each store.
 #[test]
 fn no_correct_store_stalls() {
-    let runs = std::env::var("KVS_RUNS").map_or(40, |runs| runs.parse().unwrap());
-    let mut failures = Vec::new();
-    for &(store, losses) in STORES {
-        let hunt = RandomRuns::new(
-            kvs_sim::schedule::Schedule::parse(&format!("zoo {store}"), crate::library().catalog()).unwrap().config,
-        );
+    let last_seed = std::env::var("KVS_RUNS").map_or(40, |runs| runs.parse().unwrap());
+    sweep(STORES.iter().copied(), |store, tolerated_losses| {
+        let runs = RandomRuns::new(parse_schedule(&format!("zoo {store}")).config);
         let mut tally = Tally::default();
-        let mut observer = ();
-        for seed in 1..=runs {
-            let mut run = RandomRun::new(&hunt, seed, &mut observer);
-            run.play_fault_phase().unwrap();
-            if let Some(stall) = hunt.find_stall(run.runner().clone(), &mut tally) {
-                failures.push(format!("{store}, seed {seed}: {}", stall.summary()));
-                break;
-            }
+
+        for seed in 1..=last_seed {
+            let mut observer = ();
+            let mut run = RandomRun::new(&runs, seed, &mut observer);
+            run.play_fault_phase().expect(store);
+
+            let stall = runs.find_stall(run.runner().clone(), &mut tally);
+
+            assert_eq!(stall.map(|stall| stall.summary()), None, "seed {seed}");
         }
-        if tally.served_without != Some(losses) {
-            failures.push(format!("{store} has served without {:?} servers", tally.served_without));
-        }
-    }
-    assert!(failures.is_empty(), "{}", failures.join("\n"));
+
+        assert_eq!(tally.served_without, Some(tolerated_losses), "the most servers that a run has lost");
+    });
 }

@@ -1,19 +1,28 @@
 //! No chapter shows an answer before the reader has solved its scene, or has asked for it.
+//!
+//! In a scene with a hole, the reader writes a missing rule. In a puzzle, the reader breaks a store that lacks one.
 
 use kvs_interpreter::without_switches;
 use kvs_lesson::workbench::Exercise;
 
 use crate::pages::{SCENE, chapters, read};
-use crate::scenes::{Checked, check_all, parse_scene, text_of};
+use crate::scenes::{parse_scene, text_of};
 
 const FOLD: &str = "<details class=\"answer\"><summary>Show the answer</summary>";
+const RULE: &str = "> **Rule";
 /// Shorter lines of code, such as `return false;`, give nothing away.
-const TELLING_LENGTH: usize = 16;
+const REVEALING_LENGTH: usize = 16;
 
-/// Checks each scene that has a line with this keyword, given its name and its chapter's text above and below it.
-/// Leaves out the exercises, which may repeat their chapter.
-fn check_scenes(keyword: &str, check: fn(&str, &str, &str) -> Checked) {
-    let mut results = Vec::new();
+/// A scene, with the text of its chapter around it.
+struct Placement {
+    scene: String,
+    above: String,
+    below: String,
+}
+
+/// Finds the scenes that have a line with this keyword. Leaves out the exercises, which may repeat their chapter.
+fn placements_of(keyword: &str) -> Vec<Placement> {
+    let mut placements = Vec::new();
     for (_, text) in chapters() {
         for (start, _) in text.match_indices(SCENE) {
             let (above, rest) = text.split_at(start);
@@ -21,13 +30,12 @@ fn check_scenes(keyword: &str, check: fn(&str, &str, &str) -> Checked) {
             let (_, below) = rest.split_once("</kvs-zoo>").unwrap();
             let section = above.lines().rfind(|line| line.starts_with("# ") || line.starts_with("## ")).unwrap();
             if !section.ends_with("Exercises") && text_of(name).contains(&format!("\n{keyword} ")) {
-                results.push(check(name, above, below).map_err(|problem| format!("{name}: {problem}")));
+                placements.push(Placement { scene: name.into(), above: above.into(), below: below.into() });
             }
         }
     }
-    assert!(!results.is_empty(), "no scene has a {keyword}");
-    let problems: Vec<String> = results.into_iter().filter_map(Result::err).collect();
-    assert!(problems.is_empty(), "{}", problems.join("\n"));
+    assert!(!placements.is_empty(), "no scene has a {keyword}");
+    placements
 }
 
 fn first_line_with<'a>(beginnings: &[&str], text: &'a str) -> Option<&'a str> {
@@ -39,13 +47,14 @@ fn included_by(line: &str) -> Option<String> {
     let (path, anchor) = line.strip_prefix("{{#include ")?.strip_suffix("}}")?.split_once(':')?;
     let file = read(path);
     let (_, rest) = file.split_once(&format!("// ANCHOR: {anchor}\n"))?;
-    Some(without_switches(rest.split_once(&format!("// ANCHOR_END: {anchor}\n"))?.0))
+    let (code, _) = rest.split_once(&format!("// ANCHOR_END: {anchor}\n"))?;
+    Some(without_switches(code))
 }
 
 /// Returns the lines of a hole's answer that are neither in the rest of its file nor in a wrong suggestion.
-fn telling_lines(name: &str) -> Result<Vec<String>, String> {
+fn revealing_lines(name: &str) -> Vec<String> {
     let scene = parse_scene(&text_of(name));
-    let Exercise { hole, start, solution, .. } = Exercise::new(&scene).map_err(|error| error.to_string())?;
+    let Exercise { hole, start, solution, .. } = Exercise::new(&scene).expect(name);
     let wrong = hole
         .suggestions
         .iter()
@@ -53,42 +62,46 @@ fn telling_lines(name: &str) -> Result<Vec<String>, String> {
         .map(|suggestion| suggestion.code.concat());
     let known: String = wrong.chain([start.text()]).collect();
     let lines = hole.suggestions[solution].code.iter().map(|line| line.trim().to_owned());
-    Ok(lines.filter(|line| line.len() >= TELLING_LENGTH && !known.contains(line)).collect())
+    lines.filter(|line| line.len() >= REVEALING_LENGTH && !known.contains(line)).collect()
 }
 
 #[test]
 fn each_hole_is_followed_by_its_folded_answer() {
-    check_scenes("hole", |_, _, below| match first_line_with(&[FOLD, SCENE, "#", ">", "```"], below) {
-        Some(FOLD) => Ok(()),
-        other => Err(format!("it is followed by {other:?}")),
-    });
+    for Placement { scene, below, .. } in placements_of("hole") {
+        let next_block = first_line_with(&[FOLD, SCENE, "#", ">", "```"], &below);
+
+        assert_eq!(next_block, Some(FOLD), "{scene}");
+    }
 }
 
 #[test]
-fn no_puzzle_is_followed_by_an_open_rule() {
-    check_scenes("puzzle", |_, _, below| match first_line_with(&[FOLD, SCENE, "#", "> **Rule"], below) {
-        Some(rule) if rule.starts_with('>') => Err(rule.into()),
-        _ => Ok(()),
-    });
+fn no_puzzle_is_followed_by_an_unfolded_rule() {
+    for Placement { scene, below, .. } in placements_of("puzzle") {
+        let next_block = first_line_with(&[FOLD, SCENE, "#", RULE], &below).unwrap_or_default();
+
+        assert!(!next_block.starts_with(RULE), "{scene} is followed by: {next_block}");
+    }
 }
 
 #[test]
 fn no_listing_above_a_hole_has_its_answer() {
-    check_scenes("hole", |scene, above, _| {
+    for Placement { scene, above, .. } in placements_of("hole") {
         let printed: String = above.lines().filter_map(included_by).collect();
-        match telling_lines(scene)?.into_iter().find(|line| printed.contains(line)) {
-            Some(line) => Err(format!("its chapter has already printed `{line}`")),
-            None => Ok(()),
-        }
-    });
+
+        let spoiler = revealing_lines(&scene).into_iter().find(|line| printed.contains(line));
+
+        assert_eq!(spoiler, None, "{scene}");
+    }
 }
 
 #[test]
-fn no_folded_answer_hides_a_scene_or_a_heading() {
-    check_all(&chapters(), &|_, text| {
-        text.split(FOLD).skip(1).try_for_each(|rest| match first_line_with(&["</details>", SCENE, "##"], rest) {
-            Some("</details>") => Ok(()),
-            other => Err(format!("an answer has {other:?}")),
-        })
-    });
+fn folded_answer_ends_before_the_next_scene_or_heading() {
+    let mut folds = 0;
+    for (file, text) in chapters() {
+        for rest in text.split(FOLD).skip(1) {
+            folds += 1;
+            assert_eq!(first_line_with(&["</details>", SCENE, "##"], rest), Some("</details>"), "{file}");
+        }
+    }
+    assert!(folds > 0, "no chapter has a folded answer");
 }

@@ -1,213 +1,25 @@
-//! The search finds the mistakes that stall a Raft without ever making it wrong.
+//! The search finds stalls: mistakes that keep a Raft from answering, without ever making an answer wrong.
 
-use std::cell::Cell;
-use std::collections::BTreeSet;
+mod raft;
 
-use kvs_sim::explore::{self, Counterexample};
+use kvs_sim::explore::{self, Counterexample, RandomRuns};
 use kvs_zoo::catalog::StoreInfo;
 use kvs_zoo::prelude::*;
-use kvs_zoo::status::{LogEntry, ServerRole, ServerStatus};
 
-#[derive(Clone, Copy, Debug, PartialEq)]
-enum Mistake {
-    LeaderDoesNotCountItself,
-    CandidateDoesNotCountItself,
-    /// <https://github.com/hashicorp/raft/issues/94>
-    RefusesAnyShorterLog,
-    ReplacedLeaderHasNoTimer,
-    CandidateTriesOnce,
-    NeverSendsEarlierEntries,
-}
-
-thread_local! {
-    static PLANTED: Cell<Option<Mistake>> = const { Cell::new(None) };
-}
-
-fn has(mistake: Mistake) -> bool {
-    PLANTED.get() == Some(mistake)
-}
-
-type Entry = (u32, RequestId, KVSOperation);
-/// The last term of a log, and its length.
-type End = (u32, usize);
-type Cx<'a> = Context<'a, Server>;
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-enum Message {
-    AskVote(u32, End),
-    Vote(u32),
-    Append(u32, End, Vec<Entry>),
-    Stored(u32, usize),
-    Mismatch(u32),
-}
-
-/// A Raft in which only leaders execute entries.
-#[derive(Clone, Debug)]
-struct Server {
-    term: u32,
-    voted_for: Option<NodeId>,
-    log: Vec<Entry>,
-    role: ServerRole,
-    votes: BTreeSet<NodeId>,
-    guessed: BTreeMap<NodeId, usize>,
-    stored: BTreeMap<NodeId, usize>,
-    committed: usize,
-    data: KeyValue,
-}
-
-impl Process for Server {
-    type Message = Message;
-    type Timer = ();
-    type Options = ();
-
-    fn boot(cx: &mut Cx<'_>) -> Self {
-        let (term, voted_for, log) = cx.load().unwrap_or_default();
-        let (votes, guessed, stored, committed, data) = Default::default();
-        wait_for_leader(cx);
-        Self { term, voted_for, log, role: ServerRole::Follower, votes, guessed, stored, committed, data }
-    }
-
-    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Cx<'_>) {
-        if self.role != ServerRole::Leader {
-            return cx.refuse(id);
-        }
-        self.log.push((self.term, id, op));
-        self.save(cx);
-        self.replicate(cx);
-    }
-
-    fn on_timer(&mut self, (): (), cx: &mut Cx<'_>) {
-        if self.role == ServerRole::Leader {
-            return self.replicate(cx);
-        }
-        self.term += 1;
-        self.voted_for = Some(cx.me());
-        self.role = ServerRole::Candidate;
-        self.votes.clear();
-        self.save(cx);
-        cx.durably().broadcast(Message::AskVote(self.term, self.end(self.log.len())));
-        if !has(Mistake::CandidateTriesOnce) {
-            wait_for_leader(cx);
-        }
-    }
-
-    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) {
-        use Message::{Append, AskVote, Mismatch, Stored, Vote};
-        let (AskVote(term, _) | Vote(term) | Append(term, ..) | Stored(term, _) | Mismatch(term)) = message;
-        if term > self.term {
-            match self.role {
-                ServerRole::Leader if has(Mistake::ReplacedLeaderHasNoTimer) => cx.cancel_timer(()),
-                ServerRole::Leader => wait_for_leader(cx),
-                _ => {}
-            }
-            self.term = term;
-            self.voted_for = None;
-            self.role = ServerRole::Follower;
-            self.save(cx);
-        }
-        match message {
-            _ if term < self.term => {}
-            AskVote(_, end) => self.on_ask_vote(from, end, cx),
-            Vote(_) if self.role == ServerRole::Candidate => self.on_vote(from, cx),
-            Append(_, after, entries) => self.on_append(from, after, entries, cx),
-            Stored(_, length) if self.role == ServerRole::Leader => self.on_stored(from, length, cx),
-            Mismatch(_) if !has(Mistake::NeverSendsEarlierEntries) => drop(self.guessed.insert(from, 0)),
-            _ => {}
-        }
-    }
-
-    fn status(&self) -> ServerStatus<'_> {
-        let log = self.log.iter().map(|(term, id, op)| LogEntry::of(*id, op.clone()).in_term(*term));
-        ServerStatus::new(self.role).in_term(self.term).with_log(log, self.committed)
-    }
-}
-
-impl Server {
-    fn on_ask_vote(&mut self, candidate: NodeId, theirs: End, cx: &mut Cx<'_>) {
-        let mine = self.end(self.log.len());
-        let is_behind = theirs < mine || (has(Mistake::RefusesAnyShorterLog) && theirs.1 < mine.1);
-        if !is_behind && self.voted_for.is_none() {
-            self.voted_for = Some(candidate);
-            self.save(cx);
-            cx.durably().send(candidate, Message::Vote(self.term));
-            wait_for_leader(cx);
-        }
-    }
-
-    fn on_vote(&mut self, voter: NodeId, cx: &mut Cx<'_>) {
-        self.votes.insert(voter);
-        if self.votes.len() + usize::from(!has(Mistake::CandidateDoesNotCountItself)) > cx.servers().len() / 2 {
-            self.role = ServerRole::Leader;
-            self.guessed = cx.servers().iter().map(|server| (*server, self.log.len())).collect();
-            self.guessed.remove(&cx.me());
-            self.stored.clear();
-            self.replicate(cx);
-        }
-    }
-
-    fn replicate(&self, cx: &mut Cx<'_>) {
-        for (&follower, &guessed) in &self.guessed {
-            cx.durably().send(follower, Message::Append(self.term, self.end(guessed), self.log[guessed..].to_vec()));
-        }
-        cx.set_timer((), Span::from_ms(120));
-    }
-
-    fn on_append(&mut self, leader: NodeId, after: End, entries: Vec<Entry>, cx: &mut Cx<'_>) {
-        let start = after.1;
-        let length = after.1 + entries.len();
-        self.role = ServerRole::Follower;
-        wait_for_leader(cx);
-        if start > self.log.len() || self.end(start) != after {
-            return cx.durably().send(leader, Message::Mismatch(self.term));
-        }
-        if !self.log[start..].starts_with(&entries) {
-            self.log.splice(start.., entries);
-            self.save(cx);
-        }
-        cx.durably().send(leader, Message::Stored(self.term, length));
-    }
-
-    fn on_stored(&mut self, follower: NodeId, length: usize, cx: &mut Cx<'_>) {
-        self.guessed.insert(follower, length);
-        self.stored.insert(follower, length);
-        let own = usize::from(!has(Mistake::LeaderDoesNotCountItself));
-        let copies = own + self.stored.values().filter(|stored| **stored >= length).count();
-        if copies > cx.servers().len() / 2 && self.end(length).0 == self.term && length > self.committed {
-            for (_, id, op) in &self.log[self.committed..length] {
-                cx.reply(*id, self.data.apply_command(op));
-            }
-            self.committed = length;
-        }
-    }
-
-    fn end(&self, length: usize) -> End {
-        (self.log[..length].last().map_or(0, |(term, ..)| *term), length)
-    }
-
-    fn save(&self, cx: &mut Cx<'_>) {
-        cx.save(&(self.term, self.voted_for, &self.log));
-    }
-}
-
-fn wait_for_leader(cx: &mut Cx<'_>) {
-    let timeout = 300 + cx.random_below(300);
-    cx.set_timer((), Span::from_ms(timeout.into()));
-}
-
-fn store() -> Servers<Server> {
-    Servers::new(3).routing(Leader).surviving(Survives::AnyMinority)
-}
+use self::raft::{Mistake, PLANTED, store};
+use crate::runs::first_failure;
 
 /// Returns the first failure in as many runs as a hunt has by default.
 fn search(mistake: Option<Mistake>) -> Option<Counterexample> {
     PLANTED.set(mistake);
-    let hunt = explore::RandomRuns::new(store().into_store(StoreInfo::named("stalling")).unwrap().config());
-    (1..=500).find_map(|seed| hunt.run(seed))
+    let runs = RandomRuns::new(store().into_store(StoreInfo::named("stalling")).unwrap().config());
+    first_failure(&runs, 500)
 }
 
 #[test]
 fn each_mistake_is_found_as_a_stall() {
-    for (mistake, words) in [
+    // A report counts the messages that keep repeating, as in "134 × `AskVote`".
+    for (mistake, symptom) in [
         (Mistake::LeaderDoesNotCountItself, "× `Stored`"),
         (Mistake::CandidateDoesNotCountItself, "× `Vote`"),
         (Mistake::RefusesAnyShorterLog, "ends as candidate"),
@@ -216,8 +28,9 @@ fn each_mistake_is_found_as_a_stall() {
         (Mistake::NeverSendsEarlierEntries, "× `Mismatch`"),
     ] {
         let found = search(Some(mistake)).unwrap_or_else(|| panic!("{mistake:?} passes"));
+
         assert_eq!(found.violation.name(), "Progress", "{mistake:?}: {}", found.summary());
-        assert!(found.summary().contains(words), "{mistake:?}: {}", found.summary());
+        assert!(found.summary().contains(symptom), "{mistake:?}: {}", found.summary());
     }
 }
 
@@ -227,17 +40,24 @@ fn without_a_mistake_nothing_stalls() {
 }
 
 #[test]
-fn the_report_of_a_stall_is_short_and_shows_what_repeats() {
+fn stall_is_reported_as_a_short_run_with_its_repeating_messages() {
     PLANTED.set(Some(Mistake::RefusesAnyShorterLog));
+
+    // The mistake is planted only on this thread.
     let error = hunt(&store()).threads(1).runs(50).check(Guarantee::Linearizability).unwrap_err();
+
     assert!(error.failure().unwrap().inputs() <= 10, "{error}");
     insta::assert_snapshot!(error.failure().unwrap().reason());
 }
 
 #[test]
-fn a_stall_is_told_with_the_key_of_its_scene() {
-    let found = explore::shrink(&search(Some(Mistake::LeaderDoesNotCountItself)).unwrap(), &mut |_| true);
-    let story = [(NodeId(3), KVSOperation::Get(Key::abridged("seat")))];
-    let what = explore::with_readable_data(&found, &story).summary();
-    assert!(what.contains("C1's `get seat` never succeeds"), "{what}");
+fn report_of_a_stall_uses_a_key_that_the_reader_knows() {
+    let stall = search(Some(Mistake::LeaderDoesNotCountItself)).unwrap();
+    let shrunk = explore::shrink(&stall, &mut |_| true);
+    let first_client = NodeId(3);
+    let known_requests = [(first_client, KVSOperation::Get(Key::abridged("seat")))];
+
+    let summary = explore::with_readable_data(&shrunk, &known_requests).summary();
+
+    assert!(summary.contains("C1's `get seat` never succeeds"), "{summary}");
 }

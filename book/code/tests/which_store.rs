@@ -1,10 +1,13 @@
-//! The listings, the table and the links of the chapter "Which store when?".
+//! What the chapter "Which store when?" prints is true. It includes the anchored code and the snapshot.
 
-use kvs_process::store::ClusterConfig;
+mod measure;
+
 use kvs_web::model::route::PageRoute;
 use kvs_zoo::backend::{Abd, Chain, Gossip, Rabia, Raft, Sharded};
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::{LastWriteWins, Siblings};
+
+use self::measure::{HOP, Row, measure};
 
 // ANCHOR: compose
 #[test]
@@ -54,101 +57,44 @@ fn a_state_machine_sells_the_seat_once() -> Result<(), Error> {
     Ok(())
 }
 
-/// The time that each message takes in the table's runs.
-const HOP: Duration = Duration::from_millis(50);
-const CALM: Duration = Duration::from_secs(5);
-
-/// Measures a store, and returns its row. A macro, because `put` and `get` belong to no trait.
-macro_rules! row {
-    ($name:literal, $Values:ty, $store:expr) => {{
-        let store: KVSServer<$Values, _, _> = $store.latency(HOP, HOP);
-        let start = || {
-            let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
-            cluster.run_for(CALM).unwrap();
-            // The client finds the servers that it should ask.
-            cluster.client("Alice").put("x", "1").unwrap();
-            cluster.client("Alice").get("x").unwrap();
-            cluster.run_for(CALM).unwrap();
-            cluster
-        };
-
-        let mut cluster = start();
-        let mut write = u128::MAX;
-        let mut read = u128::MAX;
-        for _ in 0..3 {
-            let before = cluster.now();
-            cluster.client("Alice").put("x", "1").unwrap();
-            write = write.min(hops(cluster.now() - before));
-        }
-        for _ in 0..3 {
-            let before = cluster.now();
-            cluster.client("Alice").get("x").unwrap();
-            read = read.min(hops(cluster.now() - before));
-        }
-
-        let mut cluster = start();
-        let servers = cluster.servers();
-        for (index, server) in servers.iter().enumerate().skip(1) {
-            cluster.cut([*server], servers[..index].iter().copied()).unwrap();
-        }
-        cluster.run_for(CALM).unwrap();
-        let reads = cluster.client("Alice").get("x").is_ok();
-        let alone = match (reads, cluster.client("Alice").put("x", "2").is_ok()) {
-            (true, true) => "reads, writes",
-            (true, false) => "reads",
-            (false, true) => "writes",
-            (false, false) => "nothing",
-        };
-
-        let mut cluster = start();
-        servers.iter().for_each(|&server| cluster.crash(server).unwrap());
-        servers.iter().for_each(|&server| cluster.restart(server).unwrap());
-        cluster.run_for(CALM).unwrap();
-        let after_reboot = match cluster.client("Alice").get("x") {
-            Ok(Some(_)) => "has the data",
-            Ok(None) => "is empty",
-            Err(_) => "is stuck",
-        };
-
-        let claims = ClusterConfig::try_from(store).unwrap().claims();
-        let is_linearizable = claims.iter().any(|claim| claim.guarantee == Guarantee::Linearizability);
-        let linearizable = if is_linearizable { "yes" } else { "no" };
-        format!("| {} | {linearizable} | {write} | {read} | {alone} | {after_reboot} |\n", $name)
-    }};
-}
-
-/// Rounds down, because the disk adds a little.
-fn hops(time: Duration) -> u128 {
-    time.as_millis() / HOP.as_millis()
-}
-
-#[test]
-fn the_table() {
-    let table = [
-        "| store | linearizable | write | read | a lone server serves | after all reboot |\n".into(),
-        "|---|---|--:|--:|---|---|\n".into(),
-        row!("Gossip", LastWriteWins, KVSServer::new(Gossip::default(), Sticky).journal()),
-        row!("ABD", KeyValue, KVSServer::new(Abd, Sticky)),
-        row!("Raft", KeyValue, KVSServer::new(Raft, Leader)),
-        row!("Raft, local reads", KeyValue, KVSServer::new(Raft, Leader).local_reads()),
-        row!("Rabia", KeyValue, KVSServer::new(Rabia, Sticky)),
-        row!("Chain", KeyValue, KVSServer::new(Chain, Leader).journal().option("backups", 2)),
+/// Measures the stores that the chapter compares.
+fn rows() -> [Row; 6] {
+    let gossip = KVSServer::<LastWriteWins, _, _>::new(Gossip::default(), Sticky).journal();
+    let abd = KVSServer::<KeyValue, _, _>::new(Abd, Sticky);
+    let raft = KVSServer::<KeyValue, _, _>::new(Raft, Leader);
+    let rabia = KVSServer::<KeyValue, _, _>::new(Rabia, Sticky);
+    let chain = KVSServer::<KeyValue, _, _>::new(Chain, Leader).journal().option("backups", 2);
+    [
+        measure("Gossip", gossip.latency(HOP, HOP)),
+        measure("ABD", abd.latency(HOP, HOP)),
+        measure("Raft", raft.clone().latency(HOP, HOP)),
+        measure("Raft, local reads", raft.local_reads().latency(HOP, HOP)),
+        measure("Rabia", rabia.latency(HOP, HOP)),
+        measure("Chain", chain.latency(HOP, HOP)),
     ]
-    .concat();
-    // The chapter says that only stores without linearizability serve alone, or in two messages.
-    for row in table.lines().skip(2) {
-        assert_eq!(row.contains("| yes |"), row.contains("| nothing |"), "{row}");
-        assert_eq!(row.contains("| no |"), row.contains("| 2 |"), "{row}");
-    }
-    insta::assert_snapshot!(table);
 }
 
 #[test]
-fn each_link_to_the_page_opens() {
+fn table_shows_that_linearizability_costs_availability_and_latency() {
+    let rows = rows();
+
+    for row in &rows {
+        let serves_alone = row.lone_server_serves != "nothing";
+        let answers_in_one_round_trip = row.write_hops == 2 || row.read_hops == 2;
+        assert_eq!(serves_alone, !row.is_linearizable, "{row:?}");
+        assert_eq!(answers_in_one_round_trip, !row.is_linearizable, "{row:?}");
+    }
+    let table = Row::to_markdown(&rows);
+    insta::assert_snapshot!("the_table", table);
+}
+
+#[test]
+fn each_link_to_the_playground_is_valid() {
     let links = include_str!("../../src/which-store.md").split("index.html#").skip(1);
     let fragments: Vec<&str> = links.filter_map(|rest| rest.split([')', '\n']).next()).collect();
-    assert!(!fragments.is_empty());
+    assert!(!fragments.is_empty(), "the chapter has no links");
+
     for fragment in fragments {
-        assert!(PageRoute::parse(fragment, crate::library()).is_ok(), "{fragment}");
+        assert_eq!(PageRoute::parse(fragment, crate::library()).err(), None, "{fragment}");
     }
 }

@@ -37,48 +37,70 @@ const LINKS: [&str; 22] = [
     "sharded-raft?ordering=chain",
 ];
 
-fn on_page() -> [ClusterConfig; LINKS.len()] {
-    LINKS.map(|link| share::decode(link, crate::library().catalog()).expect(link).0.config)
+fn stores_on_page() -> [ClusterConfig; LINKS.len()] {
+    LINKS.map(|link| {
+        let (recording, _) = share::decode(link, crate::library().catalog()).expect(link);
+        recording.config
+    })
+}
+
+fn type_of(store: &ClusterConfig) -> StoreType<'_> {
+    StoreType::from_config(store, crate::library().catalog()).unwrap()
+}
+
+/// Returns a module with the program of each link, and a function `compiled` that builds all their stores.
+fn generate_programs() -> String {
+    let allow = "#[allow(dead_code, unreachable_pub, clippy::print_stdout, reason = \"it is a whole program\")]";
+    let mut modules = String::new();
+    let mut calls = String::new();
+    for (index, store) in stores_on_page().iter().enumerate() {
+        writeln!(modules, "\n{allow}\nmod program_{index} {{\n{}}}", type_of(store).program()).unwrap();
+        writeln!(calls, "        program_{index}::store().try_into(),").unwrap();
+    }
+
+    format!(
+        "// `zoo.rs` has generated this file.
+{modules}
+fn compiled() -> Vec<Result<ClusterConfig, kvs_zoo::Error>> {{
+    vec![
+{calls}    ]
+}}
+"
+    )
 }
 
 #[test]
-fn the_compiled_programs_are_those_of_the_page() {
-    let mut text = String::from("// `zoo.rs` has generated this file.\n");
-    let mut calls = String::new();
-    let stores = on_page();
-    let types = stores.each_ref().map(|store| StoreType::from_config(store, crate::library().catalog()).unwrap());
-    for (index, own) in types.iter().enumerate() {
-        let allow = "#[allow(dead_code, unreachable_pub, clippy::print_stdout, reason = \"it is a whole program\")]";
-        writeln!(text, "\n{allow}\nmod program_{index} {{\n{}}}", own.program()).unwrap();
-        writeln!(calls, "        program_{index}::store().try_into(),").unwrap();
-    }
-    writeln!(text, "\nfn compiled() -> Vec<Result<ClusterConfig, kvs_zoo::Error>> {{\n    vec![\n{calls}    ]\n}}")
-        .unwrap();
-
+fn included_programs_are_up_to_date() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/snapshots/copied_programs.rs");
+
+    let text = generate_programs();
+
     if std::env::var_os("KVS_BLESS").is_some() {
         std::fs::write(&file, &text).unwrap();
     }
-    assert!(std::fs::read_to_string(&file).unwrap() == text, "{} is out of date", file.display());
+    assert!(std::fs::read_to_string(&file).unwrap() == text, "{} is out of date: set KVS_BLESS=1", file.display());
 }
 
 #[test]
-fn the_links_have_each_part() {
-    let stores = on_page();
-    let types = stores.each_ref().map(|store| StoreType::from_config(store, crate::library().catalog()).unwrap());
+fn links_cover_each_choice_of_values_storage_and_router() {
+    let stores = stores_on_page();
+    let [any_store, ..] = &stores;
 
     for slot in [TypeSlot::Values, TypeSlot::Storage, TypeSlot::Router] {
-        for choice in types[0].choices(slot) {
-            assert!(types.iter().any(|own| own.name(slot) == choice.name), "no link has {}", choice.name);
+        let covered: Vec<String> = stores.iter().map(|store| type_of(store).name(slot)).collect();
+
+        for choice in type_of(any_store).choices(slot) {
+            assert!(covered.contains(&choice.name), "no link has {}: {covered:?}", choice.name);
         }
     }
 }
 
 #[test]
 fn each_program_builds_the_store_of_the_page() {
-    let shown = on_page();
+    let shown = stores_on_page();
     let compiled = compiled();
     assert_eq!(shown.len(), compiled.len());
+
     for ((link, shown), built) in LINKS.into_iter().zip(shown).zip(compiled) {
         let mut built = built.expect(link);
         if !shown.workload().has_keys() {
@@ -86,6 +108,8 @@ fn each_program_builds_the_store_of_the_page() {
             assert!(built.has_custom_crdt(), "{link}");
             built.values = shown.values.clone();
         }
+
+        // Compare all but these three fields.
         let ClusterConfig { store, clients, custom, .. } = shown.clone();
         assert_eq!(ClusterConfig { store, clients, custom, ..built }, shown, "{link}");
     }

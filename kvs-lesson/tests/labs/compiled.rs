@@ -1,4 +1,5 @@
-//! The test that the book gives to readers who compile their solution.
+//! The book prints this test for readers who solve the Raft lab with cargo. It grades each part with seed 1 and 100
+//! random runs.
 
 use super::solutions::independent::server;
 

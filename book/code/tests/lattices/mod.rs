@@ -1,8 +1,11 @@
-//! The scenes of lattices, in a workbench without a browser.
+//! The scenes in which the reader writes a lattice: a value that replicas merge. These helpers stand in for their page.
 
 mod brute_force;
 mod compiled;
+mod dom_pair;
 mod errors;
+mod figures;
+mod oracle;
 mod verdicts;
 
 use kvs_lesson::scene::Scene;
@@ -11,6 +14,9 @@ use kvs_lesson::workbench::{Workbench, WorkerTask};
 use kvs_sim::schedule::LatticeCheck;
 
 use crate::scenes::{parse_scene, text_of};
+
+/// The width and height of a figure, in pixels.
+const FIGURE_SIZE: (u32, u32) = (640, 380);
 
 /// A workbench, and what the page and its workers do for it.
 struct Page {
@@ -41,24 +47,22 @@ impl Page {
     }
 
     /// Returns the name of the first check that fails.
-    fn failed(&mut self) -> Option<&str> {
+    fn failed_check(&mut self) -> Option<&str> {
         let passed = self.judge().passed;
         self.scene.header.lattice.as_ref().unwrap().checks.get(passed).map(LatticeCheck::name)
     }
 
     fn view(&mut self) -> LatticeView {
-        self.execute(self.bench.draw_task((640, 380)).unwrap());
+        self.execute(self.bench.draw_task(FIGURE_SIZE).unwrap());
         assert_eq!(self.bench.error(), None);
         self.bench.session().unwrap().view().unwrap().clone()
     }
 
-    /// Presses buttons, each given by its replica and its label.
-    fn press(&mut self, buttons: &[(usize, &str)]) -> LatticeView {
-        for &(replica, label) in buttons {
-            let next =
-                self.view().replicas[replica].buttons.iter().find(|button| button.label == label).unwrap().action;
-            self.bench.session_mut().unwrap().make_move(next.unwrap());
-        }
-        self.view()
+    /// Presses one of a replica's buttons.
+    fn press(&mut self, replica: &str, label: &str) {
+        let view = self.view();
+        let controls = view.replicas.iter().find(|controls| controls.name == replica).expect(replica);
+        let button = controls.buttons.iter().find(|button| button.label == label).expect(label);
+        self.bench.session_mut().unwrap().make_move(button.action.unwrap());
     }
 }

@@ -1,90 +1,95 @@
-//! The verdicts on a reader's merge or question, and the runs and figures that show them.
+//! The verdicts on a lattice that the reader has written: which check fails, and with which counterexample.
+//!
+//! The page first tries all short runs, and then random runs of the gossip store.
 
 use kvs_lesson::workbench::WorkerTask;
 
-use super::Page;
+use super::{FIGURE_SIZE, Page};
 use crate::claims::assert_says;
-use crate::scenes::{check_all, scenes_with, words_in};
+use crate::scenes::words_in;
 
-#[test]
-fn each_failure_shows_in_the_replicas_and_the_books_answer_survives_the_run_that_refutes_its_start() {
-    check_all(&scenes_with("break"), &|name, _| {
-        let mut page = Page::open(name);
-        let exercise = page.bench.exercise();
-        let answer = exercise.with_solution();
-        let wrong = exercise
-            .hole
-            .suggestions
-            .iter()
-            .filter(|suggestion| !suggestion.answer.is_right)
-            .map(|suggestion| exercise.with_suggestion(suggestion));
+/// What the page shows about a merge that breaks a law.
+struct Counterexample {
+    headline: String,
+    moves: usize,
+    figure: String,
+}
 
-        for draft in wrong.chain([exercise.start.clone()]).collect::<Vec<_>>() {
-            page.bench.edit(draft);
-            assert!(page.failed().is_some(), "{name} passes: {}", page.bench.draft().code);
-            assert!(page.view().violation.is_some(), "{name} shows no violation: {}", page.bench.draft().code);
-        }
-
-        page.bench.edit(answer);
-        page.view().violation.map_or(Ok(()), Err)
-    });
+/// Tests the wrong merge with which a scene begins.
+fn counterexample_in(scene: &str) -> Counterexample {
+    let mut page = Page::open(scene);
+    let failure = page.judge().counterexample.expect("a broken law");
+    Counterexample { headline: failure.headline, moves: failure.moves.len(), figure: page.view().svg }
 }
 
 #[test]
-fn a_mistake_that_no_short_run_has_is_shown_as_a_run_of_the_real_gossip() {
+fn merge_that_is_not_commutative_is_refuted_with_the_smallest_values() {
+    let Counterexample { headline, moves, figure } = counterexample_in("merge/swap");
+
+    assert!(headline.contains("merge(1, 2) = 2, but merge(2, 1) = 1"), "{headline}");
+    assert_eq!(moves, 3);
+    assert!(figure.contains("Berlin has 2 bottles. Tokyo has 1 bottle."), "{}", words_in(&figure));
+}
+
+#[test]
+fn merge_that_is_not_idempotent_is_refuted_with_the_smallest_values() {
+    let Counterexample { headline, moves, figure } = counterexample_in("merge/add_up");
+
+    assert!(headline.contains("merge(1, 1) = 2"), "{headline}");
+    assert_eq!(moves, 3);
+    assert!(figure.contains("Berlin has 1 bottle. Tokyo has 2 bottles."), "{}", words_in(&figure));
+}
+
+#[test]
+fn merge_that_is_not_associative_is_refuted_with_the_smallest_values() {
+    let Counterexample { headline, moves, figure } = counterexample_in("merge/average");
+
+    assert!(headline.contains("merge(merge(1, 1), 3) = 2, but merge(1, merge(1, 3)) = 1"), "{headline}");
+    assert_eq!(moves, 4);
+    assert!(figure.contains("Berlin has 1 bottle. Tokyo has 2 bottles."), "{}", words_in(&figure));
+}
+
+#[test]
+fn mistake_that_needs_many_updates_is_refuted_by_a_run_of_the_gossip_store() {
     let mut page = Page::open("merge/counter");
-    let right = page.bench.exercise().with_solution().code;
-    page.write(&right.replace("count[me] += 1", "count[me] = (count[me] + 1).min(15)"));
+    let counter = page.bench.exercise().with_solution().code;
+    let stops_at_15 = counter.replace("count[me] += 1", "count[me] = (count[me] + 1).min(15)");
 
-    assert_eq!(page.failed(), Some("counts_each"));
-    let replay = page.bench.test().unwrap().traced_run().unwrap();
-    assert!(replay.headline.contains("shows 15 likes, but has heard of 16"), "{}", replay.headline);
-    let task = page.bench.draw_task((640, 380));
-    assert!(matches!(task, Some(WorkerTask::Draw { .. })), "{task:?}");
+    page.write(&stops_at_15);
+
+    assert_eq!(page.failed_check(), Some("counts_each"));
+    let headline = &page.bench.test().unwrap().traced_run().unwrap().headline;
+    assert!(headline.contains("shows 15 likes, but has heard of 16"), "{headline}");
+    let task = page.bench.draw_task(FIGURE_SIZE);
+    assert!(matches!(task, Some(WorkerTask::Draw { .. })), "the page should draw that run: {task:?}");
 }
 
 #[test]
-fn a_scene_that_allows_any_commutative_merge_forgives_only_the_overflow_of_a_result() {
+fn multiplication_counts_as_commutative_although_it_can_overflow() {
     let mut page = Page::open("merge/swap");
-    assert_eq!(page.write("mine * theirs").failed(), None);
-    assert_eq!(page.write("mine - theirs").failed(), Some("commutative"));
+
+    page.write("mine * theirs");
+
+    assert_eq!(page.failed_check(), None);
 }
 
 #[test]
-fn the_search_misses_the_question_that_the_chapter_says() {
-    let question = "cart.milk > 0 && cart.milk < 1_000_000";
-    assert_says("calm.md", question);
-    assert_eq!(Page::open("calm/gift").write(question).failed(), None);
+fn subtraction_does_not_count_as_commutative() {
+    let mut page = Page::open("merge/swap");
+
+    page.write("mine - theirs");
+
+    assert_eq!(page.failed_check(), Some("commutative"));
 }
 
+/// The chapter quotes this condition as one that the search can't refute.
 #[test]
-fn a_broken_law_has_the_smallest_values_and_its_run_has_them_too() {
-    for (scene, words, moves, states) in [
-        ("merge/swap", "merge(1, 2) = 2, but merge(2, 1) = 1", 3, "Berlin has 2 bottles. Tokyo has 1 bottle."),
-        ("merge/add_up", "merge(1, 1) = 2", 3, "Berlin has 1 bottle. Tokyo has 2 bottles."),
-        (
-            "merge/average",
-            "merge(merge(1, 1), 3) = 2, but merge(1, merge(1, 3)) = 1",
-            4,
-            "Berlin has 1 bottle. Tokyo has 2 bottles.",
-        ),
-    ] {
-        let mut page = Page::open(scene);
-        let found = page.judge().counterexample.unwrap();
-        let svg = page.view().svg;
+fn condition_that_turns_false_only_at_a_million_passes_as_monotonic() {
+    let condition = "cart.milk > 0 && cart.milk < 1_000_000";
+    assert_says("calm.md", condition);
+    let mut page = Page::open("calm/gift");
 
-        assert!(found.headline.contains(words), "{found:?}");
-        assert_eq!(found.moves.len(), moves, "{found:?}");
-        assert!(svg.contains(states), "{scene}: no `{states}` in: {}", words_in(&svg));
-    }
-}
+    page.write(condition);
 
-#[test]
-fn the_figure_has_a_line_for_each_step_of_the_readers_order() {
-    let mut page = Page::open("merge/climb");
-    let lines = |page: &mut Page| page.view().svg.matches("f-faint").count();
-    assert_eq!(lines(&mut page), 12, "a grid of 3 by 3");
-
-    page.write("if (theirs.milk, theirs.eggs) > (mine.milk, mine.eggs) { theirs } else { mine }");
-    assert_eq!(lines(&mut page), 4, "a chain of 5");
+    assert_eq!(page.failed_check(), None);
 }

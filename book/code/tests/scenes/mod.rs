@@ -1,8 +1,9 @@
-//! The scenes of the book, and helpers that load, play and search them.
+//! Helpers that load, play and search the book's scenes: the interactive examples in `book/src/scenes`.
 //!
 //! `KVS_SCENES=raft/,ballot` selects scenes by their paths. With `--nocapture`, the tests print each failure's story.
 
 mod blame;
+mod experiments;
 mod pictures;
 mod playing;
 mod searches;
@@ -20,12 +21,31 @@ use kvs_web::model::start::Start;
 
 pub(crate) const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
+/// A browser tries this many runs in a few seconds.
+pub(crate) const RUNS_TO_FAIL: u32 = 150;
+
+/// The result of checking one scene. The error describes its problem.
 pub(crate) type Checked = Result<(), String>;
 
-/// Returns the name and the text of each scene in a folder. `KVS_SCENES=two_quorums,raft` selects those whose paths
+fn selection() -> String {
+    env::var("KVS_SCENES").unwrap_or_default()
+}
+
+/// Whether the tests see all scenes. Only then must a sweep have cases: a selection may lack a kind of scene.
+pub(crate) fn is_whole_book() -> bool {
+    selection().is_empty()
+}
+
+#[track_caller]
+pub(crate) fn assert_book_has<T>(cases: &[T], what: &str) {
+    if is_whole_book() {
+        assert!(!cases.is_empty(), "the book has no {what}");
+    }
+}
+
+/// Returns the name and the text of each scene in a folder. The selection `two_quorums,raft` keeps those whose paths
 /// below `scenes` contain one of these words.
-fn scenes_in(folder: &Path) -> Vec<(String, String)> {
-    let selection = env::var("KVS_SCENES").unwrap_or_default();
+fn scenes_in(folder: &Path, selection: &str) -> Vec<(String, String)> {
     let mut scenes = Vec::new();
     for entry in fs::read_dir(folder).expect("a folder") {
         let path = entry.expect("a file").path();
@@ -41,7 +61,6 @@ fn scenes_in(folder: &Path) -> Vec<(String, String)> {
 
 /// Checks all scenes, and then panics with the problems of all that fail.
 pub(crate) fn check_all(scenes: &[(String, String)], check: &dyn Fn(&str, &str) -> Checked) {
-    assert!(!scenes.is_empty(), "no scene matches `KVS_SCENES`");
     let mut failures = Vec::new();
     for (name, text) in scenes {
         failures.extend(check(name, text).err().map(|problem| format!("{name}: {problem}")));
@@ -50,13 +69,19 @@ pub(crate) fn check_all(scenes: &[(String, String)], check: &dyn Fn(&str, &str) 
 }
 
 fn scenes() -> Vec<(String, String)> {
-    let top = Path::new(ROOT).join("book/src/scenes");
-    let paths = fs::read_dir(&top).unwrap().map(|entry| entry.unwrap().path());
-    paths.filter(|path| path.is_dir()).chain([top]).flat_map(|folder| scenes_in(&folder)).collect()
+    let scenes = scenes_matching(&selection());
+    assert!(!scenes.is_empty(), "no scene matches `KVS_SCENES`");
+    scenes
 }
 
-/// Returns the rest of the comment that begins with these words.
-fn comment<'a>(text: &'a str, start: &str) -> Option<&'a str> {
+pub(crate) fn scenes_matching(selection: &str) -> Vec<(String, String)> {
+    let top = Path::new(ROOT).join("book/src/scenes");
+    let paths = fs::read_dir(&top).unwrap().map(|entry| entry.unwrap().path());
+    paths.filter(|path| path.is_dir()).chain([top]).flat_map(|folder| scenes_in(&folder, selection)).collect()
+}
+
+/// Returns the rest of the first line that begins with these words.
+pub(crate) fn line_after<'a>(text: &'a str, start: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix(start)).map(str::trim)
 }
 
@@ -74,6 +99,7 @@ pub(crate) fn open(text: &str) -> SimulatedReader {
     SimulatedReader::new(Start::parse([("schedule", text)], crate::library()).unwrap().scene.unwrap()).unwrap()
 }
 
+/// Returns the text of a scene such as `raft/two_votes`.
 pub(crate) fn text_of(name: &str) -> String {
     linked(Path::new(&format!("{ROOT}/book/src/scenes/{name}.kvs")))
 }
@@ -97,30 +123,34 @@ pub(crate) fn attacks_on(name: &str) -> Vec<String> {
     let mut paths: Vec<_> = folder.unwrap().map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     let texts = paths.iter().map(|path| fs::read_to_string(path).unwrap());
-    texts.filter(|text| text.contains("=off") && comment(text, "# no attack:").is_none()).collect()
+    texts.filter(|text| text.contains("=off") && line_after(text, "# no attack:").is_none()).collect()
 }
 
-/// Returns the scenes that have a line with this first word.
+/// Returns the name and the text of each selected scene that has a line with this first word.
 pub(crate) fn scenes_with(word: &str) -> Vec<(String, String)> {
-    scenes().into_iter().filter(|(_, text)| text.contains(&format!("\n{word} "))).collect()
+    let mut scenes = scenes();
+    scenes.retain(|(_, text)| text.contains(&format!("\n{word} ")));
+    assert_book_has(&scenes, &format!("scene with a `{word}` line"));
+    scenes
 }
 
 /// Like [`scenes_with`], but only those that run the servers of a compiled store.
 pub(crate) fn server_scenes_with(word: &str) -> Vec<(String, String)> {
-    scenes_with(word)
-        .into_iter()
-        .filter(|(_, text)| !text.contains("\nlattice ") && !text.contains("\nzoo \""))
-        .collect()
+    let mut scenes = scenes_with(word);
+    scenes.retain(|(_, text)| !text.contains("\nlattice ") && !text.contains("\nzoo \""));
+    assert_book_has(&scenes, &format!("scene of a compiled store with a `{word}` line"));
+    scenes
 }
 
-pub(crate) fn trial_of(reader: &SimulatedReader) -> &RuleExperiment {
+/// Returns the state of the scene's listing: its switches and its search.
+pub(crate) fn experiment_of(reader: &SimulatedReader) -> &RuleExperiment {
     reader.playthrough().experiment().expect("a listing")
 }
 
 /// Returns the outcome of a search with at most this many runs.
 pub(crate) fn search(reader: &mut SimulatedReader, runs: u32) -> SearchState {
     reader.perform(SceneAction::Experiment(ExperimentAction::Search)).unwrap();
-    let job = SearchJob { runs, ..SearchJob::clone(trial_of(reader).job().expect("a search")) };
+    let job = SearchJob { runs, ..SearchJob::clone(experiment_of(reader).job().expect("a search")) };
     job.execute(crate::library(), &mut |report| reader.report(report));
-    trial_of(reader).search_state().expect("a search").clone()
+    experiment_of(reader).search_state().expect("a search").clone()
 }

@@ -9,8 +9,8 @@ fn last_picture(scene: &Scene, kind: StillKind) -> String {
 }
 
 #[test]
-fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
-    for (name, words, servers) in [
+fn servers_show_their_timestamps_or_shards_in_the_last_picture() {
+    for (name, words, servers_showing_them) in [
         // Alice writes after 6 s, and Bob 250 ms later, by a clock that is 2 s slow.
         ("time/slow_clock", "draft 6.06 s, final 4.31 s", 2),
         // The tea was Berlin's first write.
@@ -21,12 +21,12 @@ fn the_last_picture_of_a_scene_has_the_state_that_it_is_about() {
     ] {
         let shown = words_in(&last_picture(&parse_scene(&text_of(name)), StillKind::Stage));
 
-        assert_eq!(shown.matches(words).count(), servers, "{name}: `{words}` in: {shown}");
+        assert_eq!(shown.matches(words).count(), servers_showing_them, "{name}: `{words}` in: {shown}");
     }
 }
 
 #[test]
-fn each_server_shows_both_siblings() {
+fn both_servers_show_both_concurrent_values() {
     let stage = last_picture(&parse_scene(&text_of("time/dots")), StillKind::Stage);
 
     for cart in [">tea+milk<", ">tea+eggs<"] {
@@ -36,8 +36,12 @@ fn each_server_shows_both_siblings() {
 
 #[test]
 fn only_the_second_value_that_is_chosen_in_a_slot_is_red() {
-    let text = "zoo small-paxos ask-first=off clients=2\nfigure votes\nC1: put seat=Alice -> S1 expect ok\ncrash S1\n\
-                C2: put seat=Bob -> S2 expect ok";
+    // Without the first phase of Paxos, Bob's proposer doesn't learn of Alice's value.
+    let text = "zoo small-paxos ask-first=off clients=2
+        figure votes
+        C1: put seat=Alice -> S1 expect ok
+        crash S1
+        C2: put seat=Bob -> S2 expect ok";
     let scene = parse_scene(text);
 
     let votes = last_picture(&scene, scene.main_picture());

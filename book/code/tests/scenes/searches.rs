@@ -1,4 +1,5 @@
-//! If a scene has a listing, the search breaks its store. Comments in the scene can say otherwise, or more:
+//! A scene with a listing shows a store's code, and lets the reader search for a run that breaks it. That search must
+//! soon succeed. Comments in the scene can say otherwise, or more:
 //!
 //! - `# passes` says that the search doesn't break the store.
 //! - `# breaks: election safety` names the invariant or guarantee that the search finds broken in that store.
@@ -7,16 +8,15 @@ use std::fs;
 use std::path::Path;
 
 use kvs_lesson::author::SimulatedReader;
-use kvs_lesson::playthrough::{ExperimentAction, SceneAction, SearchState};
+use kvs_lesson::playthrough::SearchState;
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
 
-use super::{Checked, ROOT, check_all, comment, open, search, server_scenes_with, text_of, trial_of};
+use super::{
+    Checked, ROOT, RUNS_TO_FAIL, check_all, experiment_of, line_after, open, search, server_scenes_with, text_of,
+};
 use crate::effort::effort;
 
-/// A browser tries this many runs in a few seconds.
-const RUNS_TO_FAIL: u32 = 150;
-
-/// Returns a scene whose listing has switches in place of its hole.
+/// Returns a scene whose listing has switches in place of its hole, the gap that the reader fills in.
 fn without_hole(text: &str) -> String {
     let words = ["hole ", "fold ", "suggestion ", "also ", "carry ", "servers ", "|"];
     let is_of_hole = |line: &&str| words.iter().any(|word| line.starts_with(word));
@@ -25,72 +25,89 @@ fn without_hole(text: &str) -> String {
 
 /// Returns a scene that lists only functions. Structs need a hole.
 fn without_structs(text: &str) -> String {
-    let listing = comment(text, "listing ").expect("a listing");
+    let listing = line_after(text, "listing ").expect("a listing");
     let words: Vec<&str> = listing.split(' ').filter(|word| !word.starts_with(char::is_uppercase)).collect();
     text.replace(listing, &words.join(" "))
 }
 
-/// Checks that the search has passed the store, or that it shows a run which breaks it.
-fn check_verdict(reader: &SimulatedReader, what: &str, should_pass: bool) -> Checked {
-    let trial = trial_of(reader);
-    match (trial.search_state(), trial.failure()) {
-        (Some(SearchState::NoViolation { .. }), None) if should_pass => Ok(()),
-        (outcome, Some((failure, _))) if should_pass => Err(format!("{what} fails, {outcome:?}: {}", failure.headline)),
-        (outcome, Some((failure, diagram))) => {
-            println!("{what}: {outcome:?} breaks {}: {}", failure.name, failure.headline);
-            diagram.captions().iter().for_each(|caption| println!("    {caption}"));
-            if diagram.attempt().is_some_and(|attempt| !attempt.is_won()) {
-                return Err(format!("the moves of the failure of {what} break nothing"));
-            }
-            Ok(())
+/// Reads the source file itself, because `kvs scenes` has only the texts that a reader can edit.
+fn check_listed_functions_exist(reader: &SimulatedReader) -> Checked {
+    let listing = reader.scene().header.listing.clone().expect("a listing");
+    let code = fs::read_to_string(Path::new(ROOT).join(&listing.file));
+    let code = code.map_err(|error| format!("{}: {error}", listing.file))?;
+
+    for function in &listing.functions {
+        if !code.contains(&format!("fn {function}(")) {
+            return Err(format!("{} has no function `{function}`", listing.file));
         }
-        (outcome, None) => Err(format!("the search of {what} ends with {outcome:?}")),
+    }
+    Ok(())
+}
+
+fn check_search_passes(reader: &mut SimulatedReader, name: &str) -> Checked {
+    let outcome = search(reader, effort(30, SCENE_SEARCH_RUNS));
+
+    match (outcome, experiment_of(reader).failure()) {
+        (SearchState::NoViolation { .. }, None) => Ok(()),
+        (outcome, Some((failure, _))) => Err(format!("{name} fails, {outcome:?}: {}", failure.headline)),
+        (outcome, None) => Err(format!("the search ends with {outcome:?}")),
     }
 }
 
-/// Checks the functions of a listing, and the verdict on the store with which its scene begins.
+fn check_search_fails(reader: &mut SimulatedReader, name: &str, broken_property: Option<&str>) -> Checked {
+    let outcome = search(reader, RUNS_TO_FAIL);
+
+    let Some((failure, diagram)) = experiment_of(reader).failure() else {
+        return Err(format!("the search ends with {outcome:?}"));
+    };
+    println!("{name}: {outcome:?} breaks {}: {}", failure.name, failure.headline);
+    diagram.captions().iter().for_each(|caption| println!("    {caption}"));
+
+    if diagram.attempt().is_some_and(|attempt| !attempt.is_won()) {
+        return Err("the moves in the diagram of the failure break nothing".into());
+    }
+    if broken_property.is_some_and(|expected| expected != failure.name) {
+        return Err(format!("the search breaks something else: {}", failure.name));
+    }
+    Ok(())
+}
+
 fn check_listing(name: &str, text: &str) -> Checked {
     let mut reader = open(&without_structs(&without_hole(text)));
-    let listing = reader.scene().header.listing.clone().expect("a listing");
-    // `kvs scenes` has only the texts that a reader can edit.
-    let code = fs::read_to_string(Path::new(ROOT).join(&listing.file));
-    let code = code.map_err(|error| format!("{}: {error}", listing.file))?;
-    if let Some(function) = listing.functions.iter().find(|function| !code.contains(&format!("fn {function}("))) {
-        return Err(format!("{} has no function `{function}`", listing.file));
-    }
+    check_listed_functions_exist(&reader)?;
 
-    let should_pass = comment(text, "# passes").is_some();
-    search(&mut reader, if should_pass { effort(30, SCENE_SEARCH_RUNS) } else { RUNS_TO_FAIL });
-    check_verdict(&reader, name, should_pass)?;
-    match (comment(text, "# breaks:"), trial_of(&reader).failure()) {
-        (Some(expected), Some((found, _))) if expected != found.name => {
-            Err(format!("the search breaks something else: {}", found.name))
-        }
-        _ => Ok(()),
+    if line_after(text, "# passes").is_some() {
+        check_search_passes(&mut reader, name)
+    } else {
+        check_search_fails(&mut reader, name, line_after(text, "# breaks:"))
     }
 }
 
 #[test]
-fn the_search_soon_refutes_each_listing_unless_it_passes() {
+fn search_of_each_listing_ends_as_its_scene_declares() {
     check_all(&server_scenes_with("listing"), &check_listing);
 }
 
 #[test]
-fn luckier_runs_break_the_next_release_of_noraft() {
+fn search_from_seed_1_finds_the_bug_in_noraft_0_5() {
     crate::claims::assert_says("libraries.md", "Starting from seed 1, the search finds this bug within 300 runs");
     let text = text_of("libraries/search_0_5");
     let mut reader = open(&text.replace("\nseed 1001\n", "\nseed 1\n"));
 
     search(&mut reader, 300);
 
-    let (found, _) = trial_of(&reader).failure().expect("the chapter promises a failure");
+    let (found, _) = experiment_of(&reader).failure().expect("the chapter promises a failure");
     assert_eq!(found.name, "state machine safety");
 }
 
 #[test]
-fn the_check_of_listings_finds_false_claims() {
-    let text = "zoo small-raft majority-elects=off\nlisting \"book/code/src/raft.rs\" on_vote\nrun 1s\n";
+fn check_listing_rejects_a_scene_that_declares_something_false() {
+    let text = r#"
+zoo small-raft majority-elects=off
+listing "book/code/src/raft.rs" on_vote
+run 1s"#;
     assert_eq!(check_listing("raft", text), Ok(()));
+
     for (text, words) in [
         (text.replace("raft.rs", "lock.rs"), "no function `on_vote`"),
         (format!("# passes\n{text}"), "raft fails"),
@@ -99,26 +116,4 @@ fn the_check_of_listings_finds_false_claims() {
         let problem = check_listing("raft", &text).expect_err(words);
         assert!(problem.contains(words), "{problem}");
     }
-}
-
-#[test]
-fn a_failure_is_a_solved_puzzle_and_a_switch_reaches_the_scenes_own() {
-    let listing = "\nseed 30\nlisting \"book/code/src/raft.rs\" on_ask_vote\ncard ";
-    let mut reader = open(&text_of("raft/who_may_lead").replace("\ncard ", listing));
-
-    search(&mut reader, RUNS_TO_FAIL);
-
-    let (_, failure) = trial_of(&reader).failure().expect("a failure");
-    let captions = failure.captions();
-    assert!((8..=16).contains(&captions.len()), "{captions:#?}");
-    assert!(captions.iter().all(|caption| !caption.contains("x=")), "it is in the chapter's words: {captions:#?}");
-    assert!(captions[captions.len() - 1].contains("finds no value"), "it ends with the harm: {captions:#?}");
-    assert!(failure.status().contains("voted for a candidate whose log was behind"), "{}", failure.status());
-    assert!(failure.missing_rule().is_some_and(|line| line.contains("raft.rs:")));
-
-    reader.perform(SceneAction::Experiment(ExperimentAction::Switch("compare-logs", true))).unwrap();
-    reader.perform(SceneAction::Experiment(ExperimentAction::Switch("vote-once", false))).unwrap();
-    assert_eq!(trial_of(&reader).search_state(), None);
-    assert_eq!(reader.attempt().unwrap().play().runner().config().option("vote-once").unwrap().to_string(), "off");
-    assert!(matches!(search(&mut reader, RUNS_TO_FAIL), SearchState::Found(_)));
 }

@@ -1,40 +1,55 @@
-//! Which step and which change a refutation blames.
+//! When a reader's code fails, it may differ from the book's in many steps. The page blames the one that does the harm.
 
 use kvs_lesson::workbench::{TestVerdict, TracedStep};
 
-use super::{Page, assert_refuted_with};
+use super::{HARMLESS_WRITE, Page, refutation_of};
 
-#[test]
-fn the_change_that_does_the_harm_is_blamed_and_not_its_side_effect() {
-    assert_refuted_with("merge/tombstone_rule", "is_old", &["drops its tombstone for `photo`.**"]);
-    assert_refuted_with("load/slow_write", "waited + WORK > TIMEOUT", &["keeps Alice's `put price=20` in `queue`.**"]);
+/// Returns the steps in which the reader's code acts differently from the book's.
+fn differing_steps(page: &Page) -> Vec<&TracedStep> {
+    page.replay().steps.iter().filter(|step| step.difference.is_some()).collect()
 }
 
 #[test]
-fn a_harmless_message_in_the_step_of_the_mistake_is_not_blamed() {
-    let code = "cx.send(self.next, Message::Receipt(0, 99));";
-    assert_refuted_with("shards/twice", code, &["from `eggs` to `milk`.**"]);
+fn harmful_change_is_blamed_rather_than_its_side_effect() {
+    // The sentence that lays the blame is bold, so it ends with `**`.
+    for (scene, code, blame) in [
+        ("merge/tombstone_rule", "is_old", "drops its tombstone for `photo`.**"),
+        ("load/slow_write", "waited + WORK > TIMEOUT", "keeps Alice's `put price=20` in `queue`.**"),
+    ] {
+        let text = refutation_of(scene, code);
+
+        assert!(text.contains(blame), "{scene}: {text}");
+    }
 }
 
 #[test]
-fn a_harmless_difference_before_the_mistake_is_not_blamed() {
+fn harmless_message_in_the_step_of_the_mistake_is_not_blamed() {
+    let text = refutation_of("shards/twice", "cx.send(self.next, Message::Receipt(0, 99));");
+
+    assert!(text.contains("from `eggs` to `milk`.**"), "{text}");
+}
+
+#[test]
+fn harmless_difference_before_the_mistake_is_not_blamed() {
     let mut page = Page::open("raft/two_votes");
 
-    // Each request for a vote differs in this, also the first.
-    page.write("cx.disk().append(\"notes\", &[0]);").test(0);
+    // This runs for both requests for a vote, but only granting the second is a mistake.
+    page.write(HARMLESS_WRITE).test();
 
-    let differing: Vec<&TracedStep> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
-    assert_eq!(differing.len(), 2, "{differing:#?}");
-    assert_eq!(page.step(), differing[1]);
+    let steps = differing_steps(&page);
+    let [_, second_vote] = steps[..] else { panic!("expected two votes: {steps:#?}") };
+    assert_eq!(page.blamed_step(), second_vote);
 }
 
 #[test]
-fn of_two_equal_ballots_the_second_has_the_circle() {
+fn second_of_two_equal_ballots_is_blamed() {
     let mut page = Page::open("paxos/same_ballot");
-    let verdict = page.write("let tie_breaker = cx.random_below(1000);").test(0);
-    assert!(matches!(verdict, TestVerdict::Fails(_)), "{verdict:?}");
 
-    let differing: Vec<&TracedStep> = page.replay().steps.iter().filter(|step| step.difference.is_some()).collect();
-    assert_eq!(page.step(), differing[1]);
-    assert_eq!(differing[0].difference.as_ref().unwrap().own, differing[1].difference.as_ref().unwrap().own);
+    let verdict = page.write("let tie_breaker = cx.random_below(1000);").test();
+
+    assert!(matches!(verdict, TestVerdict::Fails(_)), "{verdict:?}");
+    let steps = differing_steps(&page);
+    let [first, second, ..] = steps[..] else { panic!("expected two ballots: {steps:#?}") };
+    assert_eq!(first.difference.as_ref().unwrap().own, second.difference.as_ref().unwrap().own);
+    assert_eq!(page.blamed_step(), second);
 }

@@ -1,47 +1,62 @@
-//! Every hole of the book must pass these checks.
+//! What must be true of every hole. A hole is a gap in a store's code that the reader of the book fills in.
 
 use std::collections::BTreeMap;
 
+use kvs_lesson::author::first_different_run;
 use kvs_lesson::workbench::{TestVerdict, WorkerTask, scene_slug};
 
-use super::{Page, check_holes};
-use crate::scenes::{parse_scene, scenes_with};
+use super::{HARMLESS_WRITE, Page};
+use crate::effort::effort;
+use crate::scenes::{parse_scene, scenes_with, server_scenes_with};
+use crate::sweep::sweep;
 
 #[test]
-fn each_hole_is_plain_rust() {
-    for (name, _) in scenes_with("hole") {
-        let text = Page::open(&name).bench.draft().text();
+fn editor_shows_none_of_the_authors_markup() {
+    sweep(scenes_with("hole"), |name, _| {
+        let text = Page::open(name).bench.draft().text();
 
         for word in ["cx.rule", "by_mistake", "ANCHOR"] {
             assert!(!text.contains(word), "{name} has `{word}`");
         }
-    }
+    });
 }
 
+/// The slug identifies a hole in links.
 #[test]
-fn each_hole_has_a_slug_of_its_own() {
+fn each_hole_has_a_unique_slug() {
     let mut owners = BTreeMap::new();
-    for (name, text) in scenes_with("hole") {
-        let earlier = owners.insert(scene_slug(&parse_scene(&text)), name.clone());
+    sweep(scenes_with("hole"), |name, text| {
+        let earlier = owners.insert(scene_slug(&parse_scene(&text)), name.to_owned());
 
         assert_eq!(earlier, None, "{name} has the slug of another scene");
-    }
+    });
 }
 
 #[test]
-fn a_harmless_difference_fails_in_no_hole() {
-    check_holes(&|mut page| {
+fn books_answer_runs_exactly_like_the_compiled_store() {
+    sweep(server_scenes_with("hole"), |name, _| {
+        let page = Page::open(name);
         let exercise = page.bench.exercise();
-        let code = exercise.hole.suggestions[exercise.solution].code.join("\n");
-        // This differs from the book's answer, but breaks no guarantee.
-        let code = page.write(&format!("cx.disk().append(\"notes\", &[0]);\n{code}")).bench.begin_test();
-        WorkerTask::Test { code, attack: Vec::new(), scenes: Vec::new() }
-            .execute(crate::library(), &mut |reply| page.bench.receive(reply))
-            .map_err(|error| error.to_string())?;
-        if let TestVerdict::Differs(_) = page.verdict() {
-            Ok(())
-        } else {
-            Err(format!("{:.300}", format!("{:?}", page.verdict())))
-        }
+        let runs = effort(2, 8);
+
+        let differing_seed = first_different_run(&exercise.config, exercise, &exercise.with_solution(), runs);
+
+        assert_eq!(differing_seed, Ok(None));
+    });
+}
+
+#[test]
+fn harmless_addition_to_the_books_answer_differs_without_failing() {
+    sweep(server_scenes_with("hole"), |name, _| {
+        let mut page = Page::open(name);
+        let exercise = page.bench.exercise();
+        let solution = exercise.hole.suggestions[exercise.solution].code.join("\n");
+        page.write(&format!("{HARMLESS_WRITE}\n{solution}"));
+
+        let test = WorkerTask::Test { code: page.bench.begin_test(), attack: Vec::new(), scenes: Vec::new() };
+        test.execute(crate::library(), &mut |reply| page.bench.receive(reply)).expect(name);
+
+        let verdict = page.verdict();
+        assert!(matches!(verdict, TestVerdict::Differs(_)), "{verdict:?}");
     });
 }

@@ -1,70 +1,111 @@
-//! Links that share an answer.
+//! Links that share a reader's answer: the code in the hole (the gap that the reader fills in), and a patch with any
+//! changes to the rest of the file.
 
-use kvs_lesson::workbench::{Answer, AnswerLink, Draft};
+use kvs_lesson::workbench::{Answer, AnswerLink, Draft, InvalidAnswerLink};
 
 use super::Page;
 
-/// Also changes a draft of Raft outside of its hole.
-fn with_new_field(draft: Draft) -> Draft {
-    let before = draft.before.replacen("role: Role,", "role: Role,\n    my_vote: Option<NodeId>,", 1);
-    assert_ne!(before, draft.before);
-    Draft { before, ..draft }
+const SCENE: &str = "raft/two_votes";
+const CHAPTER_URL: &str = "raft.html#votes";
+
+/// Returns the book's answer, first as it is and then with a new field outside of the hole.
+fn drafts(page: &Page) -> [Draft; 2] {
+    let exercise = page.bench.exercise();
+    let plain = exercise.with_suggestion(&exercise.hole.suggestions[exercise.solution]);
+    let before = plain.before.replacen("role: Role,", "role: Role,\n    my_vote: Option<NodeId>,", 1);
+    assert_ne!(before, plain.before);
+    [plain.clone(), Draft { before, ..plain }]
+}
+
+fn link_to(page: &Page, draft: &Draft, base_url: &str) -> String {
+    AnswerLink { answer: page.bench.exercise().answer(draft), attack: Vec::new() }.to_url(base_url, &page.scene)
 }
 
 #[test]
-fn a_link_carries_only_the_changes() {
-    let Page { scene, bench, .. } = Page::open("raft/two_votes");
-    let exercise = bench.exercise();
-    let right = exercise.with_suggestion(&exercise.hole.suggestions[exercise.solution]);
-    for (draft, max_length) in [(right.clone(), 200), (with_new_field(right), 450)] {
-        let shared = AnswerLink { answer: exercise.answer(&draft), attack: Vec::new() };
-        let link = shared.to_url("raft.html#votes", &scene);
-        assert!(link.len() < max_length, "not shorter than {max_length}: {link}");
-        assert_eq!(shared.to_url(&link, &scene), link, "a link replaces the answer in its base");
+fn link_restores_the_readers_draft() {
+    let page = Page::open(SCENE);
+    for draft in drafts(&page) {
+        let link = link_to(&page, &draft, CHAPTER_URL);
 
-        let opened = AnswerLink::from_url(&link, &scene).unwrap().unwrap();
-        assert_eq!(exercise.with_answer(&opened.answer), draft);
+        let opened = AnswerLink::from_url(&link, &page.scene).unwrap().unwrap();
+
+        assert_eq!(page.bench.exercise().with_answer(&opened.answer), draft);
     }
 }
 
 #[test]
-fn a_link_opens_only_whole_and_in_its_own_scene() {
-    let Page { scene, bench, .. } = Page::open("raft/two_votes");
-    let exercise = bench.exercise();
-    let right = exercise.with_suggestion(&exercise.hole.suggestions[exercise.solution]);
-    for draft in [right.clone(), with_new_field(right)] {
-        let link = AnswerLink { answer: exercise.answer(&draft), attack: Vec::new() }.to_url("raft.html#votes", &scene);
+fn link_is_short_because_it_carries_only_the_changes() {
+    let page = Page::open(SCENE);
+
+    let [plain, patched] = drafts(&page).map(|draft| link_to(&page, &draft, CHAPTER_URL));
+
+    assert!(plain.len() < 200, "{plain}");
+    assert!(patched.len() < 450, "{patched}");
+}
+
+#[test]
+fn link_replaces_the_answer_in_its_base_url() {
+    let page = Page::open(SCENE);
+    for draft in drafts(&page) {
+        let link = link_to(&page, &draft, CHAPTER_URL);
+
+        assert_eq!(link_to(&page, &draft, &link), link);
+    }
+}
+
+#[test]
+fn truncated_link_is_invalid() {
+    let page = Page::open(SCENE);
+    for draft in drafts(&page) {
+        let link = link_to(&page, &draft, CHAPTER_URL);
         let truncated = &link[..link.len() - 4];
 
-        AnswerLink::from_url(truncated, &scene).expect_err(truncated);
-        assert_eq!(AnswerLink::from_url(&link, &Page::open("raft/long_log").scene), Ok(None));
+        assert_eq!(AnswerLink::from_url(truncated, &page.scene), Err(InvalidAnswerLink), "{truncated}");
     }
 }
 
 #[test]
-fn changes_that_no_longer_fit_the_file_are_kept_as_a_comment() {
-    let page = Page::open("raft/two_votes");
-    let exercise = page.bench.exercise();
-    let Answer { code, patch } =
-        exercise.answer(&with_new_field(exercise.with_suggestion(&exercise.hole.suggestions[0])));
+fn scene_ignores_a_link_to_another_scene() {
+    let page = Page::open(SCENE);
+    let other_scene = Page::open("raft/long_log").scene;
+    for draft in drafts(&page) {
+        let link = link_to(&page, &draft, CHAPTER_URL);
 
-    let Draft { before, code: kept, .. } =
-        exercise.with_answer(&Answer { code: code.clone(), patch: patch.replace("role: Role", "job: Job") });
-
-    assert_eq!(before, exercise.start.before);
-    assert!(kept.starts_with(&code), "{kept}");
-    assert!(kept.contains("// +    my_vote: Option<NodeId>,"), "{kept}");
+        assert_eq!(AnswerLink::from_url(&link, &other_scene), Ok(None), "{link}");
+    }
 }
 
 #[test]
-fn a_malformed_patch_in_a_link_keeps_the_code_of_the_hole() {
-    let page = Page::open("raft/two_votes");
+fn patch_that_no_longer_fits_the_file_is_kept_as_a_comment() {
+    let page = Page::open(SCENE);
     let exercise = page.bench.exercise();
-    let code = exercise.answer(&exercise.with_suggestion(&exercise.hole.suggestions[0])).code;
+    let [_, patched] = drafts(&page);
+    let mut outdated = exercise.answer(&patched);
+    outdated.patch = outdated.patch.replace("role: Role", "job: Job");
 
-    for lines in ["0,0 +0,0 @@\n", "4294967295,0 +4294967295 @@\n+a\n", "1 +1 @@\n\\\n", "1,9 +é @@"] {
-        let answer = Answer { code: code.clone(), patch: format!("--- a\n+++ b\n@@ -{lines}") };
-        let kept = exercise.with_answer(&answer).code;
-        assert!(kept.starts_with(&code), "{lines}: {kept}");
+    let Draft { before, code, .. } = exercise.with_answer(&outdated);
+
+    assert_eq!(before, exercise.start.before);
+    assert!(code.starts_with(&outdated.code), "{code}");
+    assert!(code.contains("// +    my_vote: Option<NodeId>,"), "{code}");
+}
+
+#[test]
+fn malformed_patch_does_not_lose_the_code_of_the_hole() {
+    let page = Page::open(SCENE);
+    let exercise = page.bench.exercise();
+    let [plain, _] = drafts(&page);
+
+    for (flaw, hunk) in [
+        ("no lines", "@@ -0,0 +0,0 @@\n"),
+        ("huge line numbers", "@@ -4294967295,0 +4294967295 @@\n+a\n"),
+        ("a lone backslash", "@@ -1 +1 @@\n\\\n"),
+        ("a letter for a number", "@@ -1,9 +é @@"),
+    ] {
+        let answer = Answer { patch: format!("--- a\n+++ b\n{hunk}"), ..exercise.answer(&plain) };
+
+        let code = exercise.with_answer(&answer).code;
+
+        assert!(code.starts_with(&answer.code), "a patch with {flaw}: {code}");
     }
 }

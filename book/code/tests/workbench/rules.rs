@@ -1,165 +1,114 @@
-//! The reader's rules carry over to the later holes of a chapter, and to its ending.
+//! The reader writes Raft one rule at a time, each in the hole of a scene. Later scenes run the reader's earlier rules.
 
-use std::collections::BTreeMap;
-use std::rc::Rc;
+use kvs_lesson::workbench::{TestVerdict, TextOrigin, Workbench};
 
-use kvs_lesson::author::first_different_run;
-use kvs_lesson::work::SCENE_SEARCH_RUNS;
-use kvs_lesson::workbench::live::{FrameRequest, LiveAction, LiveMode};
-use kvs_lesson::workbench::{Answer, Chapter, TaskReply, TestVerdict, TextOrigin, Workbench, WorkerTask};
-use kvs_lesson::workshop::WorkshopFile;
+use super::{Page, answer};
 
-use super::{Page, all_problems};
-use crate::scenes::{attacks_on, parse_scene, text_of};
+// The numbers that the chapter gives these rules.
+const QUORUM_RULE: u32 = 1;
+pub(super) const VOTE_RULE: u32 = 2;
+const LOG_RULE: u32 = 9;
+const COMMIT_RULE: u32 = 13;
 
-/// Opens a scene for a reader who has these answers to the rules with these numbers.
-fn with_rules(name: &str, answers: &[(u32, Answer)]) -> Page {
-    let scene = Rc::new(parse_scene(&text_of(name)));
-    let scenes = attacks_on(name);
-    let answers = BTreeMap::from_iter(answers.to_vec());
-    let chapter = Chapter::from_scene(&scene, &scenes).unwrap().with_answers(|rule| answers.get(&rule.number).cloned());
-    Page { bench: Workbench::in_chapter(&scene, chapter).unwrap(), scene, scenes, attack: Vec::new() }
-}
-
-fn typed(code: &str) -> Answer {
-    Answer { code: code.into(), patch: String::new() }
-}
-
-/// Right, but unlike the book's rule 2.
-const VOTE_ONCE: &str = "if self.saved.voted_for.is_some() { return; }";
+/// A correct `VOTE_RULE` that differs from the book's.
+pub(super) const VOTE_ONCE: &str = "if self.saved.voted_for.is_some() { return; }";
+/// A correct `COMMIT_RULE`, which the scene `raft/figure_8` asks for.
 const OWN_TERM: &str = "if self.position(length).term < self.saved.term { return; }";
 
-#[test]
-fn a_hole_has_the_earlier_rules_of_the_reader_and_folds_all_others() {
-    let Page { bench, .. } = with_rules("raft/long_log", &[(2, typed(VOTE_ONCE)), (13, typed(OWN_TERM))]);
+/// Opens the scene of `LOG_RULE` for a reader who has written one earlier rule and one later rule.
+fn between_two_written_rules() -> Workbench {
+    Page::with_rules("raft/long_log", &[(VOTE_RULE, answer(VOTE_ONCE)), (COMMIT_RULE, answer(OWN_TERM))]).bench
+}
 
+/// Returns the label that the editor shows in place of the folded lines with this code.
+fn fold_label(bench: &Workbench, code: &str) -> String {
     let text = bench.draft().text();
     let folds = &bench.exercise().folds;
-    assert!(text.contains(VOTE_ONCE));
-    assert!(!text.contains(OWN_TERM));
-    assert!(!text.contains("other != candidate"));
+    let (_, label) = folds.iter().find(|(lines, _)| lines.contains(code) && text.contains(lines)).expect(code);
+    label.clone()
+}
 
-    let label_of = |code| &folds.iter().find(|(lines, _)| lines.contains(code) && text.contains(lines)).unwrap().1;
-    assert!(label_of(VOTE_ONCE).starts_with("your rule 2"));
-    assert!(label_of("votes.len()").starts_with("the book's rule 1"));
-    assert_eq!(label_of("self.position(length).term"), "rule 13, which comes later");
+/// Whether the first line of the hole has an error, or the values of a step.
+fn is_hole_marked(bench: &Workbench) -> bool {
+    let line = bench.draft().hole().start;
+    let has_error = bench.error().is_some_and(|error| error.line == line);
+    has_error || bench.values().iter().any(|values| values.line == line && values.has_run)
 }
 
 #[test]
-fn a_rule_brings_its_changes_outside_of_the_hole() {
-    let Page { mut bench, .. } = with_rules("raft/who_wins", &[]);
-    let mut draft = bench.exercise().with_code(&["if votes.len() < QUORUM { return; }".into()]);
+fn file_has_only_the_earlier_rules_of_the_reader() {
+    let text = between_two_written_rules().draft().text();
+
+    assert!(text.contains(VOTE_ONCE), "the reader's earlier rule is missing: {text}");
+    assert!(!text.contains("other != candidate"), "the book's version of it is still there: {text}");
+    assert!(!text.contains(OWN_TERM), "the reader's later rule is there: {text}");
+}
+
+#[test]
+fn label_of_a_folded_rule_says_whose_it_is() {
+    let bench = between_two_written_rules();
+
+    let written = fold_label(&bench, VOTE_ONCE);
+    let skipped = fold_label(&bench, "votes.len()");
+    let later = fold_label(&bench, "self.position(length).term");
+
+    assert!(written.starts_with("your rule 2"), "{written}");
+    assert!(skipped.starts_with("the book's rule 1"), "{skipped}");
+    assert_eq!(later, "rule 13, which comes later");
+}
+
+#[test]
+fn earlier_rule_keeps_the_constant_that_it_has_added_outside_of_its_hole() {
+    let mut earlier = Page::with_rules("raft/who_wins", &[]).bench;
+    let mut draft = earlier.exercise().with_code(&["if votes.len() < QUORUM { return; }".into()]);
     draft.before = draft.before.replace("type Cx", "const QUORUM: usize = 2;\ntype Cx");
-    bench.edit(draft);
+    earlier.edit(draft);
+    let rules = [(QUORUM_RULE, earlier.answer()), (VOTE_RULE, answer(VOTE_ONCE))];
+    let mut page = Page::with_rules("raft/figure_8", &rules);
 
-    let mut page = with_rules("raft/figure_8", &[(1, bench.answer()), (2, typed(VOTE_ONCE))]);
-    assert!(matches!(page.write(OWN_TERM).test(0), TestVerdict::MatchesReference(1..)));
+    let verdict = page.write(OWN_TERM).test();
+
+    assert!(matches!(verdict, TestVerdict::MatchesReference(1..)), "{verdict:?}");
 }
 
 #[test]
-fn an_earlier_rule_that_fails_panics_or_has_an_error_is_named() {
-    for code in ["if theirs.length < self.end().length { return; }", "assert!(theirs.length < 1);", "self.gone();"] {
-        let mut page = with_rules("raft/figure_8", &[(2, typed(VOTE_ONCE)), (9, typed(code))]);
-        page.write(OWN_TERM).test(0);
-        let open = page.bench.blamed_rule().expect(code);
-        assert_eq!(page.bench.chapter().rules[open].number, 9);
+fn failure_is_traced_to_the_line_of_a_faulty_earlier_rule() {
+    for (fault, code) in [
+        ("is wrong", "if theirs.length < self.end().length { return; }"),
+        ("panics", "assert!(theirs.length < 1);"),
+        ("doesn't compile", "self.gone();"),
+    ] {
+        let mut page = Page::with_rules("raft/figure_8", &[(VOTE_RULE, answer(VOTE_ONCE)), (LOG_RULE, answer(code))]);
+        page.write(OWN_TERM).test();
 
+        // Switch to the blamed rule, and take the result of the test along.
+        let blamed = page.bench.blamed_rule().expect(fault);
         page.bench.keep(page.bench.answer_to_keep());
-        let mut earlier = Workbench::in_chapter(&page.scene, Chapter { open, ..page.bench.chapter().clone() }).unwrap();
+        let mut earlier = page.open_rule(blamed);
         earlier.adopt_test(page.bench);
-        let line = earlier.draft().hole().start;
-        let is_marked = earlier.error().is_some_and(|error| error.line == line);
-        assert!(is_marked || earlier.values().iter().any(|values| values.line == line && values.has_run), "{code}");
+
+        assert_eq!(earlier.chapter().rules[blamed].number, LOG_RULE, "a rule that {fault}");
+        assert!(is_hole_marked(&earlier), "a rule that {fault} isn't marked");
     }
 }
 
 #[test]
-fn a_right_earlier_rule_is_not_blamed() {
-    let mut page = with_rules("raft/figure_8", &[(2, typed(VOTE_ONCE))]);
+fn correct_earlier_rule_is_not_blamed_for_an_unsolved_hole() {
+    let mut page = Page::with_rules("raft/figure_8", &[(VOTE_RULE, answer(VOTE_ONCE))]);
 
-    assert!(matches!(page.test(0), TestVerdict::Fails(_)));
+    let verdict = page.test();
+
+    assert!(matches!(verdict, TestVerdict::Fails(_)), "{verdict:?}");
     assert_eq!(page.bench.blamed_rule(), None);
 }
 
 #[test]
-fn a_look_at_a_suggestion_or_the_answer_keeps_a_typed_rule() {
-    let Page { mut bench, .. } = with_rules("raft/two_votes", &[(2, typed(VOTE_ONCE))]);
+fn viewing_another_answer_does_not_overwrite_the_readers_rule() {
+    let mut bench = Page::with_rules("raft/two_votes", &[(VOTE_RULE, answer(VOTE_ONCE))]).bench;
+
     for origin in [TextOrigin::Book, TextOrigin::Suggestion(bench.exercise().solution), TextOrigin::Link] {
         bench.replace(bench.exercise().with_solution(), origin);
-        assert_eq!(bench.answer_to_keep(), Some(typed(VOTE_ONCE)), "{origin:?}");
-    }
-}
 
-#[test]
-fn the_program_of_an_ending_is_one_file_with_the_readers_lines() {
-    let Page { bench, .. } = with_rules("raft/your_raft", &[(2, typed(VOTE_ONCE))]);
-    let file = WorkshopFile::from_workbench(&bench);
-    assert!(file.text.contains(&format!("(yours)\n{VOTE_ONCE}\n")));
-    assert_eq!(file.text.matches("(yours)").count(), 1);
-
-    for file in [file, WorkshopFile::from_workbench(&with_rules("paxos/your_paxos", &[]).bench)] {
-        kvs_interpreter::load(file.name(), &file.text).unwrap();
-    }
-}
-
-#[test]
-fn the_cluster_of_an_ending_runs_the_readers_rules() {
-    for (code, fails) in [(VOTE_ONCE, false), ("", true)] {
-        let code = with_rules("raft/your_raft", &[(2, typed(code))]).bench.submission();
-        let attack = "cut Berlin | Lima; fire Election Berlin; fire Election Lima";
-        let mut clicks = vec![LiveAction::Statements(attack.into())];
-
-        let mut failure = None;
-        for _ in 0..20 {
-            let clicks = std::mem::take(&mut clicks);
-            let order = FrameRequest {
-                code: code.clone(),
-                mode: LiveMode::Stage,
-                actions: clicks,
-                elapsed_ms: None,
-                size: (600, 400),
-            };
-            let mut replies = Vec::new();
-            WorkerTask::Play(order).execute(crate::library(), &mut |reply| replies.push(reply)).unwrap();
-            let Some(TaskReply::Played(frame)) = replies.pop() else { panic!("no picture") };
-            failure = frame.status.failure;
-        }
-
-        assert_eq!(failure.is_some(), fails, "{failure:?}");
-    }
-}
-
-#[test]
-fn an_ending_names_each_wrong_suggestion_among_rules_that_differ_harmlessly() {
-    for name in ["raft/your_raft", "paxos/your_paxos"] {
-        // For each rule, collect a harmless change and the wrong suggestions.
-        let Page { scene, bench, .. } = with_rules(name, &[]);
-        let mut harmless = Vec::new();
-        let mut wrong = Vec::new();
-        for (open, rule) in bench.chapter().rules.iter().enumerate() {
-            let bench = Workbench::in_chapter(&scene, Chapter { open, ..bench.chapter().clone() }).unwrap();
-            let exercise = bench.exercise();
-            let text = bench.draft().text();
-            assert!(exercise.folds.iter().all(|(lines, _)| text.contains(lines)), "{}", rule.name);
-            assert_eq!(first_different_run(&exercise.config, exercise, bench.draft(), 1), Ok(None));
-            harmless.push((rule.number, typed(&format!("cx.disk().append(\"notes\", &[0]);\n{}", bench.draft().code))));
-            let suggestions = exercise.hole.suggestions.iter().filter(|suggestion| !suggestion.answer.is_right);
-            wrong.extend(suggestions.map(|suggestion| (open, exercise.answer(&exercise.with_suggestion(suggestion)))));
-        }
-
-        // Make one rule wrong at a time.
-        let named = wrong.into_iter().map(|(index, answer)| {
-            let mut answers = harmless.clone();
-            answers[index].1 = answer.clone();
-            let mut page = with_rules(name, &answers);
-            match page.test(SCENE_SEARCH_RUNS) {
-                TestVerdict::Fails(replay) if replay.rule == index && replay.run.mistake.is_some() => Ok(()),
-                TestVerdict::Fails(replay) => {
-                    Err(format!("{} is named, and not {index}: {}", replay.rule, answer.code))
-                }
-                _ => Err(format!("no failure: {}", answer.code)),
-            }
-        });
-        all_problems(named).unwrap();
+        assert_eq!(bench.answer_to_keep(), Some(answer(VOTE_ONCE)), "{origin:?}");
     }
 }

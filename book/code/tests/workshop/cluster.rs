@@ -1,79 +1,114 @@
-//! The live cluster that runs the reader's file.
+//! The live cluster that runs the file in the Workshop's editor.
+//!
+//! It has two modes. On the stage, time passes by itself. In the puzzle, the reader makes each move. Most tests use the
+//! template `store`, which confirms a write before the other replicas have it.
 
 use kvs_draw::stage::StagePart;
-use kvs_lesson::workbench::live::{FrameRequest, LiveAction, LiveFrame, LiveMode};
+use kvs_lesson::workbench::live::{FrameRequest, LiveAction, LiveFrame, LiveMode, LiveStatus};
 use kvs_lesson::workbench::{Bench, TaskReply, TestVerdict, WorkerTask};
 use kvs_lesson::workshop::Template;
 use kvs_zoo::prelude::NodeId;
 
-use super::{ROOM, ask, template, templates};
+use super::{PICTURE_SIZE, ask_worker, template, templates};
 
-/// Returns the next frame. As in a worker, the cluster lives on between calls.
-fn play(text: &str, mode: LiveMode, clicks: &[LiveAction]) -> LiveFrame {
+const BERLIN: NodeId = NodeId(0);
+const TOKYO: NodeId = NodeId(1);
+
+/// Applies the reader's actions, and returns the next frame. As in a worker, the cluster lives on between calls.
+fn play(text: &str, mode: LiveMode, actions: &[LiveAction]) -> LiveFrame {
     let code = Bench::from_file(text).submission();
-    match ask(WorkerTask::Play(FrameRequest { code, mode, actions: clicks.into(), elapsed_ms: None, size: ROOM })) {
+    let request = FrameRequest { code, mode, actions: actions.into(), elapsed_ms: None, size: PICTURE_SIZE };
+    match ask_worker(WorkerTask::Play(request)) {
         TaskReply::Played(frame) => *frame,
-        other => panic!("{other:?}"),
+        other => panic!("expected a frame: {other:?}"),
     }
 }
 
-#[test]
-fn each_template_has_its_own_address() {
-    for each @ Template { file, .. } in &templates() {
-        assert_eq!(template(&each.address()), *file);
-    }
+/// Starts the stage and cuts a link, so that Tokyo misses the write with which the stage begins.
+fn start_with_cut_link(text: &str) -> LiveStatus {
+    play(text, LiveMode::Stage, &[LiveAction::Stage(StagePart::Link(BERLIN, TOKYO))]).status
+}
+
+/// Types a statement of the schedule language on the stage.
+fn enter(text: &str, statement: &str) -> LiveStatus {
+    play(text, LiveMode::Stage, &[LiveAction::Statements(statement.into())]).status
+}
+
+/// Presses a client's button for `put` or `get` in the puzzle.
+fn press(text: &str, client: &str, operation: &str) -> LiveStatus {
+    let clients = play(text, LiveMode::Puzzle, &[]).status.clients;
+    let controls = clients.iter().find(|controls| controls.name == client).expect(client);
+    let (_, action) = controls.buttons.iter().find(|(label, _)| label.starts_with(operation)).expect(operation);
+    play(text, LiveMode::Puzzle, &[LiveAction::Move(action.clone())]).status
 }
 
 #[test]
-fn each_template_runs() {
+fn each_template_starts_without_a_failure() {
     for Template { file, .. } in &templates() {
-        if let Some(figure) = Bench::from_file(&file.text).draw_task(ROOM) {
-            let reply = ask(figure);
-            assert!(matches!(reply, TaskReply::Viewed(_, Ok(_))), "{}: {reply:?}", file.name());
-        }
         for mode in [LiveMode::Stage, LiveMode::Puzzle] {
-            assert_eq!(play(&file.text, mode, &[]).status.failure, None, "{}", file.name());
+            let status = play(&file.text, mode, &[]).status;
+
+            assert_eq!(status.failure, None, "{} in {mode:?}", file.name());
         }
     }
 }
 
 #[test]
-fn a_cut_link_leads_to_a_stale_read_on_the_stage() {
+fn stage_reports_a_stale_read_behind_a_cut_link() {
     let text = template("store").text;
-    let cut = LiveAction::Stage(StagePart::Link(NodeId(0), NodeId(1)));
-    assert_eq!(play(&text, LiveMode::Stage, &[cut]).status.failure, None);
+    assert_eq!(start_with_cut_link(&text).failure, None);
 
-    // A statement with a mistake leaves the link cut.
-    let status = play(&text, LiveMode::Stage, &[LiveAction::Statements("crash Rome!".into())]).status;
-    assert!(status.caption.contains("Line 1"), "{status:?}");
+    let status = enter(&text, "Bob: get x -> Tokyo");
 
-    let frame =
-        play(&text, LiveMode::Stage, &[LiveAction::Statements("Bob: get x -> Tokyo".into()), LiveAction::Explain]);
-    let failure = frame.status.failure.expect("a stale read");
+    let failure = status.failure.expect("a stale read");
     assert!(failure.contains("Bob"), "{failure}");
-    assert!(matches!(frame.verdict, Some(TestVerdict::Fails(_))), "{:?}", frame.verdict);
 }
 
 #[test]
-fn an_endless_loop_stops_the_stage() {
+fn explain_opens_the_failing_run_in_the_debugger() {
+    let text = template("store").text;
+    start_with_cut_link(&text);
+    let stale_read = LiveAction::Statements("Bob: get x -> Tokyo".into());
+
+    let verdict = play(&text, LiveMode::Stage, &[stale_read, LiveAction::Explain]).verdict;
+
+    assert!(matches!(verdict, Some(TestVerdict::Fails(_))), "{verdict:?}");
+}
+
+#[test]
+fn invalid_statement_is_reported_without_resetting_the_stage() {
+    let text = template("store").text;
+    start_with_cut_link(&text);
+
+    let rejected = enter(&text, "crash Rome!");
+    let after_read = enter(&text, "Bob: get x -> Tokyo");
+
+    assert!(rejected.caption.contains("Line 1"), "{rejected:?}");
+    assert!(after_read.failure.is_some(), "Tokyo should still lack the write: {after_read:?}");
+}
+
+#[test]
+fn endless_loop_stops_the_stage() {
     let text = template("store").text.replace("let response", "while true {} let response");
+
     let status = play(&text, LiveMode::Stage, &[]).status;
+
     assert!(status.failure.is_some(), "{status:?}");
     assert!(!status.is_moving, "{status:?}");
 }
 
 #[test]
-fn the_moves_of_the_network_are_repeated_after_an_edit() {
+fn puzzle_replays_the_readers_moves_after_an_edit() {
     let text = template("store").text;
-    let mut status = play(&text, LiveMode::Puzzle, &[]).status;
-    for (person, button) in [(0, 0), (1, 1)] {
-        status =
-            play(&text, LiveMode::Puzzle, &[LiveAction::Move(status.clients[person].buttons[button].1.clone())]).status;
-    }
-    assert!(status.failure.is_some(), "{status:?}");
+    press(&text, "Alice", "put");
+    let before = press(&text, "Bob", "get");
+    assert!(before.failure.is_some(), "Bob's read should be stale: {before:?}");
 
-    let status = play(&text.replace("Linearizability", "MonotonicReads"), LiveMode::Puzzle, &[]).status;
-    assert!(status.failure.is_none(), "{status:?}");
-    assert!(status.caption.contains("Move 2"), "{status:?}");
-    assert_eq!(status.values.unwrap().0, "Tokyo");
+    let allows_stale_reads = text.replace("Linearizability", "MonotonicReads");
+    let after = play(&allows_stale_reads, LiveMode::Puzzle, &[]).status;
+
+    assert_eq!(after.failure, None);
+    assert!(after.caption.contains("Move 2"), "{after:?}");
+    let (last_server, _) = after.values.unwrap();
+    assert_eq!(last_server, "Tokyo");
 }

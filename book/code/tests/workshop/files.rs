@@ -1,26 +1,27 @@
-//! Saving, sharing and downloading the reader's files.
+//! `SavedFiles` opens and saves the Workshop's files without ever losing a reader's text.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::io::Write;
-use std::process::{Command, Stdio};
 use std::rc::Rc;
 
-use kvs_lesson::workshop::{BrowserStorage, OpenFile, SavedFiles};
+use kvs_lesson::workshop::{BrowserStorage, OpenFile, OpenFileError, SavedFiles};
 
 use super::template;
 
+/// A browser's local storage and clock, which all its tabs share.
 #[derive(Clone, Default)]
 struct Browser {
     items: Rc<RefCell<BTreeMap<String, String>>>,
     is_full: bool,
+    now_ms: Rc<Cell<u64>>,
 }
 
 impl Browser {
+    /// Opens a tab with the latest file.
     fn tab(&self) -> Tab {
         let files = SavedFiles::new(Box::new(self.clone()), crate::library());
         let open = files.latest();
-        Tab { files, open }
+        Tab { files, open, now_ms: Rc::clone(&self.now_ms) }
     }
 }
 
@@ -46,83 +47,95 @@ impl BrowserStorage for Browser {
 struct Tab {
     files: SavedFiles,
     open: OpenFile,
+    now_ms: Rc<Cell<u64>>,
 }
 
 impl Tab {
     /// Saves a new text of the open file. Returns the warning that the reader gets.
-    fn write(&mut self, text: &str, now_ms: u64) -> Option<&'static str> {
+    fn write(&mut self, text: &str) -> Option<&'static str> {
+        self.now_ms.set(self.now_ms.get() + 1);
         let edited = self.open.file.clone().with_text(text.into());
-        self.files.save(&mut self.open, edited, now_ms)
+        self.files.save(&mut self.open, edited, self.now_ms.get())
     }
 
+    /// Returns the texts of all files, newest first.
     fn texts(&self) -> Vec<String> {
         self.files.files().into_iter().map(|saved| saved.file.text).collect()
     }
 }
 
-#[test]
-fn no_tab_link_or_template_replaces_a_text() {
+/// Returns two tabs that have the same saved file open.
+fn two_tabs() -> [Tab; 2] {
     let browser = Browser::default();
     let mut first = browser.tab();
-    first.write("a", 1);
-    let mut second = browser.tab();
-
-    assert_eq!(first.write("first", 2), None);
-    let warning = second.write("second", 3).expect("a warning");
-    assert!(warning.contains("Another tab"), "{warning}");
-
-    for (address, text, now_ms) in [(&*first.open.file.address(), "link", 4), ("store", "template", 5)] {
-        first.open = first.files.open(address).unwrap();
-        first.write(text, now_ms);
-    }
-    assert_eq!(second.texts(), ["template", "link", "second", "first"]);
-
-    second.files.delete(&mut second.open);
-    assert_eq!(first.texts(), ["template", "link", "first"]);
+    first.write("original");
+    [first, browser.tab()]
 }
 
 #[test]
-fn with_a_full_storage_the_tab_keeps_the_text() {
+fn conflicting_edit_in_another_tab_is_saved_as_a_new_file() {
+    let [mut first, mut second] = two_tabs();
+    assert_eq!(first.write("first"), None);
+
+    let warning = second.write("second").expect("a warning");
+
+    assert!(warning.contains("Another tab"), "{warning}");
+    assert_eq!(second.texts(), ["second", "first"]);
+}
+
+#[test]
+fn edit_of_a_link_or_template_is_saved_as_a_new_file() {
+    let [mut tab, other_tab] = two_tabs();
+    let link = tab.open.file.address();
+
+    tab.open = tab.files.open(&link).unwrap();
+    tab.write("edited link");
+    tab.open = tab.files.open("store").unwrap();
+    tab.write("edited template");
+
+    assert_eq!(other_tab.texts(), ["edited template", "edited link", "original"]);
+}
+
+#[test]
+fn deleting_a_conflicting_copy_keeps_the_file_of_the_other_tab() {
+    let [mut first, mut second] = two_tabs();
+    first.write("first");
+    second.write("second");
+
+    second.files.delete(&mut second.open);
+
+    assert_eq!(first.texts(), ["first"]);
+}
+
+#[test]
+fn tab_keeps_its_text_when_the_storage_is_full() {
     let browser = Browser::default();
-    browser.tab().write("stored", 1);
+    browser.tab().write("stored");
     let mut tab = Browser { is_full: true, ..browser }.tab();
 
-    tab.write("new", 2);
-    let warning = tab.write("newer", 3).expect("a warning");
+    tab.write("new");
+    let warning = tab.write("newer").expect("a warning");
 
     assert!(warning.contains("can't save"), "{warning}");
     assert_eq!(tab.texts(), ["newer", "stored"]);
 }
 
 #[test]
-fn a_link_brings_its_lab() {
-    let shelf = Browser::default().tab().files;
+fn link_to_a_lab_opens_the_same_file() {
+    let files = Browser::default().tab().files;
     let file = template("raft-lab");
 
-    assert_eq!(shelf.open(&file.address()).unwrap().file, file);
+    assert_eq!(files.open(&file.address()).unwrap().file, file);
 }
 
 #[test]
-fn a_truncated_huge_or_unknown_link_is_refused() {
-    let shelf = Browser::default().tab().files;
+fn invalid_address_is_refused_with_its_reason() {
+    let files = Browser::default().tab().files;
     let truncated = &template("raft-lab").address()[..99];
-    let huge = template("raft-lab").with_text("\r".repeat(9_000)).address();
+    let too_many_lines = template("raft-lab").with_text("\r".repeat(9_000)).address();
 
-    for address in [truncated, &huge, "file/7", "elephant"] {
-        assert!(shelf.open(address).is_err(), "{address}");
-    }
-}
-
-#[test]
-fn tar_unpacks_the_crate() {
-    let file = template("store").with_name("../Ünder 9.rs");
-
-    let mut tar = Command::new("tar");
-    tar.args(["xOf", "-", "my_____nder_9/src/lib.rs"]).stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut tar = tar.spawn().unwrap();
-    tar.stdin.take().unwrap().write_all(&file.to_crate().1).unwrap();
-    let unpacked = String::from_utf8(tar.wait_with_output().unwrap().stdout).unwrap();
-
-    let added = unpacked.strip_prefix(&file.text).expect(&unpacked);
-    assert!(added.contains("hunt(&server()).check_all()"), "{added}");
+    assert_eq!(files.open(truncated).err(), Some(OpenFileError::DamagedLink));
+    assert_eq!(files.open(&too_many_lines).err(), Some(OpenFileError::TooLong));
+    assert_eq!(files.open("file/7").err(), Some(OpenFileError::NotFound));
+    assert_eq!(files.open("elephant").err(), Some(OpenFileError::UnknownTemplate));
 }
