@@ -4,10 +4,12 @@ use std::fs;
 
 use tempfile::{TempDir, tempdir};
 
-use crate::servers::{Result, Server, assert_s1_refuses, free_addresses, read_tree, used_folder, wait_for_bootstrap};
+use crate::program::assert_contains;
+use crate::servers::{Result, Server, free_addresses, read_tree, refusal_of_s1, used_folder, wait_for_bootstrap};
 
 /// A Raft cluster whose three nodes are started by hand, each with a data folder of its own.
 struct Machines {
+    /// The addresses of S1, S2 and S3.
     addresses: [String; 3],
     root: TempDir,
 }
@@ -42,16 +44,15 @@ fn a_member_without_its_files_is_refused_by_any_other_member() -> Result<()> {
 
     drop((first, second));
 
-    assert_s1_refuses(
-        "raft",
-        &machines.peers(),
-        empty.path(),
-        "has already joined the cluster",
-    )
+    let refusal = refusal_of_s1("raft", &machines.peers(), empty.path())?;
+
+    assert_contains(&refusal.message, "has already joined the cluster");
+    assert!(refusal.changed_files.is_empty(), "{refusal:?}");
+    Ok(())
 }
 
 #[test]
-fn a_majority_without_its_files_waits_and_is_refused_by_the_last_member() -> Result<()> {
+fn a_majority_without_its_files_is_refused_once_the_last_member_is_back() -> Result<()> {
     let machines = Machines::new()?;
     drop(machines.start_all()?);
     let empty = tempdir()?;
@@ -66,14 +67,14 @@ fn a_majority_without_its_files_waits_and_is_refused_by_the_last_member() -> Res
 
     for server in waiting {
         let message = server.refusal()?;
-        assert!(message.contains("has already joined the cluster"), "{message}");
-        assert!(message.contains("is new and has no data"), "{message}");
+        assert_contains(&message, "has already joined the cluster");
+        assert_contains(&message, "is new and has no data");
     }
     Ok(())
 }
 
 #[test]
-fn a_first_start_that_was_interrupted_continues() -> Result<()> {
+fn a_node_that_crashed_during_the_bootstrap_can_still_join() -> Result<()> {
     let machines = Machines::new()?;
     let mut first = machines.start("S1")?;
     first.wait_for_line("has no cluster yet")?;
@@ -115,7 +116,8 @@ fn a_node_does_not_connect_to_peers_that_expect_it_elsewhere() -> Result<()> {
     let [elsewhere] = free_addresses()?;
 
     drop(first);
-    machines.addresses[0] = elsewhere;
+    let [address_of_s1, ..] = &mut machines.addresses;
+    *address_of_s1 = elsewhere;
 
     machines
         .start("S1")?

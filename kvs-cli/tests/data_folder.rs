@@ -1,17 +1,21 @@
-//! An operator mixes up folders or options. Each slip gets an error, or does no harm.
+//! `kvs serve` checks that its data folder fits the store, the options and the node. A data folder has a subfolder for
+//! each node, in which `node.json` identifies that node.
 
 use std::fs;
 
 use tempfile::tempdir;
 
-use crate::servers::{Result, assert_s1_refuses, insist, launch, read_tree, start_cluster, used_folder};
+use crate::program::assert_contains;
+use crate::servers::{
+    Result, Server, ask_until_answered, free_addresses, launch, read_tree, refusal_of_s1, start_cluster, used_folder,
+};
 
 /// Addresses at which no process listens.
 const ABSENT_PEERS: &str = "S1=127.0.0.1:1,S2=127.0.0.1:2,S3=127.0.0.1:3";
 
 #[test]
 fn a_cluster_refuses_another_store_or_incompatible_options() -> Result<()> {
-    for (first, second, expected) in [
+    for (old_store, new_store, expected) in [
         ("raft replicas=1", "raft", "replicas=1, not replicas=3"),
         ("raft", "raft replicas=1", "replicas=3, not replicas=1"),
         ("raft", "raft replicas=5", "replicas=3, not replicas=5"),
@@ -33,23 +37,23 @@ fn a_cluster_refuses_another_store_or_incompatible_options() -> Result<()> {
             "journal=on, not journal=off",
         ),
     ] {
-        let data = used_folder(first)?;
+        let data = used_folder(old_store)?;
         let before = read_tree(data.path())?;
 
-        let (cluster, _) = start_cluster(second, data.path())?;
+        let (cluster, _) = start_cluster(new_store, data.path())?;
         let message = cluster.refusal()?;
 
-        assert!(message.contains(expected), "{second}: {message}");
-        assert_eq!(read_tree(data.path())?, before, "{second}");
+        assert!(message.contains(expected), "{new_store}: {message}");
+        assert_eq!(read_tree(data.path())?, before, "{new_store}");
     }
     Ok(())
 }
 
 #[test]
-fn timeouts_tuning_and_addresses_can_change() -> Result<()> {
+fn a_cluster_keeps_its_data_when_compatible_options_change() -> Result<()> {
     let data = tempdir()?;
     let cluster = launch("raft", data.path())?;
-    assert_eq!(insist(&cluster.addresses().join(","), "put x 1"), "ok\n");
+    assert_eq!(ask_until_answered(&cluster.addresses().join(","), "put x 1"), "ok\n");
     drop(cluster);
 
     let cluster = launch(
@@ -57,7 +61,7 @@ fn timeouts_tuning_and_addresses_can_change() -> Result<()> {
         data.path(),
     )?;
 
-    assert_eq!(insist(&cluster.addresses().join(","), "get x"), "1\n");
+    assert_eq!(ask_until_answered(&cluster.addresses().join(","), "get x"), "1\n");
     Ok(())
 }
 
@@ -65,7 +69,11 @@ fn timeouts_tuning_and_addresses_can_change() -> Result<()> {
 fn a_node_refuses_another_number_of_replicas() -> Result<()> {
     let data = used_folder("raft replicas=1")?;
 
-    assert_s1_refuses("raft", ABSENT_PEERS, data.path(), "replicas=1, not replicas=3")
+    let refusal = refusal_of_s1("raft", ABSENT_PEERS, data.path())?;
+
+    assert_contains(&refusal.message, "replicas=1, not replicas=3");
+    assert!(refusal.changed_files.is_empty(), "{refusal:?}");
+    Ok(())
 }
 
 #[test]
@@ -75,7 +83,11 @@ fn a_node_refuses_the_folder_of_another_node() -> Result<()> {
     fs::remove_dir_all(data.path().join("S1"))?;
     fs::rename(data.path().join("S2"), data.path().join("S1"))?;
 
-    assert_s1_refuses("raft", ABSENT_PEERS, data.path(), "the files of S2, not of S1")
+    let refusal = refusal_of_s1("raft", ABSENT_PEERS, data.path())?;
+
+    assert_contains(&refusal.message, "the files of S2, not of S1");
+    assert!(refusal.changed_files.is_empty(), "{refusal:?}");
+    Ok(())
 }
 
 #[test]
@@ -86,7 +98,11 @@ fn a_node_refuses_a_folder_from_another_cluster_of_the_same_shape() -> Result<()
     fs::remove_dir_all(data.path().join("S1"))?;
     fs::rename(other.path().join("S1"), data.path().join("S1"))?;
 
-    assert_s1_refuses("raft", ABSENT_PEERS, data.path(), "are from different clusters")
+    let refusal = refusal_of_s1("raft", ABSENT_PEERS, data.path())?;
+
+    assert_contains(&refusal.message, "are from different clusters");
+    assert!(refusal.changed_files.is_empty(), "{refusal:?}");
+    Ok(())
 }
 
 #[test]
@@ -99,38 +115,43 @@ fn a_node_that_has_only_its_id_left_refuses_to_start() -> Result<()> {
         }
     }
 
-    assert_s1_refuses("raft", ABSENT_PEERS, data.path(), "the files of S1 are missing")
+    let refusal = refusal_of_s1("raft", ABSENT_PEERS, data.path())?;
+
+    assert_contains(&refusal.message, "the files of S1 are missing");
+    assert!(refusal.changed_files.is_empty(), "{refusal:?}");
+    Ok(())
 }
 
 #[test]
-fn the_folder_of_a_node_is_all_that_it_needs() -> Result<()> {
+fn a_node_keeps_its_data_when_its_subfolder_moves_to_a_new_data_folder() -> Result<()> {
     let old = tempdir()?;
     let new = tempdir()?;
     let cluster = launch("local journal=on", old.path())?;
-    assert_eq!(insist(&cluster.addresses()[0], "put x 1"), "ok\n");
+    assert_eq!(ask_until_answered(&cluster.addresses()[0], "put x 1"), "ok\n");
     drop(cluster);
 
     fs::rename(old.path().join("S1"), new.path().join("S1"))?;
     let cluster = launch("local journal=on", new.path())?;
 
-    assert_eq!(insist(&cluster.addresses()[0], "get x"), "1\n");
+    assert_eq!(ask_until_answered(&cluster.addresses()[0], "get x"), "1\n");
     Ok(())
 }
 
 #[test]
 fn no_cluster_is_created_beside_the_nodes_of_another_store() -> Result<()> {
     let data = used_folder("raft")?;
+    // This file marks the folder as used.
     fs::remove_file(data.path().join("has-cluster"))?;
 
     let (cluster, _) = start_cluster("paxos", data.path())?;
 
     let message = cluster.refusal()?;
-    assert!(message.contains("the store raft, not paxos"), "{message}");
+    assert_contains(&message, "the store raft, not paxos");
     Ok(())
 }
 
 #[test]
-fn a_damaged_record_stops_only_its_own_node() -> Result<()> {
+fn a_damaged_node_json_stops_only_its_own_node() -> Result<()> {
     let data = used_folder("raft")?;
     fs::write(data.path().join("S1/node.json"), "{")?;
 
@@ -141,27 +162,53 @@ fn a_damaged_record_stops_only_its_own_node() -> Result<()> {
 }
 
 #[test]
-fn files_of_the_system_are_not_data() -> Result<()> {
+fn a_new_node_ignores_files_that_the_operating_system_has_created() -> Result<()> {
     let data = tempdir()?;
     fs::create_dir_all(data.path().join("S1/lost+found"))?;
     fs::write(data.path().join("S1/.DS_Store"), "icons")?;
 
     let cluster = launch("local journal=on", data.path())?;
 
-    assert_eq!(insist(&cluster.addresses()[0], "put x 1"), "ok\n");
+    assert_eq!(ask_until_answered(&cluster.addresses()[0], "put x 1"), "ok\n");
     Ok(())
 }
 
 #[test]
-fn the_folder_of_a_node_is_no_data_folder() -> Result<()> {
+fn a_node_refuses_its_own_subfolder_as_the_data_folder() -> Result<()> {
     let data = used_folder("raft")?;
 
-    assert_s1_refuses("raft", ABSENT_PEERS, &data.path().join("S1"), "the folder above it")
+    let refusal = refusal_of_s1("raft", ABSENT_PEERS, &data.path().join("S1"))?;
+
+    assert_contains(&refusal.message, "the folder above it");
+    assert!(refusal.changed_files.is_empty(), "{refusal:?}");
+    Ok(())
 }
 
 #[test]
-fn existing_starts_no_new_cluster() -> Result<()> {
+fn the_existing_flag_refuses_an_empty_folder() -> Result<()> {
     let empty = tempdir()?;
 
-    assert_s1_refuses("local --existing", "S1=127.0.0.1:1", empty.path(), "has no cluster.")
+    let refusal = refusal_of_s1("local --existing", "S1=127.0.0.1:1", empty.path())?;
+
+    assert_contains(&refusal.message, "has no cluster.");
+    assert!(refusal.changed_files.is_empty(), "{refusal:?}");
+    Ok(())
+}
+
+#[test]
+fn a_node_refuses_a_folder_that_another_process_is_using() -> Result<()> {
+    let data = tempdir()?;
+    let [address] = free_addresses()?;
+    let mut owner = Server::start("local", "S1", &format!("S1={address}"), data.path())?;
+    owner.wait_for_line("accepts connections")?;
+
+    let message = Server::start("local", "S1", "S1=127.0.0.1:1", data.path())?.refusal()?;
+
+    assert_contains(
+        &message,
+        "another process is using this directory: stop it, or choose another",
+    );
+    let mentions_of_folder = message.matches(data.path().to_str().unwrap()).count();
+    assert_eq!(mentions_of_folder, 1, "{message}");
+    Ok(())
 }

@@ -1,6 +1,7 @@
-//! `kvs draw` turns a schedule into a picture.
+//! `kvs draw` turns a schedule into a picture. The stage shows the cluster at one moment, and a figure, such as the
+//! time diagram, shows the whole run.
 
-use crate::program::{CommandExt, Printed, assert_contains, assert_lacks, kvs};
+use crate::program::{CommandExt, ERROR, FAILURE, Printed, SUCCESS, assert_contains, assert_lacks, folder_with, kvs};
 
 /// In a picture, R1 is called Berlin and R3 is called Lima. The line `fix` begins the second part.
 const STORY: &str = r#"figure time
@@ -16,12 +17,16 @@ C1: put x=fixed -> R1  expect ok
 "#;
 
 fn draw(options: &str, schedule: &str) -> String {
-    kvs(&format!("draw - {options}")).input(schedule).exits_with(0).stdout
+    kvs(&format!("draw - {options}"))
+        .input(schedule)
+        .exits_with(SUCCESS)
+        .stdout
 }
 
 #[test]
 fn stage_at_the_end_shows_only_the_visible_servers_and_the_last_note() {
     let stage = draw("--show stage --at end", STORY);
+
     assert_contains(&stage, ">Berlin<");
     assert_contains(&stage, ">late<");
     assert_lacks(&stage, ">Lima<");
@@ -31,26 +36,32 @@ fn stage_at_the_end_shows_only_the_visible_servers_and_the_last_note() {
 
 #[test]
 fn default_picture_is_the_figure_of_the_schedule() {
-    let figure = draw("--width 375", STORY);
-    assert_contains(&figure, "viewBox=\"0 0 375 ");
+    let figure = draw("", STORY);
+
     assert_contains(&figure, "data-figure=\"time\"");
     assert_lacks(&figure, "class=\"cluster");
 }
 
 #[test]
+fn picture_has_the_requested_width() {
+    assert_contains(&draw("--width 375", STORY), "viewBox=\"0 0 375 ");
+}
+
+#[test]
 fn stage_and_figure_can_be_combined() {
     let both = draw("--show stage,time", STORY);
+
     assert_contains(&both, "class=\"cluster");
     assert_contains(&both, "data-figure=\"time\"");
 }
 
 #[test]
-fn moment_can_be_chosen() {
+fn stage_at_an_earlier_moment_omits_later_notes() {
     assert_lacks(&draw("--show stage --at 500ms", STORY), ">late<");
 }
 
 #[test]
-fn part_can_be_chosen() {
+fn second_part_is_drawn_only_on_request() {
     assert_contains(&draw("--part 2", STORY), "x=fixed");
     assert_lacks(&draw("", STORY), "x=fixed");
 }
@@ -58,6 +69,7 @@ fn part_can_be_chosen() {
 #[test]
 fn stage_is_drawn_step_by_step() {
     let steps = draw("--show stage --steps", STORY);
+
     let places = [">First step.<", ">early<", ">Second step.<", ">late<"].map(|text| steps.find(text).expect(text));
     assert!(places.is_sorted(), "out of order: {places:?}");
 }
@@ -70,26 +82,42 @@ fn only_the_stage_has_steps_by_default() {
 }
 
 #[test]
-fn wrong_schedule_gives_no_picture() {
-    let Printed { stdout, stderr } = kvs("draw -").input("get x expect 1").exits_with(1);
+fn failed_expectation_gives_no_picture() {
+    let Printed { stdout, stderr } = kvs("draw -").input("get x expect 1").exits_with(FAILURE);
 
     assert_eq!(stdout, "");
-    assert!(stderr.contains("line 1: expected 1, found none"), "{stderr}");
+    assert_contains(&stderr, "line 1: expected 1, found none");
 }
 
 #[test]
 fn missing_part_is_refused() {
-    kvs("draw - --part 2").input("run 1s").exits_with(2);
+    let errors = kvs("draw - --part 2").input("run 1s").exits_with(ERROR).stderr;
+
+    assert_contains(&errors, "there is no part 2");
 }
 
 #[test]
 fn control_characters_are_drawn_as_escapes() {
-    for (code_point, character) in [("1", '\u{1}'), ("1b", '\u{1b}'), ("ffff", '\u{ffff}')] {
-        let schedule = format!("zoo gossip replicas=2\nput k=\"a\\u{{{code_point}}}b\"\nrun 200ms\n");
+    for character in ['\u{1}', '\u{1b}', '\u{ffff}'] {
+        let escaped = format!("a{}b", character.escape_unicode());
+        let schedule = format!(
+            r#"zoo gossip replicas=2
+               put k="{escaped}"
+               run 200ms"#
+        );
 
         let svg = draw("--show stage,time", &schedule);
 
-        assert!(!svg.contains(character), "{svg}");
-        assert!(svg.contains(&format!("a\\u{{{code_point}}}b")), "{svg}");
+        assert!(!svg.contains(character), "{character:?} in {svg}");
+        assert_contains(&svg, &escaped);
     }
+}
+
+#[test]
+fn scene_of_the_book_is_drawn_outside_the_repository() {
+    let folder = folder_with(&[("a.kvs", include_str!("../../book/src/scenes/raft/two_votes.kvs"))]);
+
+    let svg = kvs("draw a.kvs").current_dir(&folder).exits_with(SUCCESS).stdout;
+
+    assert_contains(&svg, "<svg");
 }

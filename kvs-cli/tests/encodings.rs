@@ -1,89 +1,134 @@
 //! The encoding of a text and the ends of its lines never change what `kvs` makes of it.
 
 use std::fs::{self, File};
-use std::process::Command;
 
-use crate::KVS;
+use serde_json::Value;
 
-/// Returns a text in each form that an editor may save.
-fn forms(text: &str) -> Vec<Vec<u8>> {
-    let texts = [text.to_owned(), text.replace('\n', "\r\n")];
-    let marked = texts.into_iter().flat_map(|text| [format!("\u{feff}{text}"), text]);
-    let encoded = marked.flat_map(|text| {
-        let wide = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
-        [
-            wide(u16::to_le_bytes),
-            wide(u16::to_be_bytes),
-            text.clone().into_bytes(),
-        ]
-    });
-    encoded.collect()
-}
+use crate::program::{CommandExt, ERROR, FAILURE, SUCCESS, assert_contains, kvs};
 
-/// Runs `kvs` with these bytes in the file `input`, and on standard input. Returns its exit code and all its output.
-fn kvs(words: &str, input: &[u8]) -> (Option<i32>, String) {
-    let folder = tempfile::tempdir().expect("a folder");
-    let path = folder.path().join("input");
-    fs::write(&path, input).expect("there is room");
-    let mut command = Command::new(KVS);
-    command
-        .args(words.split(' '))
-        .current_dir(&folder)
-        .stdin(File::open(path).expect("it was written"));
-    let output = command.output().expect("kvs runs");
-    (
-        output.status.code(),
-        String::from_utf8([output.stdout, output.stderr].concat()).expect("it prints UTF-8"),
-    )
-}
+const SCHEDULE: &str = r#"# Grüße
+zoo local
+put k="é🦀" expect ok
+get k expect "é🦀"
+"#;
 
-#[test]
-fn every_text_is_read_in_every_form() {
-    let schedule = "# Grüße\nzoo local\nput k=\"é🦀\" expect ok\nget k expect \"é🦀\"\n";
-    let history = "{:process 0 :type :invoke :f :write :value \"é🦀\"}\n\
-                   {:process 0 :type :ok :f :write :value \"é🦀\"}\n\
-                   {:process 1 :type :invoke :f :read :value nil}\n{:process 1 :type :ok :f :read :value nil}\n";
-    let log = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t1\n";
-    let mut config: serde_json::Value = serde_json::from_str(include_str!("../stress.json")).expect("it is JSON");
-    config["test_duration_seconds"] = 1.into();
-    let init = r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
-
-    for (words, text, code, piece) in [
-        ("run input", schedule, 0, "é🦀"),
-        ("run -", schedule, 0, "all expectations hold"),
-        ("check input", history, 1, "é🦀"),
-        ("check -", log, 0, "linearizable"),
-        ("stress input", &format!("{config:#}\n"), 0, "linearizable"),
-        (
-            "get x --server 127.0.0.1:1 --secret input",
-            &format!("{}\n", "5a".repeat(32)),
-            2,
-            "no server replied",
-        ),
-        ("serve local --maelstrom lin-kv", &format!("{init}\n"), 0, "init_ok"),
-    ] {
-        let plain = kvs(words, text.as_bytes());
-        assert_eq!(plain.0, Some(code), "kvs {words}: {plain:?}");
-        assert!(plain.1.contains(piece), "kvs {words}: {plain:?}");
-        for form in forms(text) {
-            assert_eq!(kvs(words, &form), plain, "kvs {words}: {form:?}");
+/// Returns a text in UTF-8 and both kinds of UTF-16, with both line endings, and with and without a byte order mark.
+fn encodings(text: &str) -> Vec<Vec<u8>> {
+    let mut encodings = Vec::new();
+    for line_ending in ["\n", "\r\n"] {
+        for byte_order_mark in ["", "\u{feff}"] {
+            let text = format!("{byte_order_mark}{text}").replace('\n', line_ending);
+            encodings.push(text.encode_utf16().flat_map(u16::to_le_bytes).collect());
+            encodings.push(text.encode_utf16().flat_map(u16::to_be_bytes).collect());
+            encodings.push(text.into_bytes());
         }
     }
+    encodings
+}
+
+/// Runs `kvs` with these bytes both in the file `input` and on standard input, and returns all its output.
+#[track_caller]
+fn output_for(words: &str, input: &[u8], exit_code: i32) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("input");
+    fs::write(&path, input).unwrap();
+    let file = File::open(path).unwrap();
+    kvs(words).current_dir(&folder).stdin(file).exits_with(exit_code).text()
+}
+
+/// Returns the output for a text. Panics unless it is the same in every encoding.
+#[track_caller]
+fn output_in_every_encoding(words: &str, text: &str, exit_code: i32) -> String {
+    let output = output_for(words, text.as_bytes(), exit_code);
+    for bytes in encodings(text) {
+        assert_eq!(output_for(words, &bytes, exit_code), output, "{}", bytes.escape_ascii());
+    }
+    output
 }
 
 #[test]
-fn other_encodings_are_refused_with_the_fix() {
-    let utf32 = b"\xff\xfe\0\0z\0\0\0";
-    let half_a_unit = b"\xff\xfez\0o";
-    let half_a_pair = b"\xff\xfez\0\x3e\xd8";
+fn schedule_file_is_read_in_every_encoding() {
+    let output = output_in_every_encoding("run input", SCHEDULE, SUCCESS);
 
-    for input in [&utf32[..], half_a_unit, half_a_pair] {
+    assert_contains(&output, "é🦀");
+}
+
+#[test]
+fn schedule_on_standard_input_is_read_in_every_encoding() {
+    let output = output_in_every_encoding("run -", SCHEDULE, SUCCESS);
+
+    assert_contains(&output, "all expectations hold");
+}
+
+#[test]
+fn history_file_is_read_in_every_encoding() {
+    let stale_read = r#"{:process 0 :type :invoke :f :write :value "é🦀"}
+{:process 0 :type :ok :f :write :value "é🦀"}
+{:process 1 :type :invoke :f :read :value nil}
+{:process 1 :type :ok :f :read :value nil}
+"#;
+
+    let output = output_in_every_encoding("check input", stale_read, FAILURE);
+
+    assert_contains(&output, "é🦀");
+}
+
+#[test]
+fn jepsen_log_on_standard_input_is_read_in_every_encoding() {
+    let log = "\
+0\t:invoke\t:write\t1
+0\t:ok\t:write\t1
+1\t:invoke\t:read\tnil
+1\t:ok\t:read\t1
+";
+
+    let output = output_in_every_encoding("check -", log, SUCCESS);
+
+    assert_contains(&output, "linearizable");
+}
+
+#[test]
+fn stress_configuration_is_read_in_every_encoding() {
+    let mut config: Value = serde_json::from_str(include_str!("../stress.json")).unwrap();
+    config["test_duration_seconds"] = 1.into();
+
+    let output = output_in_every_encoding("stress input", &format!("{config:#}\n"), SUCCESS);
+
+    assert_contains(&output, "linearizable");
+}
+
+#[test]
+fn secret_is_read_in_every_encoding() {
+    let secret = "5a".repeat(32) + "\n";
+
+    let output = output_in_every_encoding("get x --server 127.0.0.1:1 --secret input", &secret, ERROR);
+
+    // The client has accepted the secret, and tried to connect.
+    assert_contains(&output, "no server replied");
+}
+
+#[test]
+fn maelstrom_message_is_read_in_every_encoding() {
+    let init = r#"{"src":"c0","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}"#;
+
+    let output = output_in_every_encoding("serve local --maelstrom lin-kv", &format!("{init}\n"), SUCCESS);
+
+    assert_contains(&output, "init_ok");
+}
+
+#[test]
+fn invalid_encoding_is_refused_with_the_names_of_the_valid_ones() {
+    let utf32 = b"\xff\xfe\0\0z\0\0\0";
+    let half_a_code_unit = b"\xff\xfez\0o";
+    let half_a_surrogate_pair = b"\xff\xfez\0\x3e\xd8";
+
+    for input in [&utf32[..], half_a_code_unit, half_a_surrogate_pair] {
         for words in ["run input", "check input", "stress input", "get x --secret input"] {
-            let (code, said) = kvs(words, input);
-            assert_eq!(code, Some(2), "{words}: {said}");
+            let output = output_for(words, input, ERROR);
+
             assert!(
-                said.contains("input: this is not text in UTF-8 or UTF-16"),
-                "{words}: {said}"
+                output.contains("input: this is not text in UTF-8 or UTF-16"),
+                "{words} with {input:?}: {output}"
             );
         }
     }

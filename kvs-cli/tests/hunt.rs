@@ -1,12 +1,13 @@
-//! `kvs hunt` finds counterexamples, and the schedule that it prints is the run of its story.
+//! `kvs hunt` searches for a counterexample. It prints one as a story in comments, followed by a replayable schedule.
 
-use crate::program::{CommandExt, Printed, kvs, save};
+use crate::program::{CommandExt, FAILURE, Printed, SUCCESS, assert_contains, kvs, save};
 
 /// A store that executes a duplicated request twice.
-const MUTANT: &str = "local dedupe=off duplication=25% journal=off";
+const BUGGY_STORE: &str = "local dedupe=off duplication=25% journal=off";
+/// A store in which a second copy of a handoff brings a deleted key back.
 const HANDOFF: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stores/handoff.rs");
 
-/// Returns the requests that the comments tell of, such as `C1: get k1`.
+/// Returns the requests of the story. "C1 sends `get k1` to S1." becomes `C1: get k1`.
 fn requests_in_story(printed: &str) -> Vec<String> {
     let mut requests = Vec::new();
     let story = printed
@@ -30,14 +31,27 @@ fn requests_in_schedule(printed: &str) -> Vec<&str> {
     calls.map(|line| line.split(" -> ").next().unwrap()).collect()
 }
 
-#[track_caller]
-fn assert_is_one_run(printed: &str) {
-    assert_eq!(requests_in_schedule(printed), requests_in_story(printed), "{printed}");
+fn replay(counterexample: &str) -> String {
+    let schedule = save(counterexample);
+    kvs("run --quiet").arg(&schedule).printed().stdout
+}
 
-    let schedule = save(printed);
-    let replayed = kvs("run --quiet").arg(&schedule).printed().stdout;
-    assert!(printed.ends_with(" broken\n"), "{printed}");
-    assert!(replayed.contains("all expectations hold"), "{printed}{replayed}");
+#[track_caller]
+fn assert_replay_breaks_the_guarantee(counterexample: &str) {
+    // The last line expects the violation.
+    assert!(counterexample.ends_with(" broken\n"), "{counterexample}");
+    let report = replay(counterexample);
+    assert!(report.contains("all expectations hold"), "{counterexample}{report}");
+}
+
+/// Saves a schedule with a read between two writes.
+fn two_writes_in(store: &str) -> tempfile::TempPath {
+    save(&format!(
+        "zoo {store} clients=2
+         C1: put k=1
+         C2: get k
+         C1: put k=2"
+    ))
 }
 
 #[test]
@@ -45,104 +59,122 @@ fn schedule_of_a_late_handoff_has_only_three_requests() {
     let printed = kvs("hunt").arg(HANDOFF).printed().stdout;
 
     assert_eq!(requests_in_schedule(&printed).len(), 3, "{printed}");
-    assert_is_one_run(&printed);
+    assert_eq!(requests_in_schedule(&printed), requests_in_story(&printed), "{printed}");
+    assert_replay_breaks_the_guarantee(&printed);
 }
 
 #[test]
-fn schedule_is_the_run_of_the_story() {
+fn schedule_reproduces_the_violation_with_the_requests_of_the_story() {
     for arguments in [
         ["local", "dedupe=off"],
         ["gossip", "--guarantee=linearizable"],
         ["raft", "keep-vote=off"],
         ["abd", "ask-majority=off"],
     ] {
-        assert_is_one_run(&kvs("hunt").args(arguments).printed().stdout);
+        let printed = kvs("hunt").args(arguments).printed().stdout;
+
+        assert_eq!(requests_in_schedule(&printed), requests_in_story(&printed), "{printed}");
+        assert_replay_breaks_the_guarantee(&printed);
     }
 }
 
 #[test]
-fn timed_story_has_the_redirect_the_idle_step_and_their_true_times() {
+fn story_of_a_timing_bug_includes_steps_that_change_no_state() {
+    // This store takes writes only after 100 ms, and its bug is in the handler of `Ask`, which changes no state.
+    // The seed fixes the run whose steps are expected below.
     let store = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stores/late_opening.rs");
 
     let printed = kvs("hunt --faults=none --seed=50").arg(store).printed().stdout;
 
-    for expected in [
-        "S2 redirects C2 to S1.",
-        "147 ms  S1 now has `written at: 147.42 ms`",
-        "S1 gets `Ask(#2)` from S2",
-    ] {
-        assert!(printed.contains(expected), "{expected} is missing in:\n{printed}");
-    }
+    assert_contains(&printed, "S2 redirects C2 to S1.");
+    assert_contains(&printed, "147 ms  S1 now has `written at: 147.42 ms`");
+    assert_contains(&printed, "S1 gets `Ask(#2)` from S2");
 }
 
 #[test]
 fn any_number_of_threads_gives_the_same_finding() {
-    let found = kvs(&format!("hunt --threads 1 {MUTANT}")).exits_with(1).stdout;
-    let found_in_parallel = kvs(&format!("hunt --threads 4 {MUTANT}")).printed().stdout;
+    let found = kvs(&format!("hunt --threads 1 {BUGGY_STORE}"))
+        .exits_with(FAILURE)
+        .stdout;
+    let found_in_parallel = kvs(&format!("hunt --threads 4 {BUGGY_STORE}")).printed().stdout;
+
     assert_eq!(found, found_in_parallel);
 }
 
 #[test]
 fn finding_replays_with_the_same_headline() {
-    let found = kvs(&format!("hunt --threads 1 {MUTANT}")).exits_with(1).stdout;
+    let found = kvs(&format!("hunt --threads 1 {BUGGY_STORE}"))
+        .exits_with(FAILURE)
+        .stdout;
 
-    let schedule = save(&found);
-    let replayed = kvs("run --quiet").arg(&schedule).printed().stdout;
+    let replayed = replay(&found);
+
     let headline = found.lines().next().expect("a headline").trim_start_matches("# ");
     assert!(replayed.contains(headline), "{found}{replayed}");
 }
 
 #[test]
-fn schedule_explains_and_expects_the_broken_claim() {
-    let found = kvs(&format!("hunt --claims-only --runs 500 {MUTANT}")).printed().stdout;
+fn counterexample_names_the_broken_guarantee_in_both_story_and_schedule() {
+    let found = kvs(&format!("hunt --claims-only --runs 500 {BUGGY_STORE}"))
+        .printed()
+        .stdout;
 
-    assert!(found.contains("\n# This "), "{found}");
-    assert!(found.contains(" breaks "), "{found}");
+    assert_contains(&found, "\n# This ");
+    assert_contains(&found, " breaks ");
     let last = found.lines().last().expect("several lines");
     assert!(last.starts_with("expect "), "{last}");
     assert!(last.ends_with(" broken"), "{last}");
+
     let schedule = save(&found);
-    kvs("run --quiet").arg(&schedule).exits_with(0);
+    kvs("run --quiet").arg(&schedule).exits_with(SUCCESS);
 }
 
 #[test]
 fn exhaustive_search_passes_a_store_that_ignores_duplicates() {
-    let schedule = save("zoo local clients=2\nC1: put k=1\nC2: get k\nC1: put k=2\n");
+    let schedule = two_writes_in("local");
 
-    let Printed { stdout, stderr } = kvs("hunt --exhaustive --duplicates 1").arg(&schedule).exits_with(0);
+    let Printed { stdout, stderr } = kvs("hunt --exhaustive --duplicates 1")
+        .arg(&schedule)
+        .exits_with(SUCCESS);
 
     assert_eq!(stdout, "");
-    assert!(
-        stderr.contains("explored all reachable states, no violation found"),
-        "{stderr}"
-    );
+    assert_contains(&stderr, "explored all reachable states, no violation found");
 }
 
 #[test]
-fn exhaustive_search_finds_that_one_duplicate_is_enough() {
-    let schedule = save("zoo local dedupe=off clients=2\nC1: put k=1\nC2: get k\nC1: put k=2\n");
+fn exhaustive_search_fails_a_store_that_executes_duplicates() {
+    let schedule = two_writes_in("local dedupe=off");
 
-    kvs("hunt --exhaustive --duplicates 1").arg(&schedule).exits_with(1);
+    kvs("hunt --exhaustive --duplicates 1")
+        .arg(&schedule)
+        .exits_with(FAILURE);
+}
+
+#[test]
+fn unshrunk_counterexample_of_an_exhaustive_search_shows_the_duplicate() {
+    let schedule = two_writes_in("local dedupe=off");
+
     // In the shrunk run, a client's retry can take the place of the duplicate.
     let Printed { stdout, stderr } = kvs("hunt --exhaustive --keep --duplicates 1")
         .arg(&schedule)
-        .exits_with(1);
+        .exits_with(FAILURE);
 
-    assert!(stdout.contains("\nduplicate Request "), "{stdout}");
-    assert!(stderr.contains("on one of the shortest paths"), "{stderr}");
+    assert_contains(&stdout, "\nduplicate Request ");
+    assert_contains(&stderr, "on one of the shortest paths");
 }
 
 #[test]
 fn correct_store_passes() {
-    kvs("hunt --runs 20 replicated").exits_with(0);
+    kvs("hunt --runs 20 replicated").exits_with(SUCCESS);
 }
 
+/// The bug is that of Figure 8 in the Raft paper.
 #[test]
-fn hunt_finds_figure_8_with_an_option_that_it_names() {
+fn hunt_names_the_option_that_it_has_varied_to_find_a_bug() {
     let found = kvs("hunt raft commit-own-term=off --runs 1000 --keep").printed().stdout;
 
-    assert!(found.contains("leader completeness"), "{found}");
-    assert!(found.contains("The search chose `batch=1`"), "{found}");
+    assert_contains(&found, "leader completeness");
+    assert_contains(&found, "The search chose `batch=1`");
 }
 
 #[test]
@@ -151,8 +183,8 @@ fn hunt_reads_a_schedule_from_standard_input() {
 
     let found = kvs("hunt - --guarantee linearizable")
         .input(schedule)
-        .exits_with(1)
+        .exits_with(FAILURE)
         .stdout;
 
-    assert!(found.contains("replicas=2"), "{found}");
+    assert_contains(&found, "replicas=2");
 }

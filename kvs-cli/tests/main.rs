@@ -18,6 +18,7 @@ mod damage;
 mod data_folder;
 mod draw;
 mod encodings;
+mod export;
 mod hunt;
 mod lab;
 mod maelstrom;
@@ -30,6 +31,7 @@ mod security;
 mod serve;
 mod servers;
 mod stress;
+mod stress_config;
 
 /// The path of the program.
 const KVS: &str = env!("CARGO_BIN_EXE_kvs");

@@ -1,8 +1,8 @@
-//! All commands handle JSON, colors, closed pipes and full disks in the same way.
+//! The conventions for output that all commands share.
 
 use serde_json::Value;
 
-use crate::program::{CommandExt, kvs};
+use crate::program::{CommandExt, ERROR, assert_contains, assert_lacks, kvs};
 
 /// One call of each command that prints a report without a cluster.
 const REPORTS: [&str; 7] = [
@@ -18,6 +18,8 @@ const REPORTS: [&str; 7] = [
 const TEXTS: [&str; 3] = ["completions bash", "--help", "--version"];
 /// The exit code by which shells report `SIGPIPE`.
 const BROKEN_PIPE: i32 = 141;
+/// The character with which each color code begins.
+const ESCAPE: &str = "\u{1b}";
 
 /// As in `kvs stores | head -0`.
 #[test]
@@ -32,20 +34,31 @@ fn commands_exit_quietly_when_the_output_pipe_is_closed() {
     }
 }
 
+#[cfg(target_os = "linux")]
+fn full_disk() -> std::fs::File {
+    std::fs::File::create("/dev/full").unwrap()
+}
+
 #[test]
 #[cfg(target_os = "linux")]
-fn a_full_disk_is_an_error() {
-    let full = || std::fs::File::create("/dev/full").expect("Linux has it");
+fn output_to_a_full_disk_is_an_error() {
     for words in REPORTS.into_iter().chain(TEXTS) {
-        let errors = kvs(words).stdout(full()).exits_with(2).stderr;
-        assert!(errors.contains("can't write to standard output"), "{words}: {errors}");
+        let errors = kvs(words).stdout(full_disk()).exits_with(ERROR).stderr;
 
-        kvs(words).stdout(full()).stderr(full()).exits_with(2);
+        assert!(errors.contains("can't write to standard output"), "{words}: {errors}");
     }
 }
 
 #[test]
-fn json_is_one_object_a_line() {
+#[cfg(target_os = "linux")]
+fn an_error_that_cannot_be_printed_still_sets_the_exit_code() {
+    for words in REPORTS.into_iter().chain(TEXTS) {
+        kvs(words).stdout(full_disk()).stderr(full_disk()).exits_with(ERROR);
+    }
+}
+
+#[test]
+fn json_output_has_one_uncolored_object_per_line() {
     for words in REPORTS {
         let json = kvs(words).arg("--json").env("CLICOLOR_FORCE", "1").printed().stdout;
 
@@ -59,13 +72,13 @@ fn json_is_one_object_a_line() {
 }
 
 #[test]
-fn errors_are_json_too() {
+fn json_output_reports_an_error_as_an_object() {
     for (words, file) in [
         ("check none.edn", Some("none.edn")),
         ("run none.kvs", Some("none.kvs")),
         ("hunt none", None),
     ] {
-        let printed = kvs(words).arg("--json").exits_with(2);
+        let printed = kvs(words).arg("--json").exits_with(ERROR);
 
         let object: Value = serde_json::from_str(&printed.stdout).expect(words);
         assert!(object["error"].as_str().expect(words).contains("none"), "{object}");
@@ -75,13 +88,24 @@ fn errors_are_json_too() {
 }
 
 #[test]
-fn a_pipe_gets_colors_only_if_they_are_forced_and_no_color_is_unset() {
-    let has_colors = |variables: &[&str]| {
-        let variables = variables.iter().map(|name| (name, "1"));
-        kvs("run local").envs(variables).printed().stdout.contains('\u{1b}')
-    };
+fn a_pipe_gets_no_colors_by_default() {
+    let report = kvs("run local").printed().stdout;
 
-    assert!(has_colors(&["CLICOLOR_FORCE"]));
-    assert!(!has_colors(&[]));
-    assert!(!has_colors(&["CLICOLOR_FORCE", "NO_COLOR"]));
+    assert_lacks(&report, ESCAPE);
+}
+
+#[test]
+fn clicolor_force_turns_colors_on_in_a_pipe() {
+    let report = kvs("run local").env("CLICOLOR_FORCE", "1").printed().stdout;
+
+    assert_contains(&report, ESCAPE);
+}
+
+#[test]
+fn no_color_overrides_clicolor_force() {
+    let variables = [("CLICOLOR_FORCE", "1"), ("NO_COLOR", "1")];
+
+    let report = kvs("run local").envs(variables).printed().stdout;
+
+    assert_lacks(&report, ESCAPE);
 }

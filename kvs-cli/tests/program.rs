@@ -6,9 +6,24 @@ use std::process::{Command, Output};
 
 use crate::KVS;
 
+// The exit codes, as `kvs --help` lists them.
+pub(crate) const SUCCESS: i32 = 0;
+/// A guarantee or an expectation is broken, or a request failed.
+pub(crate) const FAILURE: i32 = 1;
+/// Wrong arguments, unreadable input, no server, or an undecided check.
+pub(crate) const ERROR: i32 = 2;
+pub(crate) const KEY_NOT_FOUND: i32 = 3;
+
 pub(crate) struct Printed {
     pub stdout: String,
     pub stderr: String,
+}
+
+impl Printed {
+    /// Returns the standard output, followed by the standard error.
+    pub(crate) fn text(self) -> String {
+        self.stdout + &self.stderr
+    }
 }
 
 /// Prepares `kvs` with these arguments, whatever the user's settings for colors are.

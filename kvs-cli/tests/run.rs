@@ -1,19 +1,18 @@
-//! `kvs run` plays a schedule, and explains or exports the run.
+//! `kvs run` plays a schedule, which is a script of requests, faults and expectations, and reports what happens.
 
 use kvs_core::catalog;
 use kvs_sim::schedule::Schedule;
 
-use crate::program::{CommandExt, folder_with, kvs, save};
+use crate::program::{CommandExt, ERROR, FAILURE, SUCCESS, assert_contains, assert_lacks, folder_with, kvs, save};
 
 const SCENE: &str = "../kvs-sim/tests/schedules/retry_after_lost_reply.kvs";
 
-/// The openings have expectations of their own.
 #[test]
-fn openings_run_as_they_say() {
+fn built_in_schedule_of_each_store_meets_its_expectations() {
     let catalog = catalog::built_in();
     let stores: Vec<&str> = catalog.stores().iter().map(|store| store.name).collect();
 
-    let report = kvs("run").args(&stores).exits_with(0).stdout;
+    let report = kvs("run").args(&stores).exits_with(SUCCESS).stdout;
 
     assert_eq!(
         report.matches("all expectations hold").count(),
@@ -23,7 +22,7 @@ fn openings_run_as_they_say() {
 }
 
 #[test]
-fn every_name_of_a_store_runs_a_story_of_that_store() {
+fn each_alias_of_a_store_selects_a_schedule_of_that_store() {
     for store in catalog::built_in().stores() {
         for name in store.other_names.iter().copied().chain([store.name]) {
             let source = kvs("run").args([name, "--source"]).printed().stdout;
@@ -31,15 +30,14 @@ fn every_name_of_a_store_runs_a_story_of_that_store() {
             let schedule = Schedule::parse(&source, &catalog::built_in()).expect(name);
             assert_eq!(schedule.config.name(), store.name, "{name}");
             assert!(!schedule.lines.is_empty(), "{name}");
-            kvs("stores").arg(name).exits_with(0);
         }
     }
 }
 
 #[test]
 fn run_takes_options_of_the_store() {
-    // It fails, because the story expects a conflict.
-    let report = kvs("run transactions check-conflicts=off").exits_with(1).stdout;
+    // It fails, because the built-in schedule expects a conflict.
+    let report = kvs("run transactions check-conflicts=off").exits_with(FAILURE).stdout;
 
     assert!(
         report.starts_with("== transactions: zoo transactions check-conflicts=off\n"),
@@ -47,50 +45,59 @@ fn run_takes_options_of_the_store() {
     );
 }
 
-/// Gossip doesn't guarantee linearizability, so this is no violation. The page explains it all the same.
+/// Gossip doesn't guarantee linearizability, so this is no violation.
 #[test]
 fn run_explains_an_anomaly() {
-    let schedule = "zoo gossip\ncut R1 | R2 R3\nC1: put k=x -> R1 expect ok\nC2: get k -> R3 expect none\n";
+    let schedule = "zoo gossip
+        cut R1 | R2 R3
+        C1: put k=x -> R1 expect ok
+        C2: get k -> R3 expect none";
 
-    let report = kvs("run -").input(schedule).exits_with(0).stdout;
+    let report = kvs("run -").input(schedule).exits_with(SUCCESS).stdout;
 
-    assert!(report.contains("-: anomaly at "), "{report}");
-    assert!(report.contains("This stale read breaks linearizability"), "{report}");
-    assert!(report.contains("prevents the anomaly"), "{report}");
-    assert!(report.contains("Try it: zoo "), "{report}");
+    assert_contains(&report, "-: anomaly at ");
+    assert_contains(&report, "This stale read breaks linearizability");
+    assert_contains(&report, "prevents the anomaly");
+    assert_contains(&report, "Try it: zoo ");
 }
 
 #[test]
-fn run_shrinks_a_long_run_before_it_says_why() {
-    let schedule =
-        "zoo raft reads=local routing=sticky\nrun 3s\ncut S1 | S2 S3\ntraffic every 100ms keys 1 reads 50%\nrun 3s\n";
+fn long_run_is_explained_by_a_shrunk_one() {
+    let schedule = "zoo raft reads=local routing=sticky
+        run 3s
+        cut S1 | S2 S3
+        traffic every 100ms keys 1 reads 50%
+        run 3s";
 
     let report = kvs("run -q -").input(schedule).printed().stdout;
 
     let (long, small) = report
         .split_once("are enough to break the same guarantee")
         .expect(&report);
-    assert!(long.contains("The run is too long"), "{long}");
-    assert!(!long.contains(" sends `"), "{long}");
-    assert!(small.contains("zoo raft"), "{small}");
-    assert!(!small.contains("traffic"), "{small}");
-    assert!(small.contains(" sends `"), "{small}");
+    assert_contains(long, "The run is too long");
+    assert_lacks(long, " sends `");
+    assert_contains(small, "zoo raft");
+    assert_lacks(small, "traffic");
+    assert_contains(small, " sends `");
 }
 
 #[test]
 fn quiet_run_reports_success() {
-    let report = kvs("run --quiet").arg(SCENE).exits_with(0).stdout;
+    let report = kvs("run --quiet").arg(SCENE).exits_with(SUCCESS).stdout;
 
-    assert!(report.contains("all expectations hold"), "{report}");
+    assert_contains(&report, "all expectations hold");
 }
 
 #[test]
 fn failed_expectation_is_reported_with_its_line() {
     let folder = folder_with(&[("wrong.kvs", "get k -> R1 expect x\n")]);
 
-    let report = kvs("run --quiet wrong.kvs").current_dir(&folder).exits_with(1).stdout;
+    let report = kvs("run --quiet wrong.kvs")
+        .current_dir(&folder)
+        .exits_with(FAILURE)
+        .stdout;
 
-    assert!(report.contains("line 1: expected x, found none"), "{report}");
+    assert_contains(&report, "line 1: expected x, found none");
 }
 
 #[test]
@@ -99,66 +106,32 @@ fn parse_error_is_reported_with_its_column() {
 
     let errors = kvs("run --quiet broken.kvs no-such-file")
         .current_dir(&folder)
-        .exits_with(2)
+        .exits_with(ERROR)
         .stderr;
 
-    assert!(
-        errors.contains("line 1, column 10: expected a server (R1, R2, R3), not `R7`"),
-        "{errors}"
+    assert_contains(&errors, "line 1, column 10: expected a server (R1, R2, R3), not `R7`");
+}
+
+#[test]
+fn stalled_request_is_explained_with_the_node_names_of_the_schedule() {
+    let schedule = save(
+        "zoo paxos
+         run 3s
+         isolate Acceptor2
+         crash Acceptor3
+         Alice: put cart=milk
+         run 1s
+         heal
+         run 1s",
     );
-}
-
-#[test]
-fn run_exports_one_run_without_other_output() {
-    let printed = kvs("run --export jepsen").arg(SCENE).exits_with(0);
-
-    let history = printed.stdout;
-    let first =
-        "; kvs-zoo model: map\n{:process 0, :type :invoke, :f :put, :key \"x\", :value \"1\", :time 0, :index 0}\n";
-    assert!(history.starts_with(first), "{history}");
-    assert!(history.contains(":type :ok"), "{history}");
-    assert!(!history.contains("all expectations hold"), "{history}");
-    assert_eq!(printed.stderr, "");
-}
-
-#[test]
-fn export_needs_a_known_format_and_one_schedule() {
-    for arguments in [&[][..], &["pdf", SCENE], &["jepsen", SCENE, SCENE]] {
-        let printed = kvs("run --export").args(arguments).exits_with(2);
-
-        assert_eq!(printed.stdout, "", "{arguments:?}");
-        assert_ne!(printed.stderr, "", "{arguments:?}");
-    }
-}
-
-#[test]
-fn exported_history_gets_the_same_verdict() {
-    for (scene, verdict) in [
-        ("stale_read", "not linearizable"),
-        ("raft_candidate_behind", "linearizable"),
-    ] {
-        let file = format!("../book/src/scenes/{scene}.kvs");
-        let history = kvs("run --export jepsen").arg(file).printed().stdout;
-
-        let report = kvs("check -").input(&history).printed().stdout;
-
-        assert!(report.starts_with(&format!("-: {verdict}\n")), "{scene}: {report}");
-    }
-}
-
-#[test]
-fn run_uses_the_names_of_its_schedule_and_says_what_a_request_lacks() {
-    let schedule =
-        save("zoo paxos\nrun 3s\nisolate Acceptor2\ncrash Acceptor3\nAlice: put cart=milk\nrun 1s\nheal\nrun 1s");
 
     let printed = kvs("run").arg(&schedule).printed().stdout;
 
-    for expected in [
-        "A partition cuts off Acceptor2",
+    assert_contains(&printed, "A partition cuts off Acceptor2");
+    assert_contains(
+        &printed,
         "Proposer1 needs 2 of 3 acceptors, but only 1 can answer. Acceptor2 is behind the wall. Acceptor3 is down.",
-        "The network heals",
-        "Alice gets `ok`.",
-    ] {
-        assert!(printed.contains(expected), "{expected} is missing in:\n{printed}");
-    }
+    );
+    assert_contains(&printed, "The network heals");
+    assert_contains(&printed, "Alice gets `ok`.");
 }

@@ -1,7 +1,7 @@
-//! `kvs serve` tells its operator what happens when a process ends, and how to start it again.
+//! `kvs serve` helps its operator to deal with processes that exit.
 
 use std::fs;
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, Lines};
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -9,6 +9,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tempfile::{TempDir, tempdir};
 
 use crate::KVS;
+use crate::program::{CommandExt, assert_contains, kvs};
 use crate::servers::{Result, Server, free_addresses, launch, start_cluster, used_folder, wait_until_ready};
 
 /// Prepares a shell command that runs in `folder`.
@@ -19,27 +20,41 @@ fn shell(line: &str, folder: &Path) -> Command {
     command
 }
 
+fn next_line(lines: &mut Lines<impl BufRead>) -> Result<String> {
+    Ok(lines.next().ok_or("the output has ended")??)
+}
+
+/// Kills the process of a line such as `S1 runs at ADDRESS, process 42`.
+fn kill_announced_process(line: &str) -> Result<()> {
+    let (_, id) = line.rsplit_once("process ").expect(line);
+    let process = Pid::from_raw(id.parse()?).expect(line);
+    Ok(kill_process(process, Signal::KILL)?)
+}
+
 #[test]
 fn printed_commands_work_in_another_folder() -> Result<()> {
+    // The cluster gets relative paths, in a folder whose name needs quotes.
     let home = TempDir::with_prefix("Alice's files")?;
-    let elsewhere = tempdir()?;
     std::os::unix::fs::symlink(KVS, home.path().join("kvs"))?;
     fs::write(home.path().join("secret"), "0123456789abcdef".repeat(4))?;
-    let mut cluster = Server(shell("./kvs serve local journal=on --port 0 --secret secret", home.path()).spawn()?);
-    let mut output = BufReader::new(cluster.0.stdout.take().ok_or("no pipe")?).lines();
-    let process_line = output.next().ok_or("no process")??;
-    let (_, process) = process_line.split_once("process ").ok_or("no process ID")?;
-    let request_line = output.next().ok_or("no example")??;
-    let (_, put) = request_line.split_once("try: ").ok_or("no request")?;
+    let serve = "./kvs serve local journal=on --port 0 --secret secret";
+    let mut cluster = Server::spawn(&mut shell(serve, home.path()))?;
+    let mut output = cluster.stdout_lines();
+    let announcement = next_line(&mut output)?;
+    let hint = next_line(&mut output)?;
+    let elsewhere = tempdir()?;
 
-    assert_eq!(shell(put, elsewhere.path()).output()?.stdout, b"ok\n");
-    kill_process(Pid::from_raw(process.parse()?).ok_or("no process ID")?, Signal::KILL)?;
+    // The suggested request reaches the server.
+    let (_, put) = hint.split_once("try: ").expect(&hint);
+    assert_eq!(shell(put, elsewhere.path()).printed().stdout, "ok\n");
+
+    // The suggested restart finds the server's data.
+    kill_announced_process(&announcement)?;
     let restart = cluster.wait_for_line("--existing")?;
-    let mut server = Server(shell(&restart, elsewhere.path()).spawn()?);
+    let mut server = Server::spawn(&mut shell(&restart, elsewhere.path()))?;
     server.wait_for_line("accepts connections")?;
-
     let get = put.replace("put x 1", "get x");
-    assert_eq!(shell(&get, elsewhere.path()).output()?.stdout, b"1\n");
+    assert_eq!(shell(&get, elsewhere.path()).printed().stdout, "1\n");
     Ok(())
 }
 
@@ -47,14 +62,16 @@ fn printed_commands_work_in_another_folder() -> Result<()> {
 fn a_cluster_does_not_start_while_one_of_its_nodes_runs() -> Result<()> {
     let data = tempdir()?;
     let mut first = launch("primary-backup", data.path())?;
-    first.kill(0);
-    first.kill(2);
+    let survivor = 1;
+    for member in (0..first.size()).filter(|member| *member != survivor) {
+        first.kill(member);
+    }
 
     let (second, _) = start_cluster("primary-backup", data.path())?;
 
     let message = second.refusal()?;
-    let expected = format!("is still running ({})", first.names(1));
-    assert!(message.contains(&expected), "{message}");
+    let expected = format!("is still running ({})", first.names(survivor));
+    assert_contains(&message, &expected);
     Ok(())
 }
 
@@ -65,17 +82,17 @@ fn a_cluster_says_why_a_process_has_exited() -> Result<()> {
     let (cluster, address) = start_cluster("local journal=on", &data)?;
 
     fs::rename(&data, root.path().join("moved"))?;
-    let mut put = Command::new(KVS);
-    put.args(["put", "x", "1", "--server", &address]);
-    let _client = Server(put.stderr(Stdio::null()).spawn()?);
+    // The server notices the move when it writes.
+    let mut put = kvs(&format!("put x 1 --server {address}"));
+    let _client = Server::spawn(put.stderr(Stdio::null()))?;
 
     let message = cluster.refusal()?;
-    assert!(message.contains("was removed, moved or replaced"), "{message}");
+    assert_contains(&message, "was removed, moved or replaced");
     Ok(())
 }
 
 #[test]
-fn a_store_in_memory_says_so_and_names_its_option_for_the_disk() -> Result<()> {
+fn a_store_in_memory_names_the_option_that_makes_it_durable() -> Result<()> {
     for (store, expected) in [
         ("local", "use journal=on"),
         ("primary-backup", "use journal=on"),
@@ -101,68 +118,47 @@ fn a_restarted_cluster_says_whether_it_still_has_its_data() -> Result<()> {
         let data = used_folder(store)?;
         let command = format!("'{KVS}' serve {store} --port 0 --data .");
 
-        let mut cluster = Server(shell(&command, data.path()).spawn()?);
+        let mut cluster = Server::spawn(&mut shell(&command, data.path()))?;
 
-        let output = BufReader::new(cluster.0.stdout.take().ok_or("no pipe")?);
-        let note = output.lines().nth(1).ok_or("no note")??;
+        let mut output = cluster.stdout_lines();
+        let _announcement = next_line(&mut output)?;
+        let note = next_line(&mut output)?;
         assert!(note.contains(expected), "{store}: {note}");
     }
     Ok(())
 }
 
 #[test]
-fn a_cluster_that_needs_one_of_its_processes_says_so() -> Result<()> {
-    let folder = tempdir()?;
-    let mut command = Command::new(KVS);
-    command
-        .args(["serve", "transactions", "--port", "0", "--json", "--data"])
-        .arg(folder.path());
-    let mut cluster = Server(command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?);
-    let mut said = BufReader::new(cluster.0.stderr.take().ok_or("there is no pipe")?).lines();
-    let said = said.next().transpose()?.unwrap_or_default();
-    assert!(said.starts_with("warning: if the process of "), "{said}");
-    assert!(said.contains("the store stops"), "{said}");
+fn a_cluster_warns_of_a_single_point_of_failure() -> Result<()> {
+    let data = tempdir()?;
+    let serve = format!("'{KVS}' serve transactions --port 0 --json --data .");
+
+    let mut cluster = Server::spawn(&mut shell(&serve, data.path()))?;
+
+    let warning = next_line(&mut cluster.stderr_lines())?;
+    assert!(warning.starts_with("warning: if the process of "), "{warning}");
+    assert_contains(&warning, "the store stops");
     Ok(())
 }
 
 #[test]
-fn cluster_continues_when_one_process_is_killed() -> Result<()> {
-    let folder = tempdir()?;
-    let mut command = Command::new(KVS);
-    command
-        .args(["serve", "raft", "--port", "0", "--data"])
-        .arg(folder.path());
-    let mut cluster = Server(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?);
-    let (output, errors) = cluster
-        .0
-        .stdout
-        .take()
-        .zip(cluster.0.stderr.take())
-        .ok_or("there are no pipes")?;
-    let started = BufReader::new(output)
-        .lines()
-        .take(4)
-        .collect::<std::io::Result<Vec<_>>>()?;
+fn a_killed_process_rejoins_its_running_cluster_with_the_printed_command() -> Result<()> {
+    let data = tempdir()?;
+    let serve = format!("'{KVS}' serve raft --port 0 --data .");
+    let mut cluster = Server::spawn(&mut shell(&serve, data.path()))?;
+    let mut output = cluster.stdout_lines();
+    let [_s1, s2, _s3, _hint] = std::array::from_fn(|_| next_line(&mut output).unwrap());
 
-    let process = started[1].rsplit_once("process ").ok_or_else(|| started.join("\n"))?.1;
-    kill_process(
-        Pid::from_raw(process.parse()?).ok_or("a process ID is positive")?,
-        Signal::KILL,
-    )?;
+    kill_announced_process(&s2)?;
 
-    let news = BufReader::new(errors)
-        .lines()
-        .take(2)
-        .collect::<std::io::Result<Vec<_>>>()?;
-    assert!(news[0].starts_with("S2 has exited"), "{news:?}");
-    assert_eq!(cluster.0.try_wait()?, None);
+    let mut log = cluster.stderr_lines();
+    let notice = next_line(&mut log)?;
+    let restart = next_line(&mut log)?;
+    assert!(notice.starts_with("S2 has exited"), "{notice}");
+    assert_eq!(cluster.process.try_wait()?, None, "the cluster has exited");
 
-    // The cluster prints the command that starts the process again.
-    let again = Command::new("sh")
-        .args(["-c", &format!("exec {}", news[1].trim())])
-        .stderr(Stdio::piped())
-        .spawn()?;
-    wait_until_ready(&mut Server(again), "S2")?;
+    let mut restarted = Server::spawn(&mut shell(&restart, data.path()))?;
+    wait_until_ready(&mut restarted, "S2")?;
     Ok(())
 }
 
@@ -180,9 +176,8 @@ fn a_killed_server_starts_again_at_once() -> Result<()> {
     let mut old = start()?;
     for _ in 0..5 {
         // Kills it without waiting for its end.
-        old.0.kill()?;
-        let new = start()?;
-        old = new;
+        old.process.kill()?;
+        old = start()?;
     }
     Ok(())
 }

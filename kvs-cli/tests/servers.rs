@@ -1,11 +1,11 @@
 //! Helpers that start real servers, and send requests to them. The operating system chooses all ports.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
-use std::io::{BufRead, BufReader, Read};
+use std::io::{BufRead, BufReader, Lines};
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, ChildStderr, ChildStdout, Command, Stdio};
 use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
@@ -17,18 +17,29 @@ use crate::KVS;
 
 pub(crate) type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
+const TIMEOUT: Duration = Duration::from_secs(60);
+
 /// A server that ends with the test.
-pub(crate) struct Server(pub Child);
+pub(crate) struct Server {
+    pub process: Child,
+}
 
 impl Drop for Server {
     fn drop(&mut self) {
         // An error means that it has ended.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+        let _ = self.process.kill();
+        let _ = self.process.wait();
     }
 }
 
 impl Server {
+    pub(crate) fn spawn(command: &mut Command) -> Result<Self> {
+        Ok(Self {
+            process: command.spawn()?,
+        })
+    }
+
+    /// Starts one node of a store, as an operator does by hand.
     pub(crate) fn start(store: &str, name: &str, peers: &str, data: &Path) -> Result<Self> {
         let mut command = Command::new(KVS);
         command
@@ -36,14 +47,26 @@ impl Server {
             .args(store.split(' '))
             .args(["--id", name, "--peers", peers, "--data"])
             .arg(data);
-        Ok(Self(command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn()?))
+        Self::spawn(command.stdout(Stdio::null()).stderr(Stdio::piped()))
+    }
+
+    pub(crate) fn stdout_lines(&mut self) -> Lines<BufReader<ChildStdout>> {
+        BufReader::new(self.process.stdout.take().expect("stdout is piped")).lines()
+    }
+
+    pub(crate) fn stderr_lines(&mut self) -> Lines<BufReader<ChildStderr>> {
+        BufReader::new(self.take_stderr()).lines()
+    }
+
+    fn take_stderr(&mut self) -> ChildStderr {
+        self.process.stderr.take().expect("stderr is piped")
     }
 
     /// Waits until the server accepts connections.
     pub(crate) fn wait_for(self, address: &str) -> Result<Self> {
         let began = Instant::now();
         while TcpStream::connect(address).is_err() {
-            if began.elapsed() > Duration::from_secs(60) {
+            if began.elapsed() > TIMEOUT {
                 return Err("the server did not start".into());
             }
             thread::sleep(Duration::from_millis(10));
@@ -53,7 +76,7 @@ impl Server {
 
     /// Waits until the server logs a line that contains `text`, and returns that line.
     pub(crate) fn wait_for_line(&mut self, text: &'static str) -> Result<String> {
-        let mut log = self.0.stderr.take().ok_or("there is a pipe")?;
+        let mut log = self.take_stderr();
         let (sender, receiver) = channel();
         thread::spawn(move || {
             // A larger buffer would swallow the lines that follow.
@@ -62,47 +85,39 @@ impl Server {
             sender.send((log, line))
         });
 
-        let Ok((log, Some(line))) = receiver.recv_timeout(Duration::from_secs(60)) else {
+        let Ok((log, Some(line))) = receiver.recv_timeout(TIMEOUT) else {
             return Err(format!("the server did not log `{text}`").into());
         };
-        self.0.stderr = Some(log);
+        self.process.stderr = Some(log);
         Ok(line)
     }
 
     /// Kills the server, and returns what it has printed.
     pub(crate) fn stop(mut self) -> Result<String> {
-        self.0.kill()?;
-        Ok(std::io::read_to_string(self.0.stderr.take().ok_or("there is a pipe")?)?)
+        self.process.kill()?;
+        Ok(std::io::read_to_string(self.take_stderr())?)
     }
 
     /// Waits until the server accepts connections or has ended. Returns whether it runs.
-    pub(crate) fn runs(&mut self, address: &str) -> Result<bool> {
+    pub(crate) fn starts_up(&mut self, address: &str) -> Result<bool> {
         let began = Instant::now();
-        while self.0.try_wait()?.is_none() && TcpStream::connect(address).is_err() {
-            assert!(
-                began.elapsed() < Duration::from_secs(60),
-                "the server neither starts nor ends"
-            );
+        while self.process.try_wait()?.is_none() && TcpStream::connect(address).is_err() {
+            assert!(began.elapsed() < TIMEOUT, "the server neither starts nor ends");
             thread::sleep(Duration::from_millis(2));
         }
-        Ok(self.0.try_wait()?.is_none())
+        Ok(self.process.try_wait()?.is_none())
     }
 
     /// Waits until the server refuses to start, and returns its message.
     pub(crate) fn refusal(mut self) -> Result<String> {
         let began = Instant::now();
-        while self.0.try_wait()?.is_none() {
-            assert!(began.elapsed() < Duration::from_secs(60), "the server keeps running");
+        while self.process.try_wait()?.is_none() {
+            assert!(began.elapsed() < TIMEOUT, "the server keeps running");
             thread::sleep(Duration::from_millis(2));
         }
 
-        let mut message = String::new();
-        self.0
-            .stderr
-            .take()
-            .ok_or("there is a pipe")?
-            .read_to_string(&mut message)?;
-        assert!(!self.0.wait()?.success(), "{message}");
+        let message = std::io::read_to_string(self.take_stderr())?;
+        assert!(!self.process.wait()?.success(), "{message}");
         Ok(message)
     }
 }
@@ -137,7 +152,7 @@ pub(crate) fn ask(server: &str, words: &str) -> Result<String> {
 pub(crate) fn wait_until_ready(server: &mut Server, name: &str) -> Result<String> {
     let ready = format!("{name} accepts connections");
     let mut printed = String::new();
-    for line in BufReader::new(server.0.stderr.take().ok_or("there is no pipe")?).lines() {
+    for line in server.stderr_lines() {
         let line = line?;
         if line.starts_with(&ready) {
             return Ok(printed);
@@ -148,8 +163,9 @@ pub(crate) fn wait_until_ready(server: &mut Server, name: &str) -> Result<String
 }
 
 /// Repeats a request until the store answers it: an election can take longer than a client waits.
-pub(crate) fn insist(servers: &str, words: &str) -> String {
+pub(crate) fn ask_until_answered(servers: &str, words: &str) -> String {
     let mut replies = (0..20).map(|_| ask(servers, words).unwrap_or_default());
+    // Without an answer, the client prints `unknown` or `unavailable`.
     replies.find(|reply| !reply.starts_with("un")).unwrap_or_default()
 }
 
@@ -161,12 +177,18 @@ pub(crate) fn start_cluster(store: &str, data: &Path) -> Result<(Server, String)
         .args(store.split(' '))
         .args(["--port", "0", "--data"])
         .arg(data);
-    let mut cluster = Server(command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?);
-    let lines = BufReader::new(cluster.0.stdout.take().ok_or("there is a pipe")?)
-        .lines()
-        .map_while(std::io::Result::ok);
-    let address = |line: String| Some(line.split_once(" runs at ")?.1.split_once(',')?.0.to_owned());
-    Ok((cluster, lines.map_while(address).collect::<Vec<_>>().join(",")))
+    let mut cluster = Server::spawn(command.stdout(Stdio::piped()).stderr(Stdio::piped()))?;
+
+    let lines = cluster.stdout_lines().map_while(std::io::Result::ok);
+    let addresses: Vec<String> = lines.map_while(|line| address_in(&line)).collect();
+    Ok((cluster, addresses.join(",")))
+}
+
+/// Parses a line such as `S1 runs at ADDRESS, process 42`.
+fn address_in(line: &str) -> Option<String> {
+    let (_, rest) = line.split_once(" runs at ")?;
+    let (address, _) = rest.split_once(',')?;
+    Some(address.to_owned())
 }
 
 /// Starts a cluster of up to three processes, as `kvs serve` does.
@@ -205,19 +227,28 @@ pub(crate) fn read_tree(folder: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     Ok(files)
 }
 
-/// Checks that S1 refuses to start with the `expected` text in its error, and changes no file.
-pub(crate) fn assert_s1_refuses(store: &str, peers: &str, data: &Path, expected: &str) -> Result<()> {
-    let before = read_tree(data)?;
-
-    let message = Server::start(store, "S1", peers, data)?.refusal()?;
-
-    assert!(message.contains(expected), "{message}");
-    assert_eq!(read_tree(data)?, before);
-    Ok(())
+#[derive(Debug)]
+pub(crate) struct Refusal {
+    pub message: String,
+    /// The files that the server has added, removed or modified in its data folder.
+    pub changed_files: BTreeSet<PathBuf>,
 }
 
-/// Finds the first file that contains a text.
-pub(crate) fn place_of(folder: &Path, text: &str) -> Result<Option<(PathBuf, usize)>> {
+/// Starts S1, and waits until it refuses to run.
+pub(crate) fn refusal_of_s1(store: &str, peers: &str, data: &Path) -> Result<Refusal> {
+    let before = read_tree(data)?;
+    let message = Server::start(store, "S1", peers, data)?.refusal()?;
+    let after = read_tree(data)?;
+
+    let paths = before.keys().chain(after.keys()).cloned();
+    Ok(Refusal {
+        message,
+        changed_files: paths.filter(|path| before.get(path) != after.get(path)).collect(),
+    })
+}
+
+/// Finds the first file that contains a text. Returns its path, and the offset of the text.
+pub(crate) fn find_in_files(folder: &Path, text: &str) -> Result<Option<(PathBuf, usize)>> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
         // The record of syncs repeats the last bytes of each file.

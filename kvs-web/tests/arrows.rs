@@ -1,52 +1,62 @@
-//! The arrows that explain an anomaly. Each one that isn't missing must be a message of the run.
+//! The page explains an anomaly, such as a stale read, with arrows between nodes. An arrow is labeled like `C1 → R1:
+//! request`, or like `R1 → R2: missing` if no such message has arrived.
 
-use kvs_draw::command::Command;
+use std::collections::BTreeSet;
+
 use kvs_draw::player::{Player, violations};
 use kvs_sim::TraceEvent;
 use kvs_web::model::anomaly::AnomalyExplanation;
 
-use crate::support::parse_schedule;
+use crate::players::player_after;
 
-/// Explains all anomalies of a run, checks that each arrow is a delivered message, and returns their labels.
-fn checked_arrows(schedule: &str) -> Vec<String> {
-    let schedule = parse_schedule(schedule).expect("a schedule");
-    let outcome = schedule.run(&mut ());
-    assert_eq!(outcome.failure, None);
-    let mut player = Player::new(outcome.recording);
-    let _changes = player.apply(Command::Seek(outcome.end)).expect("an instant");
-    player.finish_seek();
-    let anomalies = violations(player.recording(), outcome.end);
-    let arrows: Vec<String> = anomalies
+/// Plays random requests while `server` is first cut off from `peer`, and later crashes.
+fn run_with_faults(store: &str, server: &str, peer: &str) -> Player {
+    player_after(&format!(
+        "zoo {store}
+         traffic every 50ms keys 2 reads 50%
+         run 1s
+         cut {server} | {peer}
+         run 2s
+         heal
+         crash {server}
+         run 2s
+         restart {server}
+         run 5s"
+    ))
+}
+
+fn arrows_of_all_anomalies(player: &Player) -> Vec<String> {
+    violations(player.recording(), player.now())
         .iter()
-        .flat_map(|anomaly| AnomalyExplanation::new(&player, anomaly).hop_labels)
+        .flat_map(|anomaly| AnomalyExplanation::new(player, anomaly).hop_labels)
         .map(|label| label.text)
-        .collect();
-    let messages: Vec<String> = (player.trace().iter())
-        .filter_map(|entry| match &entry.event {
-            TraceEvent::Delivered { from, to, .. } => {
-                Some(format!("{} → {}", player.names().name(*from), player.names().name(*to)))
-            }
-            _ => None,
-        })
-        .collect();
-    for arrow in arrows.iter().filter(|arrow| !arrow.ends_with(": missing")) {
-        let (ends, _) = arrow.split_once(": ").expect("a label");
-        assert!(
-            messages.iter().any(|message| message == ends),
-            "{arrow} is no message of the run"
-        );
+        .collect()
+}
+
+/// Returns the links on which a message was delivered, such as `C1 → R1`.
+fn used_links(player: &Player) -> BTreeSet<String> {
+    let names = player.names();
+    let mut links = BTreeSet::new();
+    for entry in player.trace() {
+        if let TraceEvent::Delivered { from, to, .. } = &entry.event {
+            links.insert(format!("{} → {}", names.name(*from), names.name(*to)));
+        }
     }
-    arrows
+    links
 }
 
 #[test]
-fn an_arrow_is_a_message_of_the_run() {
-    let faults = "traffic every 50ms keys 2 reads 50%\nrun 1s\ncut ONE | OTHER\nrun 2s\nheal\ncrash ONE\nrun 2s\n\
-                  restart ONE\nrun 5s\n";
-    for (store, one, other) in [("replicated", "R1", "R2"), ("local journal=off", "S1", "C1")] {
-        let schedule = format!("zoo {store}\n{faults}")
-            .replace("ONE", one)
-            .replace("OTHER", other);
-        assert!(!checked_arrows(&schedule).is_empty(), "{store}: no arrows to check");
+fn each_arrow_follows_a_delivered_message_unless_it_is_labeled_missing() {
+    for (store, server, peer) in [("replicated", "R1", "R2"), ("local journal=off", "S1", "C1")] {
+        let player = run_with_faults(store, server, peer);
+        let links = used_links(&player);
+
+        let arrows = arrows_of_all_anomalies(&player);
+
+        assert!(!arrows.is_empty(), "{store}: no arrows to check");
+        for arrow in arrows.iter().filter(|arrow| !arrow.ends_with(": missing")) {
+            let (link, _) = arrow.split_once(": ").expect(arrow);
+            assert!(links.contains(link), "{store}: `{arrow}` is on none of {links:?}");
+        }
     }
 }

@@ -1,132 +1,184 @@
-//! How a clerk explains its reasoning.
+//! A clerk is the client library of the versioned store. The page explains its decisions in the first person. In the
+//! schedules, `put x=a @1` writes only if `x` has version 1, and `@0` only if `x` doesn't exist.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_web::model::clerk_thoughts::thoughts;
 
-use crate::support::parse_schedule;
+use crate::players::player_after;
 
-/// Runs a schedule, and returns a player at its end.
-fn player(text: &str) -> Player {
-    let outcome = parse_schedule(text)
-        .unwrap_or_else(|error| panic!("{error}"))
-        .run(&mut ());
-    assert_eq!(outcome.failure, None);
-    let mut player = Player::new(outcome.recording.clone());
-    let _changes = player.apply(Command::Seek(outcome.end)).expect("a seek");
-    player
+/// Returns the explanation for the last operation at the end of a schedule.
+fn explanation(schedule: &str) -> Option<String> {
+    let player = player_after(schedule);
+    let operations = player.history().whole().unwrap().operations();
+    thoughts(&player, operations.last().unwrap())
 }
 
-/// The explanation for the last operation at the end of a schedule.
-fn thought(text: &str) -> Option<String> {
-    let player = player(text);
-    let operation = player
-        .history()
-        .whole()
-        .expect("a short run")
-        .operations()
-        .last()
-        .expect("an operation")
-        .clone();
-    thoughts(&player, &operation)
-}
-
-fn assert_thinks(text: &str, beginning: &str) {
-    let thought = thought(text).unwrap_or_else(|| panic!("it thinks nothing: {text}"));
-    assert!(thought.starts_with(beginning), "{thought}");
+#[track_caller]
+fn assert_explanation_begins(schedule: &str, beginning: &str) {
+    let text = explanation(schedule).expect("an explanation");
+    assert!(text.starts_with(beginning), "{text}");
 }
 
 #[test]
-fn a_client_explains_nothing_while_all_goes_well() {
-    assert_eq!(thought("zoo versioned\nput x=a @0"), None);
-    assert_eq!(thought("zoo versioned\nput x=a @0 expect ok"), None);
+fn a_put_on_its_way_needs_no_explanation() {
+    let schedule = "zoo versioned
+        put x=a @0";
+
+    assert_eq!(explanation(schedule), None);
 }
 
 #[test]
-fn a_client_explains_a_retry() {
-    let lost = "zoo versioned\nhold Response S1->C1\nput x=a @0\nrun 350ms";
-    assert_thinks(lost, "No reply. I can't tell whether my first request arrived");
-    assert_thinks(
-        "zoo versioned\nhold Response S1->C1\nget x\nrun 350ms",
-        "No reply. A read changes nothing",
-    );
+fn a_put_that_succeeds_at_once_needs_no_explanation() {
+    let schedule = "zoo versioned
+        put x=a @0 expect ok";
+
+    assert_eq!(explanation(schedule), None);
 }
 
 #[test]
-fn an_unsent_request_cannot_have_been_executed() {
-    let begun = "zoo versioned request-loss=100%\nput x=a @0\n";
+fn a_retried_put_may_already_have_arrived() {
+    let schedule = "zoo versioned
+        hold Response S1->C1
+        put x=a @0
+        run 350ms";
 
-    assert_thinks(begun, "I dropped this request before sending it");
-    assert_thinks(
-        &format!("{begun}run 350ms"),
-        "I have tried twice and dropped every copy before sending it.",
-    );
-
-    let last = thought(&format!("{begun}run 60s")).expect("an explanation");
-    assert!(last.starts_with("I have tried "), "{last}");
-    assert!(last.ends_with("the write did not happen."), "{last}");
+    assert_explanation_begins(schedule, "No reply. I can't tell whether my first request arrived");
 }
 
 #[test]
-fn a_conflict_after_a_retry_leaves_the_outcome_unknown() {
-    let maybe = "zoo versioned\ndrop next Response S1->C1\nput x=a @0 expect unknown-closed";
-    assert_thinks(
-        maybe,
+fn a_retried_read_is_harmless() {
+    let schedule = "zoo versioned
+        hold Response S1->C1
+        get x
+        run 350ms";
+
+    assert_explanation_begins(schedule, "No reply. A read changes nothing");
+}
+
+#[test]
+fn the_clerk_knows_that_it_has_dropped_a_request() {
+    let schedule = "zoo versioned request-loss=100%
+        put x=a @0";
+
+    assert_explanation_begins(schedule, "I dropped this request before sending it");
+}
+
+#[test]
+fn the_clerk_counts_its_dropped_attempts() {
+    let schedule = "zoo versioned request-loss=100%
+        put x=a @0
+        run 350ms";
+
+    assert_explanation_begins(schedule, "I have tried twice and dropped every copy before sending it.");
+}
+
+#[test]
+fn a_retried_create_may_conflict_with_its_own_first_attempt() {
+    let schedule = "zoo versioned
+        drop next Response S1->C1
+        put x=a @0 expect unknown-closed";
+
+    assert_explanation_begins(
+        schedule,
         "Version conflict: the key exists now. Either my first request or another client did that",
     );
-
-    let second = "zoo versioned\nput x=a @0 expect ok\ndrop next Response S1->C1\nput x=b @1 expect unknown-closed";
-    assert_thinks(second, "Version conflict: v1 has been replaced.");
 }
 
 #[test]
-fn a_refusal_of_a_request_that_was_sent_once_is_certain() {
-    let refused = "zoo versioned\nput x=a @0 expect ok\nput x=b @0 expect refused";
+fn a_conflict_of_a_retried_update_names_the_replaced_version() {
+    let schedule = "zoo versioned
+        put x=a @0 expect ok
+        drop next Response S1->C1
+        put x=b @1 expect unknown-closed";
 
-    assert_thinks(
-        refused,
+    assert_explanation_begins(schedule, "Version conflict: v1 has been replaced.");
+}
+
+#[test]
+fn a_first_attempt_to_create_an_existing_key_has_certainly_failed() {
+    let schedule = "zoo versioned
+        put x=a @0 expect ok
+        put x=b @0 expect refused";
+
+    assert_explanation_begins(
+        schedule,
         "The request was refused: the key exists now. I sent it only once",
     );
-    assert_thinks(
-        "zoo versioned\nput x=a @3 expect refused",
-        "The key doesn't exist, and I sent the request only once.",
-    );
+}
+
+#[test]
+fn a_first_attempt_to_update_a_missing_key_has_certainly_failed() {
+    let schedule = "zoo versioned
+        put x=a @3 expect refused";
+
+    assert_explanation_begins(schedule, "The key doesn't exist, and I sent the request only once.");
 }
 
 #[test]
 fn a_put_that_never_gets_a_reply_is_explained() {
-    let silence = "zoo versioned reply-loss=100%\nput x=a @0 expect unknown";
-    assert_thinks(silence, "I have asked ");
+    let schedule = "zoo versioned reply-loss=100%
+        put x=a @0 expect unknown";
+
+    assert_explanation_begins(schedule, "I have asked ");
 }
 
 #[test]
 fn a_conflict_may_come_from_a_duplicate_in_the_network() {
-    let copies = "zoo versioned assume-no-dup=off\nput x=a @0 expect ok\nput x=b @0 expect unknown-closed";
-    assert_thinks(
-        copies,
+    let schedule = "zoo versioned assume-no-dup=off
+        put x=a @0 expect ok
+        put x=b @0 expect unknown-closed";
+
+    assert_explanation_begins(
+        schedule,
         "Version conflict: the key exists now. The network may have copied",
     );
 }
 
 #[test]
-fn a_client_notices_that_the_server_has_restarted() {
-    let restart = "zoo versioned engine=flat-file\nput x=a @0 expect ok\nhold Request C1->S1\nput x=b @0\n\
-                crash S1\nrestart S1\nrelease Request C1->S1\nrun 90ms";
-    assert_thinks(restart, "The server has restarted since my first request.");
+fn the_clerk_notices_that_the_server_has_restarted() {
+    let schedule = "zoo versioned engine=flat-file
+        put x=a @0 expect ok
+        hold Request C1->S1
+        put x=b @0
+        crash S1
+        restart S1
+        release Request C1->S1
+        run 90ms";
+
+    assert_explanation_begins(schedule, "The server has restarted since my first request.");
 }
 
 #[test]
-fn false_recovery_takes_a_conflict_for_its_own_write() {
-    let liar = "zoo versioned recovery=false-recovery\ndrop next Response S1->C1\nput x=a @0 expect ok";
-    assert_thinks(
-        liar,
+fn with_false_recovery_the_clerk_assumes_that_its_own_write_caused_a_conflict() {
+    let schedule = "zoo versioned recovery=false-recovery
+        drop next Response S1->C1
+        put x=a @0 expect ok";
+
+    assert_explanation_begins(
+        schedule,
         "This was a retry, and the key exists now. I assume that was my own write",
     );
 }
 
 #[test]
-fn marks_of_another_session_with_the_same_number_are_ignored() {
-    // The first operation times out. The next session numbers its operations from 1 again, at the same instant.
-    let text = "zoo versioned reply-loss=100%\nput x=a @0 expect unknown\npacket-loss replies=0%\nget y\nrun 60s";
-    assert_eq!(thought(text), None);
+fn a_put_that_was_never_sent_has_certainly_failed() {
+    let schedule = "zoo versioned request-loss=100%
+        put x=a @0
+        run 60s";
+
+    let text = explanation(schedule).unwrap();
+
+    assert!(text.starts_with("I have tried "), "{text}");
+    assert!(text.ends_with("the write did not happen."), "{text}");
+}
+
+/// The put times out. The next session numbers its operations from 1 again, at the same instant.
+#[test]
+fn an_operation_does_not_inherit_the_explanation_from_an_earlier_session() {
+    let schedule = "zoo versioned reply-loss=100%
+        put x=a @0 expect unknown
+        packet-loss replies=0%
+        get y
+        run 60s";
+
+    assert_eq!(explanation(schedule), None);
 }

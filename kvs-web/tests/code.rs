@@ -1,7 +1,9 @@
-//! The line of code beside the picture. These tests read the source files themselves.
+//! The code pane shows the line of a store's source that belongs to the current step. These tests read the source files
+//! themselves.
+
+mod source;
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::panic::Location;
 
 use kvs_draw::command::Command;
@@ -9,58 +11,124 @@ use kvs_draw::player::Player;
 use kvs_process::message::Traffic;
 use kvs_process::process::SourceLine;
 use kvs_process::store::ClusterConfig;
+use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Recording, TraceEvent};
 use kvs_web::model::code;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::start::Start;
 
-/// A line of source code, and the function that it is in.
-#[derive(Debug)]
-struct Code {
-    function: String,
-    text: String,
-}
-
-fn read(line: SourceLine) -> Code {
-    let SourceLine::Compiled(place) = line else {
-        panic!("the line is unknown")
-    };
-    let source = fs::read_to_string(format!("{}/../{}", env!("CARGO_MANIFEST_DIR"), place.file())).unwrap();
-    let lines: Vec<&str> = source.lines().take(place.line() as usize).collect();
-    let (_, signature) = lines.iter().rev().find_map(|line| line.split_once("fn ")).unwrap();
-    Code {
-        function: signature.split(['(', '<']).next().unwrap().into(),
-        text: lines.last().unwrap().trim().into(),
-    }
-}
+use self::source::read;
 
 fn at_end_of(schedule: &str) -> GuidedPlayer {
     let Start { recording, at, .. } = Start::parse([("schedule", schedule)], crate::library()).unwrap();
     GuidedPlayer::new(Player::at(recording, at), crate::library().catalog())
 }
 
-fn function_of(run: &GuidedPlayer) -> String {
+fn shown_function(run: &GuidedPlayer) -> String {
     read(code::latest(run).unwrap().line).function
 }
 
-/// The calls that send a message.
-const SENDING: [&str; 14] = [
-    ".transmit(",
-    ".send(",
-    ".send_common(",
-    ".send_to_all(",
-    ".send_durably(",
-    ".send_append_reply(",
-    ".broadcast(",
-    "ask(",
-    ".execute(",
-    ".read(",
-    ".answer(",
-    ".reply(",
-    ".redirect(",
-    ".refuse(",
-];
+const GOSSIPED_WRITE: &str = "\
+zoo replicated values=set
+add milk -> R1 expect ok
+run 5s";
+
+#[test]
+fn the_pane_stays_at_the_last_merge_during_idle_gossip() {
+    let run = at_end_of(GOSSIPED_WRITE);
+
+    let shown = code::latest(&run).unwrap();
+
+    let text = read(shown.line).text;
+    assert!(text.contains("store.merge("), "{text}");
+    assert!(shown.description.contains(" gets "), "{}", shown.description);
+    assert!(shown.description.contains("milk"), "{}", shown.description);
+    assert!(!shown.is_upcoming, "{}", shown.description);
+}
+
+#[test]
+fn the_pane_shows_the_upcoming_handler_while_a_request_is_on_its_way() {
+    let mut run = at_end_of(GOSSIPED_WRITE);
+    let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
+    let _changes = run.apply(Command::Play).unwrap();
+
+    let shown = code::latest(&run).unwrap();
+
+    assert!(shown.is_upcoming, "{}", shown.description);
+    assert_eq!(read(shown.line).function, "serve");
+}
+
+#[test]
+fn a_run_that_ends_with_a_reply_shows_the_function_that_sent_it() {
+    let mut run = at_end_of("zoo abd\nput x=1 expect ok");
+    run.shows_code = true;
+
+    assert_eq!(shown_function(&run), "on_update_ack");
+}
+
+#[test]
+fn heartbeats_are_skipped_unless_the_user_steps_to_them() {
+    let mut run = at_end_of(
+        "zoo raft
+         put x=1 expect ok
+         run 3s",
+    );
+    assert_eq!(shown_function(&run), "apply");
+
+    let mut stepped = BTreeSet::new();
+    for _ in 0..20 {
+        let _changes = run.apply(Command::StepForward).unwrap();
+        stepped.insert(shown_function(&run));
+    }
+
+    assert!(stepped.contains("send_entries"), "{stepped:?}");
+    assert!(stepped.contains("on_append_entries"), "{stepped:?}");
+}
+
+/// Steps from the beginning of the run until a `RequestVote` is in flight, and returns its ID.
+fn step_to_first_vote_request(run: &mut GuidedPlayer) -> Sequence {
+    let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
+    for _ in 0..100 {
+        let _changes = run.apply(Command::StepForward).unwrap();
+        let in_flight = run.player.world().in_flight();
+        let request = in_flight
+            .iter()
+            .find(|(_, _, envelope)| envelope.message.kind() == "RequestVote");
+        if let Some((id, ..)) = request {
+            return *id;
+        }
+    }
+    panic!("no election has begun")
+}
+
+#[test]
+fn a_selected_message_has_its_line_until_it_arrives() {
+    let mut run = at_end_of("zoo raft");
+    let message = step_to_first_vote_request(&mut run);
+
+    let in_flight = code::sending_line(&run.player, message).unwrap();
+    assert_eq!(read(in_flight.line).function, "start_election");
+
+    let _changes = run.apply(Command::Seek(run.player.now() + Span::from_secs(1))).unwrap();
+    let after_arrival = code::sending_line(&run.player, message);
+    assert_eq!(after_arrival.map(|shown| shown.description), None);
+}
+
+#[test]
+fn the_pane_names_a_safety_rule_that_is_turned_off() {
+    let rules = code::rules_off(&at_end_of("zoo raft vote-once=off"));
+
+    assert!(rules.starts_with("vote-once=off "), "{rules}");
+    assert_eq!(rules.lines().count(), 1, "{rules}");
+}
+
+#[test]
+fn the_pane_does_not_name_ordinary_options() {
+    let rules = code::rules_off(&at_end_of("zoo replicated journal=on replicas=5"));
+
+    assert_eq!(rules, "");
+}
 
 fn run_with_a_restart(config: ClusterConfig) -> Player {
     let first = config.server_ids().next().unwrap();
@@ -82,23 +150,19 @@ fn run_with_a_restart(config: ClusterConfig) -> Player {
     player
 }
 
-fn assert_sends(place: &'static Location<'static>, kind: &str) {
-    let Code { function, text } = read(SourceLine::Compiled(place));
-    assert!(
-        SENDING.iter().any(|call| text.contains(call)),
-        "{place} doesn't send {kind}: {text}"
-    );
-    assert!(!place.file().contains("context"), "{place} only forwards");
-    assert!(
-        !["send_to_all", "reply", "redirect"].contains(&&*function),
-        "{place} only forwards"
-    );
-    // The messages of clerks, and those of examples, have other names on the page.
-    if let Some((_, named)) = text.split_once(" Message::")
-        && kind != "Message"
-    {
-        assert!(named.starts_with(kind), "{place} doesn't send {kind}: {text}");
+/// Returns each kind of message in a run, with each line that the trace gives as its origin.
+fn origins_of_messages(player: &Player) -> BTreeSet<(String, &'static Location<'static>)> {
+    let mut origins = BTreeSet::new();
+    for entry in player.trace() {
+        let TraceEvent::Sent { message, .. } = &entry.event else {
+            continue;
+        };
+        let SourceLine::Compiled(place) = entry.line else {
+            panic!("{}: {message:?} has no line", player.config().name())
+        };
+        origins.insert((message.kind().into(), place));
     }
+    origins
 }
 
 #[test]
@@ -106,92 +170,13 @@ fn every_message_of_every_store_has_a_line_that_sends_it() {
     for store in crate::library().catalog().stores() {
         let player = run_with_a_restart(store.config());
 
-        let mut seen = BTreeSet::new();
-        for entry in player.trace() {
-            let TraceEvent::Sent { message, .. } = &entry.event else {
-                continue;
-            };
-            let kind = message.kind();
-            let SourceLine::Compiled(place) = entry.line else {
-                panic!("{}: {message:?} has no line", store.name)
-            };
-            if seen.insert((kind.clone(), place)) {
-                assert_sends(place, &kind);
-            }
+        let origins = origins_of_messages(&player);
+
+        assert!(origins.len() >= 2, "{}: only {origins:?}", store.name);
+        for (kind, place) in origins {
+            let code = read(SourceLine::Compiled(place));
+            assert!(code.sends(&kind), "{kind} at {place}: {code:?}");
+            assert!(!code.only_forwards(), "{kind} at {place}: {code:?}");
         }
-        assert!(seen.len() >= 2, "{} has sent too few messages: {seen:?}", store.name);
     }
-}
-
-#[test]
-fn code_follows_a_merge_and_skips_the_gossip_after_it() {
-    let run = at_end_of("zoo replicated values=set\nadd milk -> R1 expect ok\nrun 5s");
-    let ran = code::latest(&run).unwrap();
-    assert!(read(ran.line).text.contains("store.merge("), "{:?}", read(ran.line));
-    assert!(ran.description.contains(" gets "), "{}", ran.description);
-    assert!(ran.description.contains("milk"), "{}", ran.description);
-    assert!(!ran.is_upcoming, "{}", ran.description);
-}
-
-#[test]
-fn code_shows_the_upcoming_handler_while_a_request_is_on_its_way() {
-    let mut run = at_end_of("zoo replicated values=set\nadd milk -> R1 expect ok\nrun 5s");
-    let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
-    let _changes = run.apply(Command::Play).unwrap();
-    let ran = code::latest(&run).unwrap();
-    assert!(ran.is_upcoming, "{}", ran.description);
-    assert_eq!(read(ran.line).function, "serve");
-}
-
-#[test]
-fn a_figure_ends_with_the_code_of_its_last_reply() {
-    let mut run = at_end_of("zoo abd\nput x=1 expect ok");
-    run.shows_code = true;
-    assert_eq!(function_of(&run), "on_update_ack");
-}
-
-#[test]
-fn heartbeats_are_skipped_unless_the_user_steps_to_them() {
-    let mut run = at_end_of("zoo raft\nput x=1 expect ok\nrun 3s");
-    assert_eq!(function_of(&run), "apply");
-
-    let mut stepped = BTreeSet::new();
-    for _ in 0..20 {
-        let _changes = run.apply(Command::StepForward).unwrap();
-        stepped.insert(function_of(&run));
-    }
-    assert!(stepped.contains("send_entries"), "{stepped:?}");
-    assert!(stepped.contains("on_append_entries"), "{stepped:?}");
-}
-
-#[test]
-fn a_selected_message_has_its_line_until_it_arrives() {
-    let mut run = at_end_of("zoo raft");
-    let candidate = |run: &GuidedPlayer| {
-        let in_flight = run.player.world().in_flight();
-        in_flight
-            .iter()
-            .find(|(_, _, envelope)| envelope.message.kind() == "RequestVote")
-            .map(|(id, ..)| *id)
-    };
-    let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
-    let id = (0..100)
-        .find_map(|_| run.apply(Command::StepForward).ok().and_then(|_| candidate(&run)))
-        .unwrap();
-
-    assert_eq!(
-        read(code::sending_line(&run.player, id).unwrap().line).function,
-        "start_election"
-    );
-
-    let _changes = run.apply(Command::Seek(run.player.now() + Span::from_secs(1))).unwrap();
-    assert!(code::sending_line(&run.player, id).is_none());
-}
-
-#[test]
-fn only_safety_rules_that_are_off_are_named() {
-    assert_eq!(code::rules_off(&at_end_of("zoo replicated journal=on replicas=5")), "");
-    let rules = code::rules_off(&at_end_of("zoo raft vote-once=off"));
-    assert!(rules.starts_with("vote-once=off "), "{rules}");
-    assert_eq!(rules.lines().count(), 1, "{rules}");
 }

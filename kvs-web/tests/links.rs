@@ -1,4 +1,4 @@
-//! A link and a schedule contain the run that is on the screen.
+//! Sharing the run that is on the screen, as a link or as a schedule.
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
@@ -9,6 +9,7 @@ use kvs_process::time::Time;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::start::Start;
 
+use crate::players::apply;
 use crate::support::parse_schedule;
 
 const FRAME_MS: f64 = 16.0;
@@ -27,114 +28,123 @@ crash R1
 run 1s
 ";
 
-fn open(attributes: &[(&str, &str)]) -> GuidedPlayer {
-    let start = Start::parse(attributes.iter().copied(), crate::library()).unwrap();
-    let mut run = GuidedPlayer::from_start(
-        &Start {
-            scene: None,
-            ..start.clone()
-        },
-        crate::library().catalog(),
-    );
+/// Parses one attribute of the page's HTML element: `run` with a link, or `schedule` with a text.
+fn parse(attribute: &str, value: &str) -> Start {
+    Start::parse([(attribute, value)], crate::library()).unwrap()
+}
+
+/// Opens a run at its shared moment, and doesn't play it as a scene.
+fn open(attribute: &str, value: &str) -> GuidedPlayer {
+    let start = Start {
+        scene: None,
+        ..parse(attribute, value)
+    };
+    let mut run = GuidedPlayer::from_start(&start, crate::library().catalog());
     let _changes = run.begin([Command::StepsBack(start.steps_back)]).unwrap();
     run.player.finish_seek();
     run
 }
 
 #[test]
-fn a_link_keeps_the_names_the_figure_and_what_is_hidden() {
-    let run = open(&[("schedule", STALE_READ)]);
-    let again = open(&[("run", &run.link())]);
+fn a_link_keeps_the_run_with_its_display_settings() {
+    let run = open("schedule", STALE_READ);
+    let reopened = open("run", &run.link());
 
-    assert_eq!(again.player.recording(), run.player.recording());
-    assert_eq!(again.figure, Some(Figure::Time));
-    assert_eq!(again.hidden(), ["R3", "Digest"]);
+    assert_eq!(reopened.player.recording(), run.player.recording());
+    assert_eq!(reopened.figure, Some(Figure::Time));
+    assert_eq!(reopened.hidden(), ["R3", "Digest"]);
 }
 
 #[test]
-fn a_schedule_ends_at_the_step_that_is_shown() {
-    let mut run = open(&[("schedule", STALE_READ)]);
-    let _changes = run.apply(Command::Seek(Time::from_us(1_500_000))).unwrap();
+fn an_exported_schedule_reproduces_exactly_what_is_shown() {
+    let mut run = open("schedule", STALE_READ);
+    let before_crash = Time::from_us(1_500_000);
+    let _changes = run.apply(Command::Seek(before_crash)).unwrap();
+
     // Some of these steps end between the events of an instant.
     for _ in 0..40 {
         let text = run.schedule().to_string();
+        let outcome = parse_schedule(&text).unwrap().run(&mut ());
+
         assert!(!text.contains("crash"), "{text}");
         assert!(text.contains("figure time\nhide R3 Digest\n"), "{text}");
-        let outcome = parse_schedule(&text).unwrap().run(&mut ());
         assert_eq!(outcome.end, run.player.now(), "{text}");
         assert_eq!(outcome.recording.inputs().len(), run.player.inputs_done(), "{text}");
+
         let _changes = run.apply(Command::StepBack).unwrap();
     }
 }
 
 #[test]
-fn a_frame_can_show_a_schedule() {
-    let start = Start::parse([("run", share::encode_schedule(STALE_READ).as_str())], crate::library()).unwrap();
-    assert_eq!(
-        start,
-        Start::parse([("schedule", STALE_READ)], crate::library()).unwrap()
-    );
+fn a_link_can_contain_a_schedule() {
+    let link = share::encode_schedule(STALE_READ);
+
+    assert_eq!(parse("run", &link), parse("schedule", STALE_READ));
 }
 
 #[test]
-fn a_link_may_repeat_replay_any_number_of_times() {
+fn a_link_may_repeat_the_replay_flag_any_number_of_times() {
     let link = format!("replicated?seed=3{}", "&replay".repeat(100_000));
-    let start = Start::parse([("run", &*link)], crate::library()).expect("a link");
-    assert!(start.autoplay);
+
+    assert!(parse("run", &link).autoplay);
 }
 
 fn fresh_player() -> Player {
-    let (recording, _) = share::decode("replicated?seed=3", crate::library().catalog()).expect("a store");
+    let (recording, _) = share::decode("replicated?seed=3", crate::library().catalog()).unwrap();
     Player::new(recording)
 }
 
-#[test]
-fn a_link_opens_the_exact_step() {
-    let mut player = fresh_player();
-    let moves = parse_command(&player, "cut R1 | R2; put x=1; run 2s").expect("moves");
-    for command in [moves, Command::Seek(Time::ZERO), Command::StepBack] {
-        let _changes = player.apply(command).expect("it is done");
-    }
-    let run = GuidedPlayer::new(player, crate::library().catalog());
-    let player = &run.player;
-    let start = Start::parse([("run", &*run.link())], crate::library()).expect("it is one of ours");
+fn record_then_rewind(player: &mut Player, statements: &str) {
+    let command = parse_command(player, statements).unwrap();
+    apply(player, command);
+    apply(player, Command::Seek(Time::ZERO));
+}
 
-    assert_eq!(start.at, Time::ZERO);
-    assert_eq!(start.steps_back, 1);
-
-    let mut again = Player::new(start.recording);
-    for command in [Command::Seek(start.at), Command::StepsBack(start.steps_back)] {
-        let _changes = again.apply(command).expect("it is done");
-    }
-    assert_eq!(again.progress(), player.progress());
-    assert_eq!(again.now(), player.now());
+fn seek_to_shared_step(player: &mut Player, start: &Start) {
+    apply(player, Command::Seek(start.at));
+    apply(player, Command::StepsBack(start.steps_back));
 }
 
 #[test]
-fn a_link_to_a_run_that_has_stopped_at_a_violation_stops_there() {
+fn a_link_opens_the_exact_step_within_an_instant() {
+    let mut player = fresh_player();
+    record_then_rewind(&mut player, "cut R1 | R2; put x=1; run 2s");
+    apply(&mut player, Command::StepBack);
+    let original = GuidedPlayer::new(player, crate::library().catalog());
+
+    let start = parse("run", &original.link());
+    let mut reopened = Player::new(start.recording.clone());
+    seek_to_shared_step(&mut reopened, &start);
+
+    assert_eq!(start.at, Time::ZERO);
+    assert_eq!(start.steps_back, 1);
+    assert_eq!(reopened.progress(), original.player.progress());
+    assert_eq!(reopened.now(), original.player.now());
+}
+
+fn paused_at_a_stale_read() -> GuidedPlayer {
     let mut player = fresh_player();
     player.set_pauses_at_violations(true);
-    let moves = "cut R1 | R2 R3; C1: put x=1 -> R1; run 1s; C2: get x -> R3; run 1s";
-    let moves = parse_command(&player, moves).expect("moves");
-    for command in [moves, Command::Seek(Time::ZERO), Command::Play] {
-        let _changes = player.apply(command).expect("it is done");
-    }
+    record_then_rewind(
+        &mut player,
+        "cut R1 | R2 R3; C1: put x=1 -> R1; run 1s; C2: get x -> R3; run 1s",
+    );
+    apply(&mut player, Command::Play);
     while player.is_playing() {
         let _changes = player.advance(FRAME_MS);
     }
+    GuidedPlayer::new(player, crate::library().catalog())
+}
 
-    let run = GuidedPlayer::new(player, crate::library().catalog());
-    let player = &run.player;
-    let link = run.link();
-    let (recording, at) = share::decode(&link, crate::library().catalog()).expect("it is one of ours");
-    let mut again = Player::new(recording);
-    again.set_pauses_at_violations(true);
-    for command in [
-        Command::Seek(at),
-        Command::StepsBack(share::Presentation::decode(&link).expect("valid").steps_back),
-    ] {
-        let _changes = again.apply(command).expect("it is done");
-    }
-    assert!(again.pause_at_violation());
-    assert_eq!(again.violation_stop(), player.violation_stop());
+#[test]
+fn a_link_to_a_run_that_has_paused_at_a_violation_pauses_there() {
+    let original = paused_at_a_stale_read();
+
+    let start = parse("run", &original.link());
+    let mut reopened = Player::new(start.recording.clone());
+    reopened.set_pauses_at_violations(true);
+    seek_to_shared_step(&mut reopened, &start);
+
+    assert!(reopened.pause_at_violation());
+    assert_eq!(reopened.violation_stop(), original.player.violation_stop());
 }

@@ -1,4 +1,4 @@
-//! Stores under load: the limits and curves that the page shows.
+//! The page's load curve shows a store's latency at rising request rates, up to and beyond its capacity.
 
 use kvs_lesson::share;
 use kvs_process::time::Time;
@@ -7,36 +7,45 @@ use kvs_sim::explore::load_curve::{capacity, with_service_times};
 use kvs_web::model::work::WorkerReport;
 use kvs_web::model::work::load::load_curve;
 
+use crate::players::seconds;
+
 #[test]
-fn each_store_has_a_limit_unless_its_clients_send_one_request_at_a_time() {
-    for store in crate::library().catalog().stores() {
-        let found = capacity(&with_service_times(&store.config()));
-        assert_eq!(found.is_some(), store.name != "transactions", "{}", store.name);
-    }
+fn each_store_has_a_capacity_unless_its_clients_send_one_request_at_a_time() {
+    let stores = crate::library().catalog().stores().iter();
+
+    let without_capacity: Vec<&str> = stores
+        .filter(|store| capacity(&with_service_times(&store.config())).is_none())
+        .map(|store| store.name)
+        .collect();
+
+    assert_eq!(without_capacity, ["transactions"]);
 }
 
 #[test]
-fn load_curve_rises_until_the_server_is_overloaded_and_links_to_its_runs() {
-    let local = crate::library().catalog().find("local").expect("a store").config();
-    let link = share::encode(&Recording::new(local, 1), Time::ZERO);
-    let report = load_curve(&link, crate::library().catalog());
+fn the_curve_of_a_single_server_leads_from_light_load_to_overload() {
+    let catalog = crate::library().catalog();
+    let link = share::encode(&Recording::new(catalog.get("local").config(), 1), Time::ZERO);
+
+    let report = load_curve(&link, catalog);
+
     let WorkerReport::Load(curve) = &report else {
         panic!("{report:?}")
     };
-
     assert_eq!(curve.limit, 200, "a request takes 5 ms");
     assert_eq!(&*curve.limited_by, "the server");
 
-    let first = &curve.points[0];
-    let last = &curve.points[curve.points.len() - 1];
-    assert!(!first.is_overloaded(), "{first:?}");
-    assert!(last.is_overloaded(), "{last:?}");
+    let lightest = curve.points.first().unwrap();
+    assert!(!lightest.is_overloaded(), "{lightest:?}");
+    assert!(lightest.latency_ms.unwrap().p50 < 150, "{lightest:?}");
+    assert_links_to_a_whole_measurement(&lightest.run);
 
-    let median_ms = first.latency_ms.expect("requests are answered").p50;
-    assert!(median_ms < 150, "{first:?}");
+    let heaviest = curve.points.last().unwrap();
+    assert!(heaviest.is_overloaded(), "{heaviest:?}");
+}
 
-    // The point leads to its run: 2 s without requests, 2 s of warm-up, and 10 s of measurement.
-    let (recording, at) = share::decode(&first.run, crate::library().catalog()).expect("a link");
-    assert_eq!(recording.inputs().len(), 1);
-    assert_eq!(at, Time::from_us(14_000_000));
+/// Such a run has 2 s without requests, 2 s of warm-up, and 10 s of measurement.
+fn assert_links_to_a_whole_measurement(link: &str) {
+    let (recording, end) = share::decode(link, crate::library().catalog()).unwrap();
+    assert_eq!(recording.inputs().len(), 1, "one input starts the traffic");
+    assert_eq!(end, seconds(2 + 2 + 10));
 }

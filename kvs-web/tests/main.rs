@@ -26,6 +26,7 @@ mod page;
 mod picture;
 mod players;
 mod scene_draft;
+mod scene_preview;
 mod scenes;
 #[path = "../../tests/support/schedule.rs"]
 mod support;

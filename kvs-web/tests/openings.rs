@@ -1,4 +1,5 @@
-//! The runs with which the pages of the built-in stores open.
+//! The page of each built-in store begins with an opening: a short run with a caption, buttons for requests, and
+//! sometimes experiments.
 
 use kvs_draw::command::Command;
 use kvs_process::process::NodeId;
@@ -9,7 +10,7 @@ use kvs_sim::schedule::Schedule;
 use kvs_web::model::guide::{GuideEvent, GuidedPlayer};
 use kvs_web::model::route::PageRoute;
 
-use crate::page::ALICE_READS;
+use crate::page::{ALICE_PUTS, ALICE_READS};
 
 fn open(fragment: &str) -> GuidedPlayer {
     let Ok(PageRoute::Run(start)) = PageRoute::parse(fragment, crate::library()) else {
@@ -20,85 +21,102 @@ fn open(fragment: &str) -> GuidedPlayer {
     run
 }
 
+fn apply(run: &mut GuidedPlayer, command: Command) {
+    let _changes = run.apply(command).unwrap();
+    run.player.finish_seek();
+}
+
 #[test]
 fn the_expectations_of_each_opening_hold() {
     let catalog = crate::library().catalog().with_plain_names();
     for store in catalog.stores() {
-        let failure = verify(&Schedule::parse(store.opening, &catalog).unwrap(), &mut ()).failure;
-        assert!(failure.is_none(), "{store:?}: {failure:?}");
+        let schedule = Schedule::parse(store.opening, &catalog).unwrap();
+
+        assert_eq!(verify(&schedule, &mut ()).failure, None, "{store:?}");
     }
 }
 
 #[test]
-fn each_store_opens_with_a_caption_and_buttons_that_get_replies() {
+fn each_store_opens_its_own_run_with_a_caption() {
+    for store in crate::library().catalog().stores() {
+        let run = open(store.name);
+
+        assert_eq!(run.player.config().name(), store.name);
+        assert_ne!(run.caption(), None, "{store:?}");
+    }
+}
+
+#[test]
+fn the_reader_can_take_over_each_opening_with_its_buttons() {
     for store in crate::library().catalog().stores() {
         let mut run = open(store.name);
-        assert!(run.caption().is_some(), "{store:?}");
-        assert_eq!(run.player.config().name(), store.name, "{store:?}");
+        apply(&mut run, Command::input(Input::HealAll));
 
-        let _changes = run.apply(Command::input(Input::HealAll)).unwrap();
         for button in run.stage_options().buttons {
-            assert_eq!(button.call.to, None, "{store:?}: an option can remove this server");
-            let _changes = run.apply(Command::input(button.input(&run.player))).unwrap();
-            let _changes = run.apply(Command::Seek(run.player.now() + Span::from_secs(3))).unwrap();
-            run.player.finish_seek();
-            assert!(
-                run.player.last_operation_of(button.client).unwrap().ended.is_some(),
-                "{store:?}: {button:?}"
-            );
-        }
+            assert_eq!(button.call.to, None, "{store:?}: an option could remove this server");
+            let request = button.input(&run.player);
+            apply(&mut run, Command::input(request));
+            let later = run.player.now() + Span::from_secs(3);
+            apply(&mut run, Command::Seek(later));
 
-        assert_eq!(run.caption(), None, "{store:?}: the run is the reader's");
+            let operation = run.player.last_operation_of(button.client).unwrap();
+            assert!(operation.ended.is_some(), "{store:?}: no reply for {button:?}");
+        }
+        assert_eq!(run.caption(), None, "{store:?}");
     }
 }
 
 #[test]
-fn a_link_keeps_the_buttons_of_the_story_also_with_other_options() {
+fn a_link_with_other_options_keeps_the_buttons_but_not_the_caption() {
     let mut run = open("raft");
-    let _changes = run
-        .apply(Command::SetOption {
+    apply(
+        &mut run,
+        Command::SetOption {
             name: "replicas",
             value: "5".into(),
-        })
-        .unwrap();
-    run.player.finish_seek();
-    let linked = open(&run.link());
-    let first = &linked.stage_options().buttons[0];
+        },
+    );
 
-    assert_eq!(first.client.0, 5, "the first client follows the five servers");
-    assert_eq!(first.call.op.to_string(), "put price=10");
+    let linked = open(&run.link());
+
+    let button = &linked.stage_options().buttons[ALICE_PUTS];
+    assert_eq!(button.client, NodeId(5), "the first client follows the five servers");
+    assert_eq!(button.call.op.to_string(), "put price=10");
     assert_eq!(linked.caption(), None);
 }
 
 #[test]
 fn a_caption_stays_until_the_reader_has_done_what_it_asks_for() {
+    // The caption asks the reader to crash and restart the only server, and then to read.
     let mut run = open("local");
-    for input in [Input::Crash(NodeId(0)), Input::Restart(NodeId(0))] {
-        let _changes = run.apply(Command::input(input)).unwrap();
+    let server = NodeId(0);
+
+    for input in [Input::Crash(server), Input::Restart(server)] {
+        apply(&mut run, Command::input(input.clone()));
         let headline = run.headline();
-        assert!(headline.contains("power button twice"), "{headline:?}");
+        assert!(headline.contains("power button twice"), "after {input:?}: {headline}");
     }
 
-    let _changes = run
-        .apply(Command::input(
-            run.stage_options().buttons[ALICE_READS].input(&run.player),
-        ))
-        .unwrap();
+    let read = run.stage_options().buttons[ALICE_READS].input(&run.player);
+    apply(&mut run, Command::input(read));
     assert_eq!(run.caption(), None);
 }
 
 #[test]
-fn each_experiment_of_an_opening_adds_to_the_run() {
-    let mut tried = Vec::new();
+fn each_experiment_of_an_opening_adds_inputs_to_the_run() {
+    let mut labels = Vec::new();
     for store in crate::library().catalog().stores() {
         for experiment in open(store.name).experiments() {
+            let label = experiment.label.clone();
             let mut run = open(store.name);
-            let inputs = run.player.recording().inputs().len();
-            tried.push(experiment.label.clone());
+            let inputs_before = run.player.recording().inputs().len();
+
             let _changes = run.handle_event(GuideEvent::RunExperiment(experiment)).unwrap();
-            assert!(run.player.recording().inputs().len() > inputs, "{tried:?}");
+
+            assert!(run.player.recording().inputs().len() > inputs_before, "{label}");
+            labels.push(label);
         }
     }
 
-    assert_eq!(tried, ["Three write at once", "Lose a reply", "Stress test"]);
+    assert_eq!(labels, ["Three write at once", "Lose a reply", "Stress test"]);
 }

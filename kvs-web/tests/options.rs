@@ -1,10 +1,12 @@
-//! Changing an option repeats the run.
+//! When a reader changes an option of the store, the page repeats the run's requests and faults with the new option.
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_process::model::Outcome;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::start::Start;
+
+use crate::players::apply;
 
 const READ_BEHIND_A_CUT: &str = "\
 zoo replicated
@@ -18,15 +20,18 @@ zoo local latency-min=1ms latency-max=1ms
 C1: put x=1 expect ok
 C2: get x expect 1";
 
-/// Returns the outcomes of the operations up to the present, oldest first.
-fn outcomes(player: &Player) -> Vec<Option<Outcome>> {
-    let operations = player.history().whole().expect("a short run").operations().iter();
-    let ended = operations.map(|operation| operation.ended.clone().filter(|ended| ended.at <= player.now()));
-    ended.map(|ended| Some(ended?.outcome)).collect()
+/// Returns the outcomes of the operations, oldest first.
+fn outcomes(player: &Player) -> Vec<Outcome> {
+    let mut outcomes = Vec::new();
+    for operation in player.history().whole().unwrap().operations() {
+        let end = operation.ended.as_ref().filter(|end| end.at <= player.now());
+        outcomes.push(end.expect("each operation has ended by now").outcome.clone());
+    }
+    outcomes
 }
 
-fn played(schedule: &str) -> Player {
-    let start = Start::parse([("schedule", schedule)], crate::library()).expect("it runs");
+fn player_at_end_of(schedule: &str) -> Player {
+    let start = Start::parse([("schedule", schedule)], crate::library()).unwrap();
     Player::at(start.recording, start.at)
 }
 
@@ -36,29 +41,29 @@ fn set_option(name: &'static str, value: &str) -> Command {
 }
 
 fn outcomes_after(schedule: &str, change: Command) -> Vec<String> {
-    let mut player = played(schedule);
-    let _changes = player.apply(change).expect("it is valid");
-    outcomes(&player)
-        .into_iter()
-        .map(|outcome| outcome.expect("it has ended").to_string())
-        .collect()
+    let mut player = player_at_end_of(schedule);
+    apply(&mut player, change);
+    outcomes(&player).iter().map(ToString::to_string).collect()
 }
 
 #[test]
 fn a_changed_option_repeats_the_requests_and_faults() {
     let outcomes = outcomes_after(READ_BEHIND_A_CUT, set_option("values", "lww"));
+
     assert_eq!(outcomes, ["ok", "none"]);
 }
 
 #[test]
 fn added_replicas_carry_a_write_around_the_cut() {
     let outcomes = outcomes_after(READ_BEHIND_A_CUT, set_option("replicas", "5"));
+
     assert_eq!(outcomes, ["ok", "1"]);
 }
 
 #[test]
 fn a_repeated_request_waits_for_the_replies_that_came_before_it() {
     let outcomes = outcomes_after(READ_RIGHT_AFTER_A_WRITE, set_option("latency-max", "100ms"));
+
     assert_eq!(outcomes, ["ok", "1"]);
 }
 
@@ -69,11 +74,11 @@ fn undo_restores_the_outcomes() {
         (READ_BEHIND_A_CUT, "replicas", "5"),
         (READ_RIGHT_AFTER_A_WRITE, "latency-max", "100ms"),
     ] {
-        let mut player = played(schedule);
+        let mut player = player_at_end_of(schedule);
         let before = outcomes(&player);
-        let _changes = player.apply(set_option(name, value)).expect("it is valid");
+        apply(&mut player, set_option(name, value));
 
-        let _changes = player.apply(Command::Undo).expect("it can be undone");
+        apply(&mut player, Command::Undo);
 
         assert_eq!(outcomes(&player), before, "{name}={value}");
     }
@@ -81,15 +86,19 @@ fn undo_restores_the_outcomes() {
 
 #[test]
 fn renaming_a_server_keeps_the_inputs() {
-    let schedule = "zoo raft\nrun 2s\ndeliver AppendEntries\nfire Election S2\nrun 1s";
-    let mut start = Start::parse([("schedule", schedule)], crate::library()).expect("it runs");
-    // Without its scene, the run opens in free play.
+    let schedule = "zoo raft
+        run 2s
+        deliver AppendEntries
+        fire Election S2
+        run 1s";
+    let mut start = Start::parse([("schedule", schedule)], crate::library()).unwrap();
+    // Without its scene, the run opens as one that the reader may change.
     start.scene = None;
     let mut run = GuidedPlayer::from_start(&start, crate::library().catalog());
     run.player.finish_seek();
     let before = run.player.recording().inputs().to_vec();
 
-    let _changes = run.apply(set_option("names", "S1:Paris")).expect("it is valid");
+    let _changes = run.apply(set_option("names", "S1:Paris")).unwrap();
 
     assert_eq!(run.player.recording().inputs(), &before[..]);
     assert_eq!(run.player.names().iter().next(), Some("Paris"));

@@ -1,10 +1,12 @@
-//! A helper that uses the zoo's page as a reader does.
+//! A helper that uses the zoo's page as a reader does. That page shows a store on a stage, with a headline above it,
+//! and menus that swap the parts of the store.
 
 use std::sync::LazyLock;
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_lesson::library::Library;
+use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Span;
 use kvs_sim::Input;
@@ -16,7 +18,7 @@ use kvs_web::model::work::CheckResults;
 use kvs_web::model::zoo::parts::{StoreType, TypeSlot};
 use kvs_web::model::zoo::stats::RequestStats;
 
-/// The buttons of the cart's story.
+// The buttons with which the two clients write and read the key `cart`.
 pub(crate) const ALICE_PUTS: usize = 0;
 pub(crate) const ALICE_READS: usize = 1;
 pub(crate) const BOB_PUTS: usize = 2;
@@ -67,6 +69,21 @@ impl Page {
         }
     }
 
+    pub(crate) fn node(&self, name: &str) -> NodeId {
+        self.run.player.names().node(name).expect(name)
+    }
+
+    pub(crate) fn wait(&mut self, span: Span) {
+        self.apply(Command::Seek(self.run.player.now() + span));
+    }
+
+    /// Presses a button, but lets no time pass.
+    pub(crate) fn send(&mut self, button: usize) {
+        let input = self.run.stage_options().buttons[button].input(&self.run.player);
+        self.apply(Command::input(input));
+    }
+
+    /// Chooses a part of the store from its menu.
     pub(crate) fn choose(&mut self, part: &str) {
         let store = offered(self.run.player.config(), part).unwrap();
         self.apply(Command::Reconfigure(Box::new(store)));
@@ -90,8 +107,7 @@ impl Page {
 
     /// Presses a button, and watches its request as a reader does. Returns each line that is shown above the stage.
     pub(crate) fn follow(&mut self, index: usize) -> Vec<String> {
-        let input = self.run.stage_options().buttons[index].input(&self.run.player);
-        self.apply(Command::input(input));
+        self.send(index);
         let mut lines = vec![self.run.headline()];
         while self.run.player.followed().unwrap().step().is_some() {
             assert!(self.run.player.is_playing(), "{lines:?}");
@@ -105,7 +121,7 @@ impl Page {
         lines
     }
 
-    pub(crate) fn numbers(&self) -> RequestStats {
+    pub(crate) fn stats(&self) -> RequestStats {
         RequestStats::from_player(&self.run.player).unwrap()
     }
 
@@ -119,6 +135,7 @@ impl Page {
     }
 }
 
+/// Returns the store that a menu item leads to, or the reason why that item is disabled.
 pub(crate) fn offered(config: &ClusterConfig, part: &str) -> Result<ClusterConfig, String> {
     let own = StoreType::from_config(config, library().catalog()).unwrap();
     SLOTS

@@ -52,7 +52,7 @@ fn why_answered(graph: &CausalGraph<'_>, narrator: &Narrator<'_>) -> Option<Stri
         Obstacle::weightiest(own_steps.filter_map(|step| step.obstacle.as_ref()))
     {
         let [from, to] = [from, to].map(|node| narrator.name(node));
-        return Some(format!("At first, {from} couldn't reach {to}."));
+        return Some(format!("One attempt timed out, because {from} couldn't reach {to}."));
     }
     for sent in &graph.log.messages {
         if sent.to == graph.client && matches!(sent.message, Message::Redirect { .. }) {
@@ -66,7 +66,7 @@ fn why_answered(graph: &CausalGraph<'_>, narrator: &Narrator<'_>) -> Option<Stri
         .iter()
         .any(|sent| sent.from == graph.client && sent.is_retry)
     {
-        return Some(format!("{} sent it more than once.", narrator.name(graph.client)));
+        return Some("The request was retried automatically.".into());
     }
     if let Some((server, wait)) = graph.main_wait().or_else(|| graph.hidden_write()) {
         return Some(waits::needed(wait, server, narrator));

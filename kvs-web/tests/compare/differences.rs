@@ -1,4 +1,4 @@
-//! How a comparison tells its stores apart: in titles, a table of replies, and one sentence.
+//! How the page describes the difference between two stores that it shows side by side.
 
 use std::fmt::Write;
 
@@ -10,38 +10,65 @@ use kvs_web::model::compare::{Reply, Side};
 use kvs_web::model::embed::with_options;
 use kvs_web::model::start::Start;
 
-use super::{Reader, store};
+use super::{FIRST_WALL, Reader, store};
 use crate::page::{ALICE_PUTS, ALICE_READS, BOB_PUTS, BOB_READS, library};
 
 #[test]
-fn the_table_has_the_reply_times_of_the_history_and_nothing_from_the_future() {
+fn the_table_shows_how_long_each_store_took_to_reply() {
+    let mut reader = Reader::open("compare");
+    let called = reader.player(Side::First).now();
+
+    reader.press(BOB_PUTS);
+
+    let replies = reader.runs.requests().pop().unwrap().replies;
+    for (side, reply) in Side::BOTH.into_iter().zip(replies) {
+        let operation = reader.player(side).last_operation_of(reader.node(side, "Bob")).unwrap();
+        let latency = operation.ended.as_ref().unwrap().at.since(called);
+        let Reply::Received(_, shown) = reply else {
+            panic!("{side:?}: {reply:?}")
+        };
+        assert_eq!(shown, latency, "{side:?}");
+    }
+}
+
+#[test]
+fn the_table_hides_later_replies_after_a_rewind() {
     let mut reader = Reader::open("compare");
     let called = reader.player(Side::First).now();
     reader.press(BOB_PUTS);
 
-    let replies = reader.0.requests().pop().unwrap().replies;
-    for (side, reply) in Side::BOTH.into_iter().zip(replies) {
-        let operation = reader.player(side).last_operation_of(reader.node(side, "Bob")).unwrap();
-        let took = operation.ended.as_ref().unwrap().at.since(called);
-        assert!(matches!(reply, Reply::Received(_, time) if time == took), "{reply:?}");
-    }
+    let elapsed = Span::from_ms(1);
+    reader.apply(Side::First, Command::Seek(called + elapsed));
 
-    reader.apply(Side::First, Command::Seek(called + Span::from_ms(1)));
-    let waiting = Reply::Waiting(Span::from_ms(1));
-    assert_eq!(reader.0.requests().pop().unwrap().replies, [waiting.clone(), waiting]);
+    let replies = reader.runs.requests().pop().unwrap().replies;
+    assert_eq!(replies, [Reply::Waiting(elapsed), Reply::Waiting(elapsed)]);
+}
+
+const CHECK_BUTTON: StagePart = StagePart::Button(0);
+
+fn authors_comparison() -> Reader {
+    let schedule = r#"zoo replicated
+        names C2=Shop
+        button "check" Shop: get card
+        run 3s
+        say "Check it.""#;
+    Reader::visit(&Start::parse([("schedule", schedule), ("versus", "raft")], library()).unwrap())
 }
 
 #[test]
-fn an_authors_schedule_opens_a_comparison_with_its_names_buttons_and_caption() {
-    let schedule = "zoo replicated\nnames C2=Shop\nbutton \"check\" Shop: get card\nrun 3s\nsay \"Check it.\"";
-    let start = Start::parse([("schedule", schedule), ("versus", "raft")], library()).unwrap();
-    let mut reader = Reader::visit(&start);
-    assert_eq!(reader.0.difference(), "Check it.");
+fn an_authors_caption_is_the_first_description() {
+    assert_eq!(authors_comparison().runs.difference(), "Check it.");
+}
 
-    reader.click(Side::Second, StagePart::Button(0));
+#[test]
+fn a_request_to_the_second_store_is_described_with_the_authors_names() {
+    let mut reader = authors_comparison();
 
-    assert_eq!(reader.0.difference(), "Shop's `get card` is on its way.");
-    assert!(reader.player(Side::Second).names().node("Shop").is_some());
+    reader.click(Side::Second, CHECK_BUTTON);
+
+    assert_eq!(reader.runs.difference(), "Shop's `get card` is on its way.");
+    let names: Vec<&str> = reader.player(Side::Second).names().iter().collect();
+    assert!(names.contains(&"Shop"), "{names:?}");
 }
 
 #[test]
@@ -56,18 +83,26 @@ fn stores_are_named_by_what_sets_them_apart() {
 
         reader.compare_with(with_options(store("replicated"), options).unwrap());
 
-        assert_eq!(reader.0.titles(), expected, "{options}");
+        assert_eq!(reader.runs.titles(), expected, "{options}");
     }
 }
 
+/// Heals the partition, restarts the crashed servers, and lets both stores recover.
+fn repair(reader: &mut Reader) {
+    reader.click(Side::First, FIRST_WALL);
+    let down: Vec<String> = reader.down(Side::First).into_iter().map(String::from).collect();
+    for server in down {
+        reader.toggle_power(Side::First, &server);
+    }
+    reader.wait(Span::from_secs(10));
+}
+
 #[test]
-fn the_difference_is_told_after_each_action_in_each_opening() {
-    let mut told = String::new();
+fn each_built_in_comparison_describes_each_action() {
+    let mut transcript = String::new();
     for opening in OPENINGS {
         let mut reader = Reader::open(&format!("compare/{}", opening.name));
-        let mut tell =
-            |action: &str, reader: &mut Reader| writeln!(told, "{action}: {}", reader.0.difference()).unwrap();
-        tell(&format!("\n# {}", opening.title), &mut reader);
+        writeln!(transcript, "\n# {}: {}", opening.title, reader.runs.difference()).unwrap();
 
         for (action, button) in [
             ("Alice reads", ALICE_READS),
@@ -75,19 +110,17 @@ fn the_difference_is_told_after_each_action_in_each_opening() {
             ("Bob puts", BOB_PUTS),
         ] {
             reader.press(button);
-            tell(action, &mut reader);
+            writeln!(transcript, "{action}: {}", reader.runs.difference()).unwrap();
         }
-        reader.click(Side::First, StagePart::Wall(0));
-        let down: Vec<String> = reader.down(Side::First).into_iter().map(String::from).collect();
-        for server in down {
-            reader.toggle_power(Side::First, &server);
-        }
-        reader.wait(Span::from_secs(10));
-        tell("repaired", &mut reader);
+
+        repair(&mut reader);
+        writeln!(transcript, "repaired: {}", reader.runs.difference()).unwrap();
+
         reader.press(BOB_READS);
-        tell("Bob reads", &mut reader);
+        writeln!(transcript, "Bob reads: {}", reader.runs.difference()).unwrap();
     }
-    insta::assert_snapshot!(told);
+
+    insta::assert_snapshot!(transcript);
 }
 
 #[test]
@@ -98,7 +131,7 @@ fn a_read_that_misses_a_lost_write_is_explained_by_the_loss() {
     reader.toggle_power(Side::First, "Lima");
     reader.wait(Span::from_secs(5));
 
-    let difference = reader.0.difference();
+    let difference = reader.runs.difference();
     assert!(
         difference.contains("Sharded had confirmed a put, but none of its running servers"),
         "{difference}"

@@ -1,14 +1,16 @@
-//! Two stores side by side.
+//! Comparisons: the page shows two stores side by side, and mirrors a reader's actions from one to the other.
 
 mod actions;
 mod differences;
+mod independence;
+mod setup;
 
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_draw::stage::{Intent, StagePart};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
-use kvs_process::time::Span;
+use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Links, Recording};
 use kvs_web::model::compare::{ComparisonEvent, Runs, Side};
 use kvs_web::model::guide::GuidedPlayer;
@@ -17,8 +19,13 @@ use kvs_web::model::start::Start;
 
 use crate::page::library;
 
+/// A wall is a partition that is drawn on the stage. A click heals it.
+const FIRST_WALL: StagePart = StagePart::Wall(0);
+
 /// A reader in front of the page.
-struct Reader(Runs);
+struct Reader {
+    runs: Runs,
+}
 
 impl Reader {
     fn open(fragment: &str) -> Self {
@@ -34,20 +41,23 @@ impl Reader {
         let mut runs = Runs::new(run);
         let _changes = runs.open(start).unwrap();
         runs.finish_seek();
-        Self(runs)
+        Self { runs }
     }
 
     fn compare_with(&mut self, store: ClusterConfig) {
-        let _changes = self.0.change_comparison(ComparisonEvent::Add(Box::new(store))).unwrap();
+        let _changes = self
+            .runs
+            .change_comparison(ComparisonEvent::Add(Box::new(store)))
+            .unwrap();
     }
 
     fn player(&self, side: Side) -> &Player {
-        &self.0.side(side).player
+        &self.runs.side(side).player
     }
 
     fn apply(&mut self, side: Side, command: Command) {
-        let _changes = self.0.apply(side, command).unwrap();
-        self.0.finish_seek();
+        let _changes = self.runs.apply(side, command).unwrap();
+        self.runs.finish_seek();
     }
 
     fn node(&self, side: Side, name: &str) -> NodeId {
@@ -55,7 +65,7 @@ impl Reader {
     }
 
     fn click(&mut self, side: Side, part: StagePart) {
-        let run = self.0.side(side);
+        let run = self.runs.side(side);
         if let Some(Intent::Apply(inputs)) = part.intent(&run.player, &run.stage_options()) {
             self.apply(side, Command::Inputs(inputs));
         }
@@ -86,9 +96,9 @@ impl Reader {
         self.apply(Side::First, Command::Seek(self.player(Side::First).now() + span));
     }
 
-    fn play(&mut self, frames: u32) {
+    fn play_frames(&mut self, frames: u32) {
         for _ in 0..frames {
-            let _changes = self.0.advance(100.0, || true).unwrap();
+            let _changes = self.runs.advance(100.0, || true).unwrap();
         }
     }
 
@@ -114,4 +124,26 @@ impl Reader {
 
 fn store(name: &str) -> ClusterConfig {
     library().catalog().get(name).config()
+}
+
+#[derive(Debug, PartialEq)]
+struct Request {
+    time: Time,
+    /// The index among the clients, which is the same in both stores.
+    client: usize,
+    operation: String,
+}
+
+fn requests(run: &Recording) -> Vec<Request> {
+    let mut requests = Vec::new();
+    for (at, input) in run.inputs() {
+        if let Input::Call { client, call } = input {
+            requests.push(Request {
+                time: at.time,
+                client: run.config.client_ids().position(|id| id == *client).unwrap(),
+                operation: call.op.to_string(),
+            });
+        }
+    }
+    requests
 }

@@ -1,7 +1,7 @@
 //! Properties of any input from outside: it causes no panic, and if it parses, it survives a round trip.
 
 use kvs_check::Budget;
-use kvs_check::foreign::{CheckOptions, Reader};
+use kvs_check::foreign::{CheckOptions, Error, ForeignHistory, Reader};
 use kvs_draw::command::Command;
 use kvs_draw::player::Player;
 use kvs_lesson::share;
@@ -10,35 +10,38 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::{Input, Sim};
 
-/// How much time may pass in a run that is tried.
-const TRIED: Span = Span::from_secs(20);
-/// How many nodes may be in one.
+// Input that parses is also run, to look for panics, but only within these limits, which keep the tests fast.
+const DURATION_MAX: Span = Span::from_secs(20);
 const NODES_MAX: u32 = 20;
-/// How often clients may invent requests.
+const LINES_LIMIT: usize = 100;
+const INPUTS_LIMIT: usize = 200;
+/// The shortest time between random requests.
 const PERIOD_MIN: Span = Span::from_ms(10);
+const CHECKER_BUDGET: Budget = Budget {
+    steps: 20_000,
+    configurations: 20_000,
+};
 
-/// A schedule is understood the same after it was printed, and runs.
-pub(super) fn schedule(data: &[u8]) {
+pub(super) fn schedule_survives_printing(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     let Ok(schedule) = Schedule::parse(text, crate::library().catalog()) else {
         return;
     };
+
     let printed = schedule.to_string();
-    let again =
-        Schedule::parse(&printed, crate::library().catalog()).unwrap_or_else(|error| panic!("{error}\n{printed}"));
-    let statements = |schedule: &Schedule| {
-        schedule
-            .lines
-            .iter()
-            .map(|line| line.statement.clone())
-            .collect::<Vec<_>>()
-    };
-    assert_eq!(statements(&again), statements(&schedule), "{printed}");
-    assert_eq!(again.config, schedule.config, "{printed}");
-    assert_eq!(again.seed, schedule.seed, "{printed}");
-    if is_small(&schedule.config) && schedule.lines.iter().all(is_short) && schedule.lines.len() < 100 {
+    let reparsed = Schedule::parse(&printed, crate::library().catalog()).expect(&printed);
+
+    assert_eq!(statements(&reparsed), statements(&schedule), "{printed}");
+    assert_eq!(reparsed.config, schedule.config, "{printed}");
+    assert_eq!(reparsed.seed, schedule.seed, "{printed}");
+
+    if is_small(&schedule.config) && schedule.lines.iter().all(is_short) && schedule.lines.len() < LINES_LIMIT {
         let _outcome = schedule.run(&mut ());
     }
+}
+
+fn statements(schedule: &Schedule) -> Vec<&Statement> {
+    schedule.lines.iter().map(|line| &line.statement).collect()
 }
 
 fn is_small(config: &ClusterConfig) -> bool {
@@ -47,15 +50,15 @@ fn is_small(config: &ClusterConfig) -> bool {
 
 fn is_short(line: &Line) -> bool {
     match &line.statement {
-        Statement::Run(span) => *span <= TRIED,
-        Statement::At { time, .. } => *time <= Time::ZERO + TRIED,
+        Statement::Run(span) => *span <= DURATION_MAX,
+        Statement::At { time, .. } => *time <= Time::ZERO + DURATION_MAX,
         Statement::Step(events) => *events <= 1_000,
-        Statement::Act(input) => is_slow(input),
+        Statement::Act(input) => has_light_traffic(input),
         _ => true,
     }
 }
 
-fn is_slow(input: &Input) -> bool {
+fn has_light_traffic(input: &Input) -> bool {
     match input {
         Input::Traffic(Some(traffic)) => traffic.every >= PERIOD_MIN,
         Input::OpenTraffic(Some(traffic)) => Span::from_secs(1) >= PERIOD_MIN.saturating_mul(u64::from(traffic.rate)),
@@ -63,68 +66,69 @@ fn is_slow(input: &Input) -> bool {
     }
 }
 
-/// A history reads the same in one piece and in many, and is judged. Its first byte says how long the pieces are.
-pub(super) fn foreign(data: &[u8]) {
-    let Some((piece, text)) = data.split_first() else {
+fn read_history<'a>(chunks: impl IntoIterator<Item = &'a [u8]>) -> Result<ForeignHistory, Error> {
+    let mut reader = Reader::default();
+    for chunk in chunks {
+        reader.read(chunk)?;
+    }
+    reader.finish()
+}
+
+/// The first byte of `data` is the size of the chunks, and the rest is the history.
+pub(super) fn history_parses_the_same_in_chunks(data: &[u8]) {
+    let Some((chunk_size, text)) = data.split_first() else {
         return;
     };
-    let mut whole = Reader::default();
-    let whole = whole.read(text).and_then(|()| whole.finish());
-    let mut pieces = Reader::default();
-    let pieces = text
-        .chunks(usize::from(*piece).max(1))
-        .try_for_each(|piece| pieces.read(piece))
-        .and_then(|()| pieces.finish());
-    match (whole, pieces) {
-        (Ok(whole), Ok(pieces)) => {
-            assert_eq!(whole.operations(), pieces.operations());
-            let budget = Budget {
-                steps: 20_000,
-                configurations: 20_000,
-            };
-            let _verdict = whole.report(&CheckOptions::default(), budget, &mut |_| {});
-        }
-        (Err(whole), Err(pieces)) => assert_eq!(whole, pieces),
-        (whole, pieces) => panic!("in one piece: {:?}, in many: {:?}", whole.err(), pieces.err()),
+
+    let whole = read_history([text]);
+    let chunked = read_history(text.chunks(usize::from(*chunk_size).max(1)));
+
+    assert_eq!(whole.as_ref().err(), chunked.as_ref().err());
+    if let Ok(history) = whole {
+        assert_eq!(history.operations(), chunked.unwrap().operations());
+        let _verdict = history.report(&CheckOptions::default(), CHECKER_BUDGET, &mut |_| {});
     }
 }
 
-/// A link that is understood leads to the same run when it is made again, and the run can be looked at.
-pub(super) fn link(data: &[u8]) {
+pub(super) fn link_survives_encoding(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     let Ok((recording, at)) = share::decode(text, crate::library().catalog()) else {
         return;
     };
-    let made = share::encode(&recording, at);
-    let (again, at_again) =
-        share::decode(&made, crate::library().catalog()).unwrap_or_else(|error| panic!("{error}\n{made}"));
-    assert_eq!(again, recording, "{made}");
-    assert_eq!(at_again, at, "{made}");
-    if is_small(&recording.config)
-        && recording.inputs().len() < 200
-        && recording.inputs().iter().all(|(_, input)| is_slow(input))
-    {
+
+    let link = share::encode(&recording, at);
+    let (decoded, decoded_at) = share::decode(&link, crate::library().catalog()).expect(&link);
+
+    assert_eq!(decoded, recording, "{link}");
+    assert_eq!(decoded_at, at, "{link}");
+
+    let inputs = recording.inputs();
+    let is_quick = inputs.len() < INPUTS_LIMIT && inputs.iter().all(|(_, input)| has_light_traffic(input));
+    if is_quick && is_small(&recording.config) {
         let mut player = Player::new(recording);
-        let _refused = player.apply(Command::Seek(at.min(Time::ZERO + TRIED)));
+        let _refused = player.apply(Command::Seek(at.min(Time::ZERO + DURATION_MAX)));
     }
 }
 
-/// Options, `name=value` a line after the name of a store, give a cluster that can be built, or a sentence.
-pub(super) fn options(data: &[u8]) {
+/// The first line of `data` names a store, and each further line is an option as `name=value`.
+pub(super) fn options_survive_printing(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     let mut lines = text.lines();
     let Some(store) = lines.next().and_then(|name| crate::library().catalog().find(name)) else {
         return;
     };
+
     let mut config = store.config();
     for (name, value) in lines.filter_map(|line| line.split_once('=')) {
         if let Err(error) = config.set(name, value) {
-            assert!(!error.to_string().is_empty());
+            assert_ne!(error.to_string(), "", "{name}={value}");
         }
     }
+
     for (option, value) in config.changes() {
         assert_eq!(option.kind.parse(&value.to_string()), Some(value), "{}", option.name);
     }
+
     if config.validate().is_ok() && is_small(&config) {
         let mut sim = Sim::new(&config, 1, &mut ());
         for _ in 0..200 {

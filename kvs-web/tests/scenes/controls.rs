@@ -1,87 +1,20 @@
-//! The settings and dials of a scene.
+//! The controls of a scene: a setting changes an option of the store, and a dial is a slider that applies a statement.
+//! In the scene `QUORUMS`, the task is a stale read, which needs a read quorum of 1.
 
 use kvs_lesson::author::{FRAME_MS, SimulatedReader};
 use kvs_lesson::playthrough::{SceneAction, Success};
-use kvs_process::process::NodeId;
-use kvs_sim::{Input, Links};
+use kvs_sim::Input;
 
-use super::{QUORUMS, check_scene, open};
+use super::{GET, QUORUMS, R2, check_scene, cut_off_r3, open, win_quorum_task};
 
-/// The buttons of [`QUORUMS`].
-const PUT: usize = 0;
-const GET: usize = 1;
+// Controls are numbered in the order of their lines, and their positions from 0.
+const SETTING: usize = 0;
+const DIAL: usize = 1;
+const QUORUM_OF_ONE: usize = 0;
+const QUORUM_OF_TWO: usize = 1;
 
-fn cut_off_r3(reader: &mut SimulatedReader) {
-    let wall = Links::Between(vec![vec![NodeId(0), NodeId(1)], vec![NodeId(2)]]);
-    reader.act(Input::Cut(wall)).unwrap();
-}
-
-#[test]
-fn a_setting_judges_the_goals_anew_and_again_keeps_it() {
-    let mut reader = open(QUORUMS);
-    assert!(reader.player.is_playing());
-    assert_eq!(reader.playthrough().stage_options(&reader.player).notes.len(), 1);
-
-    cut_off_r3(&mut reader);
-    for button in [PUT, GET] {
-        reader.perform(SceneAction::Press(button)).unwrap();
-        reader.wait(5_000).unwrap();
-    }
-    assert!(reader.has_won());
-    assert!(reader.player.is_playing());
-    assert!(reader.playthrough().text_below().question.is_some());
-
-    // Position 0 is a read quorum of 1, and position 1 a quorum of 2.
-    for (position, has_won) in [(1, false), (0, true), (1, false)] {
-        reader
-            .perform(SceneAction::SetControl { control: 0, position })
-            .unwrap();
-        reader.wait(FRAME_MS).unwrap();
-
-        assert_eq!(reader.has_won(), has_won, "position {position}");
-    }
-
-    reader.perform(SceneAction::Again).unwrap();
-    assert_eq!(reader.playthrough().control_position(0, &reader.player), Some(1));
-    assert_eq!(reader.player.inputs_done(), 1, "only the put of the setup is left");
-
-    // The author's solution goes back to the author's setting.
-    reader.perform(SceneAction::ShowMe).unwrap();
-    reader.watch_passages().unwrap();
-    reader.wait(1_000).unwrap();
-    assert_eq!(reader.playthrough().success(), Some(Success::Author));
-    assert_eq!(reader.playthrough().control_position(0, &reader.player), Some(0));
-}
-
-#[test]
-fn a_setting_that_undoes_a_win_is_not_told_as_a_failure() {
-    let mut reader = open(&QUORUMS.replace("goal linearizable broken", "goal C2 1"));
-    cut_off_r3(&mut reader);
-    reader.perform(SceneAction::Press(GET)).unwrap();
-    assert!(reader.watch(5_000, &mut SimulatedReader::has_won).unwrap());
-
-    reader
-        .perform(SceneAction::SetControl {
-            control: 0,
-            position: 1,
-        })
-        .unwrap();
-    let has_given_up = &mut |reader: &SimulatedReader| {
-        reader
-            .playthrough()
-            .text_below()
-            .miss
-            .is_some_and(|miss| miss.contains("got"))
-    };
-    reader.watch(60_000, has_given_up).unwrap();
-    let foot = reader.playthrough().text_below();
-    assert!(foot.was_won);
-    assert_eq!(foot.miss, Some("C2 got no answer."));
-}
-
-#[test]
-fn a_solution_can_move_a_setting_and_a_dial_and_press_a_button_with_several_statements() {
-    let text = r#"title "Controls"
+/// The solution, below the goal, uses a dial, a button with two statements, and a setting.
+const ALL_CONTROLS: &str = r#"title "Controls"
 zoo abd read-quorum=1 read-writes-back=off
 setting read-quorum "R" 1 to 3
 dial "Clock" 0 to 200 by 100: clock R2 {}ms
@@ -97,35 +30,105 @@ crash R1
 restart R1
 set read-quorum=2
 expect C2 1"#;
-    assert_eq!(check_scene(text), Ok(()));
 
-    let mut reader = open(text);
-    assert_eq!(reader.playthrough().control_position(1, &reader.player), Some(0));
+fn set_read_quorum(reader: &mut SimulatedReader, position: usize) {
+    reader
+        .perform(SceneAction::SetControl {
+            control: SETTING,
+            position,
+        })
+        .unwrap();
+    reader.wait(FRAME_MS).unwrap();
+}
 
-    reader.perform(SceneAction::ShowMe).unwrap();
-    reader.watch_passages().unwrap();
-    assert_eq!(
-        [0, 1].map(|control| reader.playthrough().control_position(control, &reader.player)),
-        [Some(1), Some(1)]
-    );
+fn position_of(reader: &SimulatedReader, control: usize) -> Option<usize> {
+    reader.playthrough().control_position(control, &reader.player)
 }
 
 #[test]
-fn a_dial_follows_the_clock_that_the_reader_turns_on_the_stage() {
-    let dial = "dial \"Behind\" 0 to 3 by 1: clock R2 -{}s\nsetting";
-    let mut reader = open(&QUORUMS.replace("setting", dial));
+fn each_change_of_a_setting_decides_anew_whether_the_task_is_won() {
+    let mut reader = win_quorum_task();
 
-    for (offset_us, position) in [(-1_000_000, 1), (-1_800_000, 2), (500_000, 0)] {
-        reader
-            .act(Input::Clock {
-                node: NodeId(1),
-                offset_us,
-            })
-            .unwrap();
-        assert_eq!(
-            reader.playthrough().control_position(0, &reader.player),
-            Some(position),
-            "{offset_us} µs"
-        );
+    set_read_quorum(&mut reader, QUORUM_OF_TWO);
+    assert!(!reader.has_won());
+
+    set_read_quorum(&mut reader, QUORUM_OF_ONE);
+    assert!(reader.has_won());
+
+    set_read_quorum(&mut reader, QUORUM_OF_TWO);
+    assert!(!reader.has_won());
+}
+
+#[test]
+fn restarting_a_task_keeps_the_readers_setting() {
+    let mut reader = win_quorum_task();
+    set_read_quorum(&mut reader, QUORUM_OF_TWO);
+
+    reader.perform(SceneAction::Again).unwrap();
+
+    assert_eq!(position_of(&reader, SETTING), Some(QUORUM_OF_TWO));
+    assert_eq!(reader.player.inputs_done(), 1, "only the put of the setup is left");
+}
+
+#[test]
+fn showing_the_solution_restores_the_authors_setting() {
+    let mut reader = win_quorum_task();
+    set_read_quorum(&mut reader, QUORUM_OF_TWO);
+    reader.perform(SceneAction::Again).unwrap();
+
+    reader.perform(SceneAction::ShowMe).unwrap();
+    reader.watch_passages().unwrap();
+    reader.wait(1_000).unwrap();
+
+    assert_eq!(reader.playthrough().success(), Some(Success::Author));
+    assert_eq!(position_of(&reader, SETTING), Some(QUORUM_OF_ONE));
+}
+
+fn shows_outcome_of_request(reader: &SimulatedReader) -> bool {
+    let missed_goal = reader.playthrough().text_below().miss;
+    missed_goal.is_some_and(|text| text.contains("got"))
+}
+
+#[test]
+fn a_win_is_remembered_after_a_setting_has_undone_it() {
+    let mut reader = open(&QUORUMS.replace("goal linearizable broken", "goal C2 1"));
+    cut_off_r3(&mut reader);
+    reader.perform(GET).unwrap();
+    assert!(reader.watch(5_000, &mut SimulatedReader::has_won).unwrap());
+
+    set_read_quorum(&mut reader, QUORUM_OF_TWO);
+    reader.watch(60_000, &mut shows_outcome_of_request).unwrap();
+
+    let text = reader.playthrough().text_below();
+    assert!(text.was_won);
+    assert_eq!(text.miss, Some("C2 got no answer."));
+}
+
+#[test]
+fn a_solution_may_use_every_kind_of_control() {
+    assert_eq!(check_scene(ALL_CONTROLS), Ok(()));
+}
+
+#[test]
+fn showing_the_solution_moves_the_controls_that_it_uses() {
+    let mut reader = open(ALL_CONTROLS);
+    assert_eq!(position_of(&reader, DIAL), Some(0));
+
+    reader.perform(SceneAction::ShowMe).unwrap();
+    reader.watch_passages().unwrap();
+
+    assert_eq!(position_of(&reader, SETTING), Some(QUORUM_OF_TWO));
+    assert_eq!(position_of(&reader, DIAL), Some(1), "one step of 100 ms");
+}
+
+#[test]
+fn a_dial_moves_to_the_position_nearest_to_a_clock_that_the_reader_has_set() {
+    let dial = r#"dial "Behind" 0 to 3 by 1: clock R2 -{}s"#;
+    let mut reader = open(&QUORUMS.replace("1 to 3", &format!("1 to 3\n{dial}")));
+
+    for (offset_us, seconds_behind) in [(-1_000_000, 1), (-1_800_000, 2), (500_000, 0)] {
+        reader.act(Input::Clock { node: R2, offset_us }).unwrap();
+
+        assert_eq!(position_of(&reader, DIAL), Some(seconds_behind), "{offset_us} µs");
     }
 }

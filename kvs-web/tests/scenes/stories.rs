@@ -1,12 +1,12 @@
-//! How the author's run is played and told.
+//! A scene plays its author's run in passages, each of which ends at a caption (`say`) or a question (`ask`). The line
+//! `fix` begins a second run with other options.
 
 use kvs_lesson::author::{FRAME_MS, SimulatedReader};
 use kvs_lesson::playthrough::{PassageState, SceneAction, reserved_texts_above};
-use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::Input;
 
-use super::open;
+use super::{R1, open};
 
 const STORY: &str = r#"title "Story"
 rule "Reads can be stale."
@@ -28,52 +28,123 @@ say "Three."
 run 1s
 "#;
 
-#[test]
-fn a_story_stops_before_captions_and_at_questions_and_shows_nothing_early() {
-    let mut reader = open(STORY);
-    assert!(reader.player.now() > Time::ZERO, "the set-up is over");
+const WRONG_ANSWER: usize = 0;
+const RIGHT_ANSWER: usize = 1;
 
-    // The story ignores the crash, and stops before the second caption.
-    reader.act(Input::Crash(NodeId(0))).unwrap();
+fn play_next_passage(reader: &mut SimulatedReader) -> PassageState {
+    reader.perform(SceneAction::Next).unwrap();
+    reader.watch_passages().unwrap()
+}
+
+fn story_at_its_question() -> SimulatedReader {
+    let mut reader = open(STORY);
+    reader.watch_passages().unwrap();
+    assert_eq!(play_next_passage(&mut reader), PassageState::Asking);
+    reader
+}
+
+fn story_after_its_first_run() -> SimulatedReader {
+    let mut reader = story_at_its_question();
+    reader.perform(SceneAction::Answer(WRONG_ANSWER)).unwrap();
+    assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
+    reader
+}
+
+#[test]
+fn a_story_skips_the_setup_before_its_first_caption() {
+    let reader = open(STORY);
+
+    assert_ne!(reader.player.now(), Time::ZERO);
+}
+
+#[test]
+fn a_passage_plays_up_to_the_next_caption_whatever_the_reader_does() {
+    let mut reader = open(STORY);
+
+    reader.act(Input::Crash(R1)).unwrap();
+
     assert_eq!(reader.watch_passages().unwrap(), PassageState::Waiting);
     assert_eq!(reader.player.inputs_done(), 2, "the first two puts");
+}
 
-    // It stops again at the question.
-    reader.perform(SceneAction::Next).unwrap();
-    assert_eq!(reader.watch_passages().unwrap(), PassageState::Asking);
+#[test]
+fn a_question_appears_before_the_read_that_answers_it() {
+    let reader = story_at_its_question();
+
+    let text = reader.playthrough().text_above();
+    assert_eq!(text.caption, Some("Two."));
+    assert_eq!(text.question, Some("What does C2 read?"));
     assert_eq!(reader.player.recording().inputs().len(), 4, "three puts and the cut");
-    let head = reader.playthrough().text_above();
-    assert_eq!(head.caption, Some("Two."));
-    assert_eq!(head.question, Some("What does C2 read?"));
+}
 
-    // The question can't be skipped, and only the first answer counts.
-    reader.perform(SceneAction::Next).unwrap();
-    reader.perform(SceneAction::Answer(0)).unwrap();
-    reader.perform(SceneAction::Answer(1)).unwrap();
-    assert!(
-        !reader.playthrough().text_below().shows_explanations,
-        "the outcome plays first"
-    );
-    assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
-    let foot = reader.playthrough().text_below();
-    assert_eq!(foot.chosen, Some(0));
-    assert!(foot.shows_explanations);
-    assert_eq!(foot.conclusion, None);
-    assert!(reserved_texts_above(&reader.scene()).contains(&reader.playthrough().text_above()));
+#[test]
+fn a_question_cannot_be_skipped() {
+    let mut reader = story_at_its_question();
 
-    // The conclusion only comes after the part with the fix.
+    assert_eq!(play_next_passage(&mut reader), PassageState::Asking);
+}
+
+#[test]
+fn only_the_first_answer_counts() {
+    let mut reader = story_at_its_question();
+
+    reader.perform(SceneAction::Answer(WRONG_ANSWER)).unwrap();
+    reader.perform(SceneAction::Answer(RIGHT_ANSWER)).unwrap();
+    reader.watch_passages().unwrap();
+
+    assert_eq!(reader.playthrough().text_below().chosen, Some(WRONG_ANSWER));
+}
+
+#[test]
+fn answers_are_explained_only_after_the_outcome_has_played() {
+    let mut reader = story_at_its_question();
+
+    reader.perform(SceneAction::Answer(WRONG_ANSWER)).unwrap();
+    assert!(!reader.playthrough().text_below().shows_explanations);
+
+    reader.watch_passages().unwrap();
+    assert!(reader.playthrough().text_below().shows_explanations);
+}
+
+#[test]
+fn the_layout_reserves_room_for_the_text_after_an_answer() {
+    let reader = story_after_its_first_run();
+    let scene = reader.scene();
+
+    let reserved = reserved_texts_above(&scene);
+
+    let shown = reader.playthrough().text_above();
+    assert!(reserved.contains(&shown), "{shown:?} is not in {reserved:?}");
+}
+
+#[test]
+fn an_action_after_the_end_of_a_run_starts_the_clock() {
+    let mut reader = story_after_its_first_run();
+
     reader.act(Input::HealAll).unwrap();
-    assert!(reader.player.is_playing(), "an action starts the clock");
-    reader.perform(SceneAction::Next).unwrap();
-    assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
+
+    assert!(reader.player.is_playing());
+}
+
+#[test]
+fn the_conclusion_appears_only_after_the_second_run() {
+    let mut reader = story_after_its_first_run();
+    assert_eq!(reader.playthrough().text_below().conclusion, None);
+
+    assert_eq!(play_next_passage(&mut reader), PassageState::End);
+
     assert_eq!(reader.player.config().servers, 4);
     assert!(reader.playthrough().is_finished());
-    assert!(reader.playthrough().text_below().conclusion.is_some());
+    assert_ne!(reader.playthrough().text_below().conclusion, None);
 }
 
 #[test]
 fn a_schedule_without_texts_plays_once_from_its_first_input() {
-    let mut reader = open("zoo raft\nrun 2s\nput x=1 expect ok");
+    let mut reader = open(
+        "zoo raft
+         run 2s
+         put x=1 expect ok",
+    );
 
     assert_eq!(reader.playthrough().state(), PassageState::Playing);
     assert_eq!(reader.player.now(), Time::from_us(2_000_000));
@@ -82,52 +153,93 @@ fn a_schedule_without_texts_plays_once_from_its_first_input() {
     assert!(!reader.scene().has_stops());
 }
 
-#[test]
-fn the_caption_fits_only_the_first_run_of_the_author() {
-    let mut reader =
-        open("zoo replicated\ntask \"Crash it.\"\ngoal R1 down\ncrash R1\nfix replicas=4\nsay \"More.\"\nrun 1s");
-    reader.act(Input::Crash(NodeId(0))).unwrap();
-    assert!(reader.watch(1_000, &mut SimulatedReader::has_won).unwrap());
-    assert!(!reader.playthrough().may_show_book_caption());
+const CRASH_TASK: &str = r#"zoo replicated
+    task "Crash it."
+    goal R1 down
+    crash R1
+    fix replicas=4
+    say "More."
+    run 1s"#;
 
+fn win_crash_task() -> SimulatedReader {
+    let mut reader = open(CRASH_TASK);
+    reader.act(Input::Crash(R1)).unwrap();
+    assert!(reader.watch(1_000, &mut SimulatedReader::has_won).unwrap());
+    reader
+}
+
+fn watch_solution(reader: &mut SimulatedReader) {
     reader.perform(SceneAction::ShowMe).unwrap();
     reader.watch_passages().unwrap();
-    assert!(reader.playthrough().may_show_book_caption());
-
-    reader.act(Input::Restart(NodeId(0))).unwrap();
-    assert!(!reader.playthrough().may_show_book_caption());
-
-    reader.perform(SceneAction::Next).unwrap();
-    assert_eq!(reader.watch_passages().unwrap(), PassageState::End);
-    assert!(!reader.playthrough().may_show_book_caption());
 }
 
-const READING_TASK: &str =
-    "zoo local\nshow path\nbutton get x\nput x=1 expect ok\ntask \"Read.\"\ngoal C1 1\nget x expect 1\nrun 1s";
+/// The book has a caption for each scene, which describes how the author's first run ends.
+#[test]
+fn the_books_caption_is_hidden_for_the_readers_own_solution() {
+    let reader = win_crash_task();
 
-fn positions_in_solution(text: &str) -> Vec<usize> {
-    let mut reader = open(text);
-    assert!(reader.player.followed().is_none());
-    reader.perform(SceneAction::ShowMe).unwrap();
-    let mut positions = Vec::new();
-    while reader.playthrough().state() == PassageState::Playing {
-        reader.wait(FRAME_MS).unwrap();
-        positions.extend(reader.player.followed().map(|followed| followed.step_index));
-    }
-    positions.dedup();
-    positions
+    assert!(!reader.playthrough().may_show_book_caption());
 }
 
 #[test]
-fn show_path_follows_the_authors_request_and_not_that_of_the_setup() {
+fn the_books_caption_is_shown_for_the_authors_solution_until_the_reader_acts() {
+    let mut reader = win_crash_task();
+
+    watch_solution(&mut reader);
+    assert!(reader.playthrough().may_show_book_caption());
+
+    reader.act(Input::Restart(R1)).unwrap();
+    assert!(!reader.playthrough().may_show_book_caption());
+}
+
+#[test]
+fn the_books_caption_is_hidden_in_the_second_run() {
+    let mut reader = win_crash_task();
+    watch_solution(&mut reader);
+
+    assert_eq!(play_next_passage(&mut reader), PassageState::End);
+
+    assert!(!reader.playthrough().may_show_book_caption());
+}
+
+const READING_TASK: &str = r#"zoo local
+    show path
+    button get x
+    put x=1 expect ok
+    task "Read."
+    goal C1 1
+    get x expect 1
+    run 1s"#;
+
+/// Plays the author's solution, and returns the indices of the steps through which the stage follows a request.
+fn followed_steps(text: &str) -> Vec<usize> {
+    let mut reader = open(text);
+    reader.perform(SceneAction::ShowMe).unwrap();
+    let mut steps = Vec::new();
+    while reader.playthrough().state() == PassageState::Playing {
+        reader.wait(FRAME_MS).unwrap();
+        steps.extend(reader.player.followed().map(|followed| followed.step_index));
+    }
+    steps.dedup();
+    steps
+}
+
+#[test]
+fn show_path_ignores_the_request_of_the_setup() {
+    let reader = open(READING_TASK);
+
+    assert_eq!(reader.player.followed().map(|followed| followed.step_index), None);
+}
+
+#[test]
+fn show_path_follows_the_request_of_the_solution() {
     // The request, the reply, and the conclusion.
-    assert_eq!(positions_in_solution(READING_TASK), [0, 1, 2]);
+    assert_eq!(followed_steps(READING_TASK), [0, 1, 2]);
 }
 
 #[test]
 fn without_show_path_no_request_is_followed() {
-    assert_eq!(
-        positions_in_solution(&READING_TASK.replace("show path\n", "")),
-        [0_usize; 0]
-    );
+    let steps = followed_steps(&READING_TASK.replace("show path", ""));
+
+    assert!(steps.is_empty(), "{steps:?}");
 }

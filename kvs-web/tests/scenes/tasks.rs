@@ -1,169 +1,108 @@
-//! Tasks for the reader: when they are won, and what a failed attempt is told.
+//! What a scene shows while a reader works on its task. In the scene `QUORUMS`, the task is to cause a stale read.
 
-use kvs_lesson::author::{FRAME_MS, SimulatedReader};
-use kvs_lesson::playthrough::{Pane, PassageState, SceneAction, Success};
-use kvs_process::process::NodeId;
+use kvs_lesson::author::SimulatedReader;
+use kvs_lesson::playthrough::{Pane, SceneAction};
 use kvs_process::store::Figure;
-use kvs_sim::{Input, Links};
-use kvs_web::model::front;
 
-use super::{QUORUMS, check_scene, open};
+use super::{GET, QUORUMS, open, win_quorum_task};
+
+const FIGURE: Pane = Pane::Figure(Figure::Time);
+
+/// Returns the pane that is visible, given the tab that the reader has chosen.
+fn front_pane(reader: &SimulatedReader, chosen: Option<Pane>) -> Pane {
+    let shows_code = false;
+    let panes = reader.playthrough().panes(Some(Figure::Time), shows_code);
+    reader.playthrough().front_pane(&panes, chosen)
+}
 
 #[test]
-fn the_stage_is_in_front_until_its_task_is_done_unless_the_reader_chooses() {
-    let mut reader = open(QUORUMS);
-    let figure = Pane::Figure(Figure::Time);
-    let front = |reader: &SimulatedReader, chosen| {
-        let reading = reader.playthrough();
-        reading.front_pane(&reading.panes(Some(Figure::Time), false), chosen)
-    };
-    assert_eq!(
-        [front(&reader, None), front(&reader, Some(figure))],
-        [Pane::Stage, figure]
+fn a_task_begins_playing_with_its_note_on_the_stage() {
+    let reader = open(QUORUMS);
+
+    assert!(reader.player.is_playing());
+    assert_eq!(reader.playthrough().stage_options(&reader.player).notes.len(), 1);
+}
+
+#[test]
+fn a_win_shows_the_next_question_without_pausing() {
+    let reader = win_quorum_task();
+
+    assert!(
+        reader.playthrough().text_below().question.is_some(),
+        "no question is shown"
     );
+    assert!(reader.player.is_playing());
+}
+
+#[test]
+fn an_open_task_shows_the_stage_unless_the_reader_chooses_the_figure() {
+    let reader = open(QUORUMS);
+
+    assert_eq!(front_pane(&reader, None), Pane::Stage);
+    assert_eq!(front_pane(&reader, Some(FIGURE)), FIGURE);
+}
+
+#[test]
+fn a_finished_task_shows_the_figure_unless_the_reader_chooses_the_stage() {
+    let mut reader = open(QUORUMS);
 
     reader.perform(SceneAction::ShowMe).unwrap();
     reader.perform(SceneAction::Next).unwrap();
-    assert_eq!(
-        [front(&reader, None), front(&reader, Some(Pane::Stage))],
-        [figure, Pane::Stage]
+
+    assert_eq!(front_pane(&reader, None), FIGURE);
+    assert_eq!(front_pane(&reader, Some(Pane::Stage)), Pane::Stage);
+}
+
+/// Opens the task with a first goal that always holds, and this second one. Lets a second pass.
+fn task_with_goal(goal: &str) -> SimulatedReader {
+    let mut reader = open(&QUORUMS.replace("goal linearizable broken", &format!("goal R1 up\ngoal {goal}")));
+    reader.wait(1_000).unwrap();
+    reader
+}
+
+/// The attempt is a read by the client C2, which finds `x = 1`.
+#[track_caller]
+fn assert_hint_only_after_a_failed_attempt(goal: &str, hint: &str) {
+    let mut reader = task_with_goal(goal);
+    assert_eq!(reader.playthrough().text_below().miss, None, "before the attempt");
+
+    reader.perform(GET).unwrap();
+    reader.wait(5_000).unwrap();
+    assert_eq!(reader.playthrough().text_below().miss, Some(hint));
+
+    reader.perform(SceneAction::ShowMe).unwrap();
+    assert_eq!(reader.playthrough().text_below().miss, None, "during the solution");
+}
+
+#[test]
+fn a_hint_names_a_client_that_has_sent_nothing() {
+    assert_hint_only_after_a_failed_attempt("C1 refused", "C1 hasn't sent a request.");
+}
+
+#[test]
+fn a_hint_compares_a_reply_with_the_goal() {
+    assert_hint_only_after_a_failed_attempt("C2 none", "C2 got “1”, but the goal is a read that returns no value.");
+}
+
+#[test]
+fn a_hint_names_a_server_that_should_be_down() {
+    assert_hint_only_after_a_failed_attempt("R2 down", "R2 is still running.");
+}
+
+#[test]
+fn a_hint_compares_a_stored_value_with_the_goal() {
+    assert_hint_only_after_a_failed_attempt("R1 x = 2", "R1 has `x = 1`, but the goal is `x = 2`.");
+}
+
+#[test]
+fn a_hint_says_that_the_goal_needs_a_write() {
+    assert_hint_only_after_a_failed_attempt(
+        "C2 ok",
+        "C2's last request was a read, but the goal is to end with a confirmed write.",
     );
 }
 
 #[test]
-fn the_check_accepts_a_task_that_a_reader_can_win() {
-    assert_eq!(check_scene(QUORUMS), Ok(()));
-}
-
-#[test]
-fn the_check_rejects_races_and_tasks_that_are_trivial_or_impossible() {
-    let race = "title \"Race\"\nzoo replicated direct-mail=on latency-min=40ms latency-max=40ms
-button put x=1 -> R1\nbutton C2: get x -> R2\ntask \"Miss it.\"\ngoal C2 none
-put x=1 -> R1\nC2: get x -> R2 expect none";
-    for (text, words) in [
-        (
-            race.to_owned(),
-            "is a race: with two seconds between the clicks, `goal C2 none` doesn't hold",
-        ),
-        (
-            QUORUMS.replace("button C2: get x -> R3\n", ""),
-            "line 14 of the schedule: a reader can't click",
-        ),
-        (
-            QUORUMS.replace("goal linearizable broken", "goal C1 ok"),
-            "doing nothing wins",
-        ),
-        (
-            QUORUMS.replace("goal linearizable broken", "goal C2 7"),
-            "never meets all goals",
-        ),
-    ] {
-        let problem = check_scene(&text).expect_err(words);
-        assert!(problem.contains(words), "{problem}");
-    }
-}
-
-fn open_front_puzzle() -> SimulatedReader {
-    SimulatedReader::new(front::puzzle(crate::library()).scene.unwrap()).unwrap()
-}
-
-#[test]
-fn in_the_front_puzzle_time_stands_still_and_only_the_cut_wins() {
-    for (other, wins) in [(1, true), (2, false)] {
-        let mut reader = open_front_puzzle();
-        reader.watch_passages().unwrap();
-        reader.wait(5_000).unwrap();
-        assert!(reader.playthrough().waits_for_action(&reader.player));
-
-        reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(other)))).unwrap();
-        reader.perform(SceneAction::Press(0)).unwrap();
-        assert_eq!(
-            reader.watch(10_000, &mut SimulatedReader::has_won).unwrap(),
-            wins,
-            "cut to node {other}"
-        );
-    }
-}
-
-#[test]
-fn with_reduced_motion_each_action_takes_one_frame() {
-    let mut reader = open_front_puzzle();
-    reader.wants_reduced_motion = true;
-    reader.wait(FRAME_MS).unwrap();
-    assert_eq!(reader.playthrough().state(), PassageState::ReadersTurn);
-
-    reader.act(Input::Cut(Links::pair(NodeId(0), NodeId(1)))).unwrap();
-    reader.wait(FRAME_MS).unwrap();
-    reader.perform(SceneAction::Press(0)).unwrap();
-    reader.wait(FRAME_MS).unwrap();
-    assert!(reader.has_won());
-    assert!(!reader.player.is_playing());
-}
-
-#[test]
-fn a_try_that_fails_is_told_the_first_goal_that_it_misses() {
-    for (goal, words) in [
-        ("C1 refused", "C1 hasn't sent a request."),
-        ("C2 none", "C2 got “1”, but the goal is a read that returns no value."),
-        ("R2 down", "R2 is still running."),
-        ("R1 x = 2", "R1 has `x = 1`, but the goal is `x = 2`."),
-        (
-            "C2 ok",
-            "C2's last request was a read, but the goal is to end with a confirmed write.",
-        ),
-        ("durable broken", "No confirmed write has been lost so far."),
-    ] {
-        let mut reader = open(&QUORUMS.replace("goal linearizable broken", &format!("goal R1 up\ngoal {goal}")));
-        reader.wait(1_000).unwrap();
-        assert_eq!(
-            reader.playthrough().text_below().miss,
-            None,
-            "the reader hasn't tried `{goal}` yet"
-        );
-
-        reader.perform(SceneAction::Press(1)).unwrap();
-        reader.wait(5_000).unwrap();
-        assert_eq!(reader.playthrough().text_below().miss, Some(words));
-
-        reader.perform(SceneAction::ShowMe).unwrap();
-        assert_eq!(reader.playthrough().text_below().miss, None, "{goal}");
-    }
-}
-
-#[test]
-fn a_scene_is_solved_by_its_task_or_by_its_last_question_or_game() {
-    use kvs_draw::order::OrderMove::{ClaimNoOrder, ShowSolution};
-
-    use self::SceneAction::{Answer, Next, Order, ShowMe};
-
-    let question = "ask \"Well?\"\nwrong \"No\": \"No.\"\nright \"Yes\": \"Yes.\"\nput x=1 expect ok\n";
-    let questions: &str = &question.repeat(2);
-    let stale_read = "isolate R1\nput x=1 -> R1 expect ok\nrun 1s\nC2: get x -> R3 expect none\n";
-    let games: &str = &("order linearizable \"Find one.\": \"Stale.\"\n".repeat(2) + stale_read);
-    for (text, steps, solver) in [
-        (QUORUMS, vec![ShowMe], Success::Author),
-        (questions, vec![Answer(1), Next, Answer(1)], Success::Reader),
-        (questions, vec![Answer(1), Next, Answer(0)], Success::Author),
-        (
-            games,
-            vec![Order(ClaimNoOrder), Next, Order(ClaimNoOrder)],
-            Success::Reader,
-        ),
-        (
-            games,
-            vec![Order(ClaimNoOrder), Next, Order(ShowSolution)],
-            Success::Author,
-        ),
-    ] {
-        let mut reader = open(text);
-        for step in steps {
-            assert_eq!(reader.playthrough().solved_by(), None, "before {step:?} in {text}");
-            reader.perform(step).unwrap();
-            if reader.playthrough().game().is_none() {
-                reader.watch_passages().unwrap();
-            }
-        }
-
-        assert_eq!(reader.playthrough().solved_by(), Some(solver), "{text}");
-    }
+fn a_hint_says_that_a_guarantee_still_holds() {
+    assert_hint_only_after_a_failed_attempt("durable broken", "No confirmed write has been lost so far.");
 }

@@ -1,5 +1,7 @@
-//! The zoo's page: each type that it offers works, the story goes on in it, and it is judged by its own guarantees.
+//! The zoo: the page on which a reader composes a store from parts, and tries it out.
 
+mod costs;
+mod examples;
 mod guarantees;
 mod paths;
 mod pictures;

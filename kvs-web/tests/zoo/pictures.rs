@@ -1,4 +1,5 @@
-//! The stage and the figure on the zoo's page.
+//! What the zoo's page draws. The link `zoo` opens a gossip store whose replicas have taken different writes during a
+//! partition.
 
 use kvs_draw::command::Command;
 use kvs_draw::figure::{self, FigureOptions};
@@ -9,71 +10,82 @@ use kvs_sim::Input;
 use crate::page::{ALICE_PUTS, Page};
 use crate::picture::drag;
 
+const WIDTH: f64 = 940.0;
+const HEIGHT: f64 = 440.0;
+const PHONE_WIDTH: f64 = 370.0;
+const PHONE_HEIGHT: f64 = 420.0;
+
 #[test]
-fn a_run_rests_until_a_message_is_sent() {
+fn the_picture_needs_no_new_frames_until_a_message_is_sent() {
     let mut page = Page::open("local");
     let idle_ms = page.run.idle_ms();
     assert!(idle_ms.is_some_and(|ms| ms > 1_000.0), "{idle_ms:?}");
 
-    page.apply(Command::input(
-        page.run.stage_options().buttons[ALICE_PUTS].input(&page.run.player),
-    ));
+    page.send(ALICE_PUTS);
+
     assert_eq!(page.run.idle_ms(), None);
 }
 
-#[test]
-fn one_stroke_cuts_off_a_site_of_all_shards() {
-    for parts in [&[][..], &["4 shards", "Raft"], &["MultiPaxos"], &["Chain"], &["5"]] {
-        let mut page = Page::open("sharded-replicated");
-        parts.iter().for_each(|part| page.choose(part));
-        let player = &page.run.player;
-        let options = page.run.stage_options();
-        let wall = player
-            .recording()
-            .inputs()
-            .iter()
-            .map(|(_, input)| input)
-            .find(|input| matches!(input, Input::Cut(_)));
+/// Tries vertical strokes all over the right half of the stage, and returns the inputs that they cause.
+fn inputs_of_vertical_strokes(page: &Page, width: f64, height: f64) -> Vec<Input> {
+    let options = page.run.stage_options();
+    let stage = Stage::new(&page.run.player, &options, width, height);
+    let mut inputs = Vec::new();
+    for percent in 50..100 {
+        let x = width * f64::from(percent) / 100.0;
+        let stroke = [Point { x, y: height }, Point { x, y: 0.0 }];
+        if let Some(Intent::Apply(caused)) = drag(&mut Gestures::default(), &stage, StagePart::Ground, &stroke) {
+            inputs.extend(caused.last().cloned());
+        }
+    }
+    inputs
+}
 
-        for (width, height) in [(940.0, 440.0), (370.0, 420.0)] {
-            let stage = Stage::new(player, &options, width, height);
-            let upwards = |x| {
-                drag(
-                    &mut Gestures::default(),
-                    &stage,
-                    StagePart::Ground,
-                    &[height, 0.0].map(|y| Point { x, y }),
-                )
-            };
-            // Try vertical strokes all over the right half of the stage.
-            let mut strokes = (50..100).map(|percent| upwards(width * f64::from(percent) / 100.0));
+fn first_partition(page: &Page) -> &Input {
+    let mut inputs = page.run.player.recording().inputs().iter().map(|(_, input)| input);
+    inputs.find(|input| matches!(input, Input::Cut(_))).unwrap()
+}
+
+#[test]
+fn the_servers_of_a_site_are_drawn_so_that_one_straight_stroke_cuts_them_off() {
+    for parts in [&[][..], &["4 shards", "Raft"], &["MultiPaxos"], &["Chain"], &["5"]] {
+        // This store opens with a partition that cuts off one site.
+        let mut page = Page::open("sharded-replicated");
+        for part in parts {
+            page.choose(part);
+        }
+
+        for (width, height) in [(WIDTH, HEIGHT), (PHONE_WIDTH, PHONE_HEIGHT)] {
+            let inputs = inputs_of_vertical_strokes(&page, width, height);
+
             assert!(
-                strokes.any(|intent| matches!(intent, Some(Intent::Apply(inputs)) if inputs.last() == wall)),
-                "{parts:?} at {width}"
+                inputs.contains(first_partition(&page)),
+                "{parts:?} at width {width}: {inputs:?}"
             );
         }
     }
 }
 
 fn picture(page: &Page) -> String {
-    to_bare_svg(&page.run.player, &page.run.stage_options(), 940.0, 440.0)
+    to_bare_svg(&page.run.player, &page.run.stage_options(), WIDTH, HEIGHT)
 }
 
 #[test]
-fn rumors_go_cold_and_values_stay() {
+fn a_value_is_drawn_as_a_hot_rumor_only_while_it_spreads() {
     let mut page = Page::open("zoo");
     let fresh = picture(&page);
     assert!(fresh.contains("hot rumor"), "{fresh}");
     assert!(fresh.contains("token solid"), "{fresh}");
 
     page.act(Input::HealAll);
-    page.apply(Command::Seek(page.run.player.now() + Span::from_secs(60)));
+    page.wait(Span::from_secs(60));
+
     let later = picture(&page);
     assert!(!later.contains("hot rumor"), "{later}");
     assert!(later.contains("token solid"), "{later}");
 }
 
-fn values(page: &Page) -> Vec<Vec<String>> {
+fn stored_values(page: &Page) -> Vec<Vec<String>> {
     let world = page.run.player.world();
     world
         .node_ids()
@@ -81,40 +93,42 @@ fn values(page: &Page) -> Vec<Vec<String>> {
         .collect()
 }
 
-#[test]
-fn no_value_reaches_a_replica_without_words_on_its_message() {
-    let mut page = Page::open("zoo");
-    page.apply(Command::input(Input::HealAll));
-    let mut arrivals = 0;
+/// Steps through 200 instants, and returns the picture just before each one in which a replica's values change.
+fn pictures_before_arrivals(page: &mut Page) -> Vec<String> {
+    let mut pictures = Vec::new();
     for _ in 0..200 {
         let next = page.run.player.next_instant().unwrap();
         page.apply(Command::Seek(Time::from_us(next.as_us() - 1)));
-        let picture = picture(&page);
-        let before = values(&page);
+        let picture_before = picture(page);
+        let values_before = stored_values(page);
         page.apply(Command::Seek(next));
-        if values(&page) != before {
-            assert!(
-                picture.contains(">Rumor: ")
-                    || picture.contains(">MissingData: ")
-                    || picture.contains(">DigestReply: "),
-                "at {next}: {picture}"
-            );
-            arrivals += 1;
+        if stored_values(page) != values_before {
+            pictures.push(picture_before);
         }
     }
-
-    assert_eq!(arrivals, 3, "each replica gets the value that it lacks");
+    pictures
 }
 
 #[test]
-fn the_figure_says_who_has_sent_a_write_and_who_holds_it_back() {
+fn a_message_that_brings_a_replica_a_new_value_is_labeled() {
+    let labels = [">Rumor: ", ">MissingData: ", ">DigestReply: "];
+    let mut page = Page::open("zoo");
+    page.apply(Command::input(Input::HealAll));
+
+    let pictures = pictures_before_arrivals(&mut page);
+
+    assert_eq!(pictures.len(), 3, "each replica gets the value that it lacks");
+    for picture in pictures {
+        assert!(labels.iter().any(|label| picture.contains(label)), "{picture}");
+    }
+}
+
+#[test]
+fn the_causal_figure_labels_only_the_write_that_is_held_back() {
     let page = Page::open("sharded-causal");
-    let figure = figure::draw(
-        page.run.shown_figure(),
-        &page.run.player,
-        &FigureOptions::new(600.0, 400.0),
-    )
-    .into_svg();
+    let options = FigureOptions::new(600.0, 400.0);
+
+    let figure = figure::draw(page.run.shown_figure(), &page.run.player, &options).into_svg();
 
     assert!(figure.contains(">from BerlinB<"), "{figure}");
     assert!(figure.contains(">holds it back<"), "{figure}");

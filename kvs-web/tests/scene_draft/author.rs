@@ -1,0 +1,71 @@
+//! Plays the runs from which scenes are drafted.
+
+use kvs_draw::command::Command;
+use kvs_draw::player::Player;
+use kvs_draw::player::statements::parse_command;
+use kvs_draw::stage::{Intent, StagePart};
+use kvs_process::process::NodeId;
+use kvs_process::random::{Choose, Stream};
+use kvs_process::time::Span;
+use kvs_web::model::guide::GuidedPlayer;
+use kvs_web::model::scene_draft::SceneDraft;
+use kvs_web::model::zoo::opening::preset_start;
+
+use crate::page::library;
+
+// A person doesn't act at round times.
+const FIRST_PAUSE: Span = Span::from_us(1_234_567);
+const PAUSE: Span = Span::from_us(2_718_281);
+const BUTTONS: u32 = 4;
+
+/// Plays in the zoo, at the pace of a person.
+pub(super) struct Author {
+    pub(super) run: GuidedPlayer,
+}
+
+impl Author {
+    pub(super) fn open(store: &str) -> Self {
+        let catalog = library().catalog();
+        let start = preset_start(&catalog.get(store), catalog);
+        let mut run = GuidedPlayer::new(Player::new(start.recording.clone()), catalog);
+        let _changes = run.open(&start).unwrap();
+        run.player.finish_seek();
+        let mut author = Self { run };
+        author.wait(FIRST_PAUSE);
+        author
+    }
+
+    pub(super) fn apply(&mut self, command: Command) {
+        let _changes = self.run.apply(command).unwrap();
+        self.run.player.finish_seek();
+    }
+
+    pub(super) fn wait(&mut self, span: Span) {
+        self.apply(Command::Seek(self.run.player.now() + span));
+    }
+
+    /// Does what each of the statements says, with a while between them.
+    pub(super) fn play(&mut self, statements: &str) {
+        for statement in statements.split("; ") {
+            self.apply(parse_command(&self.run.player, statement).unwrap());
+            self.wait(PAUSE);
+        }
+    }
+
+    /// Clicks a server's power button or sends a request, and then waits for a short or a long time.
+    pub(super) fn act_at_random(&mut self, random: &mut Stream) {
+        let part = match random.choose(4) {
+            0 => StagePart::Power(NodeId(random.choose(self.run.player.config().servers))),
+            _ => StagePart::Button(random.choose(BUTTONS) as usize),
+        };
+        if let Some(Intent::Apply(inputs)) = part.intent(&self.run.player, &self.run.stage_options()) {
+            self.apply(Command::Inputs(inputs));
+        }
+        let longest_us = [100_000, 3_000_000][random.choose(2) as usize];
+        self.wait(Span::from_us(random.choose(longest_us).into()));
+    }
+
+    pub(super) fn draft(&self) -> SceneDraft {
+        SceneDraft::new(&self.run).expect("the run can be told in steps")
+    }
+}
