@@ -1,14 +1,17 @@
-//! Crashes of the program and of its workers: users learn about them, and get back to their run.
+//! When the playground's own program crashes, the user gets a notice and a way back to the run.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::harness::element::{alive, look, until};
-use crate::harness::run::{now_us, seek};
-use crate::harness::{Page, WIDE, browse, read_empty, site};
+use crate::harness::element::{csp_violations, open_test_chapter};
+use crate::harness::run::{now_us, seek_ms, wait_until_address_is_current};
+use crate::harness::text::assert_contains;
+use crate::harness::{Page, WIDE, browse, open_empty_store};
+
+const NOTICE: &str = "[data-testid=crash]";
 
 /// Makes the program panic when it shows something new. Browser extensions that change pages, such as translators, do
 /// the same.
-const INTERFERE: &str = "Node.prototype.insertBefore = () => { throw new Error('not here'); }; return true";
+const BREAK_RENDERING: &str = "Node.prototype.insertBefore = () => { throw new Error('not here'); }";
 
 /// Damages the memory of the next background workers before they get their first task, so that their program fails.
 const DAMAGE_WORKERS: &str = "
@@ -24,105 +27,83 @@ const DAMAGE_WORKERS: &str = "
                 };`;
             super(URL.createObjectURL(new Blob([source], { type: 'text/javascript' })), options);
         }
-    }; return true";
+    }";
 
-const IS_TOLD: &str = "return document.querySelector('[data-testid=crash]') !== null";
+fn crash_report(page: &Page) -> String {
+    page.string("return document.querySelector('[data-testid=crash] textarea').value")
+}
 
-fn report(page: &Page) -> String {
-    let text = page.script("return document.querySelector('[data-testid=crash] textarea').value");
-    text.as_str().expect("text").to_owned()
+fn text_of_nodes(page: &Page) -> String {
+    page.string("return document.querySelector('svg.cluster .nodes').textContent")
 }
 
 #[test]
-fn after_a_panic_a_link_opens_the_same_run() {
-    let page = read_empty(WIDE, "replicated?seed=4");
+fn panic_notice_leads_back_to_the_same_run() {
+    let page = open_empty_store(WIDE, "replicated?seed=4");
     page.click("[data-testid=put]");
-    seek(&page, 700_000);
-    let follows = "return location.href === document.querySelector('[data-testid=link]').value";
-    page.until("the address follows", follows);
+    seek_ms(&page, 700);
+    wait_until_address_is_current(&page);
     let address = page.address();
-    let shown = "return document.querySelector('svg.cluster .nodes').textContent";
-    let before = page.script(shown);
+    let nodes_before = text_of_nodes(&page);
 
-    page.script(INTERFERE);
-    page.click(".server[data-id='1']");
-    page.until("the user is told", IS_TOLD);
-    assert!(page.text("[data-testid=crash]").contains("has crashed"));
-    let report = report(&page);
-    assert!(report.contains("panicked at"), "{report}");
-    assert!(report.contains(&address), "{report}");
+    // Opening a server's menu now panics.
+    page.script(BREAK_RENDERING);
+    page.click("[data-node=Tokyo]");
+    page.wait_for(NOTICE);
+    assert_contains(&page.text(NOTICE), "has crashed");
+    let report = crash_report(&page);
+    assert_contains(&report, "panicked at");
+    assert_contains(&report, &address);
     assert_eq!(
         page.script("return document.getElementById('kvs-zoo-page').inert"),
-        json!(true)
+        true,
+        "the crashed page still takes input"
     );
 
+    // The link in the notice restores the run, in which the menu works again.
     page.click("[data-testid=crash-again]");
-    let is_new = "return document.querySelector('[data-testid=crash]') === null && \
-                  document.querySelector('[data-node]') !== null";
-    page.until("the page is loaded again", is_new);
+    page.wait_for(":root:not(:has([data-testid=crash])) [data-node]");
     assert_eq!(now_us(&page), 700_000);
-    assert_eq!(page.script(shown), before);
-    page.click(".server[data-id='1']");
-    page.shows("[data-testid=popover]");
+    assert_eq!(text_of_nodes(&page), nodes_before);
+    page.click("[data-node=Tokyo]");
+    page.wait_for("[data-testid=popover]");
 }
 
 #[test]
-fn after_a_panic_each_embedded_run_has_a_link() {
+fn panic_replaces_an_embedded_run_with_a_link_to_it() {
     let page = browse(WIDE);
-    page.go(&format!("{}a/chapter/chapter.html", site()));
-    alive(&page, "first");
-    page.script("document.getElementById('first').run.input('put k=x -> Berlin; run 1s'); return true");
-    let link = "decodeURIComponent(find('[data-testid=open-page]').href).split('#')[1]";
-    until(
-        &page,
-        "first",
-        "the link follows",
-        &format!("{link} === decodeURIComponent(run.link)"),
+    let element = open_test_chapter(&page);
+    element.input("put k=x -> Berlin; run 1s");
+    let target_of = |link: &str| format!("decodeURIComponent(find('[data-testid={link}]').href).split('#')[1]");
+    let run_link = "decodeURIComponent(run.link)";
+    element.wait_until(
+        "the input is rendered",
+        &format!("{} === {run_link}", target_of("open-page")),
     );
-    let run = look(&page, "first", "run.link");
+    let link_before = element.eval(run_link);
 
-    page.script(INTERFERE);
-    page.script(
-        "document.getElementById('first').shadowRoot.querySelector('[data-node=Bob]').dispatchEvent(new \
-                 MouseEvent('click', { bubbles: true, composed: true })); return true",
-    );
-    until(
-        &page,
-        "first",
-        "the user is told",
-        "find('[data-testid=crash]') !== null",
-    );
-    let again = "decodeURIComponent(find('[data-testid=crash-again]').href).split('#')[1]";
-    let run = run.as_str().expect("a link").to_owned();
-    assert_eq!(
-        look(&page, "first", &format!("{again} === decodeURIComponent({run:?})")),
-        json!(true)
-    );
-    assert_eq!(
-        look(&page, "first", "run === undefined"),
-        json!(true),
-        "scripts can't use it either"
-    );
-    assert_eq!(
-        page.script("return window.violations"),
-        json!([]),
-        "nothing that a strict page forbids"
-    );
+    page.script(BREAK_RENDERING);
+    element.eval("find('[data-node=Bob]').dispatchEvent(new MouseEvent('click', { bubbles: true, composed: true }))");
+
+    element.wait_for(NOTICE);
+    assert_eq!(element.eval(&target_of("crash-again")), link_before);
+    assert!(!element.has_run(), "scripts can still use the crashed run");
+    assert_eq!(csp_violations(&page), json!([]));
 }
 
 #[test]
-fn after_a_crash_of_a_worker_the_page_goes_on() {
-    let page = read_empty(WIDE, "replicated?seed=4");
+fn page_keeps_working_after_a_worker_crashes() {
+    let page = open_empty_store(WIDE, "replicated?seed=4");
     page.click("[data-testid=put]");
 
     page.script(DAMAGE_WORKERS);
     page.click("[data-testid=search]");
-    page.until("the user is told", IS_TOLD);
-    let text = page.text("[data-testid=crash]");
-    assert!(text.contains("background worker"), "{text}");
-    assert!(report(&page).contains("in a background worker"));
+    page.wait_for(NOTICE);
+    assert_contains(&page.text(NOTICE), "background worker");
+    assert_contains(&crash_report(&page), "in a background worker");
 
-    page.script("document.querySelector('[data-testid=crash] button:last-of-type').click(); return true");
-    assert_eq!(page.script(IS_TOLD), Value::Bool(false), "it can be closed");
-    seek(&page, 900_000);
+    // Close the notice. Seeking fails unless the run still responds.
+    page.script("document.querySelector('[data-testid=crash] button:last-of-type').click()");
+    assert_eq!(page.count(NOTICE), 0);
+    seek_ms(&page, 900);
 }

@@ -1,60 +1,57 @@
-//! Embedded playgrounds in a site that is built with Docusaurus.
+//! `<kvs-zoo>` elements in a Docusaurus site, which `scripts/lib/docusaurus.sh` builds.
 
-use serde_json::json;
-
-use crate::harness::element::{alive, look, until};
 use crate::harness::{WIDE, browse, site};
 use crate::webdriver::key;
 
+/// Text that sends a command to the element on its page.
+const TRIGGER: &str = "[data-kvs-do]";
+
 #[test]
-fn elements_work_in_docusaurus_after_client_side_navigation() {
+fn triggers_keep_working_after_client_side_navigation() {
     let page = browse(WIDE);
     page.go(&format!("{}other/", site()));
-    alive(&page, "stale");
-    page.click("[data-kvs-do]");
-    until(&page, "stale", "both links are cut", "run.state().cuts.length === 4");
+    let replicas = page.live_element("stale");
+    page.click(TRIGGER);
+    replicas.wait_for_cut_links(2);
 
-    page.script("window.isSamePage = true; return true");
+    // A full page load would clear this flag.
+    page.script("window.isSamePage = true");
     page.click("main a[href$='/leader']");
-    page.until(
-        "the next page is shown",
-        "return document.getElementById('leader') !== null",
-    );
-    alive(&page, "leader");
+    page.wait_for("#leader");
+    let raft = page.live_element("leader");
+    raft.eval("run.seek(0)");
+    assert!(raft.is_up("Tokyo"));
 
-    let is_up = "run.state().nodes.find(({ name }) => name === 'Tokyo').isUp";
-    look(&page, "leader", "run.seek(0)");
-    assert_eq!(look(&page, "leader", is_up), json!(true));
-    page.script("document.querySelector('[data-kvs-do]').focus(); return true");
+    page.focus(TRIGGER);
     page.press(key::ENTER);
-    until(&page, "leader", "Tokyo is down", &format!("!{is_up}"));
-    assert_eq!(page.script("return window.isSamePage"), json!(true));
+    raft.wait_until_down("Tokyo");
+    assert_eq!(
+        page.script("return window.isSamePage"),
+        true,
+        "the page was loaded anew"
+    );
 }
 
 #[test]
-fn docusaurus_has_the_zoo_and_scenes_from_blocks() {
+fn every_kind_of_element_loads_in_an_mdx_page() {
     let page = browse(WIDE);
     page.go(&format!("{}other/zoo/", site()));
-    alive(&page, "zoo");
-    until(
-        &page,
-        "zoo",
-        "a request is followed",
+
+    // A tag with the whole playground.
+    let zoo = page.live_element("zoo");
+    zoo.wait_until(
+        "a request is explained",
         "find('[data-testid=caption]').textContent.startsWith('Step')",
     );
 
-    page.script("document.querySelectorAll('kvs-zoo[schedule]').forEach((it, i) => (it.id = `block${i}`)); return 1");
+    // Code blocks, each of which takes the place of its poster: the picture that is shown until it loads.
+    page.script("document.querySelectorAll('kvs-zoo[schedule]').forEach((block, i) => (block.id = `block${i}`))");
     for (id, store) in [("block0", "replicated"), ("block1", "copies.rs")] {
-        look(&page, id, "it.scrollIntoView()");
-        until(
-            &page,
-            id,
-            "the scene is loaded",
-            &format!("run?.state().store === '{store}'"),
-        );
-        assert_eq!(
-            look(&page, id, "it.querySelector('.kvs-poster').offsetHeight"),
-            look(&page, id, "it.offsetHeight")
-        );
+        let block = page.element(id);
+        block.scroll_into_view();
+        block.wait_for_store(store);
+
+        let poster_height = block.number("element.querySelector('.kvs-poster').offsetHeight");
+        assert_eq!(block.height(), poster_height, "{store}");
     }
 }

@@ -1,20 +1,44 @@
-//! The front page has a puzzle, and links to every chapter and every store.
+//! The front page, which greets visitors with a small puzzle: make Bob read a stale value.
 
-use crate::harness::navigation::at_home;
-use crate::harness::scene::phase;
-use crate::harness::{NARROW, WIDE, browse, site};
+use crate::harness::book::LAPTOP_PAGE;
+use crate::harness::navigation::open_front_page;
+use crate::harness::scene::wait_for_phase;
+use crate::harness::{NARROW, Page, WIDE, browse, site};
 
-/// How many stores the front page shows.
-const STORES: u32 = 13;
+const STORE_COUNT: u64 = 13;
+const STORE_LINKS: &str = ".stores .chip";
+const BOB_READS: &str = "[data-button='0']";
+
+/// A promise of whether the page requests an animation frame within the next three frames.
+const IS_ANIMATING: &str = "(async () => {
+    const request = requestAnimationFrame;
+    let hasRequested = false;
+    requestAnimationFrame = (draw) => {
+        hasRequested = true;
+        return request(draw);
+    };
+    for (let frame = 0; frame < 3; frame++) await new Promise(request);
+    requestAnimationFrame = request;
+    return hasRequested;
+})()";
+
+/// Lets Bob read the current value, which starts the puzzle's clock without solving it.
+fn page_after_fresh_read() -> Page {
+    let page = open_front_page(NARROW);
+    wait_for_phase(&page, "turn");
+    page.click(BOB_READS);
+    page.wait_for_text("[data-node=Bob]", "meet is noon");
+    page.wait_for_text("[data-testid=scene-miss]", "Not yet. Bob got “noon”");
+    page
+}
 
 #[test]
-fn the_chart_opens_a_store_and_back_returns() {
-    let page = at_home(WIDE);
-    let has_all = format!("return document.querySelectorAll('.stores .chip').length === {STORES}");
-    assert_eq!(page.script(&has_all), true);
+fn link_to_a_store_opens_it_as_a_page_in_the_browser_history() {
+    let page = open_front_page(WIDE);
+    assert_eq!(page.count(STORE_LINKS), STORE_COUNT);
 
     page.click(".stores [data-store=raft]");
-    page.shows(".lab [data-node]");
+    page.wait_for(".lab [data-node]");
     assert_eq!(
         page.script("return document.querySelector('[data-shown]').dataset.shown"),
         "raft"
@@ -22,57 +46,58 @@ fn the_chart_opens_a_store_and_back_returns() {
     assert_eq!(page.script("return document.title"), "Raft – KVS Zoo");
 
     page.click("[data-testid=home]");
-    page.until("home again", &has_all);
+    page.wait_for_count(STORE_LINKS, STORE_COUNT);
     page.back();
-    page.shows(".lab [data-node]");
+    page.wait_for(".lab [data-node]");
 }
 
 #[test]
-fn the_dare_can_be_restarted_after_a_fresh_read_and_rests_out_of_sight() {
-    let page = at_home(NARROW);
-    phase(&page, "turn");
-    page.click("[data-button='0']");
-    page.says("[data-node=Bob]", "meet is noon");
-    page.says("[data-testid=scene-miss]", "Not yet. Bob got “noon”");
+fn puzzle_can_be_restarted_after_a_failed_attempt() {
+    let page = page_after_fresh_read();
     assert_eq!(page.text("[data-testid=scene-done]"), "");
 
-    // Returns whether the page asks for a frame within three frames.
-    let asks = "const real = requestAnimationFrame, frame = () => new Promise(real);
-        let asks = false;
-        requestAnimationFrame = (draw) => (asks = true, real(draw));
-        return frame().then(frame).then(frame).then(() => (requestAnimationFrame = real, asks))";
-    page.script("scrollTo(0, document.body.scrollHeight)");
-    page.until("it rests", &format!("{asks}.then((asks) => !asks)"));
-    page.script("scrollTo(0, 0)");
-    page.until("it goes on", asks);
-
     page.click("[data-testid=scene-again]");
-    page.says("[data-testid=scene-time]", "Time stands still until you act.");
+
+    page.wait_for_text("[data-testid=scene-time]", "Time stands still until you act.");
 }
 
 #[test]
-fn one_click_opens_the_first_chapter() {
-    let page = at_home(WIDE);
+fn puzzle_is_animated_only_while_it_is_in_view() {
+    let page = page_after_fresh_read();
+
+    page.script("scrollTo(0, document.body.scrollHeight)");
+    page.wait_until(
+        "the animation stops",
+        &format!("return {IS_ANIMATING}.then((isAnimating) => !isAnimating)"),
+    );
+
+    page.script("scrollTo(0, 0)");
+    page.wait_until("the animation resumes", &format!("return {IS_ANIMATING}"));
+}
+
+#[test]
+fn start_button_opens_the_first_chapter() {
+    let page = open_front_page(WIDE);
+
     page.click("[data-testid=start]");
-    page.shows("main kvs-zoo");
+
+    page.wait_for("main kvs-zoo");
     assert_eq!(page.text("main h1"), "One server");
 }
 
 #[test]
-fn the_front_page_fits_the_screen() {
-    for screen in [NARROW, WIDE] {
-        let page = at_home(screen);
-        let fits = "return document.documentElement.scrollWidth <= innerWidth";
-        assert_eq!(page.script(fits), true, "the front page is too wide");
-        let height = page.script("return document.documentElement.scrollHeight");
-        if screen.width == WIDE.width {
-            let two_screens = 2 * 768;
-            assert!(
-                height.as_u64().expect("a number") <= two_screens,
-                "{height} pixels high"
-            );
-        }
-    }
+fn front_page_fits_the_width_of_a_phone() {
+    let phone = open_front_page(NARROW);
+    assert_eq!(phone.horizontal_overflow(), 0);
+}
+
+#[test]
+fn front_page_fits_two_screens_of_a_laptop() {
+    let desktop = open_front_page(WIDE);
+    assert_eq!(desktop.horizontal_overflow(), 0);
+    let height = desktop.number("return document.documentElement.scrollHeight");
+    let two_screens = f64::from(2 * LAPTOP_PAGE.height);
+    assert!(height <= two_screens, "the page is {height} px high");
 }
 
 /// A slow connection shows the same, until the program is loaded.
@@ -80,11 +105,10 @@ fn the_front_page_fits_the_screen() {
 fn without_webassembly_the_page_still_has_something_to_read() {
     let page = browse(WIDE);
     page.go(&format!("{}no-wasm/", site()));
-    let says = "return document.getElementById('loading').textContent.includes('WebAssembly is blocked')";
-    page.until("the user learns why nothing runs", says);
+    page.wait_for_text("#loading", "WebAssembly is blocked");
 
     let text = page.text("main");
     assert!(text.contains("Three servers keep copies"), "{text}");
     assert!(text.contains("Raft from scratch"), "{text}");
-    assert_eq!(page.count("main [data-node]"), 5);
+    assert_eq!(page.count("main [data-node]"), 5, "three servers and two clients");
 }

@@ -1,12 +1,13 @@
-//! The playground as a guest: on slides, in sites with scripts of their own, and under a browser's translator.
+//! The playground works where other software controls the page, such as a slide deck or a browser's translator.
 
 use serde_json::json;
 
-use crate::harness::element::{alive, chapter, look, until};
-use crate::harness::{Page, WIDE, browse, site};
+use crate::harness::element::{open_blank_page, open_test_chapter};
+use crate::harness::{Page, WIDE, browse};
 use crate::webdriver::key;
 
 /// Does what Chrome's translator does: replaces each text with a `<font>` element, also in text that appears later.
+/// Its "translation" is the text in uppercase.
 const TRANSLATOR: &str = "setInterval(() => {
     for (const element of document.body.querySelectorAll('*')) {
         if (!element.translate || element.closest('svg, code, pre, font, script, style, textarea, select')) continue;
@@ -17,10 +18,10 @@ const TRANSLATOR: &str = "setInterval(() => {
     }
 }, 100)";
 
-/// Opens the test chapter with this HTML at its top, and waits for the element in it that has the ID `guest`.
+/// Opens the test chapter, and adds this HTML at its top with an inline style.
 fn chapter_with(html: &str, style: &str) -> Page {
     let page = browse(WIDE);
-    chapter(&page);
+    open_test_chapter(&page);
     page.script(&format!(
         "document.body.insertAdjacentHTML('afterbegin', {});
          document.body.firstChild.style = {};
@@ -28,63 +29,71 @@ fn chapter_with(html: &str, style: &str) -> Page {
         json!(html),
         json!(style)
     ));
-    alive(&page, "guest");
     page
 }
 
 #[test]
-fn a_scene_leaves_the_keys_that_it_does_not_use_to_its_page() {
+fn scene_passes_unused_keys_to_its_page() {
     let page = chapter_with(r#"<kvs-zoo id="guest" src="story.kvs"></kvs-zoo>"#, "");
-    look(&page, "guest", "find('.scene-verbs button:enabled').focus()");
+    let guest = page.live_element("guest");
+
+    guest.focus(".scene-verbs button:enabled");
     page.press(key::RIGHT);
-    page.until("the page is turned", "return window.turned === 1");
+
+    page.wait_until("the page has received the arrow key", "return window.turned === 1");
 }
 
 #[test]
-fn an_element_on_a_faded_slide_waits_until_it_is_shown() {
-    let html = r#"<section><kvs-zoo id="guest" store="raft" autoplay></kvs-zoo></section>"#;
-    let page = chapter_with(html, "opacity: 0");
-    let before = look(&page, "guest", "run.now");
-    page.script("return new Promise((done) => setTimeout(done, 700))");
-    assert_eq!(look(&page, "guest", "run.now"), before);
+fn element_on_a_transparent_slide_plays_only_once_it_is_shown() {
+    let slide = r#"<section><kvs-zoo id="guest" store="raft" autoplay></kvs-zoo></section>"#;
+    let page = chapter_with(slide, "opacity: 0");
+    let guest = page.live_element("guest");
+
+    let before = guest.eval("run.now");
+    page.sleep_ms(700);
+    assert_eq!(guest.eval("run.now"), before);
 
     page.script("document.body.firstChild.style.opacity = 1");
-    until(&page, "guest", "it plays", &format!("run.now > {before}"));
+    guest.wait_until("the run plays", &format!("run.now > {before}"));
 }
 
 #[test]
-fn the_zoo_keeps_its_controls_within_a_height_that_the_author_sets() {
+fn controls_stay_within_a_height_that_the_page_sets() {
     let page = chapter_with(r#"<kvs-zoo id="guest" preset="replicated"></kvs-zoo>"#, "height: 550px");
-    let fits = "find('.transport').getBoundingClientRect().bottom <= it.getBoundingClientRect().bottom";
-    until(&page, "guest", "the time controls are inside", fits);
+    let guest = page.live_element("guest");
+
+    let fits = "find('.transport').getBoundingClientRect().bottom <= element.getBoundingClientRect().bottom";
+    guest.wait_until("the time controls are inside", fits);
 }
 
 #[test]
-fn an_attribute_survives_a_script_that_copies_its_property_too_early() {
+fn attribute_survives_a_script_that_copies_its_property_before_the_element_is_defined() {
     let page = browse(WIDE);
-    page.go(&format!("{}a/chapter/stranger.html", site()));
+    open_blank_page(&page);
+
     page.script(
         "document.body.innerHTML = '<kvs-zoo id=guest src=story.kvs></kvs-zoo>';
          const element = document.getElementById('guest');
          element.src = element.src;
          import('./kvs/kvs-zoo.js')",
     );
-    alive(&page, "guest");
-    assert_eq!(look(&page, "guest", "it.getAttribute('src')"), "story.kvs");
+
+    let guest = page.live_element("guest");
+    assert_eq!(guest.eval("element.getAttribute('src')"), "story.kvs");
 }
 
 #[test]
-fn a_translated_zoo_keeps_working_and_its_texts_stay_current() {
+fn translated_page_keeps_updating_its_texts() {
     let page = browse(WIDE);
     page.visit("replicated");
     page.script(TRANSLATOR);
-    page.says("[data-testid=caption]", "BOTH SIDES HAVE ACCEPTED");
+    page.wait_for_text("[data-testid=caption]", "BOTH SIDES HAVE ACCEPTED");
 
     page.script("location.hash = 'sharded'");
-    page.says("[data-testid=type]", "KeyValue");
-    page.says("[data-testid=caption]", "THE PROXY HASHES");
+    page.wait_for_text("[data-testid=type]", "KeyValue");
+    page.wait_for_text("[data-testid=caption]", "THE PROXY HASHES");
 
     page.script("location.hash = 'linearizable'");
-    page.says("[data-testid=type]", "MultiPaxos");
-    page.says("[data-testid=caption]", "ALICE");
+    page.wait_for_text("[data-testid=type]", "MultiPaxos");
+    page.wait_for_text("[data-testid=caption]", "ALICE");
 }

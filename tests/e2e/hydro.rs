@@ -1,22 +1,25 @@
-//! The page of `examples/hydro`.
+//! The playground of `examples/hydro`, whose store is written with the Hydro framework.
 
-use crate::harness::run::{answer, seek};
-use crate::harness::{WIDE, read_empty};
+use crate::harness::run::{last_outcome, seek_ms};
+use crate::harness::{WIDE, open_empty_store};
 
 #[test]
-fn a_write_reaches_only_the_servers_that_are_not_cut_off() {
-    let page = read_empty(WIDE, "hydro?seed=1");
+fn write_reaches_only_the_servers_that_are_not_cut_off() {
+    let page = open_empty_store(WIDE, "hydro?seed=1");
     page.toggle_link("Berlin-Lima");
     page.toggle_link("Tokyo-Lima");
+
     page.fill("[data-testid=key]", "color");
     page.fill("[data-testid=value]", "red");
     page.click("[data-testid=put]");
-    seek(&page, 2_000_000);
-    assert_eq!(answer(&page), "ok");
+    seek_ms(&page, 2_000);
+    assert_eq!(last_outcome(&page), "ok");
 
-    for (server, us, value) in [("Tokyo", 3_000_000, "red"), ("Lima", 4_000_000, "none")] {
-        page.click(&format!("[data-testid=get-{server}]"));
-        seek(&page, us);
-        assert_eq!(answer(&page), value, "{server}");
-    }
+    page.click("[data-testid=get-Tokyo]");
+    seek_ms(&page, 3_000);
+    assert_eq!(last_outcome(&page), "red");
+
+    page.click("[data-testid=get-Lima]");
+    seek_ms(&page, 4_000);
+    assert_eq!(last_outcome(&page), "none");
 }

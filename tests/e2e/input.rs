@@ -1,13 +1,33 @@
-//! Invalid and unusual input: links, options, keys, values and schedules.
+//! The page validates what a user enters. A *schedule* is the text that scripts a run.
 
-use serde_json::Value;
+use serde_json::json;
 
-use crate::harness::run::seek;
+use crate::harness::run::seek_ms;
 use crate::harness::scene::{open_scene, write_schedule};
-use crate::harness::{Page, WIDE, browse, read_empty};
+use crate::harness::text::assert_contains;
+use crate::harness::{Page, WIDE, browse, open_empty_store};
+
+fn set_replicas(page: &Page, count: u32) {
+    page.script(&format!(
+        "const field = document.getElementById('option-replicas'); field.value = '{count}';
+         field.dispatchEvent(new Event('change', {{ bubbles: true }}))"
+    ));
+}
+
+/// Sets the key and the value of the next request by script, because a driver can't type all characters.
+fn set_request(page: &Page, key: &str, value: &str) {
+    let texts = json!({ "key": key, "value": value });
+    page.script(&format!(
+        "for (const [name, text] of Object.entries({texts})) {{
+             const field = document.querySelector(`[data-testid=${{name}}]`);
+             field.value = text;
+             field.dispatchEvent(new InputEvent('input', {{ bubbles: true }}));
+         }}"
+    ));
+}
 
 #[test]
-fn a_damaged_link_shows_an_error_and_the_default_run() {
+fn damaged_link_falls_back_to_the_default_run_with_a_dismissible_notice() {
     let page = browse(WIDE);
     page.visit("replicated?v=1&seed=5&run=AQIDBA&sum=zzzz");
 
@@ -16,96 +36,83 @@ fn a_damaged_link_shows_an_error_and_the_default_run() {
     assert_eq!(page.count(".node.server"), 3);
 
     page.click("[data-testid=notice] button");
-    page.lacks("[data-testid=notice]");
-}
-
-fn set_replicas(page: &Page, count: u32) {
-    page.script(&format!(
-        "const field = document.getElementById('option-replicas'); field.value = '{count}';
-         field.dispatchEvent(new Event('change', {{ bubbles: true }})); return true"
-    ));
+    page.wait_until_gone("[data-testid=notice]");
 }
 
 #[test]
-fn invalid_options_show_an_error_at_the_field() {
-    let page = read_empty(WIDE, "replicated");
+fn only_valid_options_are_applied() {
+    let page = open_empty_store(WIDE, "replicated");
     page.click("[data-testid=open-options]");
 
     set_replicas(&page, 9000);
-    page.shows(".options .trouble");
-    let sentence = page.text(".options .trouble");
-    assert!(sentence.contains("must be a number from 1 to 1000"), "{sentence}");
+    page.wait_for(".options .trouble");
+    assert_contains(&page.text(".options .trouble"), "must be a number from 1 to 1000");
     assert_eq!(page.count(".node.server"), 3);
 
     set_replicas(&page, 5);
-    page.until(
-        "five replicas",
-        "return document.querySelectorAll('.node.server').length === 5",
-    );
+    page.wait_for_count(".node.server", 5);
 
     page.choose("#option-values", "lww");
-    page.until("the address has it", "return location.hash.includes('values=lww')");
-}
-
-/// Returns a script that puts a text into a field. Quotes in the text must be escaped.
-fn set_field(id: &str, text: &str) -> String {
-    format!(
-        "{{ const field = document.querySelector('[data-testid={id}]');
-            field.value = \"{text}\"; field.dispatchEvent(new InputEvent('input', {{ bubbles: true }})); }}"
-    )
+    page.wait_for_fragment("values=lww");
 }
 
 #[test]
-fn special_characters_in_keys_and_values_are_escaped() {
-    let page = read_empty(WIDE, "local");
-    for (key, value) in [("", ""), ("🦓", "שלום"), ("<b>", "\\\"&\\\"")] {
-        page.script(&format!(
-            "{} {} return true",
-            set_field("key", key),
-            set_field("value", value)
-        ));
+fn special_characters_in_a_request_are_escaped() {
+    let page = open_empty_store(WIDE, "local");
+
+    for (key, value) in [("", ""), ("🦓", "שלום"), ("<b>", r#""&""#)] {
+        set_request(&page, key, value);
         page.click("[data-testid=put]");
     }
-    seek(&page, 3_000_000);
+    seek_ms(&page, 3_000);
 
     let table = page.text("[data-testid=holdings]");
     for shown in ["🦓", "שלום", "<b>", r#""\"&\"""#] {
-        assert!(table.contains(shown), "{shown} in {table}");
+        assert_contains(&table, shown);
     }
+}
 
-    let long = "x".repeat(65);
-    page.fill("[data-testid=key]", &long);
-    page.shows(".operations .trouble");
-    let sentence = page.text(".operations .trouble");
-    assert!(
-        sentence.contains("A key has at most 64 characters, but this one has 65."),
-        "{sentence}"
-    );
+#[test]
+fn overlong_key_cannot_be_sent() {
+    let page = open_empty_store(WIDE, "local");
+
+    page.fill("[data-testid=key]", &"x".repeat(65));
+
+    page.wait_for(".operations .trouble");
+    let error = page.text(".operations .trouble");
+    assert_contains(&error, "A key has at most 64 characters, but this one has 65.");
     assert_eq!(
         page.script("return document.querySelector('[data-testid=put]').disabled"),
-        Value::Bool(true)
+        true,
+        "Put is still enabled"
     );
 }
 
 #[test]
-fn a_schedule_opens_as_a_scene_with_an_address_unless_it_fails() {
-    let page = read_empty(WIDE, "replicated");
-    write_schedule(&page, "put alpha=a3 -> Berlin expect ok\nget alpha -> Berlin expect a4");
-    page.says(
-        "[data-testid=scene-mistake]",
-        "line 2 of the schedule: expected a4, found a3",
-    );
-    write_schedule(&page, "put k=x -> Berlin\nfrob");
-    page.says(
-        "[data-testid=scene-mistake]",
-        "line 2 of the schedule: expected a statement",
-    );
+fn invalid_schedule_is_reported_with_its_line() {
+    let page = open_empty_store(WIDE, "replicated");
+    let error = "[data-testid=scene-mistake]";
 
-    open_scene(&page, "title \"My own\"\nput alpha=a5 -> Berlin expect ok");
-    page.shows("[data-testid=scene]");
+    let wrong_expectation = ["put alpha=a3 -> Berlin expect ok", "get alpha -> Berlin expect a4"];
+    write_schedule(&page, &wrong_expectation.join("\n"));
+    page.wait_for_text(error, "line 2 of the schedule: expected a4, found a3");
+
+    let unknown_statement = ["put k=x -> Berlin", "frob"];
+    write_schedule(&page, &unknown_statement.join("\n"));
+    page.wait_for_text(error, "line 2 of the schedule: expected a statement");
+}
+
+#[test]
+fn valid_schedule_gets_a_page_with_its_own_address() {
+    let page = browse(WIDE);
+    let schedule = [r#"title "My own""#, "put alpha=a5 -> Berlin expect ok"];
+    open_scene(&page, &schedule.join("\n"));
+    page.wait_for("[data-testid=scene]");
     let address = page.address();
+
     page.go("about:blank");
     page.go(&address);
-    page.says("[data-testid=scene] [data-node=Berlin]", "a5");
+
+    page.wait_for_text("[data-testid=scene] [data-node=Berlin]", "a5");
     assert_eq!(page.script("return document.title"), "My own – KVS Zoo");
 }

@@ -1,76 +1,116 @@
-//! The time of a run: playing, pausing, stepping, and holding a message back.
+//! How simulated time passes on the page of a store, and how the user controls it.
 
-use crate::harness::run::{answer, now_us, pause, seek};
-use crate::harness::{WIDE, read, read_empty};
+use crate::harness::run::{ALICE_PUTS, last_outcome, now_us, pause, seek_ms, wait_until_after_us};
+use crate::harness::{LAPTOP, WIDE, browse, open_empty_store, open_store};
+
+/// Returns all that depends on the current moment.
+const VIEW: &str = "return {
+    cluster: document.querySelector('svg.cluster').outerHTML,
+    time: document.querySelector('[data-testid=now]').innerText,
+    log: document.querySelector('[data-testid=log]').innerText,
+}";
 
 #[test]
-fn a_step_back_undoes_a_step() {
-    let page = read_empty(WIDE, "replicated?seed=3");
-    // Otherwise, a step would be one of the request's path.
+fn step_back_undoes_a_step() {
+    let page = open_empty_store(WIDE, "replicated?seed=3");
+    // Turn off "Follow requests", so that a step is one event and not one hop of the request.
     page.click("[data-testid=show-request]");
     page.click("[data-testid=follow]");
     page.click("[data-testid=put]");
     for _ in 0..4 {
         page.click("[data-testid=step]");
     }
-    let look = "return [document.querySelector('svg.cluster').outerHTML,
-                        document.querySelector('[data-testid=now]').innerText,
-                        document.querySelector('[data-testid=log]').innerText]";
-    let before = page.script(look);
+
+    let before = page.script(VIEW);
     page.click("[data-testid=step]");
-    let after = page.script(look);
+    let after = page.script(VIEW);
     assert_ne!(before, after, "a step changes something");
 
     page.click("[data-testid=step-back]");
-    assert_eq!(page.script(look), before, "a step back shows what was there before");
+    assert_eq!(page.script(VIEW), before, "a step back shows what was there before");
 
     page.click("[data-testid=step]");
-    assert_eq!(page.script(look), after, "and forward again, the same thing happens");
+    assert_eq!(page.script(VIEW), after, "and forward again, the same thing happens");
 }
 
 #[test]
-fn a_message_in_flight_can_be_held_and_dropped() {
-    let page = read_empty(WIDE, "local?seed=2");
+fn held_message_stays_in_flight_until_it_is_dropped() {
+    let page = open_empty_store(WIDE, "local?seed=2");
     page.click("[data-testid=put]");
-    seek(&page, 10_000);
+    seek_ms(&page, 10);
 
     page.click("[data-message]");
     page.click("[data-testid=hold]");
-    page.shows(".message.held");
-    seek(&page, 250_000);
+    page.wait_for(".message.held");
+    seek_ms(&page, 250);
     assert_eq!(page.count(".message.held"), 1);
 
     page.click("[data-message]");
     page.click("[data-testid=drop]");
-    page.lacks("[data-message]");
+    page.wait_until_gone("[data-message]");
     let log = page.text("[data-testid=log]");
     assert!(log.contains("Alice's Request to Berlin is lost on the way"), "{log}");
 
-    // The client retries automatically.
-    seek(&page, 900_000);
-    assert_eq!(answer(&page), "ok");
+    // The put succeeds only because the client retries.
+    seek_ms(&page, 900);
+    assert_eq!(last_outcome(&page), "ok");
 }
 
 #[test]
-fn a_store_opens_alive_and_a_pause_lasts_until_space_is_pressed() {
-    let page = read(WIDE, "raft");
-    page.shows(".node.leads[aria-label*='price = 11']");
-    let passes = |us| format!("return Number(document.querySelector('[data-testid=now]').dataset.us) > {us}");
-    page.until("time passes", &passes(now_us(&page)));
+fn pause_lasts_until_space_is_pressed() {
+    let page = open_store(WIDE, "raft");
+    page.wait_for(".node.leads[aria-label*='price = 11']");
+    wait_until_after_us(&page, now_us(&page));
 
     pause(&page);
-    let then = now_us(&page);
-    page.script("return new Promise(resolve => setTimeout(resolve, 300))");
-    assert_eq!(now_us(&page), then);
+    let paused_at = now_us(&page);
+    page.sleep_ms(300);
+    assert_eq!(now_us(&page), paused_at);
 
-    page.click("[data-button='0']");
-    page.says(".stage-tools", "Paused");
-    assert_eq!(now_us(&page), then);
+    // Not even a request resumes the run.
+    page.click(ALICE_PUTS);
+    page.wait_for_text(".stage-tools", "Paused");
+    assert_eq!(now_us(&page), paused_at);
 
     page.press(' ');
-    page.until("time passes again", &passes(then));
-    page.shows("[data-message]");
-    let place = "document.querySelector('[data-message]')?.getAttribute('transform')";
-    let before = page.script(&format!("return {place}"));
-    page.until("a message moves", &format!("return {place} !== {before}"));
+    wait_until_after_us(&page, paused_at);
+    page.wait_for("[data-message]");
+    let position = "document.querySelector('[data-message]')?.getAttribute('transform')";
+    let before = page.script(&format!("return {position}"));
+    page.wait_until("a message moves", &format!("return {position} !== {before}"));
+}
+
+#[test]
+fn time_stands_still_while_a_menu_is_open() {
+    let page = browse(WIDE);
+    page.visit("raft");
+    page.click("[data-node=Berlin]");
+    page.wait_for("[data-testid=popover]");
+
+    let opened_at = now_us(&page);
+    page.sleep_ms(500);
+    assert_eq!(now_us(&page), opened_at);
+
+    // Choosing an action closes the menu.
+    page.click("[data-testid=pause-node]");
+    wait_until_after_us(&page, opened_at);
+}
+
+#[test]
+fn idle_run_draws_few_frames() {
+    let page = browse(LAPTOP);
+    page.visit("local");
+    // Simulated time is the measure, so that a slow machine changes nothing.
+    let count_frames = "const now = () => Number(document.querySelector('[data-testid=now]').dataset.us);
+        const start = now();
+        const request = window.requestAnimationFrame;
+        window.frameCount = 0;
+        window.requestAnimationFrame = (draw) => (window.frameCount++, request(draw));
+        window.hasPassed = () => now() - start > 2e6";
+    page.script(count_frames);
+
+    page.wait_until("two seconds have passed", "return window.hasPassed()");
+
+    let frames = page.script("return window.frameCount").as_u64().expect("a number");
+    assert!(frames < 25, "{frames} frames");
 }

@@ -1,25 +1,43 @@
-//! The board of a puzzle, with a mouse and with a finger.
+//! The board of a puzzle: a space-time diagram whose cursor selects the moment at which the servers are shown.
 
 use crate::harness::scene::{WHO_MAY_LEAD, open_scene};
-use crate::harness::{NARROW, WIDE, browse};
+use crate::harness::{NARROW, Page, Screen, WIDE, browse};
+
+const CURSOR: &str = "[data-now]";
+/// A label at the start of the time axis.
+const FIRST_LABEL: &str = ".board text";
+const INITIAL_STATE: &str = ".board > [aria-label*='Berlin: follower; term 0']";
+const FINAL_STATE: &str = ".board > [aria-label*='Tokyo: leader; term 2']";
+
+fn open_solved_puzzle(screen: Screen) -> Page {
+    let page = browse(screen);
+    open_scene(&page, WHO_MAY_LEAD);
+    page.click("[data-testid=scene-show]");
+    page.wait_for(FINAL_STATE);
+    page.script("document.querySelector('.board').scrollIntoView()");
+    page
+}
 
 #[test]
-fn the_cards_follow_when_now_is_dragged_back() {
-    for screen in [WIDE, NARROW] {
-        let page = browse(screen);
-        open_scene(&page, WHO_MAY_LEAD);
-        page.click("[data-testid=scene-show]");
-        page.shows(".board > [aria-label*='Tokyo: leader; term 2']");
-        page.script("document.querySelector('.board').scrollIntoView()");
+fn dragging_the_cursor_to_the_start_shows_the_initial_state() {
+    // On a desktop, time runs to the right.
+    let desktop = open_solved_puzzle(WIDE);
+    let [x, y] = desktop.middle(CURSOR);
+    let [left, _] = desktop.middle(FIRST_LABEL);
 
-        let [x, y] = page.middle("[data-now]");
-        let [left, top] = page.middle(".board text");
-        if screen.width == WIDE.width {
-            page.drag(&[[x, y], [x - 20.0, y], [left, y]]);
-        } else {
-            page.swipe(&[[x, y], [x, y - 20.0], [x, top]]);
-        }
+    desktop.drag(&[[x, y], [x - 20.0, y], [left, y]]);
 
-        page.shows(".board > [aria-label*='Berlin: follower; term 0']");
-    }
+    desktop.wait_for(INITIAL_STATE);
+}
+
+#[test]
+fn swiping_the_cursor_to_the_start_shows_the_initial_state() {
+    // On a phone, time runs downward.
+    let phone = open_solved_puzzle(NARROW);
+    let [x, y] = phone.middle(CURSOR);
+    let [_, top] = phone.middle(FIRST_LABEL);
+
+    phone.swipe(&[[x, y], [x, y - 20.0], [x, top]]);
+
+    phone.wait_for(INITIAL_STATE);
 }

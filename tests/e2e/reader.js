@@ -3,10 +3,16 @@
 // `reader.solve`, `look` and `fail` are generators. They yield the points of each click or stroke, and return their
 // findings.
 window.reader = (() => {
-  /** The real time between two clicks, the longest wait for something, and the time that doing nothing gets. */
-  const [PAUSE_MS, PATIENCE_MS, IDLE_MS] = [2_000, 60_000, 20_000];
-  /** The time between two frames. The page counts at most 250 ms. */
-  const [FRAME_MS, LONG_FRAME_MS] = [100, 250];
+  /** The time between two clicks. */
+  const PAUSE_MS = 2_000;
+  /** The longest wait for something. */
+  const PATIENCE_MS = 60_000;
+  /** For how long doing nothing must not win a task. */
+  const IDLE_MS = 20_000;
+  /** The usual time between two frames. */
+  const FRAME_MS = 100;
+  /** The longest time between two frames that the page counts in full. */
+  const LONG_FRAME_MS = 250;
   /** The longest rest between two frames: see kvs-web/src/ui/frame.rs. */
   const REST_MAX_MS = 220;
   /** The least height that the texts of a frame must leave to its picture or its code. */
@@ -20,7 +26,8 @@ window.reader = (() => {
 
   const realFrame = requestAnimationFrame.bind(window);
   const requested = new Map();
-  let [now, lastRequest] = [0, 0];
+  let now = 0;
+  let lastRequest = 0;
   window.requestAnimationFrame = (draw) => (requested.set(++lastRequest, draw), lastRequest);
   window.cancelAnimationFrame = (request) => requested.delete(request);
   performance.now = () => now;
@@ -211,7 +218,7 @@ window.reader = (() => {
     }
 
     async awaitReply(client) {
-      const isIdle = () => this.element.run.history().every((it) => it.client !== client || it.ended !== null);
+      const isIdle = () => this.element.run.history().every((op) => op.client !== client || op.ended !== null);
       await watch(FRAME_MS);
       await watch(PATIENCE_MS, isIdle);
     }
@@ -444,7 +451,8 @@ window.reader = (() => {
   /** Runs a check on each scene whose file has one of these words. Returns their number, and the findings. */
   async function* each(words, check) {
     const scenes = [...document.querySelectorAll("kvs-zoo[data-scene][src]")];
-    const [chosen, findings] = [scenes.filter(({ src }) => words.some((word) => src.includes(word))), []];
+    const chosen = scenes.filter(({ src }) => words.some((word) => src.includes(word)));
+    const findings = [];
     // One that loads above a chosen scene would move it.
     for (const element of scenes) if (!chosen.includes(element)) element.remove();
     for (const element of chosen) {
@@ -505,7 +513,8 @@ window.reader = (() => {
   }
 
   async function* look(element) {
-    const [scene, flaws] = [await Scene.open(element), new Set()];
+    const scene = await Scene.open(element);
+    const flaws = new Set();
     const check = () => scene.flaws().forEach((flaw) => flaws.add(flaw));
     yield* play(scene, check);
     await scene.visit("[data-pane], .workbench > header > button", check);
@@ -514,7 +523,8 @@ window.reader = (() => {
 
   /** Looks at the failure that the test of a hole finds, or the search of a listing without its rules. */
   async function* fail(element) {
-    const [scene, flaws] = [await Scene.open(element), new Set()];
+    const scene = await Scene.open(element);
+    const flaws = new Set();
     const check = () => scene.flaws().forEach((flaw) => flaws.add(flaw));
     for (const { name } of scene.all("kvs-listing input")) await scene.visit(`[name=${name}]:checked`, check);
     await scene.visit("[data-testid=fix-it], [data-testid=scene-search]", check);
@@ -540,15 +550,15 @@ window.reader = (() => {
     async first() {
       const scene = await Scene.open(document.querySelector("kvs-zoo:not(details *)"));
       const { top, height } = scene.find(".stage").getBoundingClientRect();
-      const screens = (scrollY + top + height / 2) / innerHeight;
+      const screensFromTop = (scrollY + top + height / 2) / innerHeight;
       await scene.press("show");
       await watch(FRAME_MS);
-      const asksInSight = requested.size > 0;
+      const playsInView = requested.size > 0;
       const room = document.querySelector("main").appendChild(document.createElement("div"));
       room.style.height = "300vh";
       room.scrollIntoView({ behavior: "instant", block: "end" });
       await observed();
-      return [screens, asksInSight, requested.size > 0];
+      return { screensFromTop, playsInView, playsOutOfView: requested.size > 0 };
     },
   };
 })();

@@ -1,28 +1,44 @@
-//! Pages that are open during a release, and pages opened after it. Each must get all its files from one build.
+//! A page gets all its files from one release, even if the site is updated while it is open.
+//!
+//! Each test publishes release `a`, and later `b` over it. The checksums in their file names begin with that letter.
 
 use std::time::Duration;
 
-use crate::harness::element::{alive, look, until};
+use crate::harness::element::wait_for_cluster_in;
 use crate::harness::release::{Folder, release};
 use crate::harness::{Page, Site, WIDE, browse};
 
-/// The releases of all files that a window has fetched.
-const FETCHED: &str = ".performance.getEntriesByType('resource')
-    .map(({ name }) => /-([ab])[0-9a-f]{7,}[._]/.exec(name)?.[1])
-    .filter((it, place, all) => it && all.indexOf(it) === place).join()";
+/// Returns the releases from which a window has fetched files, such as `a` or `a,b`.
+fn fetched_releases(page: &Page, window: &str) -> String {
+    page.string(&format!(
+        "const files = {window}.performance.getEntriesByType('resource');
+         const releases = files.map(({{ name }}) => /-([ab])[0-9a-f]{{7,}}[._]/.exec(name)?.[1]);
+         return [...new Set(releases)].filter((release) => release).join()"
+    ))
+}
 
-fn fetched(page: &Page) -> String {
-    page.script(&format!("return window{FETCHED}"))
-        .as_str()
-        .expect("text")
-        .to_owned()
+/// Makes the test chapter fetch the files that it loads on demand: for another element, a scene, and a worker.
+fn load_remaining_files(page: &Page) {
+    let far = page.element("far");
+    far.scroll_into_view();
+    far.wait_until_live();
+    far.set("{ store: null, autoplay: false, src: 'story.kvs' }");
+    far.wait_for("[data-testid=scene]");
+
+    // A worker starts when there is much to check.
+    let first = page.element("first");
+    first.input(&"put x=1 -> Berlin; run 10ms\n".repeat(20));
+    first.eval("find('.more:last-of-type').open = true");
+    let is_checked =
+        "find('[data-guarantee]') !== null && !find('[data-testid=checked]')?.innerText.startsWith('Checking')";
+    first.wait_until("the worker has checked the run", is_checked);
 }
 
 /// Leaves the page and returns, each time after a longer pause. Returns whether the cache then has only release `b`.
 ///
 /// A browser activates a new service worker some time after the last page of the old one has closed. A page that opens
 /// before that keeps the old one for as long as it is open.
-fn return_until_clean(page: &Page, site: &Site) -> bool {
+fn revisit_until_only_b_is_cached(page: &Page, site: &Site) -> bool {
     let is_clean = "return caches.keys().then((names) => names.length === 1 && /playground-b/.test(names[0]))";
     for seconds in [1, 2, 4, 8, 16, 32, 64] {
         page.go("about:blank");
@@ -36,92 +52,74 @@ fn return_until_clean(page: &Page, site: &Site) -> bool {
 }
 
 #[test]
-fn a_chapter_opened_before_a_release_keeps_working() {
+fn embedded_playground_never_mixes_two_releases() {
     let page = browse(WIDE);
     let folder = Folder::new("chapter");
     release(b'a', &folder.path);
     let book = Site::open(folder.path.clone());
     let chapter = format!("{}a/chapter/chapter.html", book.address);
     page.go(&chapter);
-    alive(&page, "first");
+    page.element("first").wait_until_live();
     release(b'b', &folder.path);
 
-    // Another element, a scene, and a worker, which starts when there is much to check.
-    page.script("document.getElementById('far').scrollIntoView(); return true");
-    alive(&page, "far");
-    look(
-        &page,
-        "far",
-        "[it.store = null, it.autoplay = false, it.src = 'story.kvs']",
-    );
-    until(
-        &page,
-        "far",
-        "the scene is shown",
-        "find('[data-testid=scene]') !== null",
-    );
-    look(&page, "first", "run.input('put x=1 -> Berlin; run 10ms\\n'.repeat(20))");
-    look(&page, "first", "find('.more:last-of-type').open = true");
-    let is_checked =
-        "find('[data-guarantee]') !== null && !find('[data-testid=checked]')?.innerText.startsWith('Checking')";
-    until(&page, "first", "the worker has checked the run", is_checked);
-    assert_eq!(fetched(&page), "a");
+    // The open page stays with the old release.
+    load_remaining_files(&page);
+    assert_eq!(fetched_releases(&page, "window"), "a");
 
     // A user who has been here before may get the old release from the browser's cache, but all of it.
-    let before = page.go_in_new_tab(&chapter);
-    alive(&page, "first");
-    assert_eq!(fetched(&page).len(), 1);
+    let first_tab = page.go_in_new_tab(&chapter);
+    page.element("first").wait_until_live();
+    let releases = fetched_releases(&page, "window");
+    assert!(matches!(releases.as_str(), "a" | "b"), "{releases}");
 
     // The frame's page is new to this browser, while `kvs-zoo.js` is cached.
     page.go(&format!("{}a/chapter/frames.html", book.address));
     let frame = "document.getElementById('frame').contentWindow";
-    let is_alive =
-        format!("return {frame}.document.querySelector('kvs-zoo')?.shadowRoot?.querySelector('[data-node]') != null");
-    page.until("the frame is alive", &is_alive);
-    assert_eq!(page.script(&format!("return {frame}{FETCHED}")), "b");
-    page.show_tab(&before);
-    assert_eq!(fetched(&page), "a");
+    wait_for_cluster_in(&page, &format!("{frame}.document"));
+    assert_eq!(fetched_releases(&page, frame), "b");
+
+    page.show_tab(&first_tab);
+    assert_eq!(fetched_releases(&page, "window"), "a");
 }
 
 #[test]
-fn the_page_never_mixes_two_releases() {
+fn service_worker_never_mixes_two_releases() {
     let page = browse(WIDE);
     let folder = Folder::new("page");
     release(b'a', &folder.path);
-    let own = Site::open(folder.path.clone());
-    let is_shown = "return document.querySelector('[data-node]') !== null";
-    page.go(&format!("{}#replicated", own.address));
-    page.until("the page is shown", is_shown);
-    page.until(
-        "its files are kept",
-        "return navigator.serviceWorker.controller !== null",
-    );
+    let server = Site::open(folder.path.clone());
+    page.go(&format!("{}#replicated", server.address));
+    page.wait_for("[data-node]");
+    page.wait_for_service_worker();
     release(b'b', &folder.path);
 
-    // The front page fetches its texts.
+    // The open tab fetches the texts of the front page from the old release.
     page.click("[data-testid=home]");
-    page.shows(".stores .chip");
-    assert_eq!(fetched(&page), "a");
+    page.wait_for(".stores .chip");
+    assert_eq!(fetched_releases(&page, "window"), "a");
 
-    let before = page.go_in_new_tab(&format!("{}#raft", own.address));
-    page.until("the page is shown again", is_shown);
-    assert_eq!(fetched(&page), "b", "the browser's cache still has the old index.html");
+    // A new tab gets the new release, although the browser's cache has the old index.html.
+    let first_tab = page.go_in_new_tab(&format!("{}#raft", server.address));
+    page.wait_for("[data-node]");
+    assert_eq!(fetched_releases(&page, "window"), "b");
 
-    let is_waiting = "return navigator.serviceWorker.getRegistration().then((registration) => \
-        registration.waiting !== null)";
-    page.until("the new release is kept, too", is_waiting);
+    // Once both tabs have left, the new release replaces the old one, and is complete without a network.
+    let is_waiting = "return navigator.serviceWorker.getRegistration().then(({ waiting }) => waiting !== null)";
+    page.wait_until("the new release is cached", is_waiting);
     page.go("about:blank");
-    page.show_tab(&before);
-    assert!(return_until_clean(&page, &own), "the old release is still in the cache");
-
-    own.close();
+    page.show_tab(&first_tab);
+    assert!(
+        revisit_until_only_b_is_cached(&page, &server),
+        "the old release is still in the cache"
+    );
+    server.close();
     page.go("about:blank");
-    page.go(&format!("{}#raft", own.address));
-    page.until("the page opens without a network", is_shown);
+    page.go(&format!("{}#raft", server.address));
+    page.wait_for("[data-node]");
     page.click("[data-testid=to-workshop]");
-    page.until(
-        "the editor is there, too",
+    page.wait_until(
+        "the editor is loaded",
         "return customElements.get('kvs-editor') !== undefined",
     );
-    assert_eq!(fetched(&page), "b");
+    assert_eq!(fetched_releases(&page, "window"), "b");
 }

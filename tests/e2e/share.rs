@@ -1,109 +1,129 @@
-//! From a run to a published figure: Share, Embed, and their pictures.
+//! Publishing a run with the dialogs Share and Embed.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use crate::harness::run::{now_us, open_run};
+use crate::harness::run::{ALICE_GETS, now_us, open_run, share_link};
+use crate::harness::text::{assert_contains, assert_starts_with};
 use crate::harness::{Page, WIDE, browse};
 
-const LINK: &str = "return document.querySelector('[data-testid=link]').value";
+const CLOSE_EMBED: &str = "[data-testid=embed] .heading button";
 
-#[test]
-fn the_run_holds_still_when_share_opens() {
-    let page = browse(WIDE);
-    page.visit("raft");
-    page.shows("[data-testid=play][aria-label^=Pause]");
-    page.click("[data-testid=open-share]");
-    page.shows("[data-testid=play][aria-label^=Play]");
-    page.shows("[data-testid=link]");
-    let then = now_us(&page);
-    let link = page.script(LINK);
+const TWO_PUTS: &str = "zoo local
+put x=early expect ok
+at 2s
+put x=late expect ok";
 
-    page.script("return new Promise((done) => setTimeout(done, 500))");
+const DESCRIBE_SVG: &str = "
+    const svg = new DOMParser().parseFromString(await blob.text(), 'image/svg+xml').documentElement;
+    return {
+        name,
+        root: svg.localName,
+        height: Number(svg.getAttribute('height')),
+        hasCluster: svg.querySelector('.cluster') !== null,
+        texts: [...svg.querySelectorAll('text')].map((text) => text.textContent),
+    }";
 
-    assert_eq!(now_us(&page), then);
-    assert_eq!(page.script(LINK), link);
-}
+const DESCRIBE_PNG: &str = "
+    const image = await createImageBitmap(blob);
+    const { width, height } = image;
+    const canvas = new OffscreenCanvas(width, height).getContext('2d');
+    canvas.drawImage(image, 0, 0);
+    const pixels = new Uint32Array(canvas.getImageData(0, 0, width, height).data.buffer);
+    return { name, type: blob.type, width, height, colors: new Set(pixels).size }";
 
-/// Clicks a button that saves a file. Returns what `read` makes of its `name` and its `blob`.
-fn saved(page: &Page, button: &str, read: &str) -> Value {
-    let catch = "window.saved = undefined;
+/// Clicks a button that saves a file. Returns what the script `describe` makes of its `name` and its `blob`.
+fn download(page: &Page, button: &str, describe: &str) -> Value {
+    let intercept = "window.saved = undefined;
         HTMLAnchorElement.prototype.click = function () {
             window.saved = fetch(this.href).then(async (file) => ({ name: this.download, blob: await file.blob() }));
         }";
-    page.script(catch);
+    page.script(intercept);
     page.click(&format!("[data-testid={button}]"));
-    page.until("a file is saved", "return window.saved !== undefined");
-    page.script(&format!("return saved.then(async ({{ name, blob }}) => {{ {read} }})"))
+    page.wait_until("a file is saved", "return window.saved !== undefined");
+    page.script(&format!(
+        "return saved.then(async ({{ name, blob }}) => {{ {describe} }})"
+    ))
 }
 
 #[test]
-fn embed_saves_the_steps_as_svg_and_as_png() {
-    let svg = "const svg = new DOMParser().parseFromString(await blob.text(), 'image/svg+xml').documentElement;
-        const has = (words) => [...svg.querySelectorAll('text')].some((text) => text.textContent.includes(words));
-        window.height = Number(svg.getAttribute('height'));
-        return { name, root: svg.localName, hasCluster: svg.querySelector('.cluster') !== null,
-            values: ['early', 'late'].filter(has) }";
-    let png = "const image = await createImageBitmap(blob);
-        const canvas = new OffscreenCanvas(image.width, image.height).getContext('2d');
-        canvas.drawImage(image, 0, 0);
-        const colors = new Set(new Uint32Array(canvas.getImageData(0, 0, image.width, image.height).data.buffer));
-        return { name, type: blob.type, width: image.width,
-            isTwiceAsHigh: image.height === 2 * height, hasColors: colors.size > 50 }";
+fn opening_share_pauses_the_run() {
     let page = browse(WIDE);
-    open_run(&page, "zoo local\nput x=early expect ok\nat 2s\nput x=late expect ok");
+    page.visit("raft");
+    page.wait_for("[data-testid=play][aria-label^=Pause]");
+
+    page.click("[data-testid=open-share]");
+    page.wait_for("[data-testid=play][aria-label^=Play]");
+    page.wait_for("[data-testid=link]");
+    let paused_at = now_us(&page);
+    let link = share_link(&page);
+
+    page.sleep_ms(500);
+    assert_eq!(now_us(&page), paused_at);
+    assert_eq!(share_link(&page), link);
+}
+
+#[test]
+fn embed_saves_a_picture_of_all_steps_in_either_format() {
+    let page = browse(WIDE);
+    open_run(&page, TWO_PUTS);
     page.click("[data-testid=open-embed]");
 
-    assert_eq!(
-        saved(&page, "save-svg", svg),
-        json!({ "name": "scene.svg", "root": "svg", "hasCluster": true, "values": ["early", "late"] })
-    );
-    assert_eq!(
-        saved(&page, "save-png", png),
-        json!({ "name": "scene.png", "type": "image/png", "width": 1440, "isTwiceAsHigh": true, "hasColors": true })
-    );
+    let svg = download(&page, "save-svg", DESCRIBE_SVG);
+    assert_eq!(svg["name"], "scene.svg");
+    assert_eq!(svg["root"], "svg");
+    assert_eq!(svg["hasCluster"], true, "the picture lacks the cluster");
+    assert_contains(&svg["texts"].to_string(), "early");
+    assert_contains(&svg["texts"].to_string(), "late");
+
+    // The PNG has twice the resolution.
+    let png = download(&page, "save-png", DESCRIBE_PNG);
+    assert_eq!(png["name"], "scene.png");
+    assert_eq!(png["type"], "image/png");
+    assert_eq!(png["width"], 1440);
+    assert_eq!(png["height"], 2.0 * svg["height"].as_f64().unwrap());
+    assert!(png["colors"].as_u64().unwrap() > 50, "the picture is blank: {png}");
 }
 
 #[test]
-fn embed_gives_the_tag_of_the_zoo_with_its_run() {
+fn html_tag_includes_the_run_once_the_user_has_changed_it() {
     let page = browse(WIDE);
     page.visit("primary-backup");
     page.click("[data-testid=open-embed]");
     page.click("[data-testid=embed-zoo]");
-    page.says(
+    page.wait_for_text(
         "[data-testid=zoo-tag]",
         r#"<kvs-zoo preset="primary-backup"></kvs-zoo>"#,
     );
 
-    page.click("[data-testid=embed] .heading button");
-    page.click("[data-button='1']");
+    page.click(CLOSE_EMBED);
+    page.click(ALICE_GETS);
     page.click("[data-testid=open-embed]");
     page.click("[data-testid=embed-zoo]");
-    page.says(
+    page.wait_for_text(
         "[data-testid=zoo-tag]",
         r#"preset="primary-backup" run="primary-backup?"#,
     );
 }
 
 #[test]
-fn a_caption_is_kept_while_the_author_plays_on() {
+fn edited_caption_is_kept_when_the_run_gets_another_step() {
     let page = browse(WIDE);
     page.visit("replicated");
     page.click("[data-testid=heal]");
     page.click("[data-testid=open-embed]");
     page.script("document.querySelector('[data-testid=step-caption]').select()");
     page.type_in("The wall falls.");
-    page.click("[data-testid=embed] .heading button");
+    page.click(CLOSE_EMBED);
 
-    page.click("[data-button='1']");
+    page.click(ALICE_GETS);
     page.click("[data-testid=open-embed]");
-    page.shows("[data-testid=scene-picture]");
-    let captions = "return [...document.querySelectorAll('[data-testid=step-caption]')].map((field) => field.value)";
-    let captions = page.script(captions);
-    assert_eq!(captions[0], "The wall falls.");
-    assert!(
-        captions[1]
-            .as_str()
-            .is_some_and(|text| text.starts_with("Alice sends `get cart`")),
-        "{captions}"
-    );
+    page.wait_for("[data-testid=scene-picture]");
+
+    let captions =
+        page.strings("return [...document.querySelectorAll('[data-testid=step-caption]')].map(({ value }) => value)");
+    let [edited, generated, ..] = captions.as_slice() else {
+        panic!("a step is missing: {captions:?}")
+    };
+    assert_eq!(edited, "The wall falls.");
+    assert_starts_with(generated, "Alice sends `get cart`");
 }

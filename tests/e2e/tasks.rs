@@ -1,8 +1,12 @@
-//! All tasks of the book, played with the mouse.
+//! Every exercise of the book can be solved with the mouse, at a human pace.
 
-use crate::harness::book::{ALL_SCENES, LAPTOP_PAGE, check_scenes};
+use crate::harness::book::{ALL_SCENES, LAPTOP_PAGE, solve_tasks};
 
+/// A simulated reader first waits, which must not solve the task. It then follows the author's solution with clicks
+/// that are two seconds apart.
 #[test]
-fn every_task_is_won_by_clicks_that_are_two_seconds_apart_and_not_by_doing_nothing() {
-    check_scenes("solve", ALL_SCENES, LAPTOP_PAGE);
+fn every_task_can_be_solved_by_clicks() {
+    let failures = solve_tasks(ALL_SCENES, LAPTOP_PAGE);
+
+    assert!(failures.is_empty(), "{failures:#?}");
 }

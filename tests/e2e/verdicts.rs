@@ -1,115 +1,111 @@
-//! The verdicts on guarantees, the space-time diagram, and the search for violations.
+//! The page checks a store's guarantees. A *breach* is a violation of one that the store claims.
 
-use crate::harness::run::{open_run, seek};
-use crate::harness::{Page, WIDE, browse, read, read_empty};
+use crate::harness::run::{open_run, seek_ms};
+use crate::harness::text::{assert_contains, assert_starts_with};
+use crate::harness::{LAPTOP, Page, WIDE, browse, open_empty_store, open_store};
+
+/// The replicas can't converge after the partition, because anti-entropy and rumors are off.
+const DIVERGING_PUTS: &str = "zoo replicated anti-entropy=off rumors=off
+cut Berlin | Tokyo Lima
+Alice: put k=one -> Berlin
+Bob: put k=two -> Tokyo
+run 1s
+heal
+run 60s
+";
+
+/// Bob reads from a deposed leader. That is no breach: with local reads, Raft doesn't claim linearizability.
+const ALLOWED_STALE_READ: &str = "zoo raft reads=local
+fire Election Berlin
+run 250ms
+Alice: put x=1 -> Berlin expect ok
+run 200ms
+isolate Berlin
+run 2s
+Alice: put x=2 -> Tokyo expect ok
+Bob: get x -> Berlin expect 1
+";
+
+/// Counts the workers that start and end, and keeps the first message that one of them gets.
+const SPY_ON_WORKERS: &str = "
+    window.started = 0;
+    window.ended = 0;
+    window.Worker = class extends Worker {
+        constructor(...values) { super(...values); window.started += 1; }
+        postMessage(message) { super.postMessage(message); window.firstMessage ??= message; }
+        terminate() { super.terminate(); window.ended += 1; }
+    }";
 
 fn verdict(page: &Page, guarantee: &str) -> String {
     let script = format!("return document.querySelector('[data-guarantee=\"{guarantee}\"]').dataset.verdict");
-    page.script(&script).as_str().expect("a word").to_owned()
+    page.string(&script)
 }
 
-/// Breaks a guarantee by hand: after a partition, replicas can't synchronize because anti-entropy and rumors are off.
 #[test]
-fn a_broken_guarantee_highlights_the_operations_that_prove_it() {
-    let page = read_empty(WIDE, "replicated?seed=1");
+fn breach_is_shown_with_its_evidence_once_it_has_happened() {
+    let page = open_empty_store(WIDE, "replicated?seed=1");
     assert_eq!(page.text("[data-testid=breaches]"), "Its guarantees hold so far.");
 
-    let schedule = "zoo replicated anti-entropy=off rumors=off\ncut Berlin | Tokyo Lima\nAlice: put k=one -> Berlin\n\
-                    Bob: put k=two -> Tokyo\nrun 1s\nheal\nrun 60s\n";
-    open_run(&page, schedule);
-    page.shows("[data-verdict=breach]");
+    open_run(&page, DIVERGING_PUTS);
+    page.wait_for("[data-verdict=breach]");
     assert_eq!(verdict(&page, "Eventually consistent"), "breach");
-    assert!(page.text("[data-testid=breaches]").contains("broken."));
+    assert_contains(&page.text("[data-testid=breaches]"), "broken.");
 
     page.click("[data-guarantee='Eventually consistent'] button");
-    let pointed = "[...document.querySelectorAll('.own [data-pointed]')].map((it) => it.dataset.operation)";
-    page.until(
-        "both are marked",
-        &format!("return [...new Set({pointed})].sort().join() === '0,1'"),
-    );
+    let marks_both = "const marks = [...document.querySelectorAll('.own [data-pointed]')];
+        const operations = new Set(marks.map((mark) => mark.dataset.operation));
+        return [...operations].sort().join() === '0,1'";
+    page.wait_until("both puts are highlighted", marks_both);
 
-    // Before the violation, the verdict is different.
-    seek(&page, 500_000);
-    page.lacks("[data-verdict=breach]");
+    // During the partition, the replicas may still differ.
+    seek_ms(&page, 500);
+    page.wait_until_gone("[data-verdict=breach]");
 }
 
 #[test]
-fn the_space_time_diagram_goes_to_a_moment() {
-    let page = read_empty(WIDE, "replicated?seed=1");
-    page.click("[data-testid=put]");
-    seek(&page, 1_000_000);
-    page.choose("[data-testid=choose-figure]", "time");
-    assert_eq!(page.count(".own [data-operation]"), 1);
-    assert!(page.count(".own [data-id]") > 3, "messages are drawn");
+fn verdict_says_that_a_crash_has_voided_the_guarantee() {
+    let page = browse(LAPTOP);
+    page.visit("local");
 
-    // A click on an arrow selects the message and goes to the moment when it was sent.
-    page.script(
-        "const arrow = document.querySelector('.own [data-id]');
-         window.sent = Number(arrow.dataset.go);
-         arrow.dispatchEvent(new MouseEvent('click', { bubbles: true }))",
-    );
-    page.until(
-        "the present is there",
-        "return Number(document.querySelector('[data-testid=now]').dataset.us) === window.sent",
-    );
-    page.shows(".message.picked");
+    page.click("[data-power]");
 
-    // A drag to the left goes back in time.
-    seek(&page, 1_000_000);
-    let drag = "const diagram = document.querySelector('.own .figure-box');
-        const { left, width } = diagram.getBoundingClientRect();
-        for (const [type, part] of [['pointerdown', 0.9], ['pointermove', 0.4]])
-            diagram.dispatchEvent(new PointerEvent(type, { bubbles: true, clientX: left + part * width }))";
-    page.script(drag);
-    page.until(
-        "it is earlier",
-        "return Number(document.querySelector('[data-testid=now]').dataset.us) < 1000000",
-    );
+    page.wait_for_text("[data-testid=breaches]", "A crash voided its only guarantee.");
+    page.wait_for_text("[data-testid=caption]", "power button twice");
 }
 
-/// Raft with local reads gives no linearizability. Even after a stale read, the search looks for one only on request.
 #[test]
-fn the_search_checks_another_guarantee_only_if_the_reader_names_it() {
+fn search_checks_an_unclaimed_guarantee_only_on_request() {
     let page = browse(WIDE);
-    let schedule = "zoo raft reads=local\nfire Election Berlin\nrun 250ms\nAlice: put x=1 -> Berlin expect ok\n\
-                    run 200ms\nisolate Berlin\nrun 2s\n\
-                    Alice: put x=2 -> Tokyo expect ok\nBob: get x -> Berlin expect 1\n";
-    open_run(&page, schedule);
+    open_run(&page, ALLOWED_STALE_READ);
     let goal = "document.querySelector('[data-testid=search-goal]')";
-    page.until("it looks for its own", &format!("return {goal}?.value === ''"));
+    page.wait_until("the default goal is selected", &format!("return {goal}?.value === ''"));
 
     let change = "dispatchEvent(new Event('change', { bubbles: true }))";
-    page.until(
-        "it is named",
+    page.wait_until(
+        "linearizability is selected",
         &format!("{goal}.value = 'linearizable'; return {goal}.{change}"),
     );
     page.click("[data-testid=search]");
-    page.shows("[data-testid=found]");
-    assert!(page.text("[data-testid=found]").starts_with("Linearizable: broken."));
-    page.shows("[data-testid=found] .board svg");
+
+    page.wait_for("[data-testid=found]");
+    assert_starts_with(&page.text("[data-testid=found]"), "Linearizable: broken.");
+    page.wait_for("[data-testid=found] .board svg");
 }
 
 #[test]
-fn a_background_worker_ends_with_the_page_of_the_run_that_it_judges() {
-    let page = read(WIDE, "raft");
-    let count = "const Original = window.Worker;
-         [window.started, window.ended] = [0, 0];
-         window.Worker = class extends Original {
-             constructor(...values) { super(...values); window.started += 1; }
-             postMessage(message) { super.postMessage(message); window.first ??= message; }
-             terminate() { super.terminate(); window.ended += 1; }
-         };
-         return true";
-    page.script(count);
+fn worker_that_checks_a_run_ends_when_the_user_leaves() {
+    let page = open_store(WIDE, "raft");
+    page.script(SPY_ON_WORKERS);
 
+    // A worker starts when there is much to check.
     page.click("[data-testid=traffic]");
     page.choose("[data-testid=speed]", "10×");
-    page.until("a worker judges the run", "return window.started === 1");
-    page.until(
-        "it has the compiled program",
-        "return window.first instanceof WebAssembly.Module",
+    page.wait_until("a worker checks the run", "return window.started === 1");
+    page.wait_until(
+        "the worker has the compiled program",
+        "return window.firstMessage instanceof WebAssembly.Module",
     );
 
     page.click("[data-testid=home]");
-    page.until("it has ended", "return window.ended === 1");
+    page.wait_until("the worker has ended", "return window.ended === 1");
 }

@@ -1,90 +1,96 @@
-//! The versioned store: a power cut destroys what isn't synced, and clerks explain their reasoning.
+//! The page of the versioned store shows the faults of its run. Its client library is called the *clerk*.
 
 use serde_json::json;
 
-use crate::harness::run::{answer, seek};
-use crate::harness::{Page, WIDE, read_empty};
+use crate::harness::run::{crash, last_outcome, seek_ms};
+use crate::harness::text::{assert_contains, assert_starts_with, fragment_of};
+use crate::harness::{Page, WIDE, open_empty_store};
 
-fn slide(page: &Page, slider: &str, percent: u32) {
+/// What the clerk concludes about its pending request, and about its last completed one.
+const PENDING_REASONING: &str = "[data-testid=under-way] [data-testid=thought]";
+const FINAL_REASONING: &str = "[data-testid=answers] li:first-child [data-testid=thought]";
+
+fn set_percentage(page: &Page, slider: &str, percent: u32) {
     let script = format!(
         "const slider = document.querySelector('[data-testid={slider}]'); slider.value = {percent};
-         for (const kind of ['input', 'change']) slider.dispatchEvent(new InputEvent(kind, {{ bubbles: true }}));
-         return true"
+         for (const kind of ['input', 'change']) slider.dispatchEvent(new InputEvent(kind, {{ bubbles: true }}))"
     );
     page.script(&script);
     let shown = format!(
         "return document.querySelector('[data-testid={slider}]').previousElementSibling.innerText === '{percent}%'"
     );
-    page.until("the slider is there", &shown);
+    page.wait_until("the slider shows the percentage", &shown);
 }
 
-fn figure_says(page: &Page, words: &str) {
+fn wait_for_disk_figure(page: &Page, words: &str) {
     let description = "document.querySelector('svg[data-figure=disk]')?.getAttribute('aria-label')";
-    page.until(words, &format!("return {description}?.includes({})", json!(words)));
+    page.wait_until(words, &format!("return {description}?.includes({})", json!(words)));
 }
 
 #[test]
-fn unsynced_data_is_shown_and_lost_in_a_power_cut() {
-    let page = read_empty(
+fn crash_loses_a_write_that_is_shown_as_not_synced() {
+    let page = open_empty_store(
         WIDE,
         "versioned?engine=flat-file&flat-file=rewrite-in-place&write-back=10s",
     );
     page.click("[data-testid=put]");
-    seek(&page, 200_000);
-    assert!(answer(&page).starts_with("ok"), "{}", answer(&page));
+    seek_ms(&page, 200);
+    assert_starts_with(&last_outcome(&page), "ok");
     page.choose("[data-testid=choose-figure]", "disk");
-    figure_says(&page, " B (not synced)");
-    page.says("[data-node=Berlin]", "not on disk yet");
+    wait_for_disk_figure(&page, " B (not synced)");
+    page.wait_for_text("[data-node=Berlin]", "not on disk yet");
 
-    page.click(".server[data-id='0']");
-    page.click("[data-testid=crash]");
-    figure_says(&page, ". lost: ");
-    page.click(".server[data-id='0']");
+    crash(&page, "Berlin");
+    wait_for_disk_figure(&page, ". lost: ");
+
+    page.click("[data-node=Berlin]");
     page.click("[data-testid=restart-node]");
     page.click("[data-testid=get]");
-    seek(&page, 400_000);
-    assert_eq!(answer(&page), "none");
+    seek_ms(&page, 400);
+    assert_eq!(last_outcome(&page), "none");
 }
 
 #[test]
-fn sliders_set_the_packet_loss_and_the_clerk_explains_its_retries() {
-    let page = read_empty(WIDE, "versioned");
+fn clerk_cannot_tell_whether_a_put_happened_if_its_reply_is_lost() {
+    let page = open_empty_store(WIDE, "versioned");
 
-    // All replies are lost.
-    slide(&page, "loss-replies", 100);
+    set_percentage(&page, "loss-replies", 100);
     page.click("[data-testid=put]");
-    seek(&page, 350_000);
-    let thought = page.text("[data-testid=under-way] [data-testid=thought]");
-    assert!(
-        thought.contains("I can't tell whether my first request arrived"),
-        "{thought}"
-    );
+    seek_ms(&page, 350);
+    let reasoning = page.text(PENDING_REASONING);
+    assert_contains(&reasoning, "I can't tell whether my first request arrived");
 
-    // The reply to a retry arrives.
-    slide(&page, "loss-replies", 0);
-    seek(&page, 1_000_000);
-    assert!(answer(&page).starts_with("unknown, but final"), "{}", answer(&page));
-    let thought = page.text("[data-testid=answers] li:first-child [data-testid=thought]");
-    assert!(
-        thought.contains("Either my first request or another client did that"),
-        "{thought}"
-    );
+    // Even the reply to a retry doesn't settle it.
+    set_percentage(&page, "loss-replies", 0);
+    seek_ms(&page, 1_000);
+    assert_starts_with(&last_outcome(&page), "unknown, but final");
+    let reasoning = page.text(FINAL_REASONING);
+    assert_contains(&reasoning, "Either my first request or another client did that");
+}
 
-    // All requests are lost.
-    slide(&page, "loss-requests", 100);
+#[test]
+fn clerk_knows_that_a_dropped_request_was_never_sent() {
+    let page = open_empty_store(WIDE, "versioned");
+    set_percentage(&page, "loss-requests", 100);
+
     page.click("[data-testid=get]");
-    seek(&page, 1_010_000);
-    let thought = page.text("[data-testid=under-way] [data-testid=thought]");
-    assert!(
-        thought.contains("I dropped this request before sending it"),
-        "{thought}"
-    );
+    seek_ms(&page, 10);
 
-    // The address contains the whole run.
-    page.until("the address follows", "return location.hash.includes('at=1.01s')");
+    let reasoning = page.text(PENDING_REASONING);
+    assert_contains(&reasoning, "I dropped this request before sending it");
+}
+
+#[test]
+fn address_restores_the_packet_loss() {
+    let page = open_empty_store(WIDE, "versioned");
+    set_percentage(&page, "loss-requests", 100);
+    seek_ms(&page, 1_010);
+    page.wait_for_fragment("at=1.01s");
     let address = page.address();
+
     page.open("");
-    page.open(address.split_once('#').expect("a fragment").1);
+    page.open(fragment_of(&address));
+
     let shown = "return document.querySelector('[data-testid=loss-requests]').previousElementSibling.innerText";
     assert_eq!(page.script(shown), "100%");
 }

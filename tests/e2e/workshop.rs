@@ -1,96 +1,130 @@
-//! The Workshop: its cluster, its search and a lab, and that no text is lost or freezes the tab.
+//! The Workshop: the page on which a reader edits a whole file, starting from a template, and tests it.
 
-use crate::harness::axe::assert_clean;
-use crate::harness::{LAPTOP, NARROW, browse, site};
+use crate::harness::axe::assert_accessible;
+use crate::harness::{LAPTOP, NARROW, Page, Screen, browse, site};
 use crate::webdriver::key;
 
+/// The default template: a store that can return stale values.
 const STORE: &str = include_str!("../../kvs-lesson/templates/store.rs");
 
-#[test]
-fn the_first_store_is_broken_by_hand_and_by_the_search() {
-    let page = browse(LAPTOP);
-    page.go(&format!("{}#workshop", site()));
-    page.shows("[data-link=Berlin-Lima]");
-    page.script("document.querySelector('[data-link=Berlin-Lima]').focus()");
-    page.press(key::ENTER);
-    page.shows("[data-link=Berlin-Lima].cut:focus");
-    assert_clean(&page, "the Workshop");
+fn open_workshop(screen: Screen, fragment: &str) -> Page {
+    let page = browse(screen);
+    page.go(&format!("{}#{fragment}", site()));
+    page
+}
 
+/// Returns the default template with more code in its request handler.
+fn store_with(code: &str) -> String {
+    STORE.replace("let response", &format!("{code} let response"))
+}
+
+#[test]
+fn link_of_the_running_cluster_can_be_cut() {
+    let page = open_workshop(LAPTOP, "workshop");
+
+    page.wait_for("[data-link=Berlin-Lima]");
+    page.focus("[data-link=Berlin-Lima]");
+    page.press(key::ENTER);
+
+    page.wait_for("[data-link=Berlin-Lima].cut:focus");
+    assert_accessible(&page, "the Workshop");
+}
+
+#[test]
+fn default_store_can_be_refuted_move_by_move() {
+    let page = open_workshop(LAPTOP, "workshop");
+    page.wait_for("[data-link=Berlin-Lima]");
+
+    // Let Bob miss Alice's write.
     page.click("[data-testid=to-network]");
     page.click("[aria-label=Alice] button");
-    page.says("[data-testid=caption]", "Move 1");
+    page.wait_for_text("[data-testid=caption]", "Move 1");
     page.click("[aria-label=Bob] button:last-child");
-    page.verdict_is("fails");
-
-    page.click("[data-testid=test-code]");
-    page.says("[data-testid=verdict]", "Random run");
-    page.shows(".bench-picture circle.f-bad");
-    page.editor_says(".values", "");
-    assert_eq!(
-        page.script("return document.documentElement.scrollHeight <= innerHeight"),
-        true
-    );
+    page.wait_for_verdict("fails");
 }
 
 #[test]
-fn a_value_that_merges_has_a_cluster_and_its_failure_has_a_diagram() {
-    let page = browse(LAPTOP);
-    page.go(&format!("{}#workshop/lattice", site()));
-    page.shows(".bench-replicas");
+fn search_refutes_the_default_store() {
+    let page = open_workshop(LAPTOP, "workshop");
+    page.wait_for("[data-link=Berlin-Lima]");
+
+    page.click("[data-testid=test-code]");
+
+    page.wait_for_text("[data-testid=verdict]", "Random run");
+    page.wait_for(".bench-picture circle.f-bad");
+    page.wait_for_editor_text(".values", "");
+    assert_eq!(page.vertical_overflow(), 0);
+}
+
+#[test]
+fn lattice_template_fails_with_a_diagram_of_its_cluster() {
+    let page = open_workshop(LAPTOP, "workshop/lattice");
+    page.wait_for(".bench-replicas");
     page.click("[data-testid=to-cluster]");
-    page.shows("[data-link=Berlin-Lima]");
+    page.wait_for("[data-link=Berlin-Lima]");
+
     page.click("[data-testid=test-code]");
-    page.says("[data-verdict=fails]", "Merge is not commutative");
-    page.says("[data-testid=run]", "Berlin");
+
+    page.wait_for_text("[data-verdict=fails]", "Merge is not commutative");
+    page.wait_for_text("[data-testid=run]", "Berlin");
 }
 
 #[test]
-fn several_mistakes_are_marked_at_once_and_so_is_a_test_that_fails() {
-    let page = browse(LAPTOP);
-    page.go(&format!("{}#workshop", site()));
-    page.paste(&STORE.replace("let response", "first();\nsecond(); let response"));
-    page.says("[data-testid=code-error]", "function first");
-    page.says("[data-testid=code-error]", "function second");
+fn all_compile_errors_are_listed_at_once() {
+    let page = open_workshop(LAPTOP, "workshop");
 
-    page.paste(&format!("{STORE}#[test] fn adds() {{ assert_eq!(1 + 1, 3) }}"));
-    page.says("[data-testid=code-error]", "with 2 on the left and 3 on the right");
+    page.paste_code(&store_with("first();\nsecond();"));
+    page.wait_for_text("[data-testid=code-error]", "function first");
+    page.wait_for_text("[data-testid=code-error]", "function second");
 }
 
 #[test]
-fn a_hostile_file_stays_text_and_ends() {
-    let page = browse(LAPTOP);
-    page.go(&format!("{}#workshop", site()));
-    page.paste(&STORE.replace("let response", "panic!(\"<img src=x>\"); let response"));
+fn failing_unit_test_in_the_file_is_reported() {
+    let page = open_workshop(LAPTOP, "workshop");
+
+    page.paste_code(&format!("{STORE}#[test] fn adds() {{ assert_eq!(1 + 1, 3) }}"));
+    page.wait_for_text("[data-testid=code-error]", "with 2 on the left and 3 on the right");
+}
+
+#[test]
+fn html_in_a_panic_message_is_escaped() {
+    let page = open_workshop(LAPTOP, "workshop");
+    page.paste_code(&store_with(r#"panic!("<img src=x>");"#));
+
     page.click("[data-testid=explain]");
-    page.shows(".bench-picture svg");
-    page.says("[data-testid=verdict]", "<img src=x>");
-    assert_eq!(page.script("return document.images.length"), 0);
 
-    page.paste(&STORE.replace("Self { data", "while true {} Self { data"));
+    page.wait_for(".bench-picture svg");
+    page.wait_for_text("[data-testid=verdict]", "<img src=x>");
+    assert_eq!(page.script("return document.images.length"), 0);
+}
+
+#[test]
+fn link_to_an_endless_loop_does_not_lock_the_reader_out() {
+    let page = open_workshop(LAPTOP, "workshop");
+    page.paste_code(&STORE.replace("Self { data", "while true {} Self { data"));
+
     page.go(&page.copy_link());
-    page.shows("[data-testid=own-file]");
-    page.verdict_is("fails");
+    page.wait_for("[data-testid=own-file]");
+    page.wait_for_verdict("fails");
+
     page.click("[data-testid=own-file]");
     page.reload();
-    page.editor_says(".cm-line", "while true");
+    page.wait_for_editor_text(".cm-line", "while true");
 }
 
+/// A lab is a template with a test suite, whose requirements link to the book.
 #[test]
-fn on_a_phone_a_failed_test_of_a_lab_opens_with_its_demand() {
-    let page = browse(NARROW);
-    page.go(&format!("{}#workshop/raft-lab", site()));
+fn failed_test_of_a_lab_is_explained_on_a_phone() {
+    let page = open_workshop(NARROW, "workshop/raft-lab");
     page.click("[data-testid=test-code]");
-    page.verdict_is("fails");
+    page.wait_for_verdict("fails");
 
     page.click("[data-testid=run-tab]");
-    page.shows("[data-testid=demand] a[href^='book/raft.html#']");
-    page.says(".bench-picture", "Berlin");
+    page.wait_for("[data-testid=demand] a[href^='book/raft.html#']");
+    page.wait_for_text(".bench-picture", "Berlin");
 
     page.click("[data-testid=to-parts]");
-    page.shows("[data-testid=parts] .failed");
-    assert_eq!(
-        page.script("return document.documentElement.scrollWidth <= innerWidth"),
-        true
-    );
-    assert_clean(&page, "a lab");
+    page.wait_for("[data-testid=parts] .failed");
+    assert_eq!(page.horizontal_overflow(), 0);
+    assert_accessible(&page, "a lab");
 }

@@ -1,56 +1,84 @@
-// What the page cuts out of the source code.
+// The build extracts excerpts from the Rust sources, so that the page can show the code behind each event and rule.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
 import { functionAround } from "../../kvs-web/code/listing.js";
-import { tokens } from "../../kvs-web/code/rust.js";
 import { excerpts } from "../../scripts/build/files.mjs";
 
 const root = resolve(import.meta.dirname, "../..");
 const { files, rules } = await import(`data:text/javascript,${encodeURIComponent(await excerpts("book/code"))}`);
-const linesOf = (path) => readFileSync(join(root, path), "utf8").split("\n");
-const grep = (pattern) =>
-  execFileSync("grep", ["-rnE", pattern, "kvs-process/src", "kvs-core/src", "--exclude=test*", "--exclude-dir=tests"], {
-    cwd: root,
-  })
-    .toString()
-    .trim()
-    .split("\n");
+const sourceOf = (path) => readFileSync(join(root, path), "utf8");
+const linesOf = (path) => sourceOf(path).split("\n");
 
-test("braces in texts, characters and comments are no signs", () => {
-  const source = String.raw`fn f<'a>() { ("}\"}", r#"}"}"#, b'}', 'é', '\'', '\u{7d}'); /* } /* } */ } */ } // }`;
-  const braces = tokens(source).filter(({ kind, text }) => kind === "sign" && "{}".includes(text));
-  assert.equal(braces.map(({ text }) => text).join(""), "{}");
-});
+/** Returns the matches in the stores' production code, each as `path:line:text`. */
+function grep(pattern) {
+  const args = ["-rnE", pattern, "kvs-process/src", "kvs-core/src", "--exclude=test*", "--exclude-dir=tests"];
+  return execFileSync("grep", args, { cwd: root, encoding: "utf8" }).trim().split("\n");
+}
 
-test("each line that sends or marks is in an excerpt, which is a whole function of the file", () => {
+/** Parses a place of the form `path:line`. */
+function parsePlace(place) {
+  const [path, line] = place.split(":");
+  return { path, line: Number(line) };
+}
+
+/** Returns the variants in the `rules!` macros of a file. */
+function rulesDeclaredIn(path) {
+  const macros = sourceOf(path).match(/^rules! \{$.*?^\}$/gms) ?? [];
+  return macros.flatMap((body) => body.match(/^ {8}\w+ =/gm));
+}
+
+/** Returns the path and the text of the first line that checks a rule. */
+function firstCheckOf(rule) {
+  const { path, line } = parsePlace(rule.places[0]);
+  return `${path}: ${linesOf(path)[line - 1]}`;
+}
+
+test("each call that causes an event has its whole function as an excerpt", () => {
   const calls = grep(String.raw`^[^/]*\bcx\..*\b(send|mark|reply|broadcast|answer|execute|changed)\(`);
-  assert.ok(calls.length > 200);
+  assert.ok(calls.length > 200, `only ${calls.length} calls were found`);
+
   for (const call of calls) {
-    const [path, number] = call.split(":");
-    const { first, text } = functionAround(files[path] ?? [], Number(number)) ?? assert.fail(call);
-    const lines = text.split("\n");
-    assert.deepEqual(lines, linesOf(path).slice(first - 1, first - 1 + lines.length));
-    // rustfmt puts the end of a function below its beginning.
+    const { path, line } = parsePlace(call);
+    const excerpt = functionAround(files[path] ?? [], line);
+    assert.ok(excerpt, `no excerpt has ${call}`);
+
+    const lines = excerpt.text.split("\n");
+    const start = excerpt.first - 1;
+    assert.deepEqual(lines, linesOf(path).slice(start, start + lines.length));
+    // rustfmt indents the closing brace of a function like its first line.
     const [indent] = /^ */.exec(lines[0]);
     assert.equal(lines.indexOf(`${indent}}`), lines.length - 1, call);
   }
 });
 
-test("each safety option has a line", () => {
-  const inRules = (text) => text.match(/^rules! \{$.*?^\}$/gms)?.flatMap((body) => body.match(/^ {8}\w+ =/gm)) ?? [];
-  const declared = Object.keys(files).flatMap((path) => inRules(linesOf(path).join("\n")));
-  assert.equal(rules.length, declared.length + grep(String.raw`option\(SAFETY`).length);
+test("all safety rules are extracted", () => {
+  const inMacros = Object.keys(files).flatMap(rulesDeclaredIn);
+  const asOptions = grep(String.raw`option\(SAFETY`);
+
+  assert.equal(rules.length, inMacros.length + asOptions.length);
+});
+
+test("each safety rule has an excerpt that checks it", () => {
+  assert.notEqual(rules.length, 0);
+
   for (const { name, places } of rules) {
-    const [path, number] = places[0]?.split(":") ?? assert.fail(`no line reads ${name}`);
-    assert.ok(functionAround(files[path], Number(number)), name);
+    assert.notEqual(places.length, 0, `no line checks ${name}`);
+    const { path, line } = parsePlace(places[0]);
+    assert.ok(functionAround(files[path], line), `no excerpt has the check of ${name}`);
   }
-  const texts = (name) =>
-    rules
-      .filter((rule) => rule.name === name)
-      .map(({ places: [place] }) => `${place} ${linesOf(place.split(":")[0])[place.split(":")[1] - 1]}`);
-  assert.match(texts("vote-once")[0], /raft\/election\.rs.*cx\.rule\(Rule::VoteOnce/);
-  assert.match(texts("leases-bind").join("\n"), /paxos\/.*Rule::LeasesBind.*\n.*primary_backup\/.*Rule::LeasesBind/);
+});
+
+test("a rule points to the line that checks it", () => {
+  const rule = rules.find(({ name }) => name === "vote-once");
+
+  assert.match(firstCheckOf(rule), /raft\/election\.rs.*cx\.rule\(Rule::VoteOnce/);
+});
+
+test("rules of the same name point into their own stores", () => {
+  const checks = rules.filter(({ name }) => name === "leases-bind").map(firstCheckOf);
+
+  assert.match(checks.join("\n"), /paxos\/.*Rule::LeasesBind.*\n.*primary_backup\/.*Rule::LeasesBind/);
 });

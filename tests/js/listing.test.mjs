@@ -1,7 +1,8 @@
-// A listing finds its functions and its rules in the text of a file.
+// The small Rust parser behind the code listings. A "rule" is a safety check, `cx.rule`, that a reader can turn off.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { functionOf, rulesIn } from "../../kvs-web/code/listing.js";
+import { tokens } from "../../kvs-web/code/rust.js";
 
 const file = `impl Raft {
     /// Counts a vote.
@@ -18,9 +19,20 @@ const file = `impl Raft {
 }`;
 
 test("a rule guards a block only if it is the whole condition", () => {
-  assert.deepEqual(rulesIn(functionOf(file, "on_vote").text), [
+  const { text } = functionOf(file, "on_vote");
+
+  // `index` and `guarded` are line numbers, where the doc comment is line 0.
+  assert.deepEqual(rulesIn(text), [
     { ident: "Majority", index: 2, guarded: [3] },
     { ident: "KeepVote", index: 7, guarded: [] },
     { ident: "SyncFirst", index: 7, guarded: [] },
   ]);
+});
+
+test("the tokenizer ignores braces in literals and comments", () => {
+  const source = String.raw`fn f<'a>() { ("}\"}", r#"}"}"#, b'}', 'é', '\'', '\u{7d}'); /* } /* } */ } */ } // }`;
+
+  const braces = tokens(source).filter(({ kind, text }) => kind === "sign" && "{}".includes(text));
+
+  assert.equal(braces.map(({ text }) => text).join(""), "{}");
 });

@@ -1,10 +1,11 @@
 // The package as users get it: packed by npm, and installed from its tarball into an empty project.
+// Installing is slow, so all entry points share this file.
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
-import { after, test } from "node:test";
+import { after, describe, test } from "node:test";
 
 const TYPESCRIPT = "typescript@7.1.2";
 const folder = resolve(process.env.KVS_ZOO_PACKAGE ?? "target/package");
@@ -24,99 +25,142 @@ const [{ filename, files }] = JSON.parse(run("npm", "pack", "--json", "--pack-de
 writeFileSync(join(project, "package.json"), '{ "name": "project", "type": "module", "private": true }');
 run("npm", "install", "--no-audit", "--no-fund", `./${filename}`, TYPESCRIPT);
 
-test("the tarball has everything that a page needs, and licenses", () => {
-  const names = files.map(({ path }) => path);
-  for (const name of [
-    "README.md",
-    "LICENSE-MIT",
-    "LICENSE-APACHE",
-    "licenses.txt",
-    "playground_worker.js",
-    "playground_bg.wasm",
-    "kvs-zoo.css",
-    "stills.json",
-    "language.md",
-    "options.md",
-    "scenes/stale_read.kvs",
-    "stores/raft.rs",
-    "stores/lattices/cart.rs",
-  ]) {
-    assert.ok(names.includes(name), `${name} is not in ${names.join(", ")}`);
-  }
-  // What the element refers to by name.
-  const element = readFileSync(join(project, "node_modules/kvs-zoo/kvs-zoo.js"), "utf8");
-  for (const [, name] of element.matchAll(/"\.\/([\w.-]+)"/g)) assert.ok(names.includes(name), name);
-});
-
 const installed = (name) => join(project, "node_modules/kvs-zoo", name);
+const read = (...path) => readFileSync(resolve(project, ...path), "utf8");
+const write = (path, text) => writeFileSync(join(project, path), text);
 
-/** Returns the files that some HTML refers to. */
-const addressesIn = (html) => [...html.matchAll(/ src(?:Set)?="([^"]+)"/g)].map(([, address]) => address);
+/** Returns the first group of each match. */
+const captures = (text, pattern) => [...text.matchAll(pattern)].map(([, group]) => group);
 
-test("the three steps of the README put a figure into a post", () => {
-  const steps = /## A figure in three steps\n.*?\*\*3\..*?\n/s;
-  const [ofReadme] = steps.exec(readFileSync(installed("README.md"), "utf8"));
-  const reference = readFileSync(resolve(import.meta.dirname, "../../book/src/reference/embedding.md"), "utf8");
-  assert.equal(steps.exec(reference)[0], ofReadme);
-  const [story, command] = [...ofReadme.matchAll(/```\w+\n(.*?)\n```/gs)].map(([, block]) => block);
+const FIGURE_TUTORIAL = /## A figure in three steps\n.*?\*\*3\..*?\n/s;
+const MDX_TUTORIAL = /## MDX in three steps\n.*?another line of your file\./s;
+const readmeSection = (pattern) => pattern.exec(read(installed("README.md")))[0];
 
-  // The folder has nothing but the story: npx takes the package from its file.
-  const post = mkdtempSync(join(tmpdir(), "kvs-zoo-post-"));
-  after(() => rmSync(post, { recursive: true }));
-  writeFileSync(join(post, "story.kvs"), story);
-  const packed = command.replace("npx kvs-zoo", `npx --yes ${relative(post, join(project, filename))}`);
-  const html = run("sh", "-c", `cd "${post}" && ${packed}`);
-  assert.match(html, /^<figure.* alt="A stale read\. [^"]+" \/>\n<\/picture>\n<figcaption>A stale read<\/figcaption>/s);
-  assert.deepEqual(addressesIn(html), ["story-narrow.svg", "story.svg"]);
-  for (const [name, width] of [
-    ["story.svg", 720],
-    ["story-narrow.svg", 375],
-  ]) {
-    assert.match(readFileSync(join(post, name), "utf8"), new RegExp(`^<svg [^>]*width="${width}".*misses Alice`, "s"));
-  }
+/** A schedule, the script of a run, whose expectation in line 2 fails. */
+const WRONG_SCHEDULE = `put x=1 expect ok
+get y expect 1`;
+
+describe("the tarball", () => {
+  const packed = files.map(({ path }) => path);
+  const missingOf = (names) => names.filter((name) => !packed.includes(name));
+
+  test("has all required files", () => {
+    const required = [
+      "README.md",
+      "LICENSE-MIT",
+      "LICENSE-APACHE",
+      "licenses.txt",
+      "playground_worker.js",
+      "playground_bg.wasm",
+      "kvs-zoo.css",
+      "stills.json",
+      "language.md",
+      "options.md",
+      "scenes/stale_read.kvs",
+      "stores/raft.rs",
+      "stores/lattices/cart.rs",
+    ];
+
+    assert.deepEqual(missingOf(required), []);
+  });
+
+  test("has each file that the element refers to", () => {
+    const referenced = captures(read(installed("kvs-zoo.js")), /"\.\/([\w.-]+)"/g);
+
+    assert.notEqual(referenced.length, 0);
+    assert.deepEqual(missingOf(referenced), []);
+  });
+
+  test("has the same tutorials as the book", () => {
+    const reference = read(import.meta.dirname, "../../book/src/reference/embedding.md");
+
+    for (const tutorial of [FIGURE_TUTORIAL, MDX_TUTORIAL])
+      assert.equal(readmeSection(tutorial), tutorial.exec(reference)[0]);
+  });
 });
 
-test("a live figure gets all files that the element loads", () => {
-  mkdirSync(join(project, "live"));
-  writeFileSync(join(project, "live/my story.kvs"), "put x=1 expect ok");
-  const html = run("npx", "kvs-zoo", "draw", "live/my story.kvs", "--live");
-  assert.equal(addressesIn(html).length, 4);
-  for (const address of addressesIn(html)) assert.ok(existsSync(join(project, "live", decodeURIComponent(address))));
-  const copied = readdirSync(join(project, "live/kvs"));
-  for (const script of copied.filter((name) => name.endsWith(".js"))) {
-    const named = readFileSync(join(project, "live/kvs", script), "utf8").matchAll(/"(?:\.\/)?([\w-]+\.\w+)"/g);
-    for (const [, name] of named) assert.ok(copied.includes(name) || !existsSync(installed(name)), name);
-  }
-});
+describe("the command line", () => {
+  const addressesIn = (html) => captures(html, / src(?:Set)?="([^"]+)"/g);
 
-test("a story that isn't true gives no picture", () => {
-  writeFileSync(join(project, "wrong.kvs"), "put x=1 expect ok\nget y expect 1");
-  assert.throws(() => run("npx", "kvs-zoo", "draw", "wrong.kvs"), /wrong\.kvs: .*line 2: expected 1, found none/);
-  assert.ok(!existsSync(join(project, "wrong.svg")));
-  assert.throws(() => run("sh", "-c", "npx kvs-zoo draw wrong.kvs >wrong.svg"), /writes wrong\.svg itself/);
-});
+  test("draws the figure of the README's tutorial", () => {
+    const [story, command] = captures(readmeSection(FIGURE_TUTORIAL), /```\w+\n(.*?)\n```/gs);
+    // The folder has nothing but the story: npx takes the package from its tarball.
+    const post = mkdtempSync(join(tmpdir(), "kvs-zoo-post-"));
+    after(() => rmSync(post, { recursive: true }));
+    writeFileSync(join(post, "story.kvs"), story);
+    const fromTarball = command.replace("npx kvs-zoo", `npx --yes ${relative(post, join(project, filename))}`);
 
-test("the package draws its gallery, also with a store of the book", () => {
-  for (const [name, words] of [
-    ["fencing", ">Write: 33<"],
-    ["raft_figure_8", ">(e) "],
-  ]) {
-    run("npx", "kvs-zoo", "draw", installed(`gallery/${name}.kvs`));
-    assert.ok(readFileSync(installed(`gallery/${name}.svg`), "utf8").includes(words), name);
-  }
-});
+    const html = run("sh", "-c", `cd "${post}" && ${fromTarball}`);
 
-test("a page for a lecture contains the program and its styles", () => {
-  writeFileSync(join(project, "talk.html"), '<script type="module" src="kvs/kvs-zoo.js"></script><kvs-zoo></kvs-zoo>');
-  run("sh", "-c", "npx kvs-zoo offline talk.html >lecture.html");
-  const page = readFileSync(join(project, "lecture.html"), "utf8");
-  assert.ok(page.startsWith('<script type="module">') && page.endsWith("</script><kvs-zoo></kvs-zoo>\n"));
-  for (const name of ["playground_bg.wasm", "kvs-zoo.css"])
-    assert.ok(page.includes(readFileSync(installed(name), "base64")), name);
-});
+    assert.match(
+      html,
+      /^<figure.* alt="A stale read\. [^"]+" \/>\n<\/picture>\n<figcaption>A stale read<\/figcaption>/s,
+    );
+    assert.deepEqual(addressesIn(html), ["story-narrow.svg", "story.svg"]);
+    assert.match(read(post, "story.svg"), /^<svg [^>]*width="720".*misses Alice/s);
+    assert.match(read(post, "story-narrow.svg"), /^<svg [^>]*width="375".*misses Alice/s);
+  });
 
-test("an invalid command prints an error and exits with 2", () => {
-  for (const [words, why] of [
+  test("copies all files that a live figure loads", () => {
+    mkdirSync(join(project, "live"));
+    write("live/my story.kvs", "put x=1 expect ok");
+
+    const html = run("npx", "kvs-zoo", "draw", "live/my story.kvs", "--live");
+
+    const addresses = addressesIn(html).map(decodeURIComponent);
+    assert.equal(addresses.length, 4, html);
+    for (const address of addresses) assert.ok(existsSync(join(project, "live", address)), `${address} is missing`);
+
+    const copied = readdirSync(join(project, "live/kvs"));
+    const scripts = copied.filter((name) => name.endsWith(".js"));
+    const referenced = scripts.flatMap((script) => captures(read("live/kvs", script), /"(?:\.\/)?([\w-]+\.\w+)"/g));
+    const forgotten = referenced.filter((name) => existsSync(installed(name)) && !copied.includes(name));
+    assert.deepEqual(forgotten, []);
+  });
+
+  test("draws nothing if an expectation fails", () => {
+    write("wrong.kvs", WRONG_SCHEDULE);
+
+    assert.throws(() => run("npx", "kvs-zoo", "draw", "wrong.kvs"), /wrong\.kvs: .*line 2: expected 1, found none/);
+    assert.equal(existsSync(join(project, "wrong.svg")), false);
+  });
+
+  test("refuses to have its output redirected into the picture", () => {
+    write("piped.kvs", WRONG_SCHEDULE);
+
+    assert.throws(() => run("sh", "-c", "npx kvs-zoo draw piped.kvs >piped.svg"), /writes piped\.svg itself/);
+  });
+
+  test("draws the examples of the gallery", () => {
+    run("npx", "kvs-zoo", "draw", installed("gallery/fencing.kvs"));
+    run("npx", "kvs-zoo", "draw", installed("gallery/raft_figure_8.kvs"));
+
+    assert.match(read(installed("gallery/fencing.svg")), />Write: 33</);
+    assert.match(read(installed("gallery/raft_figure_8.svg")), />\(e\) /);
+  });
+
+  test("inlines the playground into a page for offline use", () => {
+    write("talk.html", '<script type="module" src="kvs/kvs-zoo.js"></script><kvs-zoo></kvs-zoo>');
+
+    run("sh", "-c", "npx kvs-zoo offline talk.html >lecture.html");
+
+    const page = read("lecture.html");
+    assert.match(page, /^<script type="module">/);
+    assert.match(page, /<\/script><kvs-zoo><\/kvs-zoo>\n$/);
+    for (const name of ["playground_bg.wasm", "kvs-zoo.css"])
+      assert.ok(page.includes(readFileSync(installed(name), "base64")), `${name} is not inlined`);
+  });
+
+  test("adds a poster to each element of a site", () => {
+    mkdirSync(join(project, "site"));
+    write("site/post.html", '<kvs-zoo store="raft"></kvs-zoo>');
+
+    run("node", "node_modules/kvs-zoo/add-stills.mjs", "site");
+
+    assert.match(read("site/post.html"), /<div class="kvs-poster".*<svg/);
+  });
+
+  for (const [args, error] of [
     [[], /Usage: kvs-zoo draw/],
     [["darw", "story.kvs"], /there is no command "darw"/],
     [["draw"], /draw takes one file/],
@@ -124,90 +168,83 @@ test("an invalid command prints an error and exits with 2", () => {
     [["draw", "story.kvs", "--quickly"], /Unknown option '--quickly'/],
     [["offline", "package.json"], /package\.json has no <script>/],
   ]) {
-    const options = { cwd: project, encoding: "utf8" };
-    const { status, stdout, stderr } = spawnSync(process.execPath, [installed("command.js"), ...words], options);
-    assert.deepEqual([status, stdout], [2, ""], words.join(" "));
-    assert.match(stderr, why);
+    test(`rejects the arguments [${args}]`, () => {
+      const options = { cwd: project, encoding: "utf8" };
+
+      const { status, stdout, stderr } = spawnSync(process.execPath, [installed("command.js"), ...args], options);
+
+      assert.equal(status, 2);
+      assert.equal(stdout, "");
+      assert.match(stderr, error);
+    });
   }
 });
 
-/** Runs the plugin on a page that has one block in line 10. Returns the nodes of the page. */
-async function withPlugin(value, meta = null, script = undefined) {
-  const { default: kvsZoo } = await import(installed("remark.js"));
-  const block = { type: "code", lang: "kvs", meta, value, position: { start: { line: 10, column: 1 } } };
-  const tree = { type: "root", children: [block] };
-  await kvsZoo({ staticFolder: join(project, "static"), script })()(tree, { path: join(project, "page.mdx") });
-  return tree.children;
-}
+describe("the remark plugin", () => {
+  const readmeSchedule = () => captures(readmeSection(MDX_TUTORIAL), /```kvs\n(.*?)\n```/gs)[0];
 
-test("the plugin turns the block of the README into a scene, and loads the element", async () => {
-  const steps = /## MDX in three steps\n.*?another line of your file\./s;
-  const [ofReadme] = steps.exec(readFileSync(installed("README.md"), "utf8"));
-  const reference = readFileSync(resolve(import.meta.dirname, "../../book/src/reference/embedding.md"), "utf8");
-  assert.equal(steps.exec(reference)[0], ofReadme);
-  const [, schedule] = /```kvs\n(.*?)\n```/s.exec(ofReadme);
+  /** Runs the plugin on a page that has one code block in line 10. Returns the nodes of the page. */
+  async function transform(value, { meta = null, script } = {}) {
+    const { default: kvsZoo } = await import(installed("remark.js"));
+    const block = { type: "code", lang: "kvs", meta, value, position: { start: { line: 10, column: 1 } } };
+    const tree = { type: "root", children: [block] };
+    await kvsZoo({ staticFolder: join(project, "static"), script })()(tree, { path: join(project, "page.mdx") });
+    return tree.children;
+  }
 
-  const [scene, loading] = await withPlugin(schedule);
-  assert.deepEqual([scene.name, scene.attributes[0].value], ["kvs-zoo", schedule]);
-  assert.equal(loading.data.estree.body[0].source.value, "kvs-zoo/load");
-  assert.ok(existsSync(join(project, "static/kvs/playground_bg.wasm")));
-  const [picture, ...others] = await withPlugin(schedule, "still");
-  assert.deepEqual([picture.name, others], ["div", []]);
+  test("turns the README's code block into a live element", async () => {
+    const schedule = readmeSchedule();
+
+    const [element, loader] = await transform(schedule);
+
+    assert.equal(element.name, "kvs-zoo");
+    assert.equal(element.attributes[0].value, schedule);
+    const [importStatement] = loader.data.estree.body;
+    assert.equal(importStatement.source.value, "kvs-zoo/load");
+    assert.ok(existsSync(join(project, "static/kvs/playground_bg.wasm")), "the program is not copied");
+  });
+
+  test("turns a block marked `still` into a picture without a script", async () => {
+    const [picture, ...others] = await transform(readmeSchedule(), { meta: "still" });
+
+    assert.equal(picture.name, "div");
+    assert.deepEqual(others, []);
+  });
+
+  test("writes plain HTML if it is given the address of the script", async () => {
+    const [element, loader] = await transform("put x=1 expect ok", { script: "/docs/kvs/kvs-zoo.js" });
+
+    assert.match(element.value, /^<kvs-zoo schedule="put x=1 expect ok".*<style>.*class="kvs-poster"/s);
+    assert.deepEqual(loader, { type: "html", value: '<script type="module" src="/docs/kvs/kvs-zoo.js"></script>' });
+  });
+
+  test("reports a mistake with its line in the page", async () => {
+    const alreadySolvedTask = [
+      "zoo local",
+      "put x=1 expect ok",
+      'task "Wait."',
+      "goal Berlin x = 1",
+      'done "Done."',
+      "run 1s",
+    ].join("\n");
+
+    await assert.rejects(transform(WRONG_SCHEDULE), /page\.mdx:12: expected 1, found none/);
+    await assert.rejects(transform("put x=1", { meta: "stil" }), /page\.mdx:10: .*not `kvs stil`/);
+    await assert.rejects(transform(alreadySolvedTask), /page\.mdx:13: /);
+  });
 });
 
-test("without webpack, the plugin writes plain elements and a script tag", async () => {
-  const [scene, loading] = await withPlugin("put x=1 expect ok", null, "/docs/kvs/kvs-zoo.js");
-  assert.match(scene.value, /^<kvs-zoo schedule="put x=1 expect ok".*<style>.*class="kvs-poster"/s);
-  assert.deepEqual(loading, { type: "html", value: '<script type="module" src="/docs/kvs/kvs-zoo.js"></script>' });
-});
-
-test("the plugin names the line of a mistake in the page", async () => {
-  await assert.rejects(withPlugin("put x=1 expect ok\nget y expect 1"), /page\.mdx:12: expected 1, found none/);
-  await assert.rejects(withPlugin("put x=1", "stil"), /page\.mdx:10: .*not `kvs stil`/);
-  const wonAtOnce = 'zoo local\nput x=1 expect ok\ntask "Wait."\ngoal Berlin x = 1\ndone "Done."\nrun 1s';
-  await assert.rejects(withPlugin(wonAtOnce), /page\.mdx:13: /);
-});
-
-test("add-stills.mjs gives a page its picture", () => {
-  mkdirSync(join(project, "site"));
-  writeFileSync(join(project, "site/post.html"), '<kvs-zoo store="raft"></kvs-zoo>');
-  run("node", "node_modules/kvs-zoo/add-stills.mjs", "site");
-  assert.match(readFileSync(join(project, "site/post.html"), "utf8"), /<div class="kvs-poster".*<svg/);
-});
-
-test("a program for Node.js runs a store", () => {
-  writeFileSync(
-    join(project, "program.js"),
-    `
+describe("the library", () => {
+  const NODE_PROGRAM = `
     import { readFile } from "node:fs/promises";
     import init, { Run } from "kvs-zoo";
     await init({ module_or_path: await readFile(new URL(import.meta.resolve("kvs-zoo/playground_bg.wasm"))) });
     const run = new Run({ store: "replicated", seed: 42 });
     run.input("cut R1 | R2 R3; put x=1 -> R1; run 2s; get x -> R3; run 2s");
     console.log(run.history().map(({ outcome }) => outcome).join());
-  `,
-  );
-  assert.equal(run("node", "program.js"), "ok,none\n");
-});
+  `;
 
-test("the types accept a right program and refuse a wrong one", () => {
-  const check = (program) => {
-    writeFileSync(join(project, "typed.ts"), program);
-    run(
-      "npx",
-      "tsc",
-      "--noEmit",
-      "--strict",
-      "--target",
-      "es2022",
-      "--module",
-      "nodenext",
-      "--lib",
-      "es2022,dom,dom.iterable",
-      "typed.ts",
-    );
-  };
-  const program = `
+  const TYPED_PROGRAM = `
     import init, { Run, type Change, type State } from "kvs-zoo";
     import { KvsZoo, playground } from "kvs-zoo/element";
     await init();
@@ -220,6 +257,26 @@ test("the types accept a right program and refuse a wrong one", () => {
     (await element?.load())?.input("crash " + names[0]);
     new (await playground()).Run().seek(1000);
   `;
-  check(program);
-  assert.throws(() => check(program.replace("seed: 7", "sead: 7")), /'?sead'? does not exist/);
+
+  function typeCheck(program) {
+    const flags = "--noEmit --strict --target es2022 --module nodenext --lib es2022,dom,dom.iterable";
+    write("typed.ts", program);
+    run("npx", "tsc", ...flags.split(" "), "typed.ts");
+  }
+
+  test("runs a store in Node.js", () => {
+    write("program.js", NODE_PROGRAM);
+
+    assert.equal(run("node", "program.js"), "ok,none\n");
+  });
+
+  test("has types that accept a correct program", () => {
+    assert.doesNotThrow(() => typeCheck(TYPED_PROGRAM));
+  });
+
+  test("has types that reject a misspelled setting", () => {
+    const misspelled = TYPED_PROGRAM.replace("seed: 7", "sead: 7");
+
+    assert.throws(() => typeCheck(misspelled), /'?sead'? does not exist/);
+  });
 });

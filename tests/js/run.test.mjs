@@ -1,4 +1,5 @@
-// The package as a script uses it: plain JavaScript, no page. `scripts/test package` runs this.
+// The package's class `Run`, without a page. Times are in milliseconds, and R1 to R3 are Berlin, Tokyo and Lima.
+// `scripts/test package` runs this.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
@@ -9,83 +10,166 @@ const folder = resolve(process.env.KVS_ZOO_PACKAGE ?? "target/package");
 const { default: init, Run, attributes } = await import(pathToFileURL(`${folder}/playground.js`));
 await init({ module_or_path: await readFile(`${folder}/playground_bg.wasm`) });
 
-const held = (run, server) => JSON.stringify(run.state().nodes.find(({ name }) => name === server).state);
+/** Long enough for every message to arrive. */
+const SETTLED = 20_000;
 
-test("a script creates a run, changes it, seeks and reads its state", () => {
-  const run = new Run({ store: "replicated", seed: 42, options: "replicas=3" });
-  assert.equal(run.now, 0);
+const STALE_READ = `isolate R1
+put x=1 -> R1 expect ok
+C2: get x -> R3 expect none`;
+
+const newRun = () => new Run({ store: "replicated", seed: 42, options: "replicas=3" });
+
+function runWithPutInFlight() {
+  const run = newRun();
   run.input("put color=red -> R1; run 5ms");
-  assert.equal(run.now, 5);
-  const state = run.state();
-  assert.deepEqual(
-    state.nodes.map(({ name }) => name),
-    ["Berlin", "Tokyo", "Lima", "Alice", "Bob"],
-  );
-  assert.equal(state.seed, "42");
-  assert.equal(state.messages.length, 1);
-  const [{ from, to, where }] = state.messages;
-  assert.deepEqual([from, to, where], ["Alice", "Berlin", "travelling"]);
-  assert.ok(!held(run, "Berlin").includes("red"));
-  run.seek(20_000);
-  assert.ok(held(run, "Berlin").includes("red") && held(run, "Lima").includes("red"));
-  const [put] = run.history();
-  assert.deepEqual([put.client, put.outcome, put.ended > put.called], ["Alice", "ok", true]);
-  run.seek(0);
-  assert.equal(run.history().length, 1, "it is called at once");
-  assert.equal(run.history()[0].ended, null);
-});
+  return run;
+}
 
-test("verdicts name the operations that break a guarantee", () => {
-  const run = new Run({ schedule: "isolate R1\nput x=1 -> R1 expect ok\nC2: get x -> R3 expect none", at: "0s" });
-  assert.ok(
-    run.verdicts().every(({ verdict }) => verdict !== "broken"),
-    "nothing has been read yet",
-  );
-  run.seek(20_000);
-  const verdict = run.verdicts().find(({ guarantee }) => guarantee === "linearizable");
-  assert.deepEqual([verdict.verdict, verdict.isClaimed, verdict.isBreach], ["broken", false, false]);
-  assert.ok(verdict.operations.length > 0 && verdict.why.length > 0);
-  const history = run.history();
-  assert.ok(verdict.operations.every((place) => history[place]));
-});
-
-test("listeners get the changes and the new trace entries", () => {
-  const run = new Run();
-  const heard = [];
-  const number = run.subscribe((change) => heard.push(change));
-  run.input("put x=1 -> R1");
-  assert.deepEqual([heard[0].recording, heard[0].now], [true, 0]);
-  run.seek(1000);
-  assert.ok(heard.at(-1).happened.some(({ words }) => words.includes("Berlin gets")));
-  assert.equal(heard.flatMap(({ happened }) => happened).length, run.trace().length, "everything is told once");
-  run.unsubscribe(number);
-  run.stepBack();
-  assert.equal(heard.length, 2);
-});
-
-test("a link and a schedule restore the run, and undo reverts the last input", () => {
+/** Returns a run with two inputs. Its seed is the largest one, which a JavaScript number can't hold. */
+function partitionedRun() {
   const run = new Run({ seed: "18446744073709551615" });
   run.input("cut R1 | R2 R3");
   run.input("put x=1 -> R1; run 2s");
-  for (const again of [new Run({ run: run.link }), new Run({ schedule: run.schedule, at: "2s" })]) {
-    assert.equal(again.link, run.link);
-    assert.deepEqual(again.state(), run.state());
-  }
+  return run;
+}
+
+function stateOf(run, server) {
+  const node = run.state().nodes.find(({ name }) => name === server);
+  return JSON.stringify(node.state);
+}
+
+test("a new run starts as it is configured", () => {
+  const run = newRun();
+
+  const { nodes, seed } = run.state();
+  const names = nodes.map(({ name }) => name);
+  assert.deepEqual(names, ["Berlin", "Tokyo", "Lima", "Alice", "Bob"]);
+  assert.equal(seed, "42");
+  assert.equal(run.now, 0);
+});
+
+test("the state shows a request in flight", () => {
+  const run = runWithPutInFlight();
+
+  const messages = run.state().messages.map(({ from, to, where }) => ({ from, to, where }));
+  assert.deepEqual(messages, [{ from: "Alice", to: "Berlin", where: "travelling" }]);
+  assert.equal(run.now, 5);
+  assert.doesNotMatch(stateOf(run, "Berlin"), /red/);
+});
+
+test("seeking forward completes a put", () => {
+  const run = runWithPutInFlight();
+
+  run.seek(SETTLED);
+
+  assert.match(stateOf(run, "Berlin"), /red/);
+  assert.match(stateOf(run, "Lima"), /red/);
+  const [put] = run.history();
+  assert.equal(put.client, "Alice");
+  assert.equal(put.outcome, "ok");
+  assert.ok(put.ended > put.called, `called at ${put.called}, ended at ${put.ended}`);
+});
+
+test("seeking back makes a put pending again", () => {
+  const run = runWithPutInFlight();
+  run.seek(SETTLED);
+
+  run.seek(0);
+
+  const ends = run.history().map(({ ended }) => ended);
+  assert.deepEqual(ends, [null]);
+});
+
+test("verdicts ignore operations that are still in the future", () => {
+  const run = new Run({ schedule: STALE_READ, at: "0s" });
+
+  const broken = run.verdicts().filter(({ verdict }) => verdict === "broken");
+
+  assert.deepEqual(broken, []);
+});
+
+test("a verdict names the operations that break its guarantee", () => {
+  const run = new Run({ schedule: STALE_READ, at: "0s" });
+  run.seek(SETTLED);
+
+  const judgment = run.verdicts().find(({ guarantee }) => guarantee === "linearizable");
+
+  assert.equal(judgment.verdict, "broken");
+  assert.equal(judgment.isClaimed, false);
+  assert.equal(judgment.isBreach, false);
+  assert.notEqual(judgment.why.length, 0);
+  assert.notEqual(judgment.operations.length, 0);
+  for (const index of judgment.operations) assert.ok(run.history()[index], `there is no operation ${index}`);
+});
+
+test("a listener gets each change once", () => {
+  const run = new Run();
+  const changes = [];
+  run.subscribe((change) => changes.push(change));
+
+  run.input("put x=1 -> R1");
+  run.seek(1000);
+
+  assert.equal(changes.length, 2);
+  const [input, seek] = changes;
+  assert.equal(input.recording, true);
+  assert.equal(input.now, 0);
+  assert.match(seek.happened.map(({ words }) => words).join("\n"), /Berlin gets/);
+  assert.equal(input.happened.length + seek.happened.length, run.trace().length);
+});
+
+test("a listener gets nothing after it has unsubscribed", () => {
+  const run = runWithPutInFlight();
+  run.seek(1000);
+  const changes = [];
+  const subscription = run.subscribe((change) => changes.push(change));
+
+  run.unsubscribe(subscription);
+  run.stepBack();
+
+  assert.deepEqual(changes, []);
+});
+
+test("a link restores its run", () => {
+  const run = partitionedRun();
+
+  const restored = new Run({ run: run.link });
+
+  assert.equal(restored.link, run.link);
+  assert.deepEqual(restored.state(), run.state());
+});
+
+test("a schedule restores its run", () => {
+  const run = partitionedRun();
+
+  const restored = new Run({ schedule: run.schedule, at: "2s" });
+
+  assert.equal(restored.link, run.link);
+  assert.deepEqual(restored.state(), run.state());
+});
+
+test("redo restores an input that was undone", () => {
+  const run = partitionedRun();
+  // Two links, each in both directions.
   assert.equal(run.state().cuts.length, 4);
+
   run.undo();
   run.undo();
   assert.equal(run.state().cuts.length, 0);
+
   run.redo();
   assert.equal(run.state().cuts.length, 4);
 });
 
-test("a picture is SVG with its colours", () => {
+test("the picture of a run is an SVG that needs no browser", () => {
   const svg = new Run({ store: "raft" }).svg(640, 400);
+
   assert.match(svg, /^<svg .*viewBox="0 0 .*<\/svg>$/s);
-  assert.ok(svg.includes('data-node="Berlin"') && !/var\(|light-dark/.test(svg), "other programs know these colors");
+  assert.match(svg, /data-node="Berlin"/);
+  assert.doesNotMatch(svg, /var\(|light-dark/);
 });
 
-test("invalid calls throw a one-sentence error and change nothing", () => {
+test("an invalid call throws without changing the run", () => {
   const run = new Run({ seed: 3 });
   const before = run.link;
   const cases = [
@@ -100,11 +184,16 @@ test("invalid calls throw a one-sentence error and change nothing", () => {
     [() => run.light("elephant"), /`elephant` is no node, link or message/],
     [() => run.svg(1, 1), /must be 100 to 10000 pixels/],
   ];
-  for (const [act, sentence] of cases)
-    assert.throws(act, (error) => error instanceof Error && sentence.test(error.message), String(act));
-  assert.equal(run.link, before);
+
+  for (const [call, message] of cases) {
+    assert.throws(call, { name: "Error", message }, String(call));
+    assert.equal(run.link, before, String(call));
+  }
 });
 
-test("`attributes` lists the attributes of the element", () => {
-  assert.ok(["store", "schedule", "seed", "run", "autoplay"].every((name) => attributes().includes(name)));
+test("`attributes` lists the settings that a run accepts", () => {
+  const names = attributes();
+
+  for (const name of ["store", "schedule", "seed", "run", "autoplay"])
+    assert.ok(names.includes(name), `${name} is not in ${names}`);
 });

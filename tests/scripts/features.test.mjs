@@ -1,3 +1,4 @@
+// The workspace's features cause no needless compilation.
 // Cargo compiles a crate again if it, or one of its dependencies, gets other features. See scripts/workspace-hack.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -13,7 +14,7 @@ function crates(selection) {
   return new Set(tree.split("\n").map((line) => line.replace(" (*)", "")));
 }
 
-function assertIncluded(selection, all) {
+function assertSameFeatures(selection, all) {
   const others = [...crates(selection)].filter((line) => !all.has(line));
   assert.deepEqual(others, [], `with \`${selection}\`, these crates get other features`);
 }
@@ -22,22 +23,27 @@ const workspace = crates("--workspace");
 
 test("the tests of one package need no other features than those of the workspace", () => {
   const { packages } = JSON.parse(cargo("metadata --no-deps --format-version 1"));
+
   // The first page waits for `kvs-excerpts`, which therefore has a small `syn` of its own. It uses none of our crates.
-  for (const { name } of packages) if (name !== "kvs-excerpts") assertIncluded(`--package ${name}`, workspace);
+  for (const { name } of packages) if (name !== "kvs-excerpts") assertSameFeatures(`--package ${name}`, workspace);
 });
 
 test("the command kvs needs no other features than the tests", () => {
-  assertIncluded("--package kvs-cli --edges no-dev", workspace);
+  assertSameFeatures("--package kvs-cli --edges no-dev", workspace);
 });
 
 test("the page needs no other features than the tests of wasm-pack", () => {
   const target = "--target wasm32-unknown-unknown";
   // Only the page's own crate gets one more feature, which adds the book's stores.
   const page = `--package kvs-web --features playground --edges no-dev --prune kvs-book ${target}`;
-  assertIncluded(page, new Set([...crates(target), ...crates(`${page} --depth 0`)]));
+  const ownCrate = crates(`${page} --depth 0`);
+
+  assertSameFeatures(page, new Set([...crates(target), ...ownCrate]));
 });
 
 test("native tests don't compile Yew", () => {
-  assert.ok([...workspace].some((line) => line.startsWith("kvs-web ")));
-  assert.ok(![...workspace].some((line) => line.startsWith("yew ")));
+  const names = [...workspace].map((line) => line.split(" ")[0]);
+
+  assert.ok(names.includes("kvs-web"), `the crate that uses Yew is not among ${names}`);
+  assert.ok(!names.includes("yew"), "Yew is a native dependency");
 });

@@ -1,3 +1,4 @@
+// The filters in `.config/nextest.toml` name only tests that exist.
 // A filter with several alternatives still passes after one of them has been renamed, and silently runs fewer tests.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

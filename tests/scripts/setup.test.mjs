@@ -1,86 +1,10 @@
-// The setup leaves the user's programs alone. Each test runs it in a new home folder, with stubs for all installers.
+// `scripts/setup` installs the build tools without disturbing the user's own programs.
+// Each test runs it in a new home folder, with stubs for all installers.
+// The PATH has the folders `first`, `.cargo/bin` and `last`.
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync } from "node:fs";
-import { realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { basename, dirname, join, resolve } from "node:path";
-import { after, test } from "node:test";
-
-const root = resolve(import.meta.dirname, "../..");
-const folder = realpathSync(mkdtempSync(join(tmpdir(), "kvs-zoo-setup-")));
-after(() => rmSync(folder, { recursive: true }));
-
-/** The only real programs on the PATH. */
-const UTILITIES = "awk bash chmod cksum cp cut dirname env grep head install ln mkdir mktemp readlink rm sed sort tail";
-const utilities = execFileSync("bash", ["-c", `type -P ${UTILITIES}`], { encoding: "utf8" }).match(/.+/g);
-
-const STUBS = {
-  cc: "",
-  node: "",
-  chromium: "echo 1",
-  chromedriver: "echo 1",
-  "fc-list": "echo a font",
-  id: "echo 0",
-  uname: "echo Linux",
-  rustc: "echo 1.999",
-  // create FILE VERSION: writes a program that prints its version.
-  create: `mkdir -p "$(dirname "$1")"; printf '#!/bin/sh\\necho %s\\n' "$2" >"$1"; chmod +x "$1"`,
-  cargo: `[ "$1" = install ] || exit 0
-    into=$HOME/.cargo
-    for word; do [ "$last" != --root ] || into=$word; last=$word; done
-    case $last in
-    scripts/wasm-bindgen) create "$into/bin/wasm-bindgen" "$(cut -s -d '"' -f 2 Cargo.lock | tail -n 1)" ;;
-    *) create "$into/bin/\${last%@*}" "\${last#*@}" ;;
-    esac`,
-  npm: `[ "$1" != install ] || { mkdir -p "$3"; cd "$3"; }
-    case $* in
-    ci*) create node_modules/.bin/esbuild ;;
-    *binaryen@*) create node_modules/.bin/wasm-opt 132 ;;
-    *axe-core@*) create node_modules/axe-core/axe.min.js ;;
-    *prettier@*) create node_modules/.bin/prettier ;;
-    esac`,
-};
-
-/** A home folder with a checkout. Its PATH has the folders `first`, `.cargo/bin` and `last`. */
-class Machine {
-  #home = mkdtempSync(join(folder, "a home "));
-
-  constructor() {
-    for (const file of ["setup", "serve", "lib", "wasm-bindgen"]) this.#checkOut(`scripts/${file}`);
-    for (const file of ["Cargo.toml", "kvs-web/package.json", "kvs-web/package-lock.json"]) this.#checkOut(file);
-    writeFileSync(this.path("zoo/Trunk.toml"), 'wasm_opt = "version_132"\n');
-    this.lockBindgen("0.2.1");
-    for (const [name, script] of Object.entries(STUBS)) this.addProgram(`last/${name}`, script);
-    for (const utility of utilities) symlinkSync(utility, this.path(`last/${basename(utility)}`));
-  }
-
-  #checkOut(file) {
-    cpSync(join(root, file), this.path(`zoo/${file}`), { recursive: true });
-  }
-
-  path(file) {
-    return join(this.#home, file);
-  }
-
-  lockBindgen(version) {
-    writeFileSync(this.path("zoo/Cargo.lock"), `name = "wasm-bindgen"\nversion = "${version}"\n`);
-  }
-
-  addProgram(file, script) {
-    mkdirSync(dirname(this.path(file)), { recursive: true });
-    writeFileSync(this.path(file), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-  }
-
-  /** Runs a command in the checkout, and returns its output. Throws its error output if it fails. */
-  run(command) {
-    const PATH = ["first", ".cargo/bin", "last"].map((name) => this.path(name)).join(":");
-    const options = { cwd: this.path("zoo"), env: { HOME: this.#home, PATH }, encoding: "utf8" };
-    const { status, stdout, stderr } = spawnSync("/bin/sh", ["-c", command], options);
-    if (status !== 0) throw new Error(stderr);
-    return (stdout + stderr).trim().replaceAll(this.#home, "~");
-  }
-}
+import { existsSync, readFileSync, readdirSync, rmSync } from "node:fs";
+import { test } from "node:test";
+import { Machine } from "./machine.mjs";
 
 test("a new machine gets only trunk and wasm-pack on its PATH", () => {
   const machine = new Machine();
@@ -108,15 +32,18 @@ test("the setup is silent if nothing is missing", () => {
 });
 
 for (const place of ["first", ".cargo/bin", "last"]) {
-  test(`older programs in ${place} are neither replaced nor shadowed, and builds find ours`, () => {
+  test(`our tools coexist with the user's older ones in ${place}`, () => {
     const machine = new Machine();
     const names = ["trunk", "mdbook", "wasm-pack", "wasm-opt", "wasm-bindgen", "wasm-bindgen-test-runner"];
     for (const name of names) machine.addProgram(`${place}/${name}`, "echo 0.1");
 
-    const said = machine.run("scripts/serve --release");
+    const output = machine.run("scripts/serve --release");
 
+    // The user's commands are neither replaced nor shadowed.
     for (const name of names) assert.equal(machine.run(name), "0.1", name);
-    assert.match(said, /to type our trunk by hand/);
+    assert.match(output, /to type our trunk by hand/);
+
+    // Builds find our versions.
     assert.notEqual(machine.run("scripts/lib/mdbook.sh"), "0.1");
     assert.equal(machine.run("~/.cache/trunk/wasm-bindgen-0.2.1/wasm-bindgen"), "0.2.1");
     assert.equal(machine.run("~/.cache/trunk/wasm-opt-version_132/bin/wasm-opt"), "132");
@@ -159,6 +86,7 @@ test("after a version bump, each link leads to the right version", () => {
 test("the test runner installs itself into our cache", () => {
   const machine = new Machine();
   machine.run("scripts/setup serve");
+  // This cargo only prints its arguments, and fails.
   machine.addProgram("first/cargo", 'echo "$@"; exit 1');
 
   const start = () => machine.run("~/.cache/.wasm-pack/*/wasm-bindgen-test-runner");
@@ -183,6 +111,7 @@ test("removal takes our tools and links, and nothing else", () => {
 
 test("the user's rustup override isn't replaced", () => {
   const machine = new Machine();
+  // The checkout has an override to the toolchain `mine`, whose compiler fails.
   machine.addProgram("first/rustc", "exit 1");
   machine.addProgram("first/rustup", `[ "$*" = "override list" ] && printf '%s  \\tmine  \\n' "$PWD"`);
 
@@ -192,6 +121,7 @@ test("the user's rustup override isn't replaced", () => {
 test("apt doesn't upgrade the user's browser to fit a driver", () => {
   const machine = new Machine();
   rmSync(machine.path("last/chromedriver"));
+  // This apt-get logs its arguments, and announces an upgrade of Chromium from version 1 to 2.
   machine.addProgram("last/apt-get", 'echo "$@" >>"$HOME/apt.log"; echo "Inst chromium [1] (2 Debian [amd64])"');
 
   assert.throws(() => machine.run("scripts/setup"), /apt would upgrade your chromium/);

@@ -1,4 +1,8 @@
-//! Our own book: its links, its scenes, and what readers get without the program.
+//! Our own book, as it is built.
 
+mod exercises;
+mod layout;
+mod loading;
+mod navigation;
 mod pages;
-mod scenes;
+mod reports;

@@ -1,47 +1,55 @@
-//! A playground in an `<iframe>`.
+//! A playground in an `<iframe>` and its page don't trust foreign input. See `pages/frames.html`.
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
+use crate::harness::element::wait_for_cluster_in;
 use crate::harness::{WIDE, browse, site};
 
+const FRAME: &str = "document.getElementById('frame')";
+
 #[test]
-fn a_frame_fits_its_content_and_ignores_forged_sizes() {
+fn frame_is_resized_only_by_messages_from_its_own_origin() {
     let page = browse(WIDE);
     page.go(&format!("{}a/chapter/frames.html", site()));
-    let inside = "document.getElementById('frame').contentDocument";
-    page.until(
-        "it is alive",
-        &format!("return {inside}.querySelector('kvs-zoo')?.shadowRoot.querySelector('[data-node]') != null"),
+    wait_for_cluster_in(&page, &format!("{FRAME}.contentDocument"));
+    let fits_content = format!(
+        "const {{ clientHeight, contentDocument }} = {FRAME};
+         const contentHeight = Math.ceil(contentDocument.documentElement.getBoundingClientRect().height);
+         return clientHeight > 300 && clientHeight === contentHeight"
     );
-    let fits = format!(
-        "return document.getElementById('frame').clientHeight === \
-        Math.ceil({inside}.documentElement.getBoundingClientRect().height) && \
-        document.getElementById('frame').clientHeight > 300"
-    );
-    page.until("it has room", &fits);
+    page.wait_until("the frame has grown to fit its content", &fits_content);
 
-    page.script("window.forge('https://elsewhere.example'); return true");
-    assert_eq!(page.script(&fits), json!(true), "from elsewhere it does not count");
-
-    page.script("window.forge(location.origin); return true");
+    // `forge` asks for 999 px in the name of an origin.
+    page.script("window.forge('https://elsewhere.example')");
     assert_eq!(
-        page.script("return document.getElementById('frame').style.height"),
-        json!("999px")
+        page.script(&fits_content),
+        true,
+        "a foreign origin has resized the frame"
     );
-
-    let stranger = "return document.getElementById('stranger').style.height === '4000px'";
-    page.until("the other one has what it asked for, within reason", stranger);
+    page.script("window.forge(location.origin)");
+    assert_eq!(page.script(&format!("return {FRAME}.style.height")), "999px");
 }
 
 #[test]
-fn the_address_of_a_frame_cannot_run_a_script() {
+fn frame_cannot_grow_beyond_the_maximum_height() {
     let page = browse(WIDE);
+    page.go(&format!("{}a/chapter/frames.html", site()));
+
+    // The page's other frame sends malformed messages, and asks for a billion pixels.
+    let is_capped = "return document.getElementById('stranger').style.height === '4000px'";
+    page.wait_until("the other frame has the maximum height", is_capped);
+}
+
+#[test]
+fn address_of_a_frame_cannot_run_a_script() {
+    let page = browse(WIDE);
+
     page.go(&format!(
         "{}embed.html?store=local&onclick=alert(1)&utm_source=x",
         site()
     ));
-    let is_alive = "return document.querySelector('kvs-zoo')?.shadowRoot?.querySelector('[data-node]') != null";
-    page.until("the store is shown", is_alive);
+    wait_for_cluster_in(&page, "document");
+
     assert_eq!(
         page.script("return document.querySelector('kvs-zoo').onclick"),
         Value::Null

@@ -1,100 +1,111 @@
-//! An element and its page keep their styles and events apart.
+//! A `<kvs-zoo>` element is isolated from its page.
+//!
+//! The test chapter has intrusive styles, and turns its pages with the arrow keys, as mdBook does.
 
-use serde_json::json;
+use serde_json::Value;
 
-use crate::harness::element::{chapter, look, until};
+use crate::harness::element::{Element, open_test_chapter};
 use crate::harness::{Page, WIDE, browse};
 use crate::webdriver::key;
 
-/// Yew handles the events of a script only when that has ended, as it handles a reader's while it is busy.
+const STEP_BUTTON: &str = "[data-testid=step]";
+const EVENT_OPTIONS: &str = "bubbles: true, composed: true, cancelable: true";
+
+fn pages_turned(page: &Page) -> Value {
+    page.script("return window.turned")
+}
+
+/// Sends a key from a script. Returns whether its default action was prevented.
+fn dispatch_key(element: &Element<'_>, selector: &str, key: &str) -> bool {
+    let event = format!("new KeyboardEvent('keydown', {{ key: '{key}', {EVENT_OPTIONS} }})");
+    element.eval(&format!("find('{selector}').dispatchEvent({event})")) == false
+}
+
+fn dispatch_click(element: &Element<'_>, selector: &str) {
+    element.eval(&format!(
+        "find('{selector}').dispatchEvent(new MouseEvent('click', {{ {EVENT_OPTIONS} }}))"
+    ));
+}
+
 #[test]
-fn clicks_and_keys_work_while_the_page_is_busy() {
-    let send = |selector: &str, kind: &str, name: &str, key: &str| {
-        let options = json!({ "bubbles": true, "composed": true, "cancelable": true, "key": key });
-        format!("find('{selector}').dispatchEvent(new {kind}('{name}', {options}))")
-    };
+fn styles_of_the_page_stay_outside_the_element() {
     let page = browse(WIDE);
-    chapter(&page);
+    let element = open_test_chapter(&page);
 
-    let arrow = send("[data-testid=step]", "KeyboardEvent", "keydown", "ArrowRight");
-    assert_eq!(
-        look(&page, "first", &arrow),
-        false,
-        "the browser doesn't act on the key"
-    );
-    assert_eq!(page.script("return window.turned"), 0, "nor does the book");
-
-    let tag = "<kvs-zoo id=puzzle src=/book/scenes/raft/late_append.kvs></kvs-zoo>";
-    look(&page, "first", &format!("it.outerHTML = '{tag}'"));
-    let read_on = "(find('[data-testid=scene-next]')?.click(), find('[data-offer]') !== null)";
-    until(&page, "puzzle", "it takes moves", read_on);
-    for (moves, kind, name) in [(1, "MouseEvent", "click"), (2, "KeyboardEvent", "keydown")] {
-        look(&page, "puzzle", &send("[data-offer]", kind, name, "Enter"));
-        until(
-            &page,
-            "puzzle",
-            name,
-            &format!("find('.board-moves ol').children.length === {moves}"),
-        );
+    let font_size = element.number(&format!("parseFloat(getComputedStyle(find('{STEP_BUTTON}')).fontSize)"));
+    assert!(font_size < 20.0, "a button has the page's font size of {font_size} px");
+    for part in [".stage", ".transport"] {
+        let style = |property: &str| element.eval(&format!("getComputedStyle(find('{part}')).{property}"));
+        assert_eq!(style("letterSpacing"), "normal", "{part}");
+        assert_eq!(style("textTransform"), "none", "{part}");
+        assert_eq!(style("textAlign"), "start", "{part}");
     }
+
+    // The text between the tags belongs to the page.
+    assert_eq!(
+        element.eval("getComputedStyle(element.querySelector('p')).color"),
+        page.script("return getComputedStyle(document.body).color")
+    );
 }
 
 #[test]
-fn an_element_and_its_page_do_not_affect_each_other() {
+fn element_grows_with_its_panels_instead_of_covering_the_page() {
     let page = browse(WIDE);
-    chapter(&page);
+    let element = open_test_chapter(&page);
+    let height = "element.getBoundingClientRect().height";
+    let fits_content = format!("{height} === find('.root').getBoundingClientRect().height");
+    assert_eq!(element.eval(&fits_content), true, "the element doesn't fit its content");
+    let height_before = element.eval(height);
 
-    assert_styles_stay_apart(&page);
-    assert_keys_go_only_to_the_focus(&page);
-    assert_element_is_as_high_as_its_content(&page);
-}
-
-fn assert_styles_stay_apart(page: &Page) {
-    let size = "parseFloat(getComputedStyle(find('[data-testid=step]')).fontSize)";
-    assert!(
-        look(page, "first", size).as_f64().expect("a size") < 20.0,
-        "the book's styles stay outside"
+    element.eval("find('details').open = true");
+    element.wait_until(
+        "the element has grown",
+        &format!("{height} > {height_before} && {fits_content}"),
     );
 
-    let inherited = "['.stage', '.transport'].map(find).filter((part) => part !== null).every((part) => {
-        const { letterSpacing, textTransform, textAlign } = getComputedStyle(part);
-        return letterSpacing === 'normal' && textTransform === 'none' && textAlign === 'start';
-    })";
-    assert_eq!(
-        look(page, "first", inherited),
-        json!(true),
-        "it inherits nothing from the book's text"
-    );
-
-    let color = "getComputedStyle(it.querySelector('p')).color === getComputedStyle(document.body).color";
-    assert_eq!(
-        look(page, "first", color),
-        json!(true),
-        "the text between the tags is the book's"
-    );
-}
-
-fn assert_keys_go_only_to_the_focus(page: &Page) {
-    look(page, "first", "find('[data-testid=step]').focus()");
-    let before = look(page, "first", "run.now");
-    page.press(key::RIGHT);
-    until(page, "first", "an arrow is a step", &format!("run.now > {before}"));
-    assert_eq!(page.script("return window.turned"), json!(0), "and no turned page");
-
-    page.script("document.getElementById('cut').focus(); return true");
-    page.press(key::RIGHT);
-    page.until("outside it is the book's", "return window.turned === 1");
-}
-
-fn assert_element_is_as_high_as_its_content(page: &Page) {
-    let height = "[it.getBoundingClientRect().height, find('.root').getBoundingClientRect().height]";
-    let heights = look(page, "first", height);
-    assert_eq!(heights[0], heights[1]);
-    look(page, "first", "find('details').open = true");
-    let taller = format!("{height}[0] > {} && {height}[0] === {height}[1]", heights[0]);
-    until(page, "first", "it makes room for what was opened", &taller);
-
-    look(page, "first", "find('.more:last-of-type').open = true");
+    element.eval("find('.more:last-of-type').open = true");
     let has_styles = "find('.verdicts') !== null && getComputedStyle(find('.verdicts')).listStyleType === 'none'";
-    until(page, "first", "the guarantees are shown with their styles", has_styles);
+    element.wait_until("the last panel is laid out with the element's styles", has_styles);
+}
+
+#[test]
+fn arrow_key_goes_only_to_the_side_that_has_the_focus() {
+    let page = browse(WIDE);
+    let element = open_test_chapter(&page);
+
+    element.focus(STEP_BUTTON);
+    let before = element.eval("run.now");
+    page.press(key::RIGHT);
+    element.wait_until("the run has taken a step", &format!("run.now > {before}"));
+    assert_eq!(pages_turned(&page), 0);
+
+    page.focus("#cut");
+    page.press(key::RIGHT);
+    page.wait_until("the page is turned", "return window.turned === 1");
+}
+
+/// Yew defers an event from a script until the script has ended, just as it defers a user's event while it is busy.
+#[test]
+fn element_keeps_its_events_even_if_it_handles_them_late() {
+    let page = browse(WIDE);
+    let element = open_test_chapter(&page);
+
+    let is_prevented = dispatch_key(&element, STEP_BUTTON, "ArrowRight");
+    assert!(is_prevented, "the browser also acts on the key");
+    assert_eq!(pages_turned(&page), 0);
+}
+
+#[test]
+fn event_that_is_handled_late_still_finds_its_target() {
+    let page = browse(WIDE);
+    let element = open_test_chapter(&page);
+    element.eval("element.outerHTML = '<kvs-zoo id=puzzle src=/book/scenes/raft/late_append.kvs></kvs-zoo>'");
+    let puzzle = page.element("puzzle");
+    let skip_introduction = "(find('[data-testid=scene-next]')?.click(), find('[data-offer]') !== null)";
+    puzzle.wait_until("the puzzle offers a move", skip_introduction);
+
+    dispatch_click(&puzzle, "[data-offer]");
+    puzzle.wait_until("the click is a move", "find('.board-moves ol').children.length === 1");
+    dispatch_key(&puzzle, "[data-offer]", "Enter");
+    puzzle.wait_until("the key is a move", "find('.board-moves ol').children.length === 2");
 }

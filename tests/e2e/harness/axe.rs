@@ -1,41 +1,35 @@
 //! Checks the accessibility of a page with axe-core.
 
-use serde_json::Value;
-
 use super::page::Page;
 
-/// The findings of axe-core that are serious or critical.
+/// Starts axe-core, which later leaves its serious and critical findings in `window.found`.
+///
+/// The label of a node or a message is meant to differ from its visible text. That of a node begins with its name and
+/// describes its content. That of a message names its kind, sender and receiver.
+const START_AUDIT: &str = "
+    const hasIntendedLabel = ({ element: { dataset, ariaLabel } }) =>
+        dataset.message ? / from .+ to /.test(ariaLabel) : dataset.node && ariaLabel.startsWith(dataset.node + ',');
+    const describe = ({ id, impact, help, nodes }) => {
+        if (id === 'label-content-name-mismatch') nodes = nodes.filter((node) => !hasIntendedLabel(node));
+        if (nodes.length === 0 || !['serious', 'critical'].includes(impact)) return [];
+        return [`${id}: ${help}: ${nodes.slice(0, 3).map(({ html }) => html).join(' ')}`];
+    };
+    window.found = null;
+    axe.run(document, { resultTypes: ['violations'], elementRef: true })
+        .then(({ violations }) => { window.found = violations.flatMap(describe); })";
+
 fn findings(page: &Page) -> Vec<String> {
     let file = std::env::var("KVS_ZOO_AXE").expect("KVS_ZOO_AXE says where axe-core is; `scripts/test e2e` sets it");
     let axe = std::fs::read_to_string(&file).unwrap_or_else(|error| panic!("{file}: {error}"));
     page.script(&axe);
-    // The visible text of a node is its content. Its label begins with its name and describes the content in sentences.
-    // That's intended, and so it is for a message, whose label names its kind, sender and receiver.
-    let began = "window.found = null;
-                 const isNamed = ({ element: { dataset, ariaLabel } }) => dataset.message
-                     ? / from .+ to /.test(ariaLabel) : dataset.node && ariaLabel.startsWith(dataset.node + ',');
-                 axe.run(document, { resultTypes: ['violations'], elementRef: true }).then(({ violations }) => {
-                     const left = violations.map(({ id, impact, help, nodes }) => ({ id, impact, help,
-                         nodes: id === 'label-content-name-mismatch'
-                             ? nodes.filter((node) => !isNamed(node)) : nodes }));
-                     window.found = left
-                         .filter(({ impact, nodes }) => nodes.length && (impact === 'serious' || impact === 'critical'))
-                         .map(({ id, help, nodes }) =>
-                             `${id}: ${help}: ${nodes.slice(0, 3).map(({ html }) => html).join(' ')}`);
-                 });
-                 return true";
-    page.script(began);
-    page.until("axe-core is done", "return window.found !== null");
-    let Value::Array(found) = page.script("return window.found") else {
-        panic!("axe-core said nothing")
-    };
-    found
-        .iter()
-        .map(|each| each.as_str().unwrap_or_default().to_owned())
-        .collect()
+
+    page.script(START_AUDIT);
+    page.wait_until("axe-core is done", "return window.found !== null");
+    page.strings("return window.found")
 }
 
-pub(crate) fn assert_clean(page: &Page, screen: &str) {
+#[track_caller]
+pub(crate) fn assert_accessible(page: &Page, screen: &str) {
     let found = findings(page);
     assert!(found.is_empty(), "{screen}: {found:#?}");
 }

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::browser::{LAPTOP, browse};
+use super::element::Element;
 use super::page::Page;
 use super::server::{built, site};
 
@@ -15,10 +16,10 @@ pub(crate) fn pages() -> Vec<String> {
 }
 
 pub(crate) fn chapters() -> Vec<String> {
-    pages()
-        .into_iter()
-        .filter(|page| !page.contains('/') && page != "index.html")
-        .collect()
+    let mut chapters = pages();
+    chapters.retain(|page| !page.contains('/') && page != "index.html");
+    assert!(!chapters.is_empty(), "SUMMARY.md lists no chapter");
+    chapters
 }
 
 pub(crate) fn is_later_part(page: &str) -> bool {
@@ -34,19 +35,38 @@ pub(crate) fn html(page: &str) -> String {
 
 pub(crate) fn open_book(page: &Page, file: &str) {
     page.go(&format!("{}book/{file}", site()));
-    page.until(
+    page.wait_until(
         "the element is defined",
         "return customElements.get('kvs-zoo') !== undefined",
     );
 }
 
-/// The sizes of a laptop's and a phone's page.
-pub(crate) const SCREENS: [(u32, u32); 2] = [LAPTOP_PAGE, PHONE_PAGE];
-pub(crate) const LAPTOP_PAGE: (u32, u32) = (1366, 768);
-pub(crate) const PHONE_PAGE: (u32, u32) = (390, 700);
+/// Scrolls to a scene of the open chapter.
+pub(crate) fn go_to_scene<'a>(page: &'a Page, name: &str) -> Element<'a> {
+    let scene = page.assign_id(&format!("[src$='/{name}.kvs']"), "scene");
+    scene.scroll_into_view();
+    scene
+}
+
+/// The size of the viewport, in pixels.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PageSize {
+    pub(crate) width: u32,
+    pub(crate) height: u32,
+}
+
+pub(crate) const SCREENS: [PageSize; 2] = [LAPTOP_PAGE, PHONE_PAGE];
+pub(crate) const LAPTOP_PAGE: PageSize = PageSize {
+    width: 1366,
+    height: 768,
+};
+pub(crate) const PHONE_PAGE: PageSize = PageSize {
+    width: 390,
+    height: 700,
+};
 
 /// Gives pages a size, a virtual clock, and the reader of `reader.js`.
-pub(crate) fn prepare_reader(page: &Page, (width, height): (u32, u32)) {
+pub(crate) fn prepare_reader(page: &Page, PageSize { width, height }: PageSize) {
     let source = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/reader.js")).expect("the reader");
     page.prepare_pages(&source);
     page.resize(width, height);
@@ -57,9 +77,24 @@ pub(crate) fn prepare_reader(page: &Page, (width, height): (u32, u32)) {
 
 pub(crate) const ALL_SCENES: &str = ".kvs";
 
+/// Solves the tasks of some scenes with the mouse, and returns what went wrong.
+pub(crate) fn solve_tasks(selection: &str, size: PageSize) -> Vec<String> {
+    check_scenes("solve", selection, size)
+}
+
+/// Plays some scenes to their ends, and returns the flaws of their layout wherever they stop.
+pub(crate) fn layout_flaws(selection: &str, size: PageSize) -> Vec<String> {
+    check_scenes("look", selection, size)
+}
+
+/// Makes the code of some scenes fail, and returns the flaws of the layout that shows the failure.
+pub(crate) fn layout_flaws_of_failures(selection: &str, size: PageSize) -> Vec<String> {
+    check_scenes("fail", selection, size)
+}
+
 /// Runs a check of `reader.js` on scenes, and moves the mouse for it. A selection such as `two_quorums,raft` has those
 /// whose paths contain one of its words. `KVS_SCENES` replaces it.
-pub(crate) fn check_scenes(check: &'static str, selection: &str, size: (u32, u32)) {
+fn check_scenes(check: &'static str, selection: &str, size: PageSize) -> Vec<String> {
     let selection = std::env::var("KVS_SCENES").unwrap_or_else(|_| selection.into());
     let page = browse(LAPTOP);
     prepare_reader(&page, size);
@@ -86,9 +121,5 @@ pub(crate) fn check_scenes(check: &'static str, selection: &str, size: (u32, u32
     }
 
     assert!(checked > 0, "no scene matches `{selection}`");
-    assert!(
-        findings.is_empty(),
-        "in {checked} scenes at {size:?}:\n{}",
-        findings.join("\n")
-    );
+    findings
 }

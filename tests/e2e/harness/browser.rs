@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::page::{Page, TIMEOUT};
+use super::page::Page;
+use super::wait::TIMEOUT;
 use crate::webdriver::{Driver, Session};
 
 /// The size of the browser window, and a setting of the system.
@@ -11,18 +12,21 @@ pub(crate) struct Screen {
     pub(crate) width: u32,
     pub(crate) height: u32,
     /// Whether the user prefers reduced motion.
-    pub(crate) is_still: bool,
+    pub(crate) reduces_motion: bool,
 }
 
 /// A desktop.
 pub(crate) const WIDE: Screen = Screen {
     width: 1280,
     height: 900,
-    is_still: false,
+    reduces_motion: false,
 };
 
 /// A desktop whose user prefers reduced motion.
-pub(crate) const STILL: Screen = Screen { is_still: true, ..WIDE };
+pub(crate) const REDUCED_MOTION: Screen = Screen {
+    reduces_motion: true,
+    ..WIDE
+};
 
 /// A window in which the page is about 1366 × 768 pixels: the browser's own bars take the rest.
 pub(crate) const LAPTOP: Screen = Screen {
@@ -35,18 +39,18 @@ pub(crate) const LAPTOP: Screen = Screen {
 pub(crate) const NARROW: Screen = Screen {
     width: 360,
     height: 740,
-    is_still: false,
+    reduces_motion: false,
 };
 
 /// Opens a browser at an address fragment of the playground.
-pub(crate) fn read(screen: Screen, fragment: &str) -> Page {
+pub(crate) fn open_store(screen: Screen, fragment: &str) -> Page {
     let page = browse(screen);
     page.open(fragment);
     page
 }
 
-/// Like [`read`], but with an empty cluster whose time is stopped: see [`Page::open_empty`].
-pub(crate) fn read_empty(screen: Screen, link: &str) -> Page {
+/// Like [`open_store`], but with an empty cluster whose time is stopped: see [`Page::open_empty`].
+pub(crate) fn open_empty_store(screen: Screen, link: &str) -> Page {
     let page = browse(screen);
     page.open_empty(link);
     page
@@ -70,11 +74,6 @@ pub(crate) fn browse(screen: Screen) -> Page {
         }
     };
     Page { session }
-}
-
-/// Whether the tests can control the browser through its developer tools.
-pub(crate) fn has_devtools() -> bool {
-    Browser::chosen() == Browser::Chromium
 }
 
 #[derive(PartialEq)]
@@ -101,8 +100,10 @@ fn firefox(screen: Screen) -> Value {
         format!("-height={}", screen.height),
     ];
     // A page that is kept for the Back button would count as an open page, and keep its release.
-    let preferences =
-        json!({ "ui.prefersReducedMotion": i32::from(screen.is_still), "browser.sessionhistory.max_total_viewers": 0 });
+    let preferences = json!({
+        "ui.prefersReducedMotion": i32::from(screen.reduces_motion),
+        "browser.sessionhistory.max_total_viewers": 0,
+    });
     json!({ "browserName": "firefox", "moz:firefoxOptions": { "args": args, "prefs": preferences } })
 }
 
@@ -120,8 +121,10 @@ fn chromium(screen: Screen) -> Value {
         "--disable-component-update",
         "--disable-sync",
         "--no-first-run",
+        // Even a headless Chromium renders the popups of its address bar, which doubles the time to start it.
+        "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI",
     ]);
-    if screen.is_still {
+    if screen.reduces_motion {
         args.push("--force-prefers-reduced-motion");
     }
     let mut options = json!({ "args": args });

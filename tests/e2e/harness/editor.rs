@@ -8,27 +8,27 @@ pub(crate) const EDITOR: &str = "document.querySelector('kvs-editor')?.shadowRoo
 
 impl Page {
     /// Waits until some parts of the editor have these words.
-    pub(crate) fn editor_says(&self, selector: &str, words: &str) {
+    pub(crate) fn wait_for_editor_text(&self, selector: &str, words: &str) {
         let parts = format!("[...{EDITOR}?.querySelectorAll({}) ?? []]", json!(selector));
         let has_words = format!(
             "return {parts}.some((part) => part.textContent.includes({}))",
             json!(words)
         );
-        self.until(&format!("{selector} of the editor says `{words}`"), &has_words);
+        self.wait_until(&format!("{selector} of the editor says `{words}`"), &has_words);
     }
 
-    /// Replaces the text of the hole.
-    pub(crate) fn write(&self, code: &str) {
-        self.editor_says(".hole", "");
+    /// Replaces the text of the hole, which is the editable part of a listing.
+    pub(crate) fn type_code(&self, code: &str) {
+        self.wait_for_editor_text(".hole", "");
         self.script(&format!("{EDITOR}.querySelector('.cm-content').focus()"));
         self.press_with_control('a');
         self.type_in(code);
-        self.editor_says(".hole", code);
+        self.wait_for_editor_text(".hole", code);
     }
 
     /// Replaces all that can be edited: the whole file, or the text of a hole.
-    pub(crate) fn paste(&self, text: &str) {
-        self.editor_says(".cm-line", "");
+    pub(crate) fn paste_code(&self, text: &str) {
+        self.wait_for_editor_text(".cm-line", "");
         let content = format!("{EDITOR}.querySelector('.cm-content')");
         self.script(&format!("{content}.focus()"));
         self.press_with_control('a');
@@ -38,10 +38,11 @@ impl Page {
         ));
     }
 
-    pub(crate) fn verdict_is(&self, kind: &str) {
-        self.shows(&format!("[data-verdict={kind}]:not(.stale)"));
-        self.until(
-            "the run is small",
+    /// Waits for a verdict on the current code, and until a failing run has been shrunk.
+    pub(crate) fn wait_for_verdict(&self, kind: &str) {
+        self.wait_for(&format!("[data-verdict={kind}]:not(.stale)"));
+        self.wait_until(
+            "the verdict is final",
             "return !document.querySelector('[data-verdict]').innerText.includes('…')",
         );
     }
@@ -51,7 +52,7 @@ impl Page {
         self.script(&format!("Object.defineProperty(navigator, 'clipboard', {clipboard})"));
         self.click("[data-testid=more]");
         self.click("[data-testid=share-code]");
-        self.says(".bench-drawer", "copied");
+        self.wait_for_text(".bench-drawer", "copied");
         self.click("[data-testid=more]");
         self.script("return window.link").as_str().expect("a link").into()
     }

@@ -1,18 +1,10 @@
 //! A page in a browser, on which a test acts like a user.
 
-use std::thread;
-use std::time::{Duration, Instant};
-
 use serde_json::{Value, json};
 
 use super::browser::Browser;
 use super::server::site;
 use crate::webdriver::{Session, key};
-
-/// The longest wait for the page before a test fails.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(120);
-/// The time between two looks at a page that a test waits for.
-const POLL: Duration = Duration::from_millis(30);
 
 /// A tab of the browser.
 pub(crate) struct Tab(Value);
@@ -59,7 +51,7 @@ impl Page {
         // Changing only the fragment wouldn't reload the page.
         self.go("about:blank");
         self.go(&format!("{}#{fragment}", site()));
-        self.until(
+        self.wait_until(
             "the cluster is shown",
             "return document.querySelector('[data-node], .figure-box svg') !== null",
         );
@@ -77,7 +69,7 @@ impl Page {
             if (closed[0]?.dataset.testid === 'open-share') pause?.click();
             return closed.length === 0";
         if self.script(open) == Value::Bool(false) {
-            self.until(
+            self.wait_until(
                 "the drawers are open",
                 "return document.activeElement.matches('[data-drawer=requests]')",
             );
@@ -113,10 +105,14 @@ impl Page {
         self.session.post("window", &json!({ "handle": handle }));
     }
 
-    /// Switches between print and screen styles. Only Chromium can: see [`has_devtools`].
-    pub(crate) fn on_paper(&self, is_paper: bool) {
-        let media = if is_paper { "print" } else { "" };
-        self.devtools("Emulation.setEmulatedMedia", &json!({ "media": media }));
+    /// Shows the page as it would be printed. Only Chromium can.
+    pub(crate) fn use_print_styles(&self) {
+        self.devtools("Emulation.setEmulatedMedia", &json!({ "media": "print" }));
+    }
+
+    /// Ends [`Self::use_print_styles`].
+    pub(crate) fn use_screen_styles(&self) {
+        self.devtools("Emulation.setEmulatedMedia", &json!({ "media": "" }));
     }
 
     /// Gives the page exactly this size. Only Chromium can.
@@ -136,7 +132,7 @@ impl Page {
     }
 
     /// Switches to dark mode.
-    pub(crate) fn in_the_dark(&self) {
+    pub(crate) fn use_dark_mode(&self) {
         let features = json!([{ "name": "prefers-color-scheme", "value": "dark" }]);
         self.devtools("Emulation.setEmulatedMedia", &json!({ "features": features }));
     }
@@ -150,6 +146,17 @@ impl Page {
     fn devtools(&self, command: &str, parameters: &Value) {
         self.session
             .post("goog/cdp/execute", &json!({ "cmd": command, "params": parameters }));
+    }
+
+    pub(crate) fn focus(&self, selector: &str) {
+        self.script(&format!("document.querySelector({}).focus()", json!(selector)));
+    }
+
+    /// Waits for a control, focuses it, and presses Enter.
+    pub(crate) fn press_enter_on(&self, selector: &str) {
+        self.wait_for(selector);
+        self.focus(selector);
+        self.press(key::ENTER);
     }
 
     /// Presses a key in the focused element.
@@ -181,67 +188,32 @@ impl Page {
             .post("execute/sync", &json!({ "script": script, "args": [] }))
     }
 
-    /// Waits until a script returns true.
-    pub(crate) fn until(&self, what: &str, script: &str) {
-        let began = Instant::now();
-        while self.script(script) != Value::Bool(true) {
-            assert!(began.elapsed() < TIMEOUT, "waited {TIMEOUT:?} until {what}");
-            thread::sleep(POLL);
-        }
+    /// Runs a script that returns a number.
+    pub(crate) fn number(&self, script: &str) -> f64 {
+        serde_json::from_value(self.script(script)).expect(script)
     }
 
-    /// Waits until the page has an element.
-    pub(crate) fn shows(&self, selector: &str) {
-        self.until(
-            selector,
-            &format!("return document.querySelector({}) !== null", json!(selector)),
-        );
+    /// Runs a script that returns a string.
+    pub(crate) fn string(&self, script: &str) -> String {
+        serde_json::from_value(self.script(script)).expect(script)
     }
 
-    /// Waits until the page has no such element.
-    pub(crate) fn lacks(&self, selector: &str) {
-        let script = format!("return document.querySelector({}) === null", json!(selector));
-        self.until(&format!("{selector} is gone"), &script);
+    /// Runs a script that returns a list of strings.
+    pub(crate) fn strings(&self, script: &str) -> Vec<String> {
+        serde_json::from_value(self.script(script)).expect(script)
     }
 
-    /// Waits until the text of an element contains some words.
-    pub(crate) fn says(&self, selector: &str, words: &str) {
-        let text = format!("document.querySelector({})?.textContent", json!(selector));
-        self.until(
-            &format!("{selector} says `{words}`"),
-            &format!("return {text}.includes({})", json!(words)),
-        );
-    }
-
-    /// Starts a search for a wrong reply, and waits until a script returns true. The search begins with the same seed
-    /// in every test and ends after a fixed number of runs. So this fails only if no run ends within the timeout,
-    /// however slow the machine is.
-    pub(crate) fn search_until(&self, what: &str, script: &str) {
-        // Without internal invariants.
-        self.click("[data-testid=search-panel] [role=switch]");
-        self.click("[data-testid=search]");
-        let progress = "return document.querySelector('[data-testid=search-panel]')?.textContent";
-        let mut last = Value::Null;
-        let mut since = Instant::now();
-        while self.script(script) != Value::Bool(true) {
-            // On a slow machine, the search may run out of time.
-            self.script("document.querySelector('[data-testid=found-nothing] + .verbs button')?.click()");
-            let now = self.script(progress);
-            if now != last {
-                last = now;
-                since = Instant::now();
-            }
-            assert!(
-                since.elapsed() < TIMEOUT,
-                "no progress for {TIMEOUT:?}, waiting until {what}: {last}"
-            );
-            thread::sleep(POLL);
-        }
+    /// Adds HTML at the top of the page.
+    pub(crate) fn prepend_html(&self, html: &str) {
+        self.script(&format!(
+            "document.body.insertAdjacentHTML('afterbegin', {})",
+            json!(html)
+        ));
     }
 
     /// Finds an element. Waits until it is there, because parts of the page are fetched when they are needed.
     fn find(&self, selector: &str) -> String {
-        self.shows(selector);
+        self.wait_for(selector);
         self.session.element(selector)
     }
 
@@ -263,6 +235,11 @@ impl Page {
         self.session.post(&format!("{element}/click"), &json!({}));
     }
 
+    /// Clicks whatever is at the middle of an element, without scrolling.
+    pub(crate) fn click_in_place(&self, selector: &str) {
+        self.drag(&[self.middle(selector)]);
+    }
+
     /// Cuts or heals a link in the zoo, where a click opens its menu.
     pub(crate) fn toggle_link(&self, link: &str) {
         self.click(&format!("[data-link={link}]"));
@@ -271,7 +248,7 @@ impl Page {
 
     /// Returns the middle of an element in the window.
     pub(crate) fn middle(&self, selector: &str) -> [f64; 2] {
-        self.shows(selector);
+        self.wait_for(selector);
         let middle = "const { x, y, width, height } = element.getBoundingClientRect();
             return [x + width / 2, y + height / 2]";
         let script = format!("const element = document.querySelector({}); {middle}", json!(selector));
@@ -322,6 +299,18 @@ impl Page {
     pub(crate) fn count(&self, selector: &str) -> u64 {
         let script = format!("return document.querySelectorAll({}).length", json!(selector));
         self.script(&script).as_u64().expect("a number")
+    }
+
+    /// By how many pixels the page is wider than the window.
+    pub(crate) fn horizontal_overflow(&self) -> u64 {
+        let overflow = self.script("return Math.max(0, document.documentElement.scrollWidth - innerWidth)");
+        overflow.as_u64().expect("a number")
+    }
+
+    /// By how many pixels the page is higher than the window.
+    pub(crate) fn vertical_overflow(&self) -> u64 {
+        let overflow = self.script("return Math.max(0, document.documentElement.scrollHeight - innerHeight)");
+        overflow.as_u64().expect("a number")
     }
 
     /// The current address.

@@ -1,163 +1,164 @@
-//! A run on the page of a store: requests, partitions, links and keys.
+//! Smoke tests of the page on which a user runs a store. A partition is drawn as a *wall*.
 
 use serde_json::json;
 
-use crate::harness::run::{across, answer, crash, cut_links, now_us, seek};
-use crate::harness::{LAPTOP, Page, STILL, WIDE, browse, read_empty};
+use crate::harness::run::{
+    ALICE_PUTS, crash, cut_links, last_outcome, now_us, seek_ms, share_link, stroke_across,
+    wait_until_address_is_current, wait_until_after_us,
+};
+use crate::harness::text::fragment_of;
+use crate::harness::{LAPTOP, Page, REDUCED_MOTION, WIDE, browse, open_empty_store};
 use crate::webdriver::key;
 
 /// A server's value for a key, as shown in the table.
-fn held(page: &Page, key: &str, server: &str) -> String {
+fn stored_value(page: &Page, key: &str, server: &str) -> String {
     page.text(&format!(
         "[data-testid=holdings] tr[data-key='{key}'] td[data-server={server}]"
     ))
 }
 
+fn replicas_agree(page: &Page) -> bool {
+    let flag = page.string("return document.querySelector('[data-testid=holdings]').dataset.agree");
+    flag.parse().expect("a boolean")
+}
+
+/// Sends a `keydown` event to an element, wherever the focus is.
+fn send_key(page: &Page, selector: &str, key: &str) {
+    let options = json!({ "key": key, "bubbles": true, "composed": true, "cancelable": true });
+    page.script(&format!(
+        "document.querySelector('{selector}').dispatchEvent(new KeyboardEvent('keydown', {options}))"
+    ));
+}
+
 #[test]
-fn a_partition_causes_a_stale_read_and_replicas_agree_after_healing() {
-    let page = read_empty(WIDE, "replicated?seed=1");
+fn reads_are_stale_until_the_partition_heals() {
+    let page = open_empty_store(WIDE, "replicated?seed=1");
+
+    // Isolate Berlin, and write there.
     page.toggle_link("Berlin-Tokyo");
     page.toggle_link("Berlin-Lima");
-    page.until(
-        "both links are cut",
-        "return document.querySelectorAll('.link.cut').length === 2",
-    );
+    page.wait_for_count(".link.cut", 2);
     page.fill("[data-testid=key]", "color");
     page.fill("[data-testid=value]", "red");
     page.click("[data-testid=put]");
-    seek(&page, 2_000_000);
-    assert_eq!(answer(&page), "ok");
+    seek_ms(&page, 2_000);
+    assert_eq!(last_outcome(&page), "ok");
 
     page.click("[data-testid=get-Lima]");
-    seek(&page, 3_000_000);
-    assert_eq!(answer(&page), "none", "the other side has not received it");
-    assert_eq!(held(&page, "color", "Berlin"), "red");
-    assert_eq!(held(&page, "color", "Lima"), "none");
-    assert_eq!(
-        page.script("return document.querySelector('[data-testid=holdings]').dataset.agree"),
-        "false"
-    );
+    seek_ms(&page, 3_000);
+    assert_eq!(last_outcome(&page), "none", "the other side has not received it");
+    assert_eq!(stored_value(&page, "color", "Berlin"), "red");
+    assert_eq!(stored_value(&page, "color", "Lima"), "none");
+    assert!(!replicas_agree(&page));
 
+    // Heal both links.
     page.toggle_link("Berlin-Tokyo");
     page.toggle_link("Berlin-Lima");
-    seek(&page, 20_000_000);
-    assert_eq!(held(&page, "color", "Lima"), "red");
-    assert_eq!(
-        page.script("return document.querySelector('[data-testid=holdings]').dataset.agree"),
-        "true"
-    );
+    seek_ms(&page, 20_000);
+    assert_eq!(stored_value(&page, "color", "Lima"), "red");
+    assert!(replicas_agree(&page));
     page.click("[data-testid=get-Lima]");
-    seek(&page, 21_000_000);
-    assert_eq!(answer(&page), "red");
+    seek_ms(&page, 21_000);
+    assert_eq!(last_outcome(&page), "red");
 }
 
 #[test]
-fn a_shared_link_shows_the_same_run_at_the_same_moment() {
-    let page = read_empty(WIDE, "replicated?seed=9&replicas=4");
+fn shared_link_shows_the_same_run_at_the_same_moment() {
+    let page = open_empty_store(WIDE, "replicated?seed=9&replicas=4");
     page.click("[data-testid=put]");
-    seek(&page, 700_000);
-    crash(&page, 1);
-    seek(&page, 1_234_000);
+    seek_ms(&page, 700);
+    crash(&page, "Tokyo");
+    seek_ms(&page, 1_234);
 
-    let link = page.script("return document.querySelector('[data-testid=link]').value");
-    let link = link.as_str().expect("text").to_owned();
-    let follows = "return location.href === document.querySelector('[data-testid=link]').value";
-    page.until("the address follows", follows);
+    let link = share_link(&page);
+    wait_until_address_is_current(&page);
     assert_eq!(page.address(), link);
-    let look = "return [document.querySelector('svg.cluster').textContent,
-                        document.querySelector('[data-testid=now]').innerText,
-                        document.querySelector('[data-testid=log]').innerText]";
-    let here = page.script(look);
+    let view = "return {
+        cluster: document.querySelector('svg.cluster').textContent,
+        time: document.querySelector('[data-testid=now]').innerText,
+        log: document.querySelector('[data-testid=log]').innerText,
+    }";
+    let original = page.script(view);
 
-    let fragment = link.split_once('#').expect("a fragment").1.to_owned();
-    page.open(&fragment);
+    page.open(fragment_of(&link));
+
     assert_eq!(now_us(&page), 1_234_000);
-    assert_eq!(page.script(look), here);
+    assert_eq!(page.script(view), original);
     assert_eq!(page.count(".node.down"), 1);
 }
 
-/// Returns a script that sends a key to an element.
-fn key_down(key: &str, element: &str) -> String {
-    let options = json!({ "key": key, "bubbles": true, "composed": true, "cancelable": true });
-    format!("{element}.dispatchEvent(new KeyboardEvent('keydown', {options})); return true")
-}
-
 #[test]
-fn the_page_can_be_operated_by_keyboard() {
-    let page = read_empty(STILL, "replicated");
+fn page_can_be_operated_by_keyboard() {
+    let page = open_empty_store(REDUCED_MOTION, "replicated");
 
-    let link = "document.querySelector('[data-link=Berlin-Tokyo]')";
-    page.script(&format!("{link}.focus(); {}", key_down("Enter", link)));
-    page.shows("[data-testid=cut-link]:focus");
+    // Cut a link through its menu, which then returns the focus.
+    page.focus("[data-link=Berlin-Tokyo]");
+    send_key(&page, "[data-link=Berlin-Tokyo]", "Enter");
+    page.wait_for("[data-testid=cut-link]:focus");
     page.press(key::ENTER);
-    page.until(
-        "the link is cut",
-        "return document.querySelector('[data-link=Berlin-Tokyo]').getAttribute('aria-pressed') === 'true'",
-    );
+    page.wait_for("[data-link=Berlin-Tokyo][aria-pressed=true]");
     assert_eq!(
         page.script("return document.activeElement.dataset.link"),
-        "Berlin-Tokyo",
-        "the focus stays"
+        "Berlin-Tokyo"
     );
 
-    page.script(&key_down("2", "document.body"));
-    page.script(&key_down("c", "document.body"));
-    page.until(
-        "Tokyo is down",
-        "return document.querySelector('[data-node=Tokyo]').classList.contains('down')",
-    );
-    page.script(&key_down("u", "document.body"));
-    page.until(
-        "undone",
-        "return document.querySelector('[data-node=Tokyo]').classList.contains('up')",
-    );
+    // Select the second server, crash it, and undo that.
+    send_key(&page, "body", "2");
+    send_key(&page, "body", "c");
+    page.wait_for("[data-node=Tokyo].down");
+    send_key(&page, "body", "u");
+    page.wait_for("[data-node=Tokyo].up");
 
+    // Step forward.
     let before = now_us(&page);
-    page.script(&key_down("PageDown", "document.body"));
-    let now = "Number(document.querySelector('[data-testid=now]').dataset.us)";
-    page.until("a step", &format!("return {now} > {before}"));
+    send_key(&page, "body", "PageDown");
+    wait_until_after_us(&page, before);
 
-    page.script(&key_down("?", "document.body"));
-    page.shows("[data-testid=help]");
-    page.script(&key_down("Escape", "document.body"));
-    page.lacks("[data-testid=help]");
+    send_key(&page, "body", "?");
+    page.wait_for("[data-testid=help]");
+    send_key(&page, "body", "Escape");
+    page.wait_until_gone("[data-testid=help]");
 }
 
 #[test]
-fn a_stroke_draws_a_partition_and_a_click_on_its_wall_heals_it() {
-    let page = read_empty(WIDE, "raft");
-    page.drag(&across(&page, ["Berlin-Tokyo", "Berlin-Lima"]));
-    page.shows("[data-wall]");
+fn each_stroke_cuts_its_links_until_its_wall_is_clicked() {
+    let page = open_empty_store(WIDE, "raft");
+    page.drag(&stroke_across(&page, ["Berlin-Tokyo", "Berlin-Lima"]));
+    page.wait_for("[data-wall]");
     assert_eq!(cut_links(&page), json!(["Berlin-Tokyo", "Berlin-Lima"]));
 
-    page.drag(&across(&page, ["Berlin-Tokyo", "Tokyo-Lima"]));
+    page.drag(&stroke_across(&page, ["Berlin-Tokyo", "Tokyo-Lima"]));
     assert_eq!(
         cut_links(&page),
         json!(["Berlin-Tokyo", "Berlin-Lima", "Tokyo-Lima"]),
         "walls add up"
     );
 
+    // Remove the first wall. The second one also crosses Berlin-Tokyo.
     page.click("[data-wall]");
     assert_eq!(cut_links(&page), json!(["Berlin-Tokyo", "Tokyo-Lima"]));
 }
 
 #[test]
-fn a_put_is_followed_step_by_step() {
+fn put_is_followed_step_by_step() {
+    let paused = "[data-testid=play][aria-label^=Play]";
     let page = browse(LAPTOP);
     page.visit("sharded");
-    page.click("[data-button='0']");
-    page.says("[data-testid=caption]", "Step 1. Alice sends put cart=tea to Proxy.");
+    page.click(ALICE_PUTS);
+    page.wait_for_text("[data-testid=caption]", "Step 1. Alice sends put cart=tea to Proxy.");
 
+    // Go to the first hop. The run pauses there, and after each step.
     page.click("[data-testid=hops] button");
-    page.shows("[data-testid=play][aria-label^=Play]");
+    page.wait_for(paused);
     page.click("[data-testid=step]");
-    page.says("[data-testid=caption]", "because cart hashes to its shard");
-    page.shows("[data-testid=play][aria-label^=Play]");
+    page.wait_for_text("[data-testid=caption]", "because cart hashes to its shard");
+    page.wait_for(paused);
     page.click("[data-testid=step]");
-    page.says("[data-testid=hops] [aria-current]", "Lima → Proxy");
-    page.shows("[data-testid=play][aria-label^=Play]");
+    page.wait_for_text("[data-testid=hops] [aria-current]", "Lima → Proxy");
+    page.wait_for(paused);
 
+    // Playing to the end gives a summary.
     page.click("[data-testid=play]");
-    page.says("[data-testid=caption]", "4 messages in a row");
-    page.says("[data-testid=explanation]", "Only one server has this key");
+    page.wait_for_text("[data-testid=caption]", "4 messages in a row");
+    page.wait_for_text("[data-testid=explanation]", "Only one server has this key");
 }

@@ -1,73 +1,76 @@
-//! The ways into the site: the front page, the search, and the tag of the README.
+//! Smoke tests of the paths on which a new visitor enters the site.
 
-use crate::harness::element::{alive, until};
-use crate::harness::navigation::{SEARCH_FIELD, at_home, search};
-use crate::harness::scene::phase;
+use crate::harness::navigation::{SEARCH_FIELD, open_front_page, search};
+use crate::harness::run::BOB_GETS;
+use crate::harness::scene::wait_for_phase;
 use crate::harness::{LAPTOP, NARROW, README_PAGE, WIDE, browse, site};
 use crate::webdriver::key;
 
 #[test]
-fn two_clicks_win_the_dare_which_leads_to_the_first_chapter() {
+fn solving_the_front_page_puzzle_leads_to_the_first_chapter() {
     for screen in [WIDE, NARROW] {
-        let page = at_home(screen);
-        phase(&page, "turn");
-        page.says("[data-testid=scene-time]", "Time stands still until you act.");
+        let page = open_front_page(screen);
+        wait_for_phase(&page, "turn");
+        page.wait_for_text("[data-testid=scene-time]", "Time stands still until you act.");
 
-        page.drag(&[page.middle("[data-link=Berlin-Tokyo]")]);
-        page.shows("[data-link=Berlin-Tokyo].cut");
+        // Cut the link before the write has crossed it, and let Bob read.
+        page.click_in_place("[data-link=Berlin-Tokyo]");
+        page.wait_for("[data-link=Berlin-Tokyo].cut");
         page.click("[data-button='0']");
-        page.says("[data-testid=scene-done]", "You did it.");
-        page.says("[data-testid=scene-reply][aria-live]", "no value");
-        page.shows("[data-node=Bob][aria-label*='meet has no value']");
+        page.wait_for_text("[data-testid=scene-done]", "You did it.");
+        page.wait_for_text("[data-testid=scene-reply][aria-live]", "no value");
+        page.wait_for("[data-node=Bob][aria-label*='meet has no value']");
 
         page.click("[data-testid=first-chapter]");
-        page.says("main h1", "One server");
+        page.wait_for_text("main h1", "One server");
     }
 }
 
 #[test]
-fn two_clicks_from_the_front_page_siblings_merge_and_a_server_can_be_inspected() {
+fn front_page_leads_to_a_working_playground() {
     let page = browse(LAPTOP);
     page.go(site());
     page.click("[data-testid=to-zoo]");
+
+    // It opens with a write on each side of a partition. Healing merges them.
     page.click("[data-wall]");
     page.choose("[data-testid=speed]", "1×");
-    page.says("[data-testid=caption]", "cart is eggs and milk");
-    page.click("[data-button='3']");
-    page.says("[data-node=Bob]", "eggs and");
+    page.wait_for_text("[data-testid=caption]", "cart is eggs and milk");
+    page.click(BOB_GETS);
+    page.wait_for_text("[data-node=Bob]", "eggs and");
     assert_eq!(page.text("[data-testid=breaches]"), "Its guarantees hold so far.");
 
+    // With the inspector open, a click selects a server and doesn't crash it.
     page.click("[data-testid=open-servers]");
     page.click("[data-node=Tokyo]");
-    page.says(".inside h3", "Tokyo");
-    page.shows("[data-node=Tokyo].up");
+    page.wait_for_text(".inside h3", "Tokyo");
+    page.wait_for("[data-node=Tokyo].up");
 }
 
 #[test]
-fn the_search_of_the_playground_finds_stores_and_opens_the_book() {
+fn search_on_the_front_page_covers_the_whole_site() {
     let page = browse(NARROW);
     page.go(site());
-    page.shows("[data-testid=front]");
-    assert!(search(&page, "raft").contains(&"/#raft".into()));
+    page.wait_for("[data-testid=front]");
+
+    let results = search(&page, "raft");
+    assert!(results.contains(&"/#raft".into()), "no store in {results:?}");
 
     page.fill(SEARCH_FIELD, "elephant");
-    page.says("kvs-search", "Nothing found");
+    page.wait_for_text("kvs-search", "Nothing found");
 
+    // Enter opens the first result, which is in the book.
     search(&page, "CAP");
     page.press(key::ENTER);
-    page.until("the section is open", "return location.hash === '#the-cap-theorem'");
+    page.wait_until("the section is open", "return location.hash === '#the-cap-theorem'");
 }
 
 #[test]
 fn the_tag_of_the_readme_shows_its_scene() {
     let page = browse(WIDE);
-    page.go(&format!("{}{}", site(), &README_PAGE[1..]));
-    page.script("document.querySelector('kvs-zoo').id = 'readme'; return true");
-    until(
-        &page,
-        "readme",
-        "the scene is loaded",
-        "run?.state().store === 'small-quorums'",
-    );
-    alive(&page, "readme");
+    page.go(&format!("{}{}", site(), README_PAGE.trim_start_matches('/')));
+
+    let element = page.assign_id("kvs-zoo", "readme");
+    element.wait_for_store("small-quorums");
+    element.wait_until_live();
 }

@@ -1,0 +1,4 @@
+//! The page works without a mouse.
+
+mod focus;
+mod shortcuts;

@@ -1,0 +1,207 @@
+//! A reader's progress is kept safely in `localStorage`. A *scene* is an interactive exercise in a chapter.
+
+use serde_json::{Value, json};
+
+use super::{badge_once_answered, book_address, local_storage, press_buttons};
+use crate::harness::axe::assert_accessible;
+use crate::harness::text::assert_contains;
+use crate::harness::{LAPTOP, Page, browse, site};
+
+const STATUS: &str = "#progress [role=status]";
+
+/// Solves the scene `everywhere` of `disk.html`, which asks for a read of a missing key.
+fn solve_everywhere(page: &Page) {
+    press_buttons(page, "everywhere", &["soy"]);
+}
+
+/// Fills the storage with progress, a file of the reader, and an entry of another site. Returns all entries.
+fn fill_storage(page: &Page) -> Value {
+    let entries = json!({
+        "kvs-zoo/solved/scenes/disk/delete.kvs": "true",
+        "kvs-zoo/hole/a/b/code/f": "rule",
+        "kvs-zoo/place": r#"{"file":"disk.html"}"#,
+        "kvs-zoo/file/7": "old",
+        "other": "site",
+    });
+    page.script(&format!("localStorage.clear(); Object.assign(localStorage, {entries})"));
+    entries
+}
+
+/// Exports the progress into the JavaScript variable `exported`.
+fn export(page: &Page) {
+    page.script("URL.createObjectURL = (blob) => { window.exported = blob; return 'javascript:' }");
+    page.click("[name=export]");
+}
+
+/// Imports a file whose contents are the value of a JavaScript expression.
+fn import(page: &Page, contents: &str) {
+    let choose = format!(
+        "const picker = document.querySelector('#progress input'), chosen = new DataTransfer();
+         document.querySelector('{STATUS}').textContent = '';
+         chosen.items.add(new File([{contents}], 'progress.json'));
+         picker.files = chosen.files;
+         picker.dispatchEvent(new Event('change'))"
+    );
+    page.script(&choose);
+}
+
+/// Returns a JavaScript expression for a progress file that has a valid entry, and then these.
+fn file_with(entries: &str) -> String {
+    format!("JSON.stringify({{ format: 'kvs-zoo progress 1', entries: [['kvs-zoo/place', ''], {entries}] }})")
+}
+
+#[test]
+fn reader_resumes_with_the_progress_of_both_tabs() {
+    let page = browse(LAPTOP);
+    page.go(&book_address("disk.html"));
+    let first_tab = page.go_in_new_tab(&book_address("disk.html"));
+    solve_everywhere(&page);
+    assert_eq!(badge_once_answered(&page, "everywhere"), "✓ Solved");
+
+    // In the other tab, give up on one scene and solve another.
+    page.show_tab(&first_tab);
+    press_buttons(&page, "delete", &["Show me"]);
+    assert_eq!(badge_once_answered(&page, "delete"), Value::Null);
+    let last_scene = press_buttons(&page, "filters", &["rum"]);
+    page.wait_for_text(".sidebar .active", "2 of 10 solved");
+    // The browser reports the scrolling with its next frame.
+    last_scene.eval("element.scrollIntoView(), new Promise(requestAnimationFrame)");
+
+    // Resume from the front page.
+    page.go(site());
+    page.wait_for_text("[data-testid=front] .tracks [href$='disk.html']", "2 of 10 solved");
+    page.click(".go-on");
+
+    let top = "document.querySelector('[src$=\"/filters.kvs\"][data-live]')?.getBoundingClientRect().top";
+    page.wait_until("the last scene is in view", &format!("return Math.abs({top}) < 200"));
+    assert_eq!(badge_once_answered(&page, "everywhere"), "✓ Solved");
+    assert_eq!(page.count(".answer[open]"), 3);
+}
+
+#[test]
+fn confirmed_start_over_deletes_only_the_progress() {
+    let page = browse(LAPTOP);
+    page.go(&book_address("index.html"));
+    let entries = fill_storage(&page);
+
+    page.script("window.confirm = () => false");
+    page.click("[name=start-over]");
+    assert_eq!(local_storage(&page), entries, "the reader has declined");
+
+    page.script("window.confirm = () => true");
+    page.click("[name=start-over]");
+    assert_eq!(
+        local_storage(&page),
+        json!({ "kvs-zoo/file/7": "old", "other": "site" })
+    );
+}
+
+#[test]
+fn import_restores_an_export_without_overwriting_newer_files() {
+    let page = browse(LAPTOP);
+    page.go(&book_address("index.html"));
+    let mut entries = fill_storage(&page);
+    export(&page);
+    page.script("window.confirm = () => true");
+    page.click("[name=start-over]");
+    page.script("localStorage['kvs-zoo/file/7'] = 'new'");
+
+    // The exported file gets the next number, however often it is imported.
+    entries["kvs-zoo/file/7"] = "new".into();
+    entries["kvs-zoo/file/8"] = "old".into();
+    for attempt in ["first", "second"] {
+        import(&page, "exported");
+        page.wait_for_text(STATUS, "File imported");
+        assert_eq!(local_storage(&page), entries, "after the {attempt} import");
+    }
+    page.wait_for_text("#progress li", "1 of 10 solved");
+    assert_accessible(&page, "the imported progress");
+}
+
+#[test]
+fn failed_import_changes_nothing() {
+    let page = browse(LAPTOP);
+    page.go(&book_address("index.html"));
+    let entries = fill_storage(&page);
+    export(&page);
+    let truncated = "exported.slice(0, 99)";
+    let with_foreign_entry = file_with("['other', '']");
+    let over_quota = file_with("['kvs-zoo/a', ''], ['kvs-zoo/b', 'x'.repeat(2e7)]");
+
+    for (contents, error) in [
+        (truncated, "is damaged"),
+        ("'null'", "is damaged"),
+        (with_foreign_entry.as_str(), "is damaged"),
+        (over_quota.as_str(), "no room"),
+    ] {
+        import(&page, contents);
+
+        page.wait_for_text(STATUS, error);
+        assert_eq!(local_storage(&page), entries, "{contents}");
+    }
+}
+
+const DAMAGE_STORAGE: &str = r#"Storage.prototype.getItem = (key) => {
+    if (!key.startsWith('kvs-zoo/')) return null;
+    return key.endsWith('place') ? '{"file":[]}' : '{';
+}"#;
+const EXHAUST_QUOTA: &str = "Storage.prototype.setItem = () => { throw new DOMException('', 'QuotaExceededError'); }";
+const BLOCK_STORAGE: &str = "for (const name of ['localStorage', 'sessionStorage'])
+    Object.defineProperty(window, name, { get() { throw Object.assign(new Error(), { name: 'SecurityError' }); } })";
+
+/// Keeps an uncaught error in `window.failure`. Ignores mdBook's sidebar, which throws without a storage, but works.
+const RECORD_ERRORS: &str = "addEventListener('error', ({ error }) => {
+    if (!error.stack.includes('/toc')) window.failure = error.stack;
+})";
+
+/// Opens `disk.html` as a returning reader, after a script has broken the storage.
+fn open_chapter_with(fault: &str) -> Page {
+    let page = browse(LAPTOP);
+    page.prepare_pages(RECORD_ERRORS);
+    page.prepare_pages(fault);
+    page.go(&book_address("disk.html#go-on"));
+    page.reload();
+    page
+}
+
+#[test]
+fn damaged_entries_are_ignored() {
+    let page = open_chapter_with(DAMAGE_STORAGE);
+
+    solve_everywhere(&page);
+
+    let badge = badge_once_answered(&page, "everywhere").to_string();
+    assert!(!badge.contains("can't save"), "{badge}");
+    assert_eq!(page.script("return window.failure"), Value::Null);
+}
+
+#[test]
+fn solved_scene_warns_if_the_storage_is_full() {
+    let page = open_chapter_with(EXHAUST_QUOTA);
+
+    solve_everywhere(&page);
+
+    assert_contains(&badge_once_answered(&page, "everywhere").to_string(), "can't save");
+    assert_eq!(page.script("return window.failure"), Value::Null);
+}
+
+#[test]
+fn solved_scene_warns_if_the_storage_is_blocked() {
+    let page = open_chapter_with(BLOCK_STORAGE);
+
+    solve_everywhere(&page);
+
+    assert_contains(&badge_once_answered(&page, "everywhere").to_string(), "can't save");
+    assert_eq!(page.script("return window.failure"), Value::Null);
+}
+
+#[test]
+fn export_reports_that_the_storage_is_blocked() {
+    let page = browse(LAPTOP);
+    page.prepare_pages(BLOCK_STORAGE);
+    page.go(&book_address("index.html"));
+
+    page.click("[name=export]");
+
+    page.wait_for_text(STATUS, "Storage is blocked");
+}

@@ -1,0 +1,71 @@
+//! On a small screen, the diagram of a run in which a reader's code fails is in view without scrolling.
+
+use serde_json::json;
+
+use super::LONG_LOG;
+use crate::harness::book::PHONE_PAGE;
+use crate::harness::scene::open_scene;
+use crate::harness::text::assert_contains;
+use crate::harness::{LAPTOP, Page, browse};
+
+/// The long run from figure 8 of the Raft paper.
+const FIGURE_8: &str = include_str!("../../../book/src/scenes/raft/figure_8.kvs");
+
+const SERVER_NAMES: &str = "[data-figure=names] text";
+const SERVER_STATES: &str = "[data-figure=cards] text";
+const FAULTY_STEP: &str = "circle.f-thick.f-bad";
+
+/// Waits until the middle of each matching element is in the window, and not covered.
+fn wait_until_in_view(page: &Page, selector: &str) {
+    let is_in_view = format!(
+        "const all = [...document.querySelectorAll({})];
+        return all.length > 0 && all.every((part) => {{
+            const {{ x, y, width, height }} = part.getBoundingClientRect();
+            return (part.closest('svg') ?? part).contains(document.elementFromPoint(x + width / 2, y + height / 2));
+        }})",
+        json!(selector)
+    );
+    page.wait_until(&format!("{selector} is in view"), &is_in_view);
+}
+
+#[test]
+fn failure_scrolls_into_view_on_a_phone() {
+    let page = browse(LAPTOP);
+    page.resize(PHONE_PAGE.width, PHONE_PAGE.height);
+    open_scene(&page, LONG_LOG);
+    page.click("[data-testid=fix-it]");
+    page.wait_for_text("[data-testid=show-attack]", "Show the attack");
+    page.click("[data-testid=suggestions]");
+
+    // Scroll away, and pick a wrong suggestion by script, because `click` would scroll back.
+    page.script("document.body.style.paddingBottom = '100vh'; scrollTo(0, 400)");
+    page.script("document.querySelector('[data-testid=suggestion]').click()");
+    page.wait_for_verdict("fails");
+
+    for part in ["[data-verdict]", SERVER_NAMES, SERVER_STATES, FAULTY_STEP] {
+        wait_until_in_view(&page, part);
+    }
+    let states = page.string("return document.querySelector('[data-figure=cards]').textContent");
+    for words in ["tea", "milk", "Alice", "A dashed entry"] {
+        assert_contains(&states, words);
+    }
+}
+
+#[test]
+fn faulty_step_of_a_long_run_is_visible_on_a_small_laptop() {
+    let page = browse(LAPTOP);
+    page.resize(1100, 768);
+    open_scene(&page, FIGURE_8);
+
+    page.click("[data-testid=fix-it]");
+    page.click("[data-testid=show-attack]");
+    page.wait_for_verdict("fails");
+
+    wait_until_in_view(&page, SERVER_NAMES);
+    wait_until_in_view(&page, FAULTY_STEP);
+    let covering_labels = "const circle = document.querySelector('.bench-picture circle.f-thick').getBBox();
+        return [...document.querySelectorAll('.bench-picture .f-plate')].map((label) => label.getBBox())
+            .filter(({ x, width }) => x < circle.x + circle.width && circle.x < x + width)
+            .filter(({ y, height }) => y < circle.y + circle.height && circle.y < y + height).length";
+    assert_eq!(page.script(covering_labels), 0, "labels cover the faulty step");
+}

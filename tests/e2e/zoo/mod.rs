@@ -1,0 +1,6 @@
+//! The page of a store as a visitor first sees it, with all drawers closed.
+
+mod counterexamples;
+mod layout;
+mod parts;
+mod requests;
