@@ -1,7 +1,7 @@
 //! A user's code that aborts the process still gets a report.
 
-use std::env;
-use std::process::Command;
+use std::process::{self, Command};
+use std::{env, thread};
 
 use kvs_zoo::prelude::*;
 
@@ -9,18 +9,19 @@ use crate::assert_contains;
 
 const IS_CHILD: &str = "KVS_TEST_ABORTS";
 
-struct MustFinish;
+struct PanicsOnDrop;
 
-impl Drop for MustFinish {
+impl Drop for PanicsOnDrop {
     fn drop(&mut self) {
         panic!("a request was left half done");
     }
 }
 
+/// Panics at each request, and again while it unwinds. The second panic aborts the process.
 #[derive(Clone, Debug)]
-struct Hasty;
+struct PanicsTwice;
 
-impl Process for Hasty {
+impl Process for PanicsTwice {
     type Message = ();
     type Timer = ();
     type Options = ();
@@ -30,38 +31,37 @@ impl Process for Hasty {
     }
 
     fn on_request(&mut self, _: Request, _: &mut Context<'_, Self>) {
-        let _work = MustFinish;
+        let _work = PanicsOnDrop;
         panic!("one request is too many");
     }
 
     fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
 }
 
-/// The test starts itself as another process, which aborts.
-#[test]
-fn panic_in_drop_is_told_with_the_first_panic_and_the_seed() {
+/// Runs the calling test again in a child process, in which this function calls `code` instead.
+fn stderr_of_child(code: fn()) -> String {
     if env::var_os(IS_CHILD).is_some() {
-        let store = Servers::<Hasty>::new(3);
-        hunt(&store)
-            .seed(Seed(17))
-            .runs(1)
-            .check(Guarantee::Linearizability)
-            .unwrap();
+        code();
+        process::exit(0);
     }
 
-    let child = Command::new(env::current_exe().unwrap())
-        .arg("panic_in_drop")
+    let output = Command::new(env::current_exe().unwrap())
+        .args([thread::current().name().unwrap(), "--exact"])
         .env(IS_CHILD, "1")
         .output()
         .unwrap();
+    String::from_utf8_lossy(&output.stderr).into_owned()
+}
 
-    let errors = String::from_utf8_lossy(&child.stderr);
-    for words in [
-        "seed 17",
-        "aborts.rs:",
-        "one request is too many",
-        "a request was left half done",
-    ] {
-        assert_contains(&errors, words);
-    }
+#[test]
+fn abort_prints_both_panics_with_the_seed_of_the_run() {
+    let stderr = stderr_of_child(|| {
+        let search = hunt(&Servers::<PanicsTwice>::new(3)).seed(Seed(17)).runs(1);
+        search.check(Guarantee::Linearizability).unwrap();
+    });
+
+    assert_contains(&stderr, "seed 17");
+    assert_contains(&stderr, "aborts.rs:");
+    assert_contains(&stderr, "one request is too many");
+    assert_contains(&stderr, "a request was left half done");
 }

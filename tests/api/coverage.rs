@@ -1,53 +1,12 @@
-//! A search that passes reports its coverage.
+//! The summary of a search that passes says what its runs have covered.
 
 use kvs_zoo::Hunt;
 use kvs_zoo::backend::Abd;
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::{LogEntry, ServerRole, ServerStatus};
 
-use crate::{assert_contains, fails};
-
-/// One server, which loses its data if it is told to compact it. It never sets a timer.
-#[derive(Clone, Debug)]
-struct Compacting(KeyValue);
-
-#[derive(Clone, Debug, PartialEq)]
-struct Compact;
-
-impl Process for Compacting {
-    type Message = ();
-    type Timer = Compact;
-    type Options = ();
-
-    fn boot(_: &mut Context<'_, Self>) -> Self {
-        Self(KeyValue::default())
-    }
-
-    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
-        cx.reply(request.id, self.0.apply_command(&request.op));
-    }
-
-    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
-
-    fn on_timer(&mut self, Compact: Compact, _: &mut Context<'_, Self>) {
-        self.0 = KeyValue::default();
-    }
-
-    fn actions(&self) -> Vec<Compact> {
-        vec![Compact]
-    }
-}
-
-#[test]
-fn a_search_triggers_the_actions_of_a_process() {
-    let store = Servers::<Compacting>::new(1);
-    let failure = fails(
-        hunt(&store).without_faults().runs(10).check(Guarantee::Linearizability),
-        "not linearizable",
-        3,
-    );
-    assert!(failure.to_string().contains("Compact"), "{failure}");
-}
+use crate::assert_contains;
+use crate::fixtures::memory_server::{ANSWERS_ONE_WRITE, claiming_until_a_crash};
 
 rules! {
     enum Rule {
@@ -87,45 +46,41 @@ impl Process for Eventful {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        let entry = |term: u32| LogEntry::no_op().in_term(term);
+        let entry_of_term = |term: u32| LogEntry::no_op().in_term(term);
         let status = ServerStatus::new(ServerRole::Leader).in_term(self.term);
         match self.term {
             0 => ServerStatus::new(ServerRole::Follower),
-            1 => status.with_log([1; 4].map(entry), 0),
-            _ => status.with_log_after(1, [1, 2].map(entry), 2),
+            1 => {
+                let committed = 0;
+                status.with_log([1, 1, 1, 1].map(entry_of_term), committed)
+            }
+            _ => {
+                let in_snapshot = 1;
+                let committed = 2;
+                status.with_log_after(in_snapshot, [1, 2].map(entry_of_term), committed)
+            }
         }
     }
 }
 
-#[test]
-fn a_pass_says_what_has_happened_in_its_runs() {
-    let store = Servers::<Eventful>::new(1);
-
-    let summary = hunt(&store)
-        .without_faults()
-        .runs(2)
-        .check_invariants()
-        .unwrap()
-        .to_string();
-
-    // Each of the two runs has three elections, one replaced entry and one that is cut off.
-    let expected = "the runs had 6 elections and 4 dropped entries\n  rules that never applied: unused\n";
-    assert!(summary.contains(expected), "{summary}");
+fn summary_of_two_eventful_runs() -> String {
+    let search = hunt(&Servers::<Eventful>::new(1)).without_faults().runs(2);
+    search.check_invariants().unwrap().to_string()
 }
 
 #[test]
-fn coverage_counts_actions_but_no_elections_without_a_status() {
-    let store = Servers::<Compacting>::new(1);
+fn summary_counts_the_events_of_all_runs() {
+    let summary = summary_of_two_eventful_runs();
 
-    let coverage = hunt(&store)
-        .without_faults()
-        .runs(10)
-        .check_assertions()
-        .unwrap()
-        .coverage;
+    // Each run has three elections, one replaced entry and one that is cut off.
+    assert_contains(&summary, "the runs had 6 elections and 4 dropped entries\n");
+}
 
-    assert!(coverage.actions() > Some(0), "no action was counted: {coverage:?}");
-    assert_eq!(coverage.elections(), None);
+#[test]
+fn summary_names_a_safety_rule_that_never_applied() {
+    let summary = summary_of_two_eventful_runs();
+
+    assert_contains(&summary, "\n  rules that never applied: unused\n");
 }
 
 fn abd_without_faults() -> Hunt {
@@ -133,7 +88,7 @@ fn abd_without_faults() -> Hunt {
 }
 
 #[test]
-fn summary_names_what_was_tested() {
+fn summary_names_the_checks_and_the_cluster() {
     let summary = abd_without_faults().runs(3).check(Guarantee::Linearizability).unwrap();
 
     let expected = "Linearizable, invariants, progress with all servers up\n  5 servers; faults: none";
@@ -147,4 +102,13 @@ fn summary_leaves_out_a_fault_that_does_not_apply() {
     let summary = search.check(Guarantee::Linearizability).unwrap().to_string();
 
     assert!(summary.lines().any(|line| line.ends_with("faults: pause")), "{summary}");
+}
+
+#[test]
+fn summary_mentions_requests_that_go_unanswered_without_a_fault() {
+    let store = claiming_until_a_crash::<ANSWERS_ONE_WRITE>(Guarantee::Linearizability);
+
+    let summary = hunt(&store).without_faults().runs(20).check_all().unwrap();
+
+    assert_contains(&summary.to_string(), "got no reply in the runs without any fault");
 }

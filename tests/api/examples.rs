@@ -15,6 +15,7 @@ fn output_of(example: &str) -> String {
     String::from_utf8(output.stdout).unwrap().replace('\\', "/")
 }
 
+/// Defines a test for each example, which compares its output with a snapshot.
 macro_rules! snapshots {
     ($($example:ident),*) => {$(
         #[test]
@@ -24,9 +25,9 @@ macro_rules! snapshots {
     )*};
 }
 
-/// A snapshot can be updated without a look at it.
+/// Guards against accepting a new snapshot in which an example no longer finds its bug.
 #[test]
-fn the_examples_with_a_bug_find_it() {
+fn each_example_with_a_planted_bug_reports_the_bug() {
     for (example, words) in [
         ("cart", "the cart has lost"),
         ("my_lattice", "is not commutative"),

@@ -3,7 +3,7 @@
 use kvs_zoo::Summary;
 use kvs_zoo::prelude::*;
 
-use crate::fails;
+use crate::{assert_contains, assert_inputs_at_most, failure_of};
 
 /// Numbers its messages, and panics if one arrives after a later one.
 #[derive(Clone, Debug, Default)]
@@ -38,7 +38,7 @@ impl Process for Ordered {
     }
 }
 
-fn check(store: &Servers<Ordered>) -> Result<Summary, Error> {
+fn search(store: &Servers<Ordered>) -> Result<Summary, Error> {
     hunt(store)
         .runs(200)
         .without(Fault::Crash)
@@ -47,12 +47,16 @@ fn check(store: &Servers<Ordered>) -> Result<Summary, Error> {
 }
 
 #[test]
-fn a_message_can_overtake_by_default() {
-    let inputs_max = 6;
-    fails(check(&Servers::new(3)), "arrives after", inputs_max);
+fn message_can_overtake_another_by_default() {
+    let failure = failure_of(search(&Servers::new(3)));
+
+    assert_contains(failure.reason(), "arrives after");
+    assert_inputs_at_most(&failure, 6);
 }
 
 #[test]
 fn no_fault_lets_a_message_overtake_on_a_fifo_link() {
-    check(&Servers::new(3).option("fifo", "on")).unwrap();
+    let store = Servers::new(3).option("fifo", "on");
+
+    search(&store).unwrap();
 }

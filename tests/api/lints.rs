@@ -1,4 +1,4 @@
-//! The `clippy.toml` that the tutorial gives to users.
+//! The `clippy.toml` that the tutorial gives to users forbids what the simulator can't control, such as the real clock.
 
 use std::fs;
 use std::path::Path;
@@ -21,11 +21,10 @@ const FORBIDDEN: [&str; 14] = [
     "std::net::UdpSocket::bind(\"me:1\")",
 ];
 
-#[test]
-fn clippy_refuses_what_the_simulator_does_not_control() {
+/// Runs clippy on a program, and returns its errors, one on each line.
+fn clippy_errors(program: &str) -> String {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR"));
-    let body = FORBIDDEN.map(|code| format!("_ = {code};\n")).concat();
-    fs::write(folder.join("store.rs"), format!("fn main() {{ {body} }}")).unwrap();
+    fs::write(folder.join("store.rs"), program).unwrap();
 
     let output = Command::new("clippy-driver")
         .args([
@@ -42,11 +41,22 @@ fn clippy_refuses_what_the_simulator_does_not_control() {
         .current_dir(folder)
         .output()
         .unwrap();
+    String::from_utf8_lossy(&output.stderr).into_owned()
+}
 
-    let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(!errors.contains("clippy.toml"), "{errors}");
+#[test]
+fn clippy_disallows_each_source_of_nondeterminism() {
+    let one_per_line = FORBIDDEN.map(|code| format!("_ = {code};\n")).concat();
+
+    let errors = clippy_errors(&format!("fn main() {{ {one_per_line} }}"));
+
+    assert!(
+        !errors.contains("clippy.toml"),
+        "the configuration is invalid:\n{errors}"
+    );
+    let disallowed: String = errors.lines().filter(|error| error.contains("disallowed")).collect();
     for (line, code) in (1..).zip(FORBIDDEN) {
-        let refuses = |error: &str| error.starts_with(&format!("store.rs:{line}:")) && error.contains("disallowed");
-        assert!(errors.lines().any(refuses), "{code}\n{errors}");
+        let place = format!("store.rs:{line}:");
+        assert!(disallowed.contains(&place), "`{code}` is allowed:\n{errors}");
     }
 }

@@ -4,63 +4,75 @@
 
 #[cfg(unix)]
 mod aborts;
+mod actions;
 mod claims;
 mod composition;
 mod consensus;
 mod coverage;
+mod crate_layers;
 mod engines;
 mod examples;
 mod fifo;
 mod first_test;
+mod fixtures;
+mod gossip;
 #[cfg(unix)]
 mod hangs;
+mod held_messages;
 mod leaderless;
-mod libraries;
 mod lints;
 mod liveness;
 mod machines;
+mod message_names;
+mod minimal_process;
 mod misuse;
 mod modules;
+mod named_stores;
+mod nondeterminism;
 mod nothing_tested;
+mod optional_checks;
 mod original_zoo;
-mod paxos;
 mod protocols;
-mod queue;
 mod repeated_steps;
 mod replay;
 mod report_files;
 mod reports;
-mod search;
+mod routers;
+mod saved_runs;
+mod search_limits;
+mod server_names;
 mod settings;
 mod shards;
+mod shared_disk;
+mod shrinking;
 mod smr;
 mod tombstones;
+mod unanswered_requests;
 mod unsynced_reads;
 mod values;
-mod verdicts;
 
 use kvs_zoo::prelude::*;
 use kvs_zoo::{Failure, Summary};
 
-/// Returns the failure of a search, and checks its reason and its length.
+/// Returns the failing run that a search or a cluster must have found.
 #[track_caller]
-fn fails(result: Result<Summary, Error>, reason: &str, inputs_max: usize) -> Failure {
-    let error = result.expect_err("the bug is found");
-    let failure = error.failure().unwrap_or_else(|| panic!("{error}"));
-    assert!(
-        failure.reason().contains(reason),
-        "the reason lacks `{reason}`: {failure}"
-    );
-    assert!(
-        failure.inputs() <= inputs_max,
-        "more than {inputs_max} inputs: {failure}"
-    );
-    failure.clone()
+fn failure_of<T>(result: Result<T, Error>) -> Failure {
+    match result {
+        Err(Error::Failed(failure)) => *failure,
+        Err(other) => panic!("expected a failing run, but got: {other}"),
+        Ok(_) => panic!("no run has failed"),
+    }
 }
 
-/// Checks that a search finds nothing, and that this means something.
+/// Checks that a failing run is short. Its inputs are its requests and faults.
 #[track_caller]
-fn passes(result: Result<Summary, Error>) {
+fn assert_inputs_at_most(failure: &Failure, max: usize) {
+    assert!(failure.inputs() <= max, "more than {max} inputs: {failure}");
+}
+
+/// Checks that a search finds no failure, with enough replies and decided runs for that to count.
+#[track_caller]
+fn assert_passes(result: Result<Summary, Error>) {
     let summary = result.unwrap();
     let undecided: u32 = summary.undecided.values().sum();
     assert!(summary.answered * 3 > summary.requests, "too few replies: {summary}");
@@ -69,7 +81,7 @@ fn passes(result: Result<Summary, Error>) {
 
 /// Returns the reason why a call is invalid.
 #[track_caller]
-fn invalid<T>(result: Result<T, Error>) -> String {
+fn why_invalid<T>(result: Result<T, Error>) -> String {
     match result {
         Err(Error::Invalid(why)) => why,
         Err(other) => panic!("{other}"),

@@ -1,95 +1,83 @@
-//! A search says so if its runs test nothing, for example because the store never returns a value.
+//! A check that has tested nothing returns an error instead of passing.
 
-use kvs_zoo::Hunt;
 use kvs_zoo::backend::Local;
 use kvs_zoo::prelude::*;
 
-use crate::assert_starts_with;
+use crate::fixtures::caching_server::{NEVER_COMMITS, NEVER_ELECTS, caching_server};
+use crate::fixtures::withholder::{FINDS_NOTHING, IGNORES_GETS, REFUSES_GETS, hunt_withholder};
+use crate::{assert_contains, assert_starts_with, why_invalid};
 
-const FORGETS: u8 = 0;
-const REFUSES: u8 = 1;
-const IGNORES: u8 = 2;
+const NO_VALUE_READ: &str = "no read returned a value in any run, so nothing was tested";
 
-/// Confirms each put, and has an excuse for each get that would find a value.
-#[derive(Clone, Debug)]
-struct Miser<const EXCUSE: u8>(KeyValue);
-
-impl<const EXCUSE: u8> Process for Miser<EXCUSE> {
-    type Message = ();
-    type Timer = ();
-    type Options = ();
-
-    fn boot(_: &mut Context<'_, Self>) -> Self {
-        Self(KeyValue::default())
-    }
-
-    fn on_request(&mut self, Request { id, op, .. }: Request, cx: &mut Context<'_, Self>) {
-        note!("got {op}");
-        let reply = self.0.apply_command(&op);
-        match EXCUSE {
-            _ if reply.values().is_none_or(<[_]>::is_empty) => cx.reply(id, reply),
-            FORGETS => cx.reply(id, KeyValue::default().apply_command(&op)),
-            REFUSES => cx.refuse(id),
-            _ => {}
-        }
-    }
-
-    fn on_message(&mut self, _: NodeId, (): (), _: &mut Context<'_, Self>) {}
-}
-
-fn miser<const EXCUSE: u8>() -> Hunt {
-    let store = Servers::<Miser<EXCUSE>>::new(1);
-    hunt(&store).runs(20).without_faults()
+fn local() -> KVSServer<KeyValue, Local, Sticky> {
+    KVSServer::new(Local, Sticky)
 }
 
 #[test]
-fn a_store_that_never_returns_a_value_does_not_pass() {
-    for (excuse, result) in [
-        ("forgets", miser::<FORGETS>().check(Guarantee::MonotonicReads)),
-        ("refuses", miser::<REFUSES>().check(Guarantee::Linearizability)),
-        ("ignores", miser::<IGNORES>().check(Guarantee::Linearizability)),
-    ] {
-        assert_eq!(
-            result.unwrap_err().to_string(),
-            "no read returned a value in any run, so nothing was tested",
-            "a store that {excuse}"
-        );
-    }
+fn store_whose_reads_find_nothing_does_not_pass() {
+    let result = hunt_withholder::<FINDS_NOTHING>().check(Guarantee::MonotonicReads);
+
+    assert_eq!(why_invalid(result), NO_VALUE_READ);
 }
 
 #[test]
-fn a_process_without_invariant_and_status_has_only_its_assertions() {
-    let error = miser::<FORGETS>().check_invariants().unwrap_err().to_string();
-    assert!(error.starts_with("there is no invariant to check"), "{error}");
-    miser::<FORGETS>().check_assertions().unwrap();
+fn store_that_refuses_reads_of_existing_keys_does_not_pass() {
+    let result = hunt_withholder::<REFUSES_GETS>().check(Guarantee::Linearizability);
+
+    assert_eq!(why_invalid(result), NO_VALUE_READ);
 }
 
 #[test]
-fn the_report_has_each_note_of_its_run_once() {
-    let report = miser::<FORGETS>()
-        .check(Guarantee::Linearizability)
-        .unwrap_err()
-        .to_string();
+fn store_that_ignores_reads_of_existing_keys_does_not_pass() {
+    let result = hunt_withholder::<IGNORES_GETS>().check(Guarantee::Linearizability);
 
-    let (_, notes) = report.split_once("Your notes in this run:\n").unwrap();
-    let [put, get, "", ..] = notes.lines().collect::<Vec<_>>()[..] else {
-        panic!("{report}")
-    };
-    assert_starts_with(put, "  S1: got put");
-    assert_starts_with(get, "  S1: got get");
+    assert_eq!(why_invalid(result), NO_VALUE_READ);
 }
 
 #[test]
-fn pass_that_has_tested_nothing_is_an_error() {
-    let store = KVSServer::<KeyValue, _, _>::new(Local, Sticky);
-    for result in [
-        hunt(&store).runs(0).check(Guarantee::Linearizability).map(drop),
-        hunt(&store).requests(0).check(Guarantee::Linearizability).map(drop),
-        Cluster::new(&store, Seed(1)).unwrap().check(Guarantee::Linearizability),
-    ] {
-        assert!(
-            matches!(&result, Err(Error::Invalid(why)) if why.contains("nothing")),
-            "{result:?}"
-        );
-    }
+fn store_without_invariants_can_pass_only_the_check_of_its_assertions() {
+    let search = hunt_withholder::<FINDS_NOTHING>();
+
+    assert_starts_with(
+        &why_invalid(search.check_invariants()),
+        "there is no invariant to check",
+    );
+    search.check_assertions().unwrap();
+}
+
+#[test]
+fn consensus_invariants_do_not_pass_if_nothing_is_committed() {
+    let search = hunt(&caching_server::<NEVER_COMMITS>()).runs(5).without_faults();
+
+    assert_starts_with(&why_invalid(search.check_invariants()), "no entry was ever committed");
+}
+
+#[test]
+fn consensus_invariants_do_not_pass_if_no_leader_is_elected() {
+    let search = hunt(&caching_server::<NEVER_ELECTS>()).runs(5);
+
+    assert_starts_with(&why_invalid(search.check_invariants()), "no server ever led");
+}
+
+#[test]
+fn search_without_runs_does_not_pass() {
+    let result = hunt(&local()).runs(0).check(Guarantee::Linearizability);
+
+    assert_contains(&why_invalid(result), "there was no run, so nothing was tested");
+}
+
+#[test]
+fn search_without_requests_does_not_pass() {
+    let result = hunt(&local()).requests(0).check(Guarantee::Linearizability);
+
+    assert_contains(&why_invalid(result), "`requests(0)` tests nothing");
+}
+
+#[test]
+fn cluster_without_requests_does_not_pass() {
+    let cluster = Cluster::new(&local(), Seed(1)).unwrap();
+
+    let result = cluster.check(Guarantee::Linearizability);
+
+    assert_contains(&why_invalid(result), "there is nothing to check");
 }

@@ -1,4 +1,4 @@
-//! The five stores of the original KVS Zoo are as its README describes them, in the catalog, examples and presets.
+//! The five stores that come from the original KVS Zoo, the project that this one builds on, still match its README.
 #![allow(dead_code, reason = "the examples' `main` functions aren't called here")]
 
 #[path = "../../examples/linearizable.rs"]
@@ -37,7 +37,7 @@ fn the_sharded_store_routes_through_a_proxy() {
 }
 
 #[test]
-fn each_store_has_the_original_size() {
+fn each_store_has_the_original_size_options() {
     for (name, option, expected) in [
         ("replicated", "replicas", "3"),
         ("sharded", "shards", "3"),
@@ -50,14 +50,17 @@ fn each_store_has_the_original_size() {
         let value = catalog::built_in().get(name).config().option(option).unwrap();
         assert_eq!(value.to_string(), expected, "{name}: {option}");
     }
+}
 
+#[test]
+fn stores_have_the_original_total_of_servers() {
     for (name, servers) in [("local", 1), ("sharded-replicated", 9), ("linearizable", 10)] {
         assert_eq!(catalog::built_in().get(name).config().servers, servers, "{name}");
     }
 }
 
 #[test]
-fn each_store_has_its_place_in_the_original_consistency_spectrum() {
+fn each_store_claims_the_original_consistency_level() {
     let strongest_first = [
         Guarantee::Linearizability,
         Guarantee::CausalConvergence,
@@ -82,7 +85,19 @@ fn each_store_has_its_place_in_the_original_consistency_spectrum() {
 }
 
 #[test]
-fn each_example_and_preset_has_the_configuration_of_its_store() {
+fn each_opening_schedule_has_the_configuration_of_its_store() {
+    let catalog = catalog::built_in().with_plain_names();
+    for name in ["local", "replicated", "sharded", "sharded-replicated", "linearizable"] {
+        let store = catalog.get(name);
+
+        let opening = Schedule::parse(store.opening, &catalog).unwrap();
+
+        assert_eq!(opening.config, store.config(), "{name}");
+    }
+}
+
+#[test]
+fn each_example_has_the_configuration_of_its_store() {
     let catalog = catalog::built_in().with_plain_names();
     for (name, example) in [
         ("local", ClusterConfig::try_from(local::store())),
@@ -95,16 +110,15 @@ fn each_example_and_preset_has_the_configuration_of_its_store() {
         ("linearizable", ClusterConfig::try_from(linearizable::store())),
     ] {
         let store = catalog.get(name);
-        let preset = Schedule::parse(store.opening, &catalog).unwrap().config;
+        let expected = store.config();
         // An example's store is unnamed, and its cluster chooses the number of clients.
         let example = ClusterConfig {
             store: Some(store.clone()),
-            clients: preset.clients,
-            custom: preset.custom.clone(),
+            clients: expected.clients,
+            custom: expected.custom.clone(),
             ..example.unwrap()
         };
 
-        assert_eq!(example, store.config(), "the example {name}");
-        assert_eq!(preset, store.config(), "the preset {name}");
+        assert_eq!(example, expected, "{name}");
     }
 }

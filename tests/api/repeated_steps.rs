@@ -20,8 +20,12 @@ struct Rounds<const SHOWS_FIELD: bool> {
     round: u32,
 }
 
+type PlainRounds = Rounds<false>;
+/// Shows its round as a field of its status.
+type RoundsWithStatus = Rounds<true>;
+
 impl<const SHOWS_FIELD: bool> Rounds<SHOWS_FIELD> {
-    fn store(replicas: u32) -> Servers<Self> {
+    fn servers(replicas: u32) -> Servers<Self> {
         Servers::new(replicas)
     }
 
@@ -77,7 +81,7 @@ impl<const SHOWS_FIELD: bool> Process for Rounds<SHOWS_FIELD> {
 
 /// Checks that a report has these words, wherever its lines break.
 #[track_caller]
-fn assert_tells(error: &Error, words: &str) {
+fn assert_report_contains(error: &Error, words: &str) {
     let report = error.to_string();
     let one_line = report.split_whitespace().collect::<Vec<_>>().join(" ");
     assert_contains(&one_line, words);
@@ -85,29 +89,31 @@ fn assert_tells(error: &Error, words: &str) {
 
 #[test]
 fn ticks_that_repeat_are_counted() {
-    let ticks = hunt(&Rounds::<false>::store(1)).check_invariants().unwrap_err();
-    assert_tells(
-        &ticks,
+    let error = hunt(&PlainRounds::servers(1)).check_invariants().unwrap_err();
+
+    assert_report_contains(
+        &error,
         "1-9. S1's `Tick` timer fires. S1 now has `round: 9`. This is the last of 9 such steps. 10. S1's `Tick`",
     );
 }
 
 #[test]
 fn round_trips_that_repeat_are_counted() {
-    let heartbeats = hunt(&Rounds::<false>::store(2)).check_invariants().unwrap_err();
-    assert_tells(
-        &heartbeats,
+    let error = hunt(&PlainRounds::servers(2)).check_invariants().unwrap_err();
+
+    assert_report_contains(
+        &error,
         "S1 gets `Pong(8)` from S2, and now has `round: 9`. This is the last of 9 such steps.",
     );
-    assert_tells(
-        &heartbeats,
+    assert_report_contains(
+        &error,
         "S2 gets `Ping(9)` from S1, and sends `Pong(9)` to S1. 30. S1 gets `Pong(9)`",
     );
 }
 
 #[test]
-fn events_that_repeat_in_real_time_are_counted() {
-    let mut cluster = Cluster::new(&Rounds::<true>::store(1), Seed(1)).unwrap();
+fn steps_that_a_test_repeats_by_hand_are_counted() {
+    let mut cluster = Cluster::new(&RoundsWithStatus::servers(1), Seed(1)).unwrap();
     for _ in 0..4 {
         cluster.crash(NodeId(0)).unwrap();
         cluster.restart(NodeId(0)).unwrap();
@@ -123,6 +129,6 @@ fn events_that_repeat_in_real_time_are_counted() {
         "C1 is refused. This is the last of 3 such steps.",
         "before it failed: round: 9",
     ] {
-        assert_tells(&error, words);
+        assert_report_contains(&error, words);
     }
 }

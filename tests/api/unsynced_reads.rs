@@ -1,12 +1,14 @@
-//! Stores that let a client read a value before it is on disk.
+//! The search finds a store that leaks a write: it lets a client read the write before it is on disk.
 
 use kvs_zoo::Summary;
 use kvs_zoo::prelude::*;
 
-use crate::{fails, passes};
+use crate::{assert_contains, assert_inputs_at_most, assert_passes};
 
 const SERVERS: u32 = 3;
 const OWNER: NodeId = NodeId(0);
+/// Far enough apart that no two searches share a run.
+const FIRST_SEEDS: [u64; 5] = [1, 1_001, 2_001, 3_001, 4_001];
 
 // What a store leaks. A const parameter can't be an enum.
 const NOTHING: u8 = 0;
@@ -50,7 +52,8 @@ impl<const LEAKS: u8> Process for Relay<LEAKS> {
             cx.redirect(id, Some(OWNER));
         } else {
             self.own_reads.push(id);
-            cx.send(NodeId(cx.me().0 - 1), Message::Read(id, op));
+            let NodeId(position) = cx.me();
+            cx.send(NodeId(position - 1), Message::Read(id, op));
         }
     }
 
@@ -90,20 +93,34 @@ fn search<const LEAKS: u8>(first_seed: u64) -> Result<Summary, Error> {
 }
 
 #[test]
+fn store_whose_answers_wait_for_the_disk_passes() {
+    let first_seed = 1;
+
+    assert_passes(search::<NOTHING>(first_seed));
+}
+
+#[test]
 fn value_that_leaks_through_another_server_is_found_from_any_seed() {
-    for first_seed in (1..5_000).step_by(1_000) {
-        fails(search::<VALUES>(first_seed), "not linearizable", 7);
+    for first_seed in FIRST_SEEDS {
+        let result = search::<VALUES>(first_seed);
+
+        let Err(Error::Failed(failure)) = &result else {
+            panic!("no failure from seed {first_seed}: {result:?}")
+        };
+        assert_contains(failure.reason(), "not linearizable");
+        assert_inputs_at_most(failure, 7);
     }
 }
 
 #[test]
-fn store_whose_answers_wait_for_the_disk_passes() {
-    passes(search::<NOTHING>(1));
-}
-
-#[test]
 fn delete_that_leaks_through_another_server_is_found_from_any_seed() {
-    for first_seed in (1..5_000).step_by(1_000) {
-        fails(search::<DELETES>(first_seed), "not linearizable", 8);
+    for first_seed in FIRST_SEEDS {
+        let result = search::<DELETES>(first_seed);
+
+        let Err(Error::Failed(failure)) = &result else {
+            panic!("no failure from seed {first_seed}: {result:?}")
+        };
+        assert_contains(failure.reason(), "not linearizable");
+        assert_inputs_at_most(failure, 8);
     }
 }

@@ -5,6 +5,7 @@
 mod compiled;
 mod edits;
 mod files;
+mod refused_edits;
 mod steps;
 
 use std::cell::Cell;
@@ -58,13 +59,16 @@ fn editable_stores() -> Vec<ClusterConfig> {
 
 /// Returns the number of the first line that contains `part`.
 fn line_of(text: &str, part: &str) -> u32 {
-    (1..).zip(text.lines()).find(|(_, line)| line.contains(part)).unwrap().0
+    let (number, _) = (1..).zip(text.lines()).find(|(_, line)| line.contains(part)).unwrap();
+    number
 }
 
+#[track_caller]
 fn assert_same(one: &Outcome, other: &Outcome, case: &str) {
     assert_eq!(format!("{one:?}"), format!("{other:?}"), "{case}");
 }
 
+/// Returns a store of the book that interprets its listing, after an edit of the text.
 fn edited(name: &str, edit: impl FnOnce(&mut String)) -> ClusterConfig {
     let store = kvs_book::library().catalog().get(name).config();
     let mut text = listing(&store).unwrap().text.to_owned();
@@ -74,12 +78,14 @@ fn edited(name: &str, edit: impl FnOnce(&mut String)) -> ClusterConfig {
         .install(&store)
 }
 
-/// Returns the line that the sentence about a trap names.
+/// Returns the line that the sentence about a run-time error names.
 fn line_in(sentence: &str) -> Option<u32> {
-    sentence.split_once("line ")?.1.split_once(':')?.0.parse().ok()
+    let (_, rest) = sentence.split_once("line ")?;
+    let (number, _) = rest.split_once(':')?;
+    number.parse().ok()
 }
 
-/// Returns the sentence about a panic of a text.
+/// Returns the sentence about a panic of interpreted code.
 fn panic_of(violation: Option<&Violation>) -> Option<&str> {
     Some(&violation.filter(|violation| violation.name() == PANIC)?.what)
 }

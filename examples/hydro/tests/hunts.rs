@@ -1,4 +1,4 @@
-//! The store converges, but isn't linearizable, and its runs repeat.
+//! The simulator can test a store that is written in the dataflow framework Hydro. Its servers gossip their writes.
 
 use std::thread;
 
@@ -16,7 +16,8 @@ fn counterexample(hunt: &Hunt) -> Failure {
 fn a_hunt_finds_the_stale_read() {
     let failure = counterexample(&hunt(&store()));
     println!("{failure}");
-    assert!(failure.reason().contains("not linearizable"));
+
+    assert!(failure.reason().contains("not linearizable"), "{failure}");
     assert_eq!(failure.inputs(), 2, "a put and a get are enough");
 }
 
@@ -45,16 +46,20 @@ fn a_restarted_server_catches_up_by_gossip() -> Result<(), Error> {
     Ok(())
 }
 
+fn on_another_thread(search: impl FnOnce() -> Failure + Send) -> Failure {
+    thread::scope(|scope| scope.spawn(search).join().unwrap())
+}
+
 #[test]
 fn a_run_repeats_on_another_thread() {
     let store = store();
     let found = counterexample(&hunt(&store));
     let saved = found.saved_run().unwrap();
-    thread::scope(|scope| {
-        scope.spawn(|| {
-            // A saved run ends with the hash of all its events.
-            assert_eq!(counterexample(&hunt(&store)).saved_run(), Some(saved));
-            assert_eq!(counterexample(&hunt(&store).replay(saved)).reason(), found.reason());
-        });
-    });
+
+    let found_again = on_another_thread(|| counterexample(&hunt(&store)));
+    let replayed = on_another_thread(|| counterexample(&hunt(&store).replay(saved)));
+
+    // A saved run ends with the hash of all its events.
+    assert_eq!(found_again.saved_run(), Some(saved));
+    assert_eq!(replayed.reason(), found.reason());
 }

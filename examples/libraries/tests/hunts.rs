@@ -1,25 +1,32 @@
-//! The usual search finds the known bugs, without an invariant of ours, and passes the libraries without them.
+//! The standard checks find the known bugs of published Raft libraries, with no invariant written for the purpose.
 
 use kvs_book::noraft::{v0_4, v0_5};
 use kvs_libraries::raft_rs;
-use kvs_zoo::Hunt;
 use kvs_zoo::prelude::*;
+use kvs_zoo::{Failure, Hunt};
 
 #[track_caller]
-fn assert_fails(hunt: &Hunt, reason: &str) {
+fn counterexample(hunt: &Hunt) -> Failure {
     let error = hunt.check(Guarantee::Linearizability).unwrap_err();
     println!("{error}");
-    assert!(error.failure().is_some_and(|failure| failure.reason().contains(reason)));
+    error.failure().unwrap_or_else(|| panic!("{error}")).clone()
 }
 
 #[test]
 fn noraft_0_4_elects_a_leader_without_a_committed_entry() {
-    assert_fails(&hunt(&v0_4::server()), "without entry");
+    let failure = counterexample(&hunt(&v0_4::server()));
+
+    assert!(failure.reason().contains("without entry"), "{failure}");
 }
 
 #[test]
-fn noraft_0_5_repairs_a_log_wrongly() {
-    assert_fails(&hunt(&v0_5::server()).runs(5_000), "has committed another one there");
+fn noraft_0_5_commits_different_entries_at_one_index() {
+    let failure = counterexample(&hunt(&v0_5::server()).runs(5_000));
+
+    assert!(
+        failure.reason().contains("has committed another one there"),
+        "{failure}"
+    );
 }
 
 #[test]
@@ -29,9 +36,10 @@ fn raft_rs_is_linearizable() -> Result<(), Error> {
 
 /// The library's documentation warns of this: a lease needs clocks that don't stop.
 #[test]
-fn a_paused_leader_of_raft_rs_that_trusts_its_lease_reads_stale() {
-    assert_fails(
-        &hunt(&raft_rs::store().option("confirm-reads", "off")).runs(2_000),
-        "not linearizable",
-    );
+fn raft_rs_serves_a_stale_read_if_a_paused_leader_trusts_its_lease() {
+    let store = raft_rs::store().option("confirm-reads", "off");
+
+    let failure = counterexample(&hunt(&store).runs(2_000));
+
+    assert!(failure.reason().contains("not linearizable"), "{failure}");
 }

@@ -1,10 +1,12 @@
 //! A protocol converges only if it makes up for lost messages.
 
-use kvs_zoo::Summary;
 use kvs_zoo::prelude::*;
 use kvs_zoo::time::Time;
 
-use crate::{fails, passes};
+use crate::{assert_contains, assert_inputs_at_most, assert_passes, failure_of};
+
+type SendsRepeatedly = Spreading<true>;
+type SendsOnce = Spreading<false>;
 
 /// The write with the latest timestamp wins. Servers send a write once, or all their data again and again.
 #[derive(Clone, Debug)]
@@ -16,6 +18,7 @@ struct Spreading<const REPEATS: bool> {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 enum Spread {
     Data { entries: BTreeMap<Key, (Time, Value)> },
+    // These carry no data. They keep changing `rounds`, which must not count as divergence.
     Round(u32),
     Hello,
 }
@@ -68,7 +71,7 @@ impl<const REPEATS: bool> Process for Spreading<REPEATS> {
     }
 
     fn on_timer(&mut self, timer: &'static str, cx: &mut Context<'_, Self>) {
-        assert_eq!(timer, "round");
+        assert_eq!(timer, "round", "a canceled timer has fired");
         cx.broadcast(Spread::Data {
             entries: self.data.clone(),
         });
@@ -81,18 +84,19 @@ impl<const REPEATS: bool> Process for Spreading<REPEATS> {
     }
 }
 
-fn check<const REPEATS: bool>() -> Result<Summary, Error> {
-    hunt(&Servers::<Spreading<REPEATS>>::new(3))
-        .runs(40)
-        .check(Guarantee::Convergence)
-}
-
 #[test]
 fn protocol_that_repeats_its_data_converges() {
-    passes(check::<true>());
+    let store = Servers::<SendsRepeatedly>::new(3);
+
+    assert_passes(hunt(&store).runs(40).check(Guarantee::Convergence));
 }
 
 #[test]
 fn protocol_that_sends_each_write_once_diverges() {
-    fails(check::<false>(), "not eventually consistent", 5);
+    let store = Servers::<SendsOnce>::new(3);
+
+    let failure = failure_of(hunt(&store).runs(40).check(Guarantee::Convergence));
+
+    assert_contains(failure.reason(), "not eventually consistent");
+    assert_inputs_at_most(&failure, 5);
 }

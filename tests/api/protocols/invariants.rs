@@ -2,97 +2,115 @@
 
 use kvs_process::store::ClusterConfig;
 use kvs_sim::explore;
-use kvs_zoo::Summary;
 use kvs_zoo::prelude::*;
 
 use super::{Central, RIGHT, TWO_LEADERS};
-use crate::{assert_contains, fails};
+use crate::{assert_contains, assert_inputs_at_most, failure_of};
 
-/// Crashes one of three servers, and returns the name of the invariant that breaks. Each of the two invariants needs
-/// the given number of servers to be up.
-fn broken_by_a_crash(first: usize, second: usize) -> Option<&'static str> {
-    fn at_least(needed: usize, up: usize) -> Result<(), String> {
-        if up >= needed {
-            Ok(())
-        } else {
-            Err("too few are up".into())
-        }
+fn three_servers() -> Servers<Central<KeyValue, RIGHT>> {
+    Servers::new(3)
+}
+
+/// An invariant sees only the servers that are up.
+fn at_least<P>(needed: usize, up: &[&P]) -> Result<(), String> {
+    if up.len() >= needed {
+        Ok(())
+    } else {
+        Err("too few are up".into())
     }
-    let store = Servers::<Central<KeyValue, RIGHT>>::new(3)
-        .invariant("first", move |up| at_least(first, up.len()))
-        .invariant("second", move |up| at_least(second, up.len()));
-    let mut cluster = Cluster::new(&store, Seed(1)).unwrap();
+}
 
-    let result = cluster
-        .crash(NodeId(2))
-        .and_then(|()| cluster.run_for(Duration::from_secs(1)));
-    result.err().map(|error| error.failure().unwrap().name())
+fn crash_one_server(store: &Servers<Central<KeyValue, RIGHT>>) -> Result<(), Error> {
+    let mut cluster = Cluster::new(store, Seed(1)).unwrap();
+    cluster.crash(NodeId(2))?;
+    cluster.run_for(Duration::from_secs(1))
 }
 
 #[test]
-fn invariants_add_up_and_a_failure_names_the_one_that_breaks() {
-    assert_eq!(broken_by_a_crash(3, 0), Some("first"));
-    assert_eq!(broken_by_a_crash(0, 3), Some("second"));
-    assert_eq!(broken_by_a_crash(2, 2), None);
+fn failure_names_the_first_of_two_invariants_if_it_breaks() {
+    let store = three_servers()
+        .invariant("first", |up| at_least(3, up))
+        .invariant("second", |up| at_least(0, up));
+
+    assert_eq!(failure_of(crash_one_server(&store)).name(), "first");
 }
 
 #[test]
-fn the_search_of_the_command_and_the_page_checks_the_invariant_of_a_process() {
-    fn violation<const BUG: u8>() -> Option<&'static str> {
-        let servers = Servers::<Central<KeyValue, BUG>>::new(3).invariant("one leader", Central::invariant);
-        let store = ClusterConfig::try_from(servers).unwrap();
-        let hunt = explore::RandomRuns::new(store);
-        (1..=5)
-            .find_map(|seed| hunt.run(seed))
-            .map(|counterexample| counterexample.violation.name())
-    }
-    assert_eq!(violation::<TWO_LEADERS>(), Some("one leader"));
-    assert_ne!(violation::<RIGHT>(), Some("one leader"));
+fn failure_names_the_second_of_two_invariants_if_it_breaks() {
+    let store = three_servers()
+        .invariant("first", |up| at_least(0, up))
+        .invariant("second", |up| at_least(3, up));
+
+    assert_eq!(failure_of(crash_one_server(&store)).name(), "second");
+}
+
+#[test]
+fn run_passes_if_both_invariants_hold() {
+    let store = three_servers()
+        .invariant("first", |up| at_least(2, up))
+        .invariant("second", |up| at_least(2, up));
+
+    assert_eq!(crash_one_server(&store), Ok(()));
+}
+
+/// Returns the name of the first violation in five runs. Like the command line and the playground, it bypasses `hunt`.
+fn violation_in_random_runs<const BUG: u8>() -> Option<&'static str> {
+    let store = Servers::<Central<KeyValue, BUG>>::new(3).invariant("one leader", Central::one_leader);
+    let runs = explore::RandomRuns::new(ClusterConfig::try_from(store).unwrap());
+    let found = (1..=5).find_map(|seed| runs.run(seed))?;
+    Some(found.violation.name())
+}
+
+#[test]
+fn random_runs_of_the_simulator_check_a_users_invariant() {
+    assert_eq!(violation_in_random_runs::<TWO_LEADERS>(), Some("one leader"));
+    assert_ne!(violation_in_random_runs::<RIGHT>(), Some("one leader"));
 }
 
 /// Counts requests, and never replies.
 #[derive(Debug)]
-struct Mute<const LIMIT: u32>(u32);
+struct Mute {
+    requests: u32,
+}
 
-impl<const LIMIT: u32> Process for Mute<LIMIT> {
+impl Process for Mute {
     type Message = ();
     type Timer = ();
     type Options = ();
 
     fn boot(_cx: &mut Context<'_, Self>) -> Self {
-        Self(0)
+        Self { requests: 0 }
     }
 
     fn on_request(&mut self, _request: Request, _cx: &mut Context<'_, Self>) {
-        self.0 += 1;
+        self.requests += 1;
     }
 
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
 }
 
-impl<const LIMIT: u32> Mute<LIMIT> {
-    fn invariant(servers: &[&Self]) -> Result<(), String> {
-        if servers.iter().all(|server| server.0 < LIMIT) {
+/// Returns servers with the invariant that each gets fewer than `limit` requests.
+fn with_request_limit(limit: u32) -> Servers<Mute> {
+    Servers::<Mute>::minimal(3).invariant("limit", move |servers| {
+        if servers.iter().all(|server| server.requests < limit) {
             Ok(())
         } else {
             Err("too many".into())
         }
-    }
-}
-
-fn check<const LIMIT: u32>() -> Result<Summary, Error> {
-    hunt(&Servers::<Mute<LIMIT>>::minimal(3).invariant("limit", Mute::invariant))
-        .runs(5)
-        .check_invariants()
+    })
 }
 
 #[test]
-fn an_invariant_that_holds_passes_without_a_guarantee() {
-    let summary = check::<1_000>().unwrap();
+fn invariant_that_holds_passes_without_a_guarantee() {
+    let summary = hunt(&with_request_limit(1_000)).runs(5).check_invariants().unwrap();
+
     assert_contains(&summary.to_string(), "checked: invariants\n  3 servers");
 }
 
 #[test]
-fn a_broken_invariant_is_found_without_a_guarantee() {
-    fails(check::<2>(), "too many", 2);
+fn broken_invariant_is_found_without_a_guarantee() {
+    let failure = failure_of(hunt(&with_request_limit(2)).runs(5).check_invariants());
+
+    assert_contains(failure.reason(), "too many");
+    assert_inputs_at_most(&failure, 2);
 }

@@ -10,21 +10,32 @@ use kvs_zoo::Hunt;
 use kvs_zoo::prelude::*;
 
 const RIGHT: u8 = 0;
+/// Replies before its data is on disk.
 const NO_SYNC: u8 = 1;
+/// Executes a repeated request again.
 const NO_DEDUPE: u8 = 2;
+/// Never replies.
 const SILENT: u8 = 3;
+/// Panics if it finds saved data.
 const FRAGILE_BOOT: u8 = 4;
-const BUSY: u8 = 5;
+/// Sets a timer without a delay, again and again.
+const ZERO_DELAY_TIMER: u8 = 5;
+/// Broadcasts each request or message that it gets.
 const ECHOES: u8 = 6;
+/// Stops leading after a restart.
 const RETIRES: u8 = 7;
+/// Each server leads once it gets a request.
 const TWO_LEADERS: u8 = 8;
+/// Forgets in a restart which requests it has executed.
 const FORGETS_IDS: u8 = 9;
+/// Answers a read before earlier writes are on disk.
 const READS_EARLY: u8 = 10;
 
 /// The first server executes all commands of any machine. The others forward them.
 #[derive(Clone, Debug)]
 struct Central<M, const BUG: u8> {
     machine: M,
+    /// The last executed request of each client.
     last: BTreeMap<NodeId, RequestId>,
     leads: bool,
 }
@@ -37,7 +48,7 @@ impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
     fn boot(cx: &mut Context<'_, Self, M>) -> Self {
         let saved = cx.load();
         assert!(BUG != FRAGILE_BOOT || saved.is_none(), "can't recover");
-        if BUG == BUSY {
+        if BUG == ZERO_DELAY_TIMER {
             cx.set_timer((), Duration::ZERO);
         }
         let leads = cx.me() == NodeId(0) && (BUG != RETIRES || saved.is_none());
@@ -87,7 +98,7 @@ impl<M: StateMachine, const BUG: u8> Process<M> for Central<M, BUG> {
 }
 
 impl<M: StateMachine, const BUG: u8> Central<M, BUG> {
-    fn invariant(servers: &[&Self]) -> Result<(), String> {
+    fn one_leader(servers: &[&Self]) -> Result<(), String> {
         if servers.iter().filter(|server| server.leads).count() > 1 {
             Err("two leaders".into())
         } else {
@@ -96,10 +107,10 @@ impl<M: StateMachine, const BUG: u8> Central<M, BUG> {
     }
 }
 
-fn central<M: StateMachine, const BUG: u8>() -> Hunt {
-    hunt(&Servers::<Central<M, BUG>, M>::new(3).invariant("one leader", Central::invariant))
+fn hunt_central<M: StateMachine, const BUG: u8>() -> Hunt {
+    hunt(&Servers::<Central<M, BUG>, M>::new(3).invariant("one leader", Central::one_leader))
 }
 
-fn surviving<M: StateMachine, const BUG: u8>(survives: Survives) -> Hunt {
+fn hunt_surviving<M: StateMachine, const BUG: u8>(survives: Survives) -> Hunt {
     hunt(&Servers::<Central<M, BUG>, M>::new(3).surviving(survives)).runs(100)
 }

@@ -1,4 +1,5 @@
-//! A primary and its backups. This file uses all that a file can say about its store.
+//! A primary and its backups. This is input for the other tests, which both compile and interpret it.
+//! It uses every feature with which a file can describe its store.
 
 use std::collections::BTreeSet;
 
@@ -65,7 +66,8 @@ impl Process for Server {
     type Options = Options;
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        let (is_primary, log) = (cx.me() == PRIMARY, cx.load().unwrap_or_default());
+        let is_primary = cx.me() == PRIMARY;
+        let log = cx.load().unwrap_or_default();
         cx.set_timer(Timer::Resend, cx.options().resend);
         Self { is_primary, log, applied: 0, data: KeyValue::default(), confirmed: BTreeSet::new() }
     }
@@ -165,12 +167,13 @@ pub(crate) fn server() -> Servers<Server> {
         .with_early_timers()
         .claiming(Claim::new(Guarantee::Linearizability, &[Fault::Wipe]))
         .invariant("applied entries are copied", all_have_the_applied_entries)
-        .eventually(|all| if all.iter().any(|it| it.is_primary) { Ok(()) } else { Err("no primary".into()) })
+        .eventually(|up| if up.iter().any(|server| server.is_primary) { Ok(()) } else { Err("no primary".into()) })
         .surviving_with(|options| options.boasts.then_some(Survives::AllBut(1)))
         .latency(Duration::from_millis(10), Duration::from_millis(70))
 }
 
+// The interpreter can't run this test, and must load the file anyway.
 #[test]
-fn the_interpreter_skips_tests() {
+fn the_compiled_store_keeps_its_claims() {
     hunt(&server()).runs(3).check_all().unwrap_or_else(|error| panic!("{error:>1}"));
 }

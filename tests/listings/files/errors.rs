@@ -1,160 +1,225 @@
-//! A mistake in a file is reported at its line.
+//! The interpreter explains a mistake in a store's file, and points to its line.
+//!
+//! The tests plant their mistakes in the texts of `backup.rs` and `student.rs`.
 
-use kvs_interpreter::load;
+use kvs_interpreter::{Error, load};
 
 use super::{BACKUP, STUDENT};
 use crate::{line_of, run};
 
-/// Replaces `old` with `new` in `backup.rs`. The error must have these words, and be at the line that had `place`.
 #[track_caller]
-fn assert_error_at(place: &str, old: &str, new: &str, words: &str) {
-    let error = load("mistake", &BACKUP.replace(old, new)).unwrap_err();
+fn load_error(text: &str) -> Error {
+    load("mistake", text).unwrap_err()
+}
 
+#[track_caller]
+fn assert_says(error: &Error, words: &str) {
     assert!(error.message.contains(words), "no {words:?} in: {error}");
-    assert_eq!(error.line, line_of(BACKUP, place), "{error}");
-}
-
-/// Like [`assert_error_at`], for an error at the changed line.
-#[track_caller]
-fn assert_error(old: &str, new: &str, words: &str) {
-    assert_error_at(old, old, new, words);
 }
 
 #[test]
-fn mistakes_in_the_function_server_get_their_lines() {
-    assert_error_at("fn server()", "::new(2)", "::new(99)", "`replicas` must be");
-    assert_error_at(
-        "fn server()",
-        "::new(2)",
-        "::new(2).option(\"color\", 1)",
-        "no option `color`",
-    );
-    assert_error(".with_deletes()", ".with_transactions()", "doesn't cover");
-    assert_error(
-        "Servers::<Server>::new",
-        "loop {} Servers::<Server>::new",
-        "doesn't end",
-    );
+fn too_many_replicas_are_reported_at_the_function_server() {
+    let error = load_error(&BACKUP.replace("::new(2)", "::new(99)"));
+
+    assert_says(&error, "`replicas` must be");
+    assert_eq!(error.line, line_of(BACKUP, "fn server()"), "{error}");
 }
 
 #[test]
-fn mistakes_with_traits_get_their_lines() {
-    assert_error_at(
-        "if self.is_primary { vec!",
-        "-> Vec<Timer> {",
-        "-> Vec<u32> { return vec![]; }\nfn other(&self) {",
-        "method `other` is not a member",
-    );
-    assert_error(
-        "const PRIMARY",
-        "impl Default for Timer {} const PRIMARY",
-        "missing: `default`",
-    );
-    assert_error(
-        "let (is_primary,",
-        "struct Mine; cx.save(&vec![Mine]); let (is_primary,",
-        "`Serialize`",
-    );
-    assert_error_at(
-        "impl Process",
-        "PartialEq, Serialize, Deserialize)",
-        "PartialEq, Serialize)",
-        "`Message: Deserialize` is not satisfied",
-    );
+fn unknown_option_is_reported_at_the_function_server() {
+    let error = load_error(&BACKUP.replace("::new(2)", "::new(2).option(\"color\", 1)"));
+
+    assert_says(&error, "no option `color`");
+    assert_eq!(error.line, line_of(BACKUP, "fn server()"), "{error}");
 }
 
 #[test]
-fn mistakes_in_declarations_get_their_lines() {
-    assert_error("const PRIMARY", "mod other; const PRIMARY", "several files");
-    assert_error("pub(crate) enum Timer", "enum Timer", "needs `pub`");
-    assert_error("u32 = 1_000", "u32 = LIMIT", "a number");
+fn unsupported_builder_method_is_reported_at_its_call() {
+    let error = load_error(&BACKUP.replace(".with_deletes()", ".with_transactions()"));
+
+    assert_says(&error, "doesn't cover");
+    assert_eq!(error.line, line_of(BACKUP, ".with_deletes()"), "{error}");
 }
 
 #[test]
-fn an_unknown_name_gets_a_suggestion() {
-    assert_error("applied: usize", "since: Time", "add `use kvs_zoo::time::Time;`");
-    assert_error(
-        "applied: usize",
-        "queue: VecDeque<u8>",
-        "use std::collections::VecDeque;",
-    );
-    assert_error(
-        "self.data.iter().collect()",
-        "self.date.iter().collect()",
-        "did you mean `data`",
-    );
+fn endless_loop_in_the_function_server_is_stopped() {
+    let error = load_error(&BACKUP.replace("Servers::<Server>::new", "loop {} Servers::<Server>::new"));
+
+    assert_says(&error, "doesn't end");
+    assert_eq!(error.line, line_of(BACKUP, "Servers::<Server>::new"), "{error}");
 }
 
 #[test]
-fn an_incomplete_match_says_what_it_lacks() {
-    assert_error(
+fn method_that_the_trait_lacks_is_refused() {
+    // `other` takes over the body of `actions`, and starts in the line that this body had.
+    let error = load_error(&BACKUP.replace("-> Vec<Timer> {", "-> Vec<u32> { return vec![]; }\nfn other(&self) {"));
+
+    assert_says(&error, "method `other` is not a member");
+    assert_eq!(error.line, line_of(BACKUP, "if self.is_primary { vec!"), "{error}");
+}
+
+#[test]
+fn incomplete_impl_names_the_missing_method() {
+    let error = load_error(&BACKUP.replace("const PRIMARY", "impl Default for Timer {} const PRIMARY"));
+
+    assert_says(&error, "missing: `default`");
+    assert_eq!(error.line, line_of(BACKUP, "const PRIMARY"), "{error}");
+}
+
+#[test]
+fn saved_type_must_implement_serialize() {
+    let error = load_error(&BACKUP.replace("let is_primary", "struct Mine; cx.save(&vec![Mine]); let is_primary"));
+
+    assert_says(&error, "`Serialize`");
+    assert_eq!(error.line, line_of(BACKUP, "let is_primary"), "{error}");
+}
+
+#[test]
+fn message_must_implement_deserialize() {
+    let error = load_error(&BACKUP.replace("PartialEq, Serialize, Deserialize)", "PartialEq, Serialize)"));
+
+    assert_says(&error, "`Message: Deserialize` is not satisfied");
+    assert_eq!(error.line, line_of(BACKUP, "impl Process"), "{error}");
+}
+
+#[test]
+fn module_in_another_file_is_refused() {
+    let error = load_error(&BACKUP.replace("const PRIMARY", "mod other; const PRIMARY"));
+
+    assert_says(&error, "several files");
+    assert_eq!(error.line, line_of(BACKUP, "const PRIMARY"), "{error}");
+}
+
+#[test]
+fn timer_type_must_be_public() {
+    let error = load_error(&BACKUP.replace("pub(crate) enum Timer", "enum Timer"));
+
+    assert_says(&error, "needs `pub`");
+    assert_eq!(error.line, line_of(BACKUP, "pub(crate) enum Timer"), "{error}");
+}
+
+#[test]
+fn default_of_an_option_must_be_a_literal() {
+    let error = load_error(&BACKUP.replace("u32 = 1_000", "u32 = LIMIT"));
+
+    assert_says(&error, "a number");
+    assert_eq!(error.line, line_of(BACKUP, "u32 = 1_000"), "{error}");
+}
+
+#[test]
+fn missing_import_from_the_zoo_is_suggested() {
+    let error = load_error(&BACKUP.replace("applied: usize", "since: Time"));
+
+    assert_says(&error, "add `use kvs_zoo::time::Time;`");
+    assert_eq!(error.line, line_of(BACKUP, "applied: usize"), "{error}");
+}
+
+#[test]
+fn missing_import_from_std_is_suggested() {
+    let error = load_error(&BACKUP.replace("applied: usize", "queue: VecDeque<u8>"));
+
+    assert_says(&error, "use std::collections::VecDeque;");
+    assert_eq!(error.line, line_of(BACKUP, "applied: usize"), "{error}");
+}
+
+#[test]
+fn misspelled_field_gets_a_suggestion() {
+    let error = load_error(&BACKUP.replace("self.data.iter().collect()", "self.date.iter().collect()"));
+
+    assert_says(&error, "did you mean `data`");
+    assert_eq!(error.line, line_of(BACKUP, "self.data.iter().collect()"), "{error}");
+}
+
+#[test]
+fn incomplete_match_on_an_operation_asks_for_a_wildcard() {
+    let error = load_error(&BACKUP.replace(
         "self.confirmed.clear();",
         "match request.op { KVSOperation::Get(_) => {} }",
-        "add `_ =>",
-    );
-    assert_error(
-        "self.confirmed.clear();",
-        "match Timer::Hurry { Timer::Hurry => {} }",
-        "`Timer::Resend` not covered",
-    );
+    ));
+
+    assert_says(&error, "add `_ =>");
+    assert_eq!(error.line, line_of(BACKUP, "self.confirmed.clear();"), "{error}");
 }
 
 #[test]
-fn an_incomplete_file_says_what_it_lacks() {
-    let error = load("empty", "").unwrap_err();
-    assert!(error.message.contains("`impl Process`"), "{error}");
+fn incomplete_match_on_an_own_enum_names_the_missing_variant() {
+    let error = load_error(&BACKUP.replace("self.confirmed.clear();", "match Timer::Hurry { Timer::Hurry => {} }"));
 
-    let error = load("mute", &BACKUP.replace("fn server()", "fn other()")).unwrap_err();
-    assert!(error.message.contains("`server`"), "{error}");
+    assert_says(&error, "`Timer::Resend` not covered");
+    assert_eq!(error.line, line_of(BACKUP, "self.confirmed.clear();"), "{error}");
 }
 
 #[test]
-fn a_panic_or_an_endless_loop_outside_of_the_steps_fails_the_run_at_its_line() {
-    for place in [
-        "let role =",
-        "self.data.iter()",
-        "if *timer ==",
-        "let applied =",
-        "if self.is_primary { vec!",
-    ] {
-        for code in ["assert!(1 > 2);", "while 1 < 2 {}"] {
-            let store = load("panics", &BACKUP.replace(place, &format!("{code} {place}"))).unwrap();
-            let line = line_of(BACKUP, place);
+fn file_needs_a_process() {
+    assert_says(&load_error(""), "`impl Process`");
+}
 
-            let what = run(&store.config(), 1).violation.expect(place).what;
+#[test]
+fn file_needs_the_function_server() {
+    let error = load_error(&BACKUP.replace("fn server()", "fn other()"));
 
-            assert!(
-                what.contains(&format!("line {line}:")),
-                "`{code}` in line {line}: {what}"
-            );
-        }
+    assert_says(&error, "`server`");
+}
+
+#[test]
+fn failing_test_is_reported_at_its_assertion() {
+    let error = load_error(&STUDENT.replace("*own.get() >= theirs", "*own.get() < theirs"));
+
+    assert_says(&error, "`the_later_write_wins` fails");
+    assert_eq!(error.line, line_of(STUDENT, "assert_eq!(node.table"), "{error}");
+}
+
+#[test]
+fn test_that_should_panic_but_does_not_is_reported_at_its_name() {
+    let error = load_error(&STUDENT.replace(".expect(\"no such value\")", ""));
+
+    assert_says(&error, "did not panic as expected");
+    assert_eq!(error.line, line_of(STUDENT, "fn a_new_node"), "{error}");
+}
+
+#[test]
+fn test_that_expects_a_sorted_hash_map_fails() {
+    let error = load_error(&STUDENT.replace(
+        "assert_eq!(node.to_string(), \" 1 keys\");",
+        "assert!(Map::<u8, u8>::from_iter((0..9).zip(0..9)).keys().is_sorted());",
+    ));
+
+    assert_says(&error, "`the_later_write_wins` fails");
+    assert_eq!(error.line, line_of(STUDENT, "assert_eq!(node.to_string()"), "{error}");
+}
+
+/// The functions of `backup.rs` that only inspect servers, each with the start of one of its lines.
+const INSPECTING_FUNCTIONS: [(&str, &str); 5] = [
+    ("status", "let role ="),
+    ("values", "self.data.iter()"),
+    ("describe_timer", "if *timer =="),
+    ("the invariant", "let applied ="),
+    ("actions", "if self.is_primary { vec!"),
+];
+
+/// Inserts `code` before `place` in `backup.rs`, and returns why a run then fails.
+fn run_error(code: &str, place: &str) -> Option<String> {
+    let store = load("mistake", &BACKUP.replace(place, &format!("{code} {place}"))).unwrap();
+    let seed = 1;
+    Some(run(&store.config(), seed).violation?.what)
+}
+
+#[test]
+fn panic_while_inspecting_a_server_fails_the_run_at_its_line() {
+    for (function, place) in INSPECTING_FUNCTIONS {
+        let error = run_error("assert!(1 > 2);", place).expect(function);
+
+        let expected = format!("line {}:", line_of(BACKUP, place));
+        assert!(error.contains(&expected), "{function}: no `{expected}` in: {error}");
     }
 }
 
 #[test]
-fn a_test_that_fails_is_an_error_at_its_line() {
-    for (old, new, place, words) in [
-        (
-            "*own.get() >= theirs",
-            "*own.get() < theirs",
-            "assert_eq!(node.table",
-            "`the_later_write_wins` fails",
-        ),
-        (
-            ".expect(\"no such value\")",
-            "",
-            "fn a_new_node",
-            "did not panic as expected",
-        ),
-        (
-            "assert_eq!(node.to_string(), \" 1 keys\");",
-            "assert!(Map::<u8, u8>::from_iter((0..9).zip(0..9)).keys().is_sorted());",
-            "assert_eq!(node.to_string()",
-            "`the_later_write_wins` fails",
-        ),
-    ] {
-        let error = load("student", &STUDENT.replace(old, new)).unwrap_err();
-        assert!(error.message.contains(words), "no {words:?} in: {error}");
-        assert_eq!(error.line, line_of(STUDENT, place), "{error}");
+fn endless_loop_while_inspecting_a_server_fails_the_run_at_its_line() {
+    for (function, place) in INSPECTING_FUNCTIONS {
+        let error = run_error("while 1 < 2 {}", place).expect(function);
+
+        let expected = format!("line {}:", line_of(BACKUP, place));
+        assert!(error.contains(&expected), "{function}: no `{expected}` in: {error}");
     }
 }

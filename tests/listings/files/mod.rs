@@ -5,13 +5,18 @@ mod backup;
 #[rustfmt::skip] // Tests edit this file as text.
 mod student;
 
+mod chapters;
 mod compiled;
 mod errors;
+mod hash_order;
 mod language;
+mod lattices;
 mod pictures;
 
 use kvs_interpreter::load;
 use kvs_process::store::ClusterConfig;
+use kvs_sim::explore::CheckTarget;
+use kvs_sim::search::{Search, SearchVerdict, Shrinking};
 use kvs_zoo::catalog::StoreInfo;
 
 const BACKUP: &str = include_str!("backup.rs");
@@ -28,4 +33,20 @@ fn backup_with(option: &str, value: &str) -> [ClusterConfig; 2] {
         store.set(option, value).unwrap();
         store
     })
+}
+
+/// Returns the seed of the first failure, and its sentence.
+fn first_failure(config: ClusterConfig, runs: u32) -> Option<(u64, String)> {
+    let search = Search {
+        runs,
+        shrinking: Shrinking::Off,
+        ..Search::new(config, CheckTarget::Claims, &[])
+    };
+    match search.run(&mut |_| true) {
+        SearchVerdict::Failed { run, seed, .. } => Some((seed, run.counterexample.summary())),
+        verdict => {
+            assert!(matches!(verdict, SearchVerdict::Passed { .. }), "{verdict:?}");
+            None
+        }
+    }
 }

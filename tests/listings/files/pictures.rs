@@ -1,4 +1,6 @@
-//! Pictures show a file's servers, timers and messages.
+//! What the playground's pictures show of an interpreted store, here `backup.rs`.
+//!
+//! A picture has a card for each server, and an arrow for each message.
 
 use std::collections::BTreeSet;
 
@@ -17,16 +19,19 @@ const SEED: u64 = 3;
 const MAX_STEPS: usize = 300;
 const LONG_LOG: usize = 4;
 
-/// Calls `look` after each step of a random run.
-fn watch<T>(config: ClusterConfig, look: impl Fn(&World) -> T) -> Vec<T> {
-    let hunt = RandomRuns::new(config);
+/// Records a random run, replays it, and returns what `look` sees after each step.
+fn after_each_step<T>(config: ClusterConfig, look: impl Fn(&World) -> T) -> Vec<T> {
+    let runs = RandomRuns::new(config);
     let observer = &mut ();
-    let mut random = RandomRun::new(&hunt, SEED, observer);
+    let mut random = RandomRun::new(&runs, SEED, observer);
     random.play_fault_phase().unwrap();
+
     let mut runner = Runner::new(random.runner().recording().clone(), &mut ());
-    (0..MAX_STEPS)
-        .map_while(|_| runner.step(&mut ()).then(|| look(runner.world())))
-        .collect()
+    let mut seen = Vec::new();
+    while seen.len() < MAX_STEPS && runner.step(&mut ()) {
+        seen.push(look(runner.world()));
+    }
+    seen
 }
 
 fn labels(world: &World) -> impl Iterator<Item = Label<'_>> {
@@ -67,12 +72,12 @@ fn describe_picture(world: &World) -> String {
 }
 
 #[test]
-fn a_file_is_shown_as_its_compiled_store() {
-    let [interpreted, compiled] = backup_with("boasts", "off").map(|store| watch(store, describe_picture));
+fn interpreted_store_looks_like_the_compiled_one_after_each_step() {
+    let [interpreted, compiled] = backup_with("boasts", "off").map(|store| after_each_step(store, describe_picture));
 
-    let is_rich = |picture: &String| picture.contains("a backup's length") && picture.contains("Applied");
+    let has_message_and_entry = |picture: &String| picture.contains("a backup's length") && picture.contains("Applied");
     assert!(
-        compiled.iter().any(is_rich),
+        compiled.iter().any(has_message_and_entry),
         "no picture has both a `Stored` message and an applied entry: {compiled:#?}"
     );
     assert_eq!(interpreted.len(), compiled.len());
@@ -88,19 +93,27 @@ fn without_status() -> ClusterConfig {
 }
 
 #[test]
-fn by_default_a_card_shows_the_fields_of_its_server() {
-    let cards = watch(without_status(), |world| {
+fn by_default_a_card_names_the_fields_of_its_server() {
+    let cards: Vec<Vec<_>> = after_each_step(without_status(), |world| {
         let server = world.node(NodeId(0)).as_server().unwrap();
-        let names: Vec<_> = server.status().into_fields().iter().map(|field| field.name).collect();
-        (names, server.lines())
+        let fields = server.status().into_fields();
+        fields.iter().map(|field| field.name).collect()
     });
 
-    let fields = ["is primary", "log", "applied", "data", "confirmed"];
+    let expected = ["is primary", "log", "applied", "data", "confirmed"];
     assert!(
-        cards.iter().any(|(names, _)| *names == fields),
-        "no card has {fields:?}: {cards:?}"
+        cards.iter().any(|names| *names == expected),
+        "no card has {expected:?}: {cards:?}"
     );
-    let lines: BTreeSet<_> = cards.iter().flat_map(|(_, lines)| lines).collect();
+}
+
+#[test]
+fn by_default_a_card_shows_the_stored_values() {
+    let cards = after_each_step(without_status(), |world| {
+        world.node(NodeId(0)).as_server().unwrap().lines()
+    });
+
+    let lines: BTreeSet<_> = cards.iter().flatten().collect();
     assert!(
         lines.iter().any(|line| line.contains(" = ")),
         "no line has a value: {lines:#?}"
@@ -109,7 +122,7 @@ fn by_default_a_card_shows_the_fields_of_its_server() {
 
 /// Returns the arrows of a store that doesn't describe its messages, each as "kind: text".
 fn default_arrows() -> BTreeSet<String> {
-    let steps: Vec<Vec<String>> = watch(without_status(), |world| {
+    let steps: Vec<Vec<String>> = after_each_step(without_status(), |world| {
         labels(world).map(|label| format!("{}: {label}", label.kind)).collect()
     });
     steps.into_iter().flatten().collect()

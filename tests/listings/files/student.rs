@@ -1,4 +1,5 @@
 //! A store as a student would write it in an editor, with traits, generic types, hash maps, modules and tests.
+//! This is input for the other tests, which interpret it and plant mistakes in its text.
 
 #![allow(clippy::iter_over_hash_type, reason = "the order of a hash map is what this store is there to try")]
 

@@ -1,4 +1,7 @@
-//! The steps of a reader's text are compared with those of the book's.
+//! Each step of a reader's edited code is compared with the same step of the reference, the book's own code.
+//!
+//! Most tests replace the line with which a Raft server votes. In the new code, `VOTE` stands for that line. A
+//! difference is written as "what the edit does / what the reference does".
 
 use kvs_interpreter::{Aspect, DIFFERENCE, Program, listing};
 
@@ -6,8 +9,8 @@ use super::{Edit, VOTE};
 use crate::{assert_same, editable_stores, run};
 
 #[test]
-fn a_difference_names_its_most_telling_part() {
-    for (own, expected) in [
+fn difference_names_the_effect_that_the_edit_has_changed() {
+    for (code, expected) in [
         ("// No vote.", "sends nothing / sends `Vote` to S2"),
         ("VOTE VOTE", "sends `Vote` to S2 twice / does that once"),
         (
@@ -29,18 +32,19 @@ fn a_difference_names_its_most_telling_part() {
         ("VOTE cx.disk().truncate(\"notes\");", "empties `notes` / doesn't"),
         ("VOTE return;", "doesn't set its `Election` timer / sets it"),
     ] {
-        assert_eq!(Edit::of_vote(own).sentence(), expected, "{own}");
+        assert_eq!(Edit::of_vote(code).sentence(), expected, "{code}");
     }
 }
 
 #[test]
 fn a_removed_entry_is_named_by_its_request() {
     let sentence = Edit::of_vote("VOTE self.saved.log.pop();").sentence();
+
     assert_eq!(sentence, "removes C2's `put k2=w10` from `log` / keeps it");
 }
 
 #[test]
-fn steps_with_the_same_effects_are_alike() {
+fn edit_that_keeps_all_effects_makes_no_difference() {
     let saved = "struct Saved {";
     let with_field = "struct Saved { votes: u32,";
     let count_votes = format!("self.saved.votes += 1; {VOTE}");
@@ -61,10 +65,14 @@ fn steps_with_the_same_effects_are_alike() {
 }
 
 #[test]
-fn a_comparison_leaves_the_run_as_it_is() {
+fn comparing_a_listing_with_itself_does_not_change_its_run() {
     const SEED: u64 = 2;
-    for store in editable_stores() {
+    let stores = editable_stores();
+    assert!(!stores.is_empty(), "no store has a listing");
+
+    for store in stores {
         let listing = listing(&store).unwrap();
+        // If a reader's line is outside of all functions, every step is compared.
         let own_lines = 1..2;
         let program = Program::new(listing, listing.text, &[own_lines]).unwrap();
         let comparing = program.compared_with(&program).failing_at_difference().install(&store);
@@ -77,29 +85,33 @@ fn a_comparison_leaves_the_run_as_it_is() {
     }
 }
 
-#[test]
-fn a_comment_runs_when_control_reaches_its_place() {
-    for (around, runs) in [
-        ("if true {\nHOLE\n}", true),
-        ("if false {\nHOLE\n}", false),
-        ("{ if false {}\nHOLE\n}", true),
-        ("loop { if true { break }\nHOLE\n}", false),
-        ("fn empty() {\nHOLE\n} empty();", true),
-    ] {
-        let edit = Edit::new("small-raft", "HOLE", "// Nothing.", &[(VOTE, around)]);
-        assert_eq!(
-            edit.first_difference().is_some_and(|step| step.ran_own_lines),
-            runs,
-            "{around}"
-        );
-    }
+/// Replaces the vote with `code`, in which the reader has written only a comment, at `HOLE`. Returns whether a step
+/// that differs has run the reader's line.
+fn runs_comment_in(code: &str) -> bool {
+    let code = code.replace(" HOLE ", "\nHOLE\n");
+    let edit = Edit::new("small-raft", "HOLE", "// Nothing.", &[(VOTE, code.as_str())]);
+    edit.first_difference().is_some_and(|step| step.ran_own_lines)
 }
 
 #[test]
-fn the_reference_corrects_just_one_step() {
+fn readers_comment_counts_as_run_if_control_reaches_it() {
+    assert!(runs_comment_in("if true { HOLE }"));
+    assert!(runs_comment_in("{ if false {} HOLE }"));
+    assert!(runs_comment_in("fn empty() { HOLE } empty();"));
+}
+
+#[test]
+fn readers_comment_does_not_count_as_run_if_control_skips_it() {
+    assert!(!runs_comment_in("if false { HOLE }"));
+    assert!(!runs_comment_in("loop { if true { break } HOLE }"));
+}
+
+#[test]
+fn correcting_the_first_different_step_leaves_a_later_difference() {
     let edit = Edit::of_vote("");
     let first = edit.first_difference().unwrap().id;
 
+    // That step takes all its effects from the reference, and no other step takes any.
     let corrected = edit.program.corrected(vec![(first, Aspect::ALL.into())], &[]).unwrap();
     let ending = edit.run(&corrected.failing_at_difference());
 

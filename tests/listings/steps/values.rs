@@ -1,10 +1,13 @@
-//! A step shows the values of each line that it has run.
+//! How the interpreter displays values, such as those that it shows beside each line of a reader's code.
+//!
+//! The code of each test replaces the line with which a Raft server votes. `VOTE` stands for that line.
 
 use kvs_interpreter::LineValues;
 use kvs_process::store::Names;
 use kvs_zoo::prelude::{KVSResponse, KeyValue, NodeId, Span};
 
 use super::Edit;
+use crate::line_of;
 
 /// The lines of one text, each with the values that it shows.
 const LINES: &[(&str, &str)] = &[
@@ -48,7 +51,7 @@ fn shown_beside(line: &LineValues) -> String {
 }
 
 #[test]
-fn each_line_shows_its_values_up_to_a_trap() {
+fn each_line_shows_its_values_up_to_a_panic() {
     let code: Vec<&str> = LINES.iter().map(|(code, _)| *code).collect();
     let edit = Edit::of_vote(&code.join("\n"));
 
@@ -60,32 +63,42 @@ fn each_line_shows_its_values_up_to_a_trap() {
     for (line, (code, expected)) in lines.iter().zip(LINES) {
         assert_eq!(shown_beside(line), *expected, "{code}");
     }
-    assert_eq!(step.trap.unwrap().line, edit.own.end - 2, "the line of `todo!`");
+    let line_of_panic = edit.own.start + line_of(&code.join("\n"), "todo!") - 1;
+    assert_eq!(step.trap.unwrap().line, line_of_panic);
 }
 
 #[test]
-fn the_types_of_the_zoo_have_their_compiled_debug_text() {
+fn library_types_have_the_same_debug_text_as_when_compiled() {
     let compiled = (
         KVSResponse::found(None),
         KeyValue::default(),
         NodeId(1),
         Span::from_ms(1),
     );
-    let typed = "(KVSResponse::found(None), KeyValue::default(), NodeId(1), Span::from_ms(1))";
+    let source = "(KVSResponse::found(None), KeyValue::default(), NodeId(1), Span::from_ms(1))";
 
-    let edit = Edit::of_vote(&format!(r#"assert!(format!("{{:?}}", {typed}) == "{compiled:?}");"#));
-    assert_eq!(edit.first_difference().unwrap().trap, None, "{compiled:?}");
+    let edit = Edit::of_vote(&format!(r#"assert!(format!("{{:?}}", {source}) == "{compiled:?}");"#));
+    let panic = edit.first_difference().unwrap().trap;
+
+    assert_eq!(panic, None, "{compiled:?}");
 }
 
 #[test]
 fn long_operands_show_where_they_differ() {
-    let edit = Edit::of_vote("let a = vec![1000; 50]; let mut b = a.clone(); b[20] = 7;\nif a == b {}");
+    let code = [
+        "let a = vec![1000; 50];",
+        "let mut b = a.clone();",
+        "b[20] = 7;",
+        "if a == b {}",
+    ];
+    let edit = Edit::of_vote(&code.join("\n"));
 
-    let lines = edit.first_difference().unwrap().line_values(&Names::new(&edit.config));
+    let mut lines = edit.first_difference().unwrap().line_values(&Names::new(&edit.config));
 
-    let values = &lines.iter().find(|line| line.line == edit.own.end - 1).unwrap().values;
+    lines.retain(|line| edit.own.contains(&line.line));
+    let comparison = lines.last().unwrap();
     assert_eq!(
-        values[0].text,
+        shown_beside(comparison),
         "[…20 more, 1000, 1000, …28 more] == […20 more, 7, 1000, …28 more] is false"
     );
 }
