@@ -39,40 +39,46 @@ const WRITE_SKEW: &str = "\
 #[track_caller]
 fn check(words: &str, code: i32) -> Printed {
     let folder = folder_with(&[
-        ("good.edn", FRESH_READ),
-        ("stale.edn", STALE_READ),
+        ("fresh_read.edn", FRESH_READ),
+        ("stale_read.edn", STALE_READ),
         ("truncated.edn", "{:process 0 :type"),
-        ("failed.edn", FAILED_WRITE),
-        ("skew.edn", WRITE_SKEW),
-        ("unwritten.edn", READS_WITHOUT_A_WRITE),
+        ("failed_write.edn", FAILED_WRITE),
+        ("write_skew.edn", WRITE_SKEW),
+        ("reads_without_a_write.edn", READS_WITHOUT_A_WRITE),
     ]);
     kvs(&format!("check {words}")).current_dir(&folder).exits_with(code)
 }
 
 #[test]
 fn linearizable_history_gets_one_line() {
-    let printed = check("good.edn", SUCCESS);
+    let printed = check("fresh_read.edn", SUCCESS);
 
-    assert_eq!(printed.stdout, "good.edn: linearizable\n");
+    assert_eq!(printed.stdout, "fresh_read.edn: linearizable\n");
     assert_eq!(printed.stderr, "");
 }
 
 #[test]
 fn violation_comes_with_its_proof() {
-    let report = check("stale.edn good.edn", FAILURE).stdout;
+    let report = check("stale_read.edn", FAILURE).stdout;
 
-    assert!(report.starts_with("stale.edn: not linearizable\n"), "{report}");
+    assert!(report.starts_with("stale_read.edn: not linearizable\n"), "{report}");
     assert_contains(&report, "lines 5 to 6, process 1: read → 1\n");
     assert_contains(
         &report,
         "These operations have an order up to line 5, but not up to line 6.",
     );
-    assert!(report.ends_with("good.edn: linearizable\n"), "{report}");
+}
+
+#[test]
+fn file_after_a_violation_is_still_judged() {
+    let report = check("stale_read.edn fresh_read.edn", FAILURE).stdout;
+
+    assert!(report.ends_with("fresh_read.edn: linearizable\n"), "{report}");
 }
 
 #[test]
 fn truncated_file_is_an_error_but_the_next_is_still_judged() {
-    let Printed { stdout, stderr } = check("--model register truncated.edn stale.edn", ERROR);
+    let Printed { stdout, stderr } = check("--model register truncated.edn stale_read.edn", ERROR);
 
     assert_contains(&stderr, "line 1: the text ends in the middle of an operation");
     assert_contains(&stdout, "not linearizable");
@@ -80,17 +86,17 @@ fn truncated_file_is_an_error_but_the_next_is_still_judged() {
 
 #[test]
 fn check_that_exceeds_its_budget_is_undecided() {
-    let report = check("--budget 1 good.edn", ERROR).stdout;
+    let report = check("--budget 1 fresh_read.edn", ERROR).stdout;
 
     assert!(
-        report.starts_with("good.edn: undecided (the check took too many steps)\n  No violation"),
+        report.starts_with("fresh_read.edn: undecided (the check took too many steps)\n  No violation"),
         "{report}"
     );
 }
 
 #[test]
 fn history_without_a_success_is_undecided() {
-    let report = check("failed.edn", ERROR).stdout;
+    let report = check("failed_write.edn", ERROR).stdout;
 
     assert_contains(&report, "undecided (nothing was tested)");
 }
@@ -98,23 +104,26 @@ fn history_without_a_success_is_undecided() {
 #[test]
 fn write_skew_breaks_serializability_but_not_snapshot_isolation() {
     for (level, code) in [("snapshot-isolation", SUCCESS), ("serializable", FAILURE)] {
-        let report = check(&format!("--level {level} skew.edn"), code).stdout;
+        let report = check(&format!("--level {level} write_skew.edn"), code).stdout;
 
+        // A report also lists the anomalies that its level allows.
         assert!(report.contains("write skew"), "{level}: {report}");
     }
 }
 
 #[test]
-fn register_can_have_an_initial_value() {
-    check("--model cas-register --initial 0 unwritten.edn", SUCCESS);
+fn initial_value_explains_a_read_without_a_write() {
+    check("--model cas-register reads_without_a_write.edn", FAILURE);
+    // With an initial value, the read of nil stands for an unknown result.
+    check("--model cas-register --initial 0 reads_without_a_write.edn", SUCCESS);
 }
 
 #[test]
 fn invalid_arguments_are_refused() {
     for (words, expected) in [
-        ("--model queue good.edn", "unknown model `queue`"),
-        ("--initial ( good.edn", "`(` is not a value"),
-        ("--fast good.edn", "unexpected argument '--fast'"),
+        ("--model queue fresh_read.edn", "unknown model `queue`"),
+        ("--initial ( fresh_read.edn", "`(` is not a value"),
+        ("--fast fresh_read.edn", "unexpected argument '--fast'"),
         ("", "required arguments were not provided"),
         ("no-such", "no-such: No such file"),
     ] {

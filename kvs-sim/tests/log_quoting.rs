@@ -15,7 +15,7 @@ fn logged_reads(text: &str) -> Vec<String> {
     let names = Names::new(&schedule.config);
     let lines = trace.entries().iter().filter_map(|entry| describe(entry, &names));
     lines
-        .filter(|line| line.contains(" reads ") || line.contains(" finds "))
+        .filter(|line| line.contains("C1 reads ") || line.contains("C1 finds "))
         .collect()
 }
 

@@ -4,7 +4,7 @@ use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::{LastWriteWins, Siblings};
 
-use crate::{assert_contains, assert_inputs_at_most, assert_passes, failure_of};
+use crate::{assert_inputs_at_most, assert_passes, failure_of};
 
 #[test]
 fn gossip_without_a_journal_breaks_read_your_writes() {
@@ -12,7 +12,7 @@ fn gossip_without_a_journal_breaks_read_your_writes() {
 
     let failure = failure_of(hunt(&store).check(Guarantee::ReadYourWrites));
 
-    assert_contains(failure.reason(), "not read your writes");
+    assert_eq!(failure.name(), Guarantee::ReadYourWrites.title(), "{failure}");
     assert_inputs_at_most(&failure, 4);
 }
 
@@ -30,7 +30,7 @@ fn default_gossip_breaks_causal_consistency() {
 
     let failure = failure_of(search.check(Guarantee::CausalConsistency));
 
-    assert_contains(failure.reason(), "not causally consistent");
+    assert_eq!(failure.name(), Guarantee::CausalConsistency.title(), "{failure}");
     assert_inputs_at_most(&failure, 3);
 }
 
@@ -67,5 +67,5 @@ fn partition_breaks_linearizability_only_once_a_client_reads_stale_data() {
     assert_eq!(cluster.client("Bob").get("x"), Ok(None));
 
     let failure = failure_of(cluster.check(Guarantee::Linearizability));
-    assert_contains(failure.reason(), "not linearizable");
+    assert_eq!(failure.name(), Guarantee::Linearizability.title(), "{failure}");
 }

@@ -17,12 +17,11 @@ fn store_that_awaits_its_disk_survives_crashes() {
 
     let summary = search.check(Guarantee::Linearizability).unwrap();
 
-    assert!(summary.answered * 3 > summary.requests, "too few replies: {summary}");
-    assert_eq!(
-        summary.served_without,
-        Some(0),
-        "progress with all servers up: {summary}"
+    assert!(
+        summary.answered * 3 > summary.requests,
+        "under a third got a reply: {summary}"
     );
+    assert_eq!(summary.served_without, Some(0), "progress wasn't tested: {summary}");
 }
 
 #[test]

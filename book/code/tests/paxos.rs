@@ -33,7 +33,11 @@ fn seat_stays_sold_whichever_server_is_down() {
 
         let second_sale = cluster.client("Bob").at(up).put("seat", "Bob");
 
-        assert_eq!(second_sale, Err(Error::Refused(KVStoreError::Declined)), "without {down}");
+        // Bob may give up before he is refused. Either way, the seat must remain hers.
+        assert!(
+            matches!(second_sale, Err(Error::Refused(KVStoreError::Declined) | Error::Unknown)),
+            "without {down}: {second_sale:?}"
+        );
         assert_eq!(cluster.client("Bob").at(up).get("seat").unwrap().as_deref(), Some("Alice"), "without {down}");
         cluster.restart(down).unwrap();
     }

@@ -72,6 +72,7 @@ fn logs_count_only_copies_of_the_same_term_as_in_figure_8_of_the_raft_paper() {
 }
 
 fn run_with_faults(seed: u64) -> Player {
+    // Each seed compacts the logs at another length.
     let snapshot_every = seed * 3;
     run(&format!(
         "
@@ -93,6 +94,28 @@ fn run_with_faults(seed: u64) -> Player {
     ))
 }
 
+/// Compares each count in the figure with the servers' logs. Returns how many counts the figure has.
+fn compare_counts_with_logs(player: &Player, case: &str) -> usize {
+    /// More than these runs fill. The figure shows only the latest slots.
+    const SLOTS_MAX: u64 = 200;
+    let drawing = draw_large(Figure::Logs, player);
+    let world = restarted_world(player);
+    let servers: Vec<&Raft> = player.config().server_ids().map(|id| raft(&world, id)).collect();
+
+    let counts: Vec<(u64, Count)> = (1..SLOTS_MAX)
+        .filter_map(|slot| Some((slot, count_below(&drawing, &slot.to_string())?)))
+        .collect();
+    for (slot, Count { copies, of }) in &counts {
+        let correct = correct_counts(&servers, *slot);
+        assert!(
+            correct.contains(copies),
+            "{case}, slot {slot}: {copies}, not {correct:?}"
+        );
+        assert_eq!(*of, servers.len(), "{case}, slot {slot}");
+    }
+    counts.len()
+}
+
 #[test]
 fn counts_agree_with_raft_throughout_runs_with_crashes_and_partitions() {
     let mut compared = 0;
@@ -100,23 +123,11 @@ fn counts_agree_with_raft_throughout_runs_with_crashes_and_partitions() {
         let whole_run = run_with_faults(seed);
         for ms in (150..=3_600).step_by(150) {
             let player = rewound_to_ms(&whole_run, ms);
-            let drawing = draw_large(Figure::Logs, &player);
-            let world = restarted_world(&player);
-            let servers: Vec<&Raft> = player.config().server_ids().map(|id| raft(&world, id)).collect();
-
-            for slot in 1..200_u64 {
-                let Some(count) = count_below(&drawing, &slot.to_string()) else {
-                    continue;
-                };
-                let case = format!("seed {seed}, {ms} ms, slot {slot}");
-                let correct = correct_counts(&servers, slot);
-                assert!(correct.contains(&count.copies), "{case}: {count:?}, not {correct:?}");
-                assert_eq!(count.of, servers.len(), "{case}");
-                compared += 1;
-            }
+            compared += compare_counts_with_logs(&player, &format!("seed {seed}, {ms} ms"));
         }
     }
-    assert!(compared > 200, "too few counts: {compared}");
+
+    assert!(compared > 200, "the 144 figures have only {compared} counts");
 }
 
 /// The write lands in slot 2, after the leader's no-op.
@@ -145,24 +156,34 @@ fn logs_count_hidden_servers() {
 }
 
 #[test]
-fn logs_count_a_crashed_server_but_no_lost_disk_and_no_spare() {
-    for (options, fault, copies) in [("", "crash S3", 3), ("", "wipe S3", 2), ("spares=2", "", 3)] {
-        let schedule = format!(
-            "
-            zoo raft {options}
-            {ONE_WRITE}
-            {fault}
-            "
-        );
+fn crashed_server_still_has_its_copy() {
+    let player = run(&format!("zoo raft {ONE_WRITE} crash S3"));
 
-        let drawing = draw_large(Figure::Logs, &run(&schedule));
+    let drawing = draw_large(Figure::Logs, &player);
 
-        assert_eq!(count_below(&drawing, "2"), Some(Count { copies, of: 3 }), "{schedule}");
-    }
+    assert_eq!(count_below(&drawing, "2"), Some(Count { copies: 3, of: 3 }));
 }
 
 #[test]
-fn logs_count_the_replicas_that_a_write_has_reached_in_each_protocol() {
+fn wiped_server_has_lost_its_copy() {
+    let player = run(&format!("zoo raft {ONE_WRITE} wipe S3"));
+
+    let drawing = draw_large(Figure::Logs, &player);
+
+    assert_eq!(count_below(&drawing, "2"), Some(Count { copies: 2, of: 3 }));
+}
+
+#[test]
+fn spare_servers_are_not_counted() {
+    let player = run(&format!("zoo raft spares=2 {ONE_WRITE}"));
+
+    let drawing = draw_large(Figure::Logs, &player);
+
+    assert_eq!(count_below(&drawing, "2"), Some(Count { copies: 3, of: 3 }));
+}
+
+#[test]
+fn rabia_and_paxos_do_not_count_an_isolated_replica() {
     for (store, cut) in [("rabia", "N3"), ("paxos", "R3")] {
         let player = run(&format!(
             "
@@ -178,10 +199,11 @@ fn logs_count_the_replicas_that_a_write_has_reached_in_each_protocol() {
         // The slot of the write depends on the protocol.
         let index = ["0", "1", "2"]
             .into_iter()
-            .find(|index| column(&drawing, index).contains(&"C1: ok ✓"));
+            .find(|index| column(&drawing, index).contains(&"C1: ok ✓"))
+            .unwrap_or_else(|| panic!("{store}: no slot has the reply: {:?}", all_texts(&drawing)));
 
         assert_eq!(
-            count_below(&drawing, index.expect(store)),
+            count_below(&drawing, index),
             Some(Count { copies: 2, of: 3 }),
             "{store}"
         );

@@ -21,10 +21,13 @@ fn assert_passes(lab: &Lab, test: &Test, config: &ClusterConfig, seed: u32) {
 
 #[track_caller]
 fn assert_passes_scripts(lab: &Lab, parts: RangeInclusive<usize>, config: &ClusterConfig, seed: u32) {
-    for (part, test) in lab.tests() {
-        if parts.contains(&part) && !test.is_random() {
-            assert_passes(lab, test, config, seed);
-        }
+    let scripts: Vec<_> = lab
+        .tests()
+        .filter(|(part, test)| parts.contains(part) && !test.is_random())
+        .collect();
+    assert!(!scripts.is_empty(), "the parts {parts:?} have no scripts");
+    for (_, test) in scripts {
+        assert_passes(lab, test, config, seed);
     }
 }
 
@@ -67,6 +70,7 @@ fn the_scripts_allow_other_correct_rafts() {
             AnswersMismatchAtOnce,
         ],
     ] {
+        println!("With {changes:?}:");
         assert_passes_scripts(&RAFT, 1..=6, &raft_with(changes), SEED);
     }
 }

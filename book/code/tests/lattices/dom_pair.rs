@@ -5,6 +5,7 @@ use kvs_zoo::lattice::{DomPair, ReplicaId, SetUnion};
 use kvs_zoo::prelude::*;
 
 use super::Page;
+use crate::scenes::words_in;
 
 /// A set of concurrent values that share one vector clock.
 type Register = DomPair<VectorClock, SetUnion<&'static str>>;
@@ -19,9 +20,9 @@ fn after_puts(node: NodeId, values: &[&'static str]) -> Register {
     DomPair { clock, value: SetUnion([*values.last().unwrap()].into()) }
 }
 
-fn describe(register: Register) -> String {
-    let SetUnion(values) = register.value;
-    Vec::from_iter(values).join(" and ")
+#[track_caller]
+fn assert_shows(svg: &str, sentence: &str) {
+    assert!(svg.contains(sentence), "no `{sentence}` in: {}", words_in(svg));
 }
 
 /// Makes Tokyo merge milk, tea and then eggs, while Berlin replaces its tea by eggs before it gets the milk.
@@ -38,19 +39,25 @@ fn diverged_page() -> Page {
 }
 
 #[test]
-fn compiled_dom_pair_diverges_like_the_interpreted_one() {
+fn replicas_with_the_same_writes_can_have_different_values() {
     let mut berlin = after_puts(BERLIN, &["tea", "eggs"]);
     let mut tokyo = after_puts(TOKYO, &["milk"]);
     let lima = tokyo.clone();
+
     assert!(tokyo.merge(&after_puts(BERLIN, &["tea"])), "the tea should change Tokyo");
     assert!(tokyo.merge(&berlin), "the eggs should change Tokyo");
     assert!(berlin.merge(&lima), "the milk should change Berlin");
 
+    assert_eq!(berlin.value, SetUnion(["eggs", "milk"].into()));
+    assert_eq!(tokyo.value, SetUnion(["eggs", "milk", "tea"].into()));
+}
+
+#[test]
+fn reader_wins_the_scene_with_the_same_divergence() {
     let view = diverged_page().view();
 
-    assert!(view.is_won, "the replicas should have diverged: {view:?}");
-    let expected = format!("Berlin has {}. Tokyo has {}.", describe(berlin), describe(tokyo));
-    assert!(view.svg.contains(&expected), "no `{expected}` in {}", view.svg);
+    assert_shows(&view.svg, "Berlin has eggs and milk. Tokyo has eggs and milk and tea.");
+    assert!(view.is_won, "the task is still open");
 }
 
 #[test]
@@ -59,7 +66,6 @@ fn dom_pair_brings_back_a_replaced_value_because_it_is_not_associative() {
 
     page.press("Berlin", "⇄ Tokyo");
 
-    let figure = page.view().svg;
-    assert!(figure.contains("Berlin has eggs and milk and tea."), "{figure}");
+    assert_shows(&page.view().svg, "Berlin has eggs and milk and tea.");
     assert_eq!(page.failed_check(), Some("associative"));
 }

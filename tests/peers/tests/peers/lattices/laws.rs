@@ -79,7 +79,7 @@ proptest! {
     }
 
     #[test]
-    fn removed_key_never_returns_to_a_map_with_tombstones(steps in steps(map_op())) {
+    fn no_key_has_both_a_value_and_a_tombstone(steps in steps(map_op())) {
         let states = run(&steps, update_map).samples;
 
         for state in &states {

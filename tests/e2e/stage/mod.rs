@@ -1,0 +1,5 @@
+//! Input on the *stage*, the picture of the cluster.
+
+mod clocks;
+mod links;
+mod swipes;
