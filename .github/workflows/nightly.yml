@@ -24,6 +24,7 @@ jobs:
           - long-book
           - long-files
           - tasks
+          - layout
           - peers
           - libraries
           - hydro
