@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use kvs_core::consensus::Agreement;
 use kvs_core::server::ReplicatedLog;
-use kvs_core::stores::rabia::{Message, Rabia, RabiaOptions, TOO_FAR};
+use kvs_core::stores::rabia::{Message, Rabia, RabiaOptions, TOO_FAR, WithoutMajority};
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::message::PeerMessage;
 use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId, Server};
@@ -117,7 +117,7 @@ fn messages_from_unknown_nodes_are_ignored() {
 const ABSTAIN: Option<bool> = None;
 const YES: Option<bool> = Some(true);
 
-/// Returns the votes of a replica that hears a proposal, a state against it, and then a state for it.
+/// Returns the votes of a replica that hears a proposal, a state against it twice, and then a state for it.
 fn votes_after_conflicting_states(options: RabiaOptions) -> Vec<Option<bool>> {
     let mut replica = Replica::boot(options);
     let proposal = Message::Proposal {
@@ -138,6 +138,7 @@ fn votes_after_conflicting_states(options: RabiaOptions) -> Vec<Option<bool>> {
     };
 
     let mut effects = replica.receive(N2, proposal);
+    effects.extend(replica.receive(N3, state_against.clone()));
     effects.extend(replica.receive(N3, state_against));
     effects.extend(replica.receive(N2, state_for));
 
@@ -162,4 +163,18 @@ fn without_frozen_votes_a_later_state_causes_a_second_vote() {
     };
 
     assert_eq!(votes_after_conflicting_states(unfrozen), [ABSTAIN, YES]);
+}
+
+#[test]
+fn without_frozen_votes_a_tossed_vote_does_not_become_an_abstention() {
+    let tossing = RabiaOptions {
+        votes_are_frozen: false,
+        without_majority: WithoutMajority::Random,
+        ..RabiaOptions::default()
+    };
+
+    let votes = votes_after_conflicting_states(tossing);
+
+    assert!(!votes.contains(&ABSTAIN), "{votes:?}");
+    assert_eq!(votes.last(), Some(&YES));
 }

@@ -306,7 +306,7 @@ impl SlotAgreement {
             return None;
         };
         let mine = *self.phases.get(&phase)?.votes.get(&me)?;
-        let vote = self.majority_state(phase, parameters);
+        let vote = Some(self.majority_state(phase, parameters)?);
         (vote != mine).then_some(SlotMessage::Vote { phase, vote })
     }
 
