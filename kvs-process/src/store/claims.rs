@@ -104,6 +104,21 @@ impl Guarantee {
         self.title().to_ascii_lowercase().replace(' ', "-")
     }
 
+    /// Returns the noun that stands in the middle of a sentence, such as "linearizability".
+    pub fn term(self) -> String {
+        match self {
+            Self::Linearizability => "linearizability".into(),
+            Self::SequentialConsistency => "sequential consistency".into(),
+            Self::CausalConvergence => "causal convergence".into(),
+            Self::CausalConsistency => "causal consistency".into(),
+            Self::Convergence => "eventual consistency".into(),
+            Self::Durability => "durability".into(),
+            Self::StrictSerializability => "strict serializability".into(),
+            Self::ReadYourWrites | Self::WritesFollowReads => self.name(),
+            _ => self.title().to_ascii_lowercase(),
+        }
+    }
+
     /// Returns the guarantee with this name.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|guarantee| guarantee.name() == name)

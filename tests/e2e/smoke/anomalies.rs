@@ -21,6 +21,10 @@ fn stale_read_can_be_investigated() {
     read_stale(&page);
 
     // This store allows the stale read, so it is explained only on request.
+    page.wait_for_text(
+        "[data-testid=remark]",
+        "allows that, though it breaks read-your-writes.",
+    );
     open_explanation(&page);
 
     assert_anomaly_is_described(&page);

@@ -128,8 +128,8 @@ fn remark(player: &Player) -> Option<String> {
     match anomaly.kind {
         AnomalyKind::LostWrite => Some("A write is lost, which this store allows.".into()),
         AnomalyKind::WrongAnswer if is_latest && !has_siblings(&subject.ended.as_ref()?.outcome) => {
-            let guarantee = anomaly.guarantee.title().to_ascii_lowercase();
-            Some(format!("This store allows that, but “{guarantee}” doesn't."))
+            let guarantee = anomaly.guarantee.term();
+            Some(format!("This store allows that, though it breaks {guarantee}."))
         }
         AnomalyKind::WrongAnswer | AnomalyKind::Divergence => None,
     }

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 
-use super::{conditions, describe_values, guarantee_term};
+use super::{conditions, describe_values};
 use crate::check::explain::operations::write_of;
 use crate::check::explain::{Contradiction, Experiment, ExperimentResult, Explanation, Fix, FixKind, ReplayedReply};
 
@@ -39,7 +39,7 @@ impl Explanation {
             FixKind::Store { store, .. } => format!("{} prevents the anomaly.", store.title),
         };
 
-        let guarantee = guarantee_term(self.anomaly.guarantee);
+        let guarantee = self.anomaly.guarantee.term();
         match claim_ended_by {
             None => text += &format!(" Even then, the store doesn't guarantee {guarantee}."),
             Some(ended_by) if ended_by.is_empty() => {}
@@ -67,7 +67,7 @@ impl Explanation {
             _ => String::new(),
         };
 
-        let guarantee = guarantee_term(self.anomaly.guarantee);
+        let guarantee = self.anomaly.guarantee.term();
         // Some results still look wrong at first sight, so add a note on why they are acceptable.
         let note = match &experiment.result {
             result if result.lacks_answer() => " A missing answer is not a wrong one.".into(),
@@ -89,7 +89,7 @@ impl Explanation {
     }
 
     fn describe_result(&self, experiment: &Experiment) -> String {
-        let guarantee = guarantee_term(self.anomaly.guarantee);
+        let guarantee = self.anomaly.guarantee.term();
         match &experiment.result {
             ExperimentResult::Recurs => "the anomaly still happens".into(),
             ExperimentResult::Replies(replies) => {

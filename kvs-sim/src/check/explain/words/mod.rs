@@ -36,7 +36,7 @@ impl Explanation {
         };
         format!(
             "{what} breaks {}. That guarantee says, “{}” {}",
-            guarantee_term(guarantee),
+            guarantee.term(),
             guarantee.meaning(),
             self.describe_claim()
         )
@@ -113,20 +113,5 @@ fn describe_values(key: &Key, values: &[Value]) -> String {
     match values {
         [] => format!("no value for {key}"),
         _ => list(values.iter().map(|value| format!("{key}={value}")).collect()),
-    }
-}
-
-/// Returns the name of a guarantee as it is written in the middle of a sentence.
-fn guarantee_term(guarantee: Guarantee) -> String {
-    match guarantee {
-        Guarantee::Linearizability => "linearizability".into(),
-        Guarantee::SequentialConsistency => "sequential consistency".into(),
-        Guarantee::CausalConvergence => "causal convergence".into(),
-        Guarantee::CausalConsistency => "causal consistency".into(),
-        Guarantee::Convergence => "eventual consistency".into(),
-        Guarantee::Durability => "durability".into(),
-        Guarantee::StrictSerializability => "strict serializability".into(),
-        Guarantee::ReadYourWrites | Guarantee::WritesFollowReads => guarantee.name(),
-        _ => guarantee.title().to_ascii_lowercase(),
     }
 }
