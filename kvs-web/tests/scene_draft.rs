@@ -107,6 +107,19 @@ fn gossip_that_arrives_after_a_stale_read_gets_a_step_of_its_own() {
 }
 
 #[test]
+fn a_read_that_ends_during_a_heal_is_told_before_the_gossip() {
+    let mut author = Author::open("replicated");
+    author.apply(parse_command(&author.run.player, "Bob: get cart").unwrap());
+    author.wait(Span::from_ms(1));
+    author.play("heal");
+
+    let text = author.draft().text();
+
+    let (_, after_read) = text.split_once("reads `eggs`.").expect(&text);
+    assert!(after_read.contains("now have `cart = {eggs, milk}`."), "{text}");
+}
+
+#[test]
 fn an_election_gets_several_steps() {
     let mut author = Author::open("linearizable");
     author.play("crash leader");

@@ -58,13 +58,14 @@ pub(super) fn describe(earlier: &[Runner], after: &Runner) -> Vec<Caption> {
     if after.inputs().len() == before.inputs().len() {
         step.sentences.push("Time passes.".into());
     }
-    let mut conclusion = None;
-    if let Some(story) = fault {
-        conclusion = step.tell_fault(&story, before);
-    } else if !has_request || after.config().replication().gossips() {
+    let conclusion = fault.as_ref().and_then(|story| step.tell_fault(story));
+    // Replies come before the data at the end of the step, because a read may have returned before the data changed.
+    step.sentences.extend(step.late_replies(before));
+    let has_election = !step.captions.is_empty();
+    let has_only_requests = has_request && fault.is_none() && !after.config().replication().gossips();
+    if !has_election && !has_only_requests {
         step.tell_changes(before);
     }
-    step.sentences.extend(step.late_replies(before));
     step.sentences.extend(conclusion);
     step.end_caption(None);
     step.captions
@@ -138,7 +139,7 @@ impl Step<'_> {
     }
 
     /// Tells a fault, and what comes of it within this step. Returns the conclusion if it is that requests are stuck.
-    fn tell_fault(&mut self, story: &FaultStory, before: &Runner) -> Option<String> {
+    fn tell_fault(&mut self, story: &FaultStory) -> Option<String> {
         let steps = &story.steps;
         let shown = steps.partition_point(|step| step.at <= self.after.now());
 
@@ -150,9 +151,6 @@ impl Step<'_> {
             self.end_caption(Some(steps[told].at..steps[told + 1].at));
             self.sentences.push(steps[next].sentence.clone());
             told = next;
-        }
-        if told == 0 {
-            self.tell_changes(before);
         }
 
         // In a scene, bold type is for new terms.
