@@ -16,7 +16,7 @@ use super::source::{LocatedMistake, ScheduleSource};
 use crate::{Result, error};
 
 const AFTER_HELP: &str = "\
-A scene's expectations must hold, and its listing, hole and folds must match the source file. A reader must be able
+A scene's expectations must hold, and its listing, hole and folds must match the source file. A reader must be able \
 to win its puzzle or task, but not by doing nothing. A right suggestion must pass, and a wrong one must fail.
 
 Example:
