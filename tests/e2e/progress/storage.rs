@@ -186,6 +186,16 @@ fn solved_scene_warns_if_the_storage_is_full() {
 }
 
 #[test]
+fn solved_scene_warns_if_the_storage_is_both_damaged_and_full() {
+    let page = open_chapter_with(&format!("{DAMAGE_STORAGE}; {EXHAUST_QUOTA}"));
+
+    solve_everywhere(&page);
+
+    assert_contains(&badge_once_answered(&page, "everywhere").to_string(), "can't save");
+    assert_eq!(page.script("return window.failure"), Value::Null);
+}
+
+#[test]
 fn solved_scene_warns_if_the_storage_is_blocked() {
     let page = open_chapter_with(BLOCK_STORAGE);
 

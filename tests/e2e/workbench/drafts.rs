@@ -92,6 +92,37 @@ fn opening_a_link_moves_the_code_to_the_drafts() {
 }
 
 #[test]
+fn drafts_of_all_origins_are_listed_newest_first() {
+    let page = browse(LAPTOP);
+    open_scene(&page, TWO_VOTES);
+    elect_a_second_leader(&page);
+    let first_tab = page.go_in_new_tab(&page.address());
+    page.wait_for_text("[data-testid=scene-done]", "You did it");
+    page.type_code("let a = 1;");
+    let link = page.copy_link();
+
+    // Another tab replaces the first text, and the book's answer the second.
+    page.show_tab(&first_tab);
+    page.type_code("let b = 2;");
+    page.reload();
+    page.wait_for_editor_text(HOLE, "let b = 2;");
+    page.click("[data-testid=suggestions]");
+    page.click("[data-testid=show-code]");
+    page.wait_for_text("[data-testid=checks]", "Your own attack");
+
+    // The link replaces the other two.
+    page.type_code("let c = 3;");
+    page.go(&link);
+    page.wait_for_verdict("fails");
+    page.wait_for_editor_text(HOLE, "let a = 1;");
+    page.type_code("let d = 4;");
+    page.reload();
+
+    page.click("[data-testid=more]");
+    page.wait_for_text(DRAFTS, "let d = 4; let c = 3; let b = 2; let a = 1;");
+}
+
+#[test]
 fn link_restores_its_code_in_the_chapter() {
     let page = browse(LAPTOP);
     open_scene(&page, TWO_VOTES);
