@@ -118,15 +118,33 @@ window.reader = (() => {
         if (!(await this.press("answer")) && !(await this.press("next"))) throw new Error("the task never comes");
     }
 
+    /** Presses each of these buttons that is shown, such as tabs. `afterPress` is called after each. */
+    async visit(selector, afterPress) {
+      for (const button of this.all(selector).filter(isShown)) {
+        button.click();
+        await rendered();
+        afterPress();
+      }
+    }
+  }
+
+  // ---- tasks
+
+  /** Carries out the solution of a task with the mouse. */
+  class TaskSolver {
+    constructor(scene) {
+      this.scene = scene;
+    }
+
     /** Returns a point at which a click hits an element. Messages may cover its middle. */
     pointOn(selector) {
-      const target = typeof selector === "string" ? this.find(selector) : selector;
+      const target = typeof selector === "string" ? this.scene.find(selector) : selector;
       if (!target) throw new Error(`there is no ${selector} to click`);
       const { x, y, width, height } = (target.querySelector(":scope > .body") ?? target).getBoundingClientRect();
       for (const right of [0.5, 0.35, 0.65, 0.2, 0.8])
         for (const down of [0.5, 0.35, 0.65, 0.2, 0.8]) {
           const point = [Math.round(x + right * width), Math.round(y + down * height)];
-          if (target.contains(this.element.shadowRoot.elementFromPoint(...point))) return point;
+          if (target.contains(this.scene.element.shadowRoot.elementFromPoint(...point))) return point;
         }
       throw new Error(`${target.ariaLabel ?? target.textContent} is covered, or out of the window`);
     }
@@ -155,7 +173,7 @@ window.reader = (() => {
     /** Returns a stroke between two groups of nodes, if a straight line divides them. */
     strokeBetween(groups) {
       const middle = (name) => {
-        const { x, y, width, height } = this.find(`[data-node=${name}] .body`).getBoundingClientRect();
+        const { x, y, width, height } = this.scene.find(`[data-node=${name}] .body`).getBoundingClientRect();
         return [x + width / 2, y + height / 2];
       };
       const [one, other] = groups.map((names) => names.map(middle));
@@ -173,7 +191,7 @@ window.reader = (() => {
 
     /** Draws a partition of all servers, unless it is a single link. Else clicks each link. */
     async *cut(groups) {
-      const servers = this.all(".node.server").map(({ dataset }) => dataset.node);
+      const servers = this.scene.all(".node.server").map(({ dataset }) => dataset.node);
       const sides = groups.map((names) => names.filter((name) => servers.includes(name)));
       if (groups.length === 2 && groups.flat().length > 2 && sides.flat().length === servers.length) {
         const stroke = this.strokeBetween(sides.map((side, index) => (side.length ? side : groups[index])));
@@ -189,20 +207,20 @@ window.reader = (() => {
     async *clickLinks(groups, isCut) {
       const groupOf = (name) => groups.findIndex((names) => names.includes(name));
       const isBetween = ([one, other]) => one >= 0 && other >= 0 && one !== other;
-      const links = this.all(`[data-link][aria-pressed=${isCut}]`).map(({ dataset }) => dataset.link);
+      const links = this.scene.all(`[data-link][aria-pressed=${isCut}]`).map(({ dataset }) => dataset.link);
       for (const link of links.filter((link) => isBetween(link.split("-").map(groupOf))))
         yield* this.click(`[data-link=${link}]`);
     }
 
     async *heal() {
       const link = "[data-link][aria-pressed=true]";
-      while (this.find("[data-wall]")) yield* this.click("[data-wall]");
-      for (const { dataset } of this.all(link)) yield* this.click(`[data-link=${dataset.link}]`);
+      while (this.scene.find("[data-wall]")) yield* this.click("[data-wall]");
+      for (const { dataset } of this.scene.all(link)) yield* this.click(`[data-link=${dataset.link}]`);
     }
 
     /** Waits until an expectation holds in a copy of the run. */
     async awaitGoal(expectation) {
-      const { run } = this.element;
+      const { run } = this.scene.element;
       const holds = () => {
         const copy = new run.constructor({ run: run.link });
         try {
@@ -214,11 +232,12 @@ window.reader = (() => {
           copy.free();
         }
       };
-      for (let waited = 0; waited < PATIENCE_MS / 2 && !this.hasWon() && !holds(); waited += 500) await watch(500);
+      for (let waited = 0; waited < PATIENCE_MS / 2 && !this.scene.hasWon() && !holds(); waited += 500)
+        await watch(500);
     }
 
     async awaitReply(client) {
-      const isIdle = () => this.element.run.history().every((op) => op.client !== client || op.ended !== null);
+      const isIdle = () => this.scene.element.run.history().every((op) => op.client !== client || op.ended !== null);
       await watch(FRAME_MS);
       await watch(PATIENCE_MS, isIdle);
     }
@@ -238,7 +257,7 @@ window.reader = (() => {
       if (button) {
         const index = buttons.filter((other) => isOnStage(other) === isOnStage(button)).indexOf(button);
         yield* this.click(
-          isOnStage(button) ? `[data-button="${index}"]` : this.all("[data-testid=scene-button]")[index],
+          isOnStage(button) ? `[data-button="${index}"]` : this.scene.all("[data-testid=scene-button]")[index],
         );
         const last = statements[button.statements.length - 1];
         if (last !== request(last)) await this.awaitReply(withClient(last).split(":")[0]);
@@ -247,18 +266,18 @@ window.reader = (() => {
       for (const [index, { from, to, by, template }] of dials.entries())
         for (let number = from; number <= to; number += by)
           if (template.replace("{}", number) === first) {
-            yield* this.slide(this.all("[data-testid=scene-dial]")[index], (number - from) / by);
+            yield* this.slide(this.scene.all("[data-testid=scene-dial]")[index], (number - from) / by);
             return 1;
           }
       const [, option, value] = /^set (\S+)=(\S+)/.exec(first) ?? [];
       if (!option) return 0;
-      const control = this.find(`[data-testid=scene-${option}]`);
+      const control = this.scene.find(`[data-testid=scene-${option}]`);
       if (control.matches("input")) yield* this.slide(control, value - settings[option]);
       else yield* this.click(control.querySelector(`[data-value="${value}"]`) ?? control);
       return 1;
     }
 
-    firstClient = () => this.element.run.state().nodes.find(({ isServer }) => !isServer).name;
+    firstClient = () => this.scene.element.run.state().nodes.find(({ isServer }) => !isServer).name;
 
     /** Does what a statement says on the stage, or by waiting. */
     async *useStage(statement) {
@@ -267,7 +286,7 @@ window.reader = (() => {
         .join(" ")
         .split("|")
         .map((names) => names.trim().split(" "));
-      const { run } = this.element;
+      const { run } = this.scene.element;
       switch (word) {
         case "cut":
           return yield* this.cut(groups);
@@ -275,7 +294,7 @@ window.reader = (() => {
           return yield* rest.length ? this.clickLinks(groups, "true") : this.heal();
         case "crash":
         case "restart":
-          return yield* this.click(`[data-power="${this.find(`[data-node=${rest[0]}]`).dataset.id}"]`);
+          return yield* this.click(`[data-power="${this.scene.find(`[data-node=${rest[0]}]`).dataset.id}"]`);
         case "isolate":
           return yield* this.choose(rest[0], "isolate");
         case "pause":
@@ -305,111 +324,106 @@ window.reader = (() => {
           throw new Error(`${solution[index]}: ${error.message}`);
         }
       }
-      if (await watch(PATIENCE_MS, this.hasWon)) return;
-      const last = this.element.run.history().slice(-3);
+      if (await watch(PATIENCE_MS, this.scene.hasWon)) return;
+      const last = this.scene.element.run.history().slice(-3);
       const outcomes = last.map(({ client, operation, outcome }) => `${client}: ${operation} → ${outcome}`);
       throw new Error(`the clicks don't win: ${outcomes.join("; ")}`);
     }
+  }
 
-    /** Wins a puzzle by clicks on the moves that its hints mark. `afterMove` is called in each position. */
-    async *followHints(afterMove = () => {}) {
-      while (await this.press("next")) afterMove();
-      if (this.hasWon()) throw new Error("doing nothing wins");
-      while (!this.hasWon()) {
-        await this.press("hint");
-        const marked = () => this.find(".f-hinted, .hinted");
-        if (!(await appears(marked))) throw new Error(this.find("[data-testid=board-status]").textContent);
-        let before;
-        do {
-          const { x, y, width, height } = marked().getBoundingClientRect();
-          // A click is repeated only if the page has moved under the mouse.
-          if (y === before) throw new Error(`a click on the marked move, at ${x} and ${y}, does nothing`);
-          before = y;
-          // The right end of a message would bring its answer, too.
-          yield [[Math.round(x + width / 3), Math.round(y + height / 2)]];
-          await rendered();
-        } while (!(await appears(() => !marked())));
-        afterMove();
-      }
-      // An ending plays by itself, in real time.
-      for (const start = Date.now(); !this.find("[data-testid=scene-done]"); await rendered())
-        if (Date.now() - start > 10_000) throw new Error("the ending doesn't play to its end");
+  // ---- puzzles
+
+  /** Wins a puzzle by clicks on the moves that its hints mark. `afterMove` is called in each position. */
+  async function* followHints(scene, afterMove = () => {}) {
+    while (await scene.press("next")) afterMove();
+    if (scene.hasWon()) throw new Error("doing nothing wins");
+    while (!scene.hasWon()) {
+      await scene.press("hint");
+      const marked = () => scene.find(".f-hinted, .hinted");
+      if (!(await appears(marked))) throw new Error(scene.find("[data-testid=board-status]").textContent);
+      let before;
+      do {
+        const { x, y, width, height } = marked().getBoundingClientRect();
+        // A click is repeated only if the page has moved under the mouse.
+        if (y === before) throw new Error(`a click on the marked move, at ${x} and ${y}, does nothing`);
+        before = y;
+        // The right end of a message would bring its answer, too.
+        yield [[Math.round(x + width / 3), Math.round(y + height / 2)]];
+        await rendered();
+      } while (!(await appears(() => !marked())));
       afterMove();
     }
+    // An ending plays by itself, in real time.
+    for (const start = Date.now(); !scene.find("[data-testid=scene-done]"); await rendered())
+      if (Date.now() - start > 10_000) throw new Error("the ending doesn't play to its end");
+    afterMove();
+  }
 
-    /** Asks for hints until the puzzle of a lattice is won. `afterMove` is called in each position. */
-    async climb(afterMove) {
-      const caption = () => this.find("[data-testid=caption]").textContent;
-      for (let before = caption(); await this.press("hint"); before = caption()) {
-        // A worker finds the move.
-        while (caption() === before) await rendered();
-        afterMove();
+  /** Asks for hints until the puzzle of a lattice is won. `afterMove` is called in each position. */
+  async function climb(scene, afterMove) {
+    const caption = () => scene.find("[data-testid=caption]").textContent;
+    for (let before = caption(); await scene.press("hint"); before = caption()) {
+      // A worker finds the move.
+      while (caption() === before) await rendered();
+      afterMove();
+    }
+  }
+
+  /** Replays the moves of a puzzle with its rule on, or with the book's code. Returns false if it has neither. */
+  async function repair(scene) {
+    const control = scene.find(".board-people [role=switch]") ?? scene.find("[data-testid=show-code]");
+    control?.click();
+    await rendered();
+    return Boolean(control);
+  }
+
+  // ---- the layout
+
+  /** Returns the controls and texts that reach out of the frame, or out of a part of it that hides them. */
+  function outOfSight(scene) {
+    const isOutside = (part, around) => {
+      const [inner, outer] = [part.getBoundingClientRect(), around.getBoundingClientRect()];
+      return (
+        ["top", "left"].some((side) => inner[side] < outer[side] - 2) ||
+        ["bottom", "right"].some((side) => inner[side] > outer[side] + 2)
+      );
+    };
+    const boxes = [".scene", FRAME, ".scene-box", ".scene-texts", ".scene-board > .board"];
+    return scene
+      .all("button, input, summary, .f-target:not([data-now]), .scene-foot p")
+      .filter((part) => isShown(part) && !part.closest(SCROLLING))
+      .filter((part) => boxes.some((box) => isOutside(part, part.closest(box) ?? part)));
+  }
+
+  /** Returns what doesn't fit on the screen, what a listing lacks, and the texts that overlap or are cut off. */
+  function flawsOf(scene) {
+    // Labels may cross on their way.
+    for (const animation of scene.element.shadowRoot.getAnimations()) animation.cancel();
+    const flaws = outOfSight(scene).map((part) => `“${part.ariaLabel ?? part.textContent}” is out of sight`);
+    const frame = scene.find(".root").getBoundingClientRect();
+    // The row of links may be below the window.
+    const excess = scene.find(FRAME).getBoundingClientRect().bottom - frame.top + barHeight() - innerHeight;
+    if (excess > 0) flaws.push(`it is ${Math.ceil(excess)} px too high`);
+    if (frame.left < 0 || frame.right > innerWidth) flaws.push("it is too wide");
+    const panes = scene.all(".canvas, .bench-picture, kvs-editor").filter(isShown);
+    for (const { clientHeight, className, localName } of panes)
+      if (clientHeight < PICTURE_MIN) flaws.push(`its ${className || localName} is only ${clientHeight} px high`);
+    for (const { scrollHeight, clientHeight, textContent } of scene.all(".scene-path, .scene-path p"))
+      if (scrollHeight > clientHeight + 1) flaws.push(`“${textContent}” is cut off`);
+    for (const { textContent } of scene.all("kvs-listing .lacking")) flaws.push(textContent);
+    for (const picture of scene.all(".canvas > svg, .figure-box > svg, .board > svg, [data-testid=lattice] > svg")) {
+      const whole = picture.getBoundingClientRect();
+      const texts = [...picture.querySelectorAll("text")].filter((text) => text.textContent.trim()).map(inkOf);
+      for (const [index, text] of texts.entries()) {
+        const { words, left, right, top, bottom } = text;
+        const isOutside = left < whole.left || right > whole.right || top < whole.top || bottom > whole.bottom;
+        if (isOutside || /(?<!waits)…/.test(words)) flaws.push(`“${words}” is cut off`);
+        for (const other of texts.slice(index + 1))
+          if (left < other.right && other.left < right && top < other.bottom && other.top < bottom)
+            flaws.push(`“${words}” overlaps “${other.words}”`);
       }
     }
-
-    /** Replays the moves of a puzzle with its rule on, or with the book's code. Returns false if it has neither. */
-    async repair() {
-      const control = this.find(".board-people [role=switch]") ?? this.find("[data-testid=show-code]");
-      control?.click();
-      await rendered();
-      return Boolean(control);
-    }
-
-    /** Presses each of these buttons that is shown, such as tabs. `afterPress` is called after each. */
-    async visit(selector, afterPress) {
-      for (const button of this.all(selector).filter(isShown)) {
-        button.click();
-        await rendered();
-        afterPress();
-      }
-    }
-
-    /** Returns the controls and texts that reach out of the frame, or out of a part of it that hides them. */
-    outOfSight() {
-      const isOutside = (part, around) => {
-        const [inner, outer] = [part.getBoundingClientRect(), around.getBoundingClientRect()];
-        return (
-          ["top", "left"].some((side) => inner[side] < outer[side] - 2) ||
-          ["bottom", "right"].some((side) => inner[side] > outer[side] + 2)
-        );
-      };
-      const boxes = [".scene", FRAME, ".scene-box", ".scene-texts", ".scene-board > .board"];
-      return this.all("button, input, summary, .f-target:not([data-now]), .scene-foot p")
-        .filter((part) => isShown(part) && !part.closest(SCROLLING))
-        .filter((part) => boxes.some((box) => isOutside(part, part.closest(box) ?? part)));
-    }
-
-    /** Returns what doesn't fit on the screen, what a listing lacks, and the texts that overlap or are cut off. */
-    flaws() {
-      // Labels may cross on their way.
-      for (const animation of this.element.shadowRoot.getAnimations()) animation.cancel();
-      const flaws = this.outOfSight().map((part) => `“${part.ariaLabel ?? part.textContent}” is out of sight`);
-      const frame = this.find(".root").getBoundingClientRect();
-      // The row of links may be below the window.
-      const excess = this.find(FRAME).getBoundingClientRect().bottom - frame.top + barHeight() - innerHeight;
-      if (excess > 0) flaws.push(`it is ${Math.ceil(excess)} px too high`);
-      if (frame.left < 0 || frame.right > innerWidth) flaws.push("it is too wide");
-      for (const { clientHeight, className, localName } of this.all(".canvas, .bench-picture, kvs-editor").filter(
-        isShown,
-      ))
-        if (clientHeight < PICTURE_MIN) flaws.push(`its ${className || localName} is only ${clientHeight} px high`);
-      for (const { scrollHeight, clientHeight, textContent } of this.all(".scene-path, .scene-path p"))
-        if (scrollHeight > clientHeight + 1) flaws.push(`“${textContent}” is cut off`);
-      for (const { textContent } of this.all("kvs-listing .lacking")) flaws.push(textContent);
-      for (const picture of this.all(".canvas > svg, .figure-box > svg, .board > svg, [data-testid=lattice] > svg")) {
-        const whole = picture.getBoundingClientRect();
-        const texts = [...picture.querySelectorAll("text")].filter((text) => text.textContent.trim()).map(inkOf);
-        for (const [index, text] of texts.entries()) {
-          const { words, left, right, top, bottom } = text;
-          const isOutside = left < whole.left || right > whole.right || top < whole.top || bottom > whole.bottom;
-          if (isOutside || /(?<!waits)…/.test(words)) flaws.push(`“${words}” is cut off`);
-          for (const other of texts.slice(index + 1))
-            if (left < other.right && other.left < right && top < other.bottom && other.top < bottom)
-              flaws.push(`“${words}” overlaps “${other.words}”`);
-        }
-      }
-      return flaws;
-    }
+    return flaws;
   }
 
   /** Returns the box of a text without the font's empty room around its letters. */
@@ -472,8 +486,8 @@ window.reader = (() => {
     const text = await (await fetch(element.src)).text();
     if (/^puzzle /m.test(text)) {
       const scene = await Scene.open(element);
-      yield* scene.followHints();
-      if ((await scene.repair()) && !(await appears(() => scene.find("[data-testid=scene-repelled]"))))
+      yield* followHints(scene);
+      if ((await repair(scene)) && !(await appears(() => scene.find("[data-testid=scene-repelled]"))))
         throw new Error("the rule doesn't help");
       return;
     }
@@ -485,7 +499,7 @@ window.reader = (() => {
       if (await watch(IDLE_MS, scene.hasWon, LONG_FRAME_MS)) throw new Error("doing nothing wins");
       await scene.press("again");
       await scene.readUpToTask();
-      yield* scene.solve(script, solution);
+      yield* new TaskSolver(scene).solve(script, solution);
       await scene.press("next");
     }
   }
@@ -495,10 +509,10 @@ window.reader = (() => {
     const isOpen = () => scene.phase() === "turn" && !scene.find("[data-success]");
     check();
     if (scene.find(".ending")) return;
-    if (scene.find("[data-testid=replica]")) return scene.climb(check);
+    if (scene.find("[data-testid=replica]")) return climb(scene, check);
     if (scene.find("[data-now]")) {
-      yield* scene.followHints(check);
-      if (await scene.repair()) check();
+      yield* followHints(scene, check);
+      if (await repair(scene)) check();
       return;
     }
     while (scene.find("[data-point]"))
@@ -515,7 +529,7 @@ window.reader = (() => {
   async function* look(element) {
     const scene = await Scene.open(element);
     const flaws = new Set();
-    const check = () => scene.flaws().forEach((flaw) => flaws.add(flaw));
+    const check = () => flawsOf(scene).forEach((flaw) => flaws.add(flaw));
     yield* play(scene, check);
     await scene.visit("[data-pane], .workbench > header > button", check);
     return flaws;
@@ -525,7 +539,7 @@ window.reader = (() => {
   async function* fail(element) {
     const scene = await Scene.open(element);
     const flaws = new Set();
-    const check = () => scene.flaws().forEach((flaw) => flaws.add(flaw));
+    const check = () => flawsOf(scene).forEach((flaw) => flaws.add(flaw));
     for (const { name } of scene.all("kvs-listing input")) await scene.visit(`[name=${name}]:checked`, check);
     await scene.visit("[data-testid=fix-it], [data-testid=scene-search]", check);
     await scene.visit("[data-testid=show-attack]", check);
