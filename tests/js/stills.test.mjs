@@ -5,12 +5,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { after, test } from "node:test";
-import { pathToFileURL } from "node:url";
+import { Run } from "./program.mjs";
 
 const dist = resolve(process.env.KVS_ZOO_DIST ?? "dist");
-const packageFolder = resolve(process.env.KVS_ZOO_PACKAGE ?? "target/package");
-const { default: init, Run } = await import(pathToFileURL(join(packageFolder, "playground.js")));
-await init({ module_or_path: readFileSync(join(packageFolder, "playground_bg.wasm")) });
 const book = mkdtempSync(join(tmpdir(), "kvs-zoo-stills-"));
 after(() => rmSync(book, { recursive: true }));
 

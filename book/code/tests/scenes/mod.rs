@@ -59,15 +59,6 @@ fn scenes_in(folder: &Path, selection: &str) -> Vec<(String, String)> {
     scenes
 }
 
-/// Checks all scenes, and then panics with the problems of all that fail.
-pub(crate) fn check_all(scenes: &[(String, String)], check: &dyn Fn(&str, &str) -> Checked) {
-    let mut failures = Vec::new();
-    for (name, text) in scenes {
-        failures.extend(check(name, text).err().map(|problem| format!("{name}: {problem}")));
-    }
-    assert!(failures.is_empty(), "{} of {} scenes fail:\n{}", failures.len(), scenes.len(), failures.join("\n"));
-}
-
 fn scenes() -> Vec<(String, String)> {
     let scenes = scenes_matching(&selection());
     assert!(!scenes.is_empty(), "no scene matches `KVS_SCENES`");

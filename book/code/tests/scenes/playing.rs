@@ -1,6 +1,6 @@
 //! Every scene of the book is well formed. A scene is an interactive example, written as a `.kvs` file.
 
-use super::{check_all, line_after, parse_scene, play_as_reader, scenes, scenes_with};
+use super::{line_after, parse_scene, play_as_reader, scenes, scenes_with};
 use crate::sweep::sweep;
 
 #[test]
@@ -13,7 +13,7 @@ fn every_scene_has_a_title() {
 /// These are the checks that an author runs with `kvs scenes`.
 #[test]
 fn simulated_reader_plays_every_scene_to_its_end() {
-    check_all(&scenes(), &|_, text| play_as_reader(text));
+    sweep(scenes(), |_, text| play_as_reader(&text).unwrap());
 }
 
 /// A scene in which the reader writes code is sent to a web worker as text.

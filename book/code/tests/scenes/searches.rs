@@ -11,10 +11,9 @@ use kvs_lesson::author::SimulatedReader;
 use kvs_lesson::playthrough::SearchState;
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
 
-use super::{
-    Checked, ROOT, RUNS_TO_FAIL, check_all, experiment_of, line_after, open, search, server_scenes_with, text_of,
-};
+use super::{Checked, ROOT, RUNS_TO_FAIL, experiment_of, line_after, open, search, server_scenes_with, text_of};
 use crate::effort::effort;
+use crate::sweep::sweep;
 
 /// Returns a scene whose listing has switches in place of its hole, the gap that the reader fills in.
 fn without_hole(text: &str) -> String {
@@ -85,7 +84,7 @@ fn check_listing(name: &str, text: &str) -> Checked {
 
 #[test]
 fn search_of_each_listing_ends_as_its_scene_declares() {
-    check_all(&server_scenes_with("listing"), &check_listing);
+    sweep(server_scenes_with("listing"), |name, text| check_listing(name, &text).unwrap());
 }
 
 #[test]
