@@ -5,6 +5,8 @@
 #[path = "../../tests/support/recordings.rs"]
 mod recordings;
 
+use std::{env, fs};
+
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 use kvs_sim::world::Moment;
@@ -13,24 +15,24 @@ use recordings::{END, Fixed};
 
 #[test]
 fn recorded_runs_keep_their_fingerprints() {
-    let mut changed = Vec::new();
-    for Fixed { name, recording, hash } in recordings::all() {
-        let found = recordings::hash(&recording);
-        if found != hash {
-            changed.push(format!("{name}: {found:#x}"));
-        }
-    }
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/support/fingerprints.txt");
 
+    let found = recordings::fingerprints();
+
+    if env::var_os("KVS_BLESS").is_some() {
+        fs::write(path, &found).expect(path);
+    }
     assert!(
-        changed.is_empty(),
-        "if you changed the protocols on purpose, update the fingerprints: {changed:#?}"
+        found == fs::read_to_string(path).expect(path),
+        "a store does or says something else than before. If that is on purpose, run this test with KVS_BLESS=1, \
+         which writes these lines to tests/support/fingerprints.txt:\n{found}"
     );
 }
 
 #[test]
 fn replay_in_uneven_chunks_gives_the_same_run() {
     const UNEVEN_CHUNK: Span = Span::from_us(37_001);
-    for Fixed { name, recording, hash } in recordings::all() {
+    for Fixed { name, recording } in recordings::all() {
         let mut found = TraceHash::default();
         let mut replay = Replay::new(&recording, &mut found);
 
@@ -40,13 +42,13 @@ fn replay_in_uneven_chunks_gives_the_same_run() {
             replay.advance_to(time.min(END), &recording, &mut found);
         }
 
-        assert_eq!(found.digest(), hash, "{name}");
+        assert_eq!(found.digest(), recordings::hash(&recording), "{name}");
     }
 }
 
 #[test]
 fn replay_step_by_step_gives_the_same_run() {
-    for Fixed { name, recording, hash } in recordings::all() {
+    for Fixed { name, recording } in recordings::all() {
         let mut found = TraceHash::default();
         let mut replay = Replay::new(&recording, &mut found);
 
@@ -54,13 +56,13 @@ fn replay_step_by_step_gives_the_same_run() {
             replay.step(&recording, &mut found);
         }
 
-        assert_eq!(found.digest(), hash, "{name}");
+        assert_eq!(found.digest(), recordings::hash(&recording), "{name}");
     }
 }
 
 #[test]
 fn cloned_replay_continues_like_the_original() {
-    for Fixed { name, recording, hash } in recordings::all() {
+    for Fixed { name, recording } in recordings::all() {
         let mut found = TraceHash::default();
         let mut replay = Replay::new(&recording, &mut found);
 
@@ -73,7 +75,7 @@ fn cloned_replay_continues_like_the_original() {
         }
         replay.advance_to(END, &recording, &mut found);
 
-        assert_eq!(found.digest(), hash, "{name}");
+        assert_eq!(found.digest(), recordings::hash(&recording), "{name}");
     }
 }
 

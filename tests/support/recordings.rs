@@ -1,4 +1,4 @@
-//! Fixed runs with the hashes of their traces. Native and browser builds must produce the same hashes.
+//! Fixed runs. `fingerprints.txt` has the hashes of their traces, which native and browser builds must both produce.
 
 use std::sync::Arc;
 
@@ -16,53 +16,35 @@ use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay, TraceHash};
 /// The end of each run.
 pub(crate) const END: Time = Time::from_us(8_000_000);
 
-/// A store with its options, a seed, and the hash of the run's trace.
-const RUNS: [(&str, u64, u64); 14] = [
-    ("local journal=on loss=10% crash-fate=torn", 7, 0x9daf_a8f4_48c9_0724),
-    (
-        "replicated replicas=5 duplication=5% direct-mail=on",
-        42,
-        0x951e_7b4f_e1a3_207e,
-    ),
-    (
-        "replicated values=lww cooling=coin contacts=blind",
-        u64::MAX,
-        0xfa81_82bf_f4cc_4fcf,
-    ),
-    (
-        "sharded routing=sticky loss=5% misrouted=forwarded virtual-nodes=8",
-        11,
-        0xe242_75fd_3ff8_e2ab,
-    ),
-    ("sharded-causal duplication=5%", 12, 0xdc61_bafe_8586_82b6),
-    (
-        "sharded-replicated values=mv-register loss=5% duplication=5%",
-        13,
-        0x8b96_c9f8_d1e1_489e,
-    ),
-    ("primary-backup loss=5% duplication=5%", 14, 0xb424_e313_e3a3_d38d),
-    ("abd loss=5% duplication=5%", 15, 0x8ba6_a2bc_6c61_30fa),
-    ("raft loss=5% duplication=5%", 17, 0xb2ea_7584_2ad3_4247),
-    ("sharded-raft loss=5% duplication=5%", 18, 0x8aac_9482_7d4b_ffe3),
-    ("paxos loss=5% duplication=5%", 19, 0xa211_7564_53df_7444),
-    ("rabia loss=5% duplication=5%", 20, 0x2dd5_2cf1_cfbd_6459),
-    ("versioned loss=5% duplication=5%", 21, 0xcf2a_6001_f794_c3bb),
-    ("transactions loss=5% duplication=5%", 22, 0x8000_04db_6583_4f8f),
+/// A store with its options, and a seed.
+const RUNS: [(&str, u64); 14] = [
+    ("local journal=on loss=10% crash-fate=torn", 7),
+    ("replicated replicas=5 duplication=5% direct-mail=on", 42),
+    ("replicated values=lww cooling=coin contacts=blind", u64::MAX),
+    ("sharded routing=sticky loss=5% misrouted=forwarded virtual-nodes=8", 11),
+    ("sharded-causal duplication=5%", 12),
+    ("sharded-replicated values=mv-register loss=5% duplication=5%", 13),
+    ("primary-backup loss=5% duplication=5%", 14),
+    ("abd loss=5% duplication=5%", 15),
+    ("raft loss=5% duplication=5%", 17),
+    ("sharded-raft loss=5% duplication=5%", 18),
+    ("paxos loss=5% duplication=5%", 19),
+    ("rabia loss=5% duplication=5%", 20),
+    ("versioned loss=5% duplication=5%", 21),
+    ("transactions loss=5% duplication=5%", 22),
 ];
 
-/// A run, and the hash of its trace.
+/// A run, named after its store and options.
 pub(crate) struct Fixed {
     pub(crate) name: &'static str,
     pub(crate) recording: Recording,
-    pub(crate) hash: u64,
 }
 
 /// Returns the fixed runs. Each store has at least one.
 pub(crate) fn all() -> Vec<Fixed> {
-    let runs = RUNS.map(|(name, seed, hash)| Fixed {
+    let runs = RUNS.map(|(name, seed)| Fixed {
         name,
         recording: recording(name, seed),
-        hash,
     });
     for store in catalog::built_in().stores() {
         assert!(
@@ -72,6 +54,15 @@ pub(crate) fn all() -> Vec<Fixed> {
         );
     }
     runs.into()
+}
+
+/// Returns the text that `fingerprints.txt` must have.
+pub(crate) fn fingerprints() -> String {
+    let lines: Vec<_> = all()
+        .iter()
+        .map(|run| format!("{:016x} {}\n", hash(&run.recording), run.name))
+        .collect();
+    lines.concat()
 }
 
 /// Computes the hash of a run's trace.

@@ -7,10 +7,5 @@ use crate::recordings;
 
 #[wasm_bindgen_test]
 fn each_store_makes_the_same_run_as_natively() {
-    let all = recordings::all();
-    assert!(!all.is_empty(), "there is no recording");
-
-    for fixed in all {
-        assert_eq!(recordings::hash(&fixed.recording), fixed.hash, "{}", fixed.name);
-    }
+    assert_eq!(recordings::fingerprints(), include_str!("../support/fingerprints.txt"));
 }
