@@ -1,4 +1,5 @@
-//! The known runs that several tests replay: the scenes of the book, and scenarios without captions.
+//! The known runs that several tests replay: the files in `tests/schedules`, and those directly in
+//! `book/src/scenes`. The scenes in its subfolders can use the book's own stores, so `kvs-book` tests them.
 
 use std::collections::BTreeMap;
 use std::fs;

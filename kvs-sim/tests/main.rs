@@ -31,6 +31,7 @@ mod incremental_verdicts;
 mod invariants;
 mod isolation;
 mod known;
+mod known_runs;
 #[path = "../../tests/support/known_seed.rs"]
 mod known_seed;
 mod laws;
@@ -60,7 +61,6 @@ mod shard_map;
 mod shard_routing;
 mod sharding;
 mod shrink_predicate;
-mod story;
 #[path = "../../tests/support/schedule.rs"]
 mod support;
 mod survey;

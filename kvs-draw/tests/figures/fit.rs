@@ -23,8 +23,9 @@ fn schedule_files(folder: &str) -> Vec<PathBuf> {
     paths
 }
 
+/// The scenes in subfolders can use the book's own stores. The step `layout` measures all scenes in a browser.
 #[test]
-fn texts_fit_in_each_schedule_of_the_book_and_of_the_simulator() {
+fn texts_fit_in_the_top_level_scenes_and_the_schedules_of_the_simulator() {
     let mut found = Vec::new();
     for path in [SCENES, SCHEDULES].into_iter().flat_map(schedule_files) {
         let name = path.file_stem().unwrap().to_str().unwrap();

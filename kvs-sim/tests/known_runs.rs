@@ -1,5 +1,5 @@
-//! Plays the known runs, which are the schedule files in `book/src/scenes` and `tests/schedules`. A file can have a
-//! second part, which repeats the run with a fix or another ending.
+//! Plays the schedule files of [`known`]. A file can have a second part, which repeats the run with a fix or another
+//! ending.
 
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::{Schedule, ScheduleOutcome, Statement};
