@@ -49,7 +49,11 @@ fn every_safety_option_that_affects_a_guarantee_is_tested() {
     let mut untested = safety_options();
     untested.retain(|name| !tested.contains(*name));
 
-    assert_eq!(untested, BTreeSet::from(HARMLESS), "add a mutant or a schedule");
+    assert_eq!(
+        untested,
+        BTreeSet::from(HARMLESS),
+        "add a mutant, or a schedule with the line `fix NAME=on`"
+    );
 }
 
 #[test]
@@ -62,7 +66,10 @@ fn search_list_has_every_safety_option_that_affects_a_guarantee() {
     // Without a journal, a store claims less, so the search has nothing to find.
     missing.remove("journal");
 
-    assert!(missing.is_empty(), "add a line to searches.txt for each of {missing:?}");
+    assert!(
+        missing.is_empty(),
+        "add a line to mutants/searches.txt for each of {missing:?}"
+    );
 }
 
 #[test]
