@@ -193,13 +193,24 @@ impl Shrinker {
         match candidate {
             ShrinkCandidate::Recording(edit) => {
                 if let Some(recording) = edit.apply(&self.best) {
-                    self.try_run(recording, self.fails_at, fails);
+                    self.try_run(recording, self.deadline(), fails);
                 }
             }
             ShrinkCandidate::Script(edit) => self.try_script_edit(edit, fails),
         }
         if let Some(next) = candidate.next_removal(self.best.inputs().len()) {
             self.candidates.push(next);
+        }
+    }
+
+    /// Returns the time by which an edited recording must fail.
+    ///
+    /// Removing an input changes later latencies, which can delay the failure. The last rounds of removals accept that,
+    /// because no later phase would remove the input.
+    fn deadline(&self) -> Time {
+        match self.phase {
+            ShrinkPhase::RemoveAgain | ShrinkPhase::RemoveOnly => self.fails_at + SLACK,
+            _ => self.fails_at,
         }
     }
 
