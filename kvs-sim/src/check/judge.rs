@@ -365,6 +365,22 @@ impl Judge {
     }
 }
 
+/// Returns the durability of a store that states none, but stays linearizable through crashes. Such a store can't
+/// forget a confirmed write, because a later read would show that.
+pub fn implied_durability(config: &ClusterConfig) -> Option<Claim> {
+    let claims = config.claims();
+    if config.values.evicts() || claims.iter().any(|claim| claim.guarantee == Guarantee::Durability) {
+        return None;
+    }
+    let linearizable = claims
+        .into_iter()
+        .find(|claim| claim.guarantee == Guarantee::Linearizability && !claim.ended_by.contains(&Fault::Crash))?;
+    Some(Claim {
+        guarantee: Guarantee::Durability,
+        ..linearizable
+    })
+}
+
 /// Whether `guarantee` can be judged for this store on request. This covers all guarantees that normally apply, plus
 /// convergence if it can be judged from the clients' reads.
 pub(crate) fn can_judge(guarantee: Guarantee, config: &ClusterConfig) -> bool {

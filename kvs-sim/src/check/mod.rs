@@ -37,7 +37,7 @@ pub(crate) use anomaly::last_answer;
 pub use anomaly::{Anomaly, AnomalyKind};
 pub use faults::is_stuck;
 pub use isolation::judge_isolation;
-pub use judge::{Judge, Judgment};
+pub use judge::{Judge, Judgment, implied_durability};
 pub(crate) use judge::{can_judge, has_nothing_to_check};
 pub use live::LiveCheck;
 pub use play::{play, play_lines, play_within};

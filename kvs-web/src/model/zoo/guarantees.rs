@@ -10,6 +10,7 @@ use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Catalog, CausalityTracking, Claim, ClusterConfig, Fault, Guarantee, Survives};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
+use kvs_sim::check::implied_durability;
 use kvs_sim::explore::RandomRuns;
 
 /// How many random runs the search for an example tries.
@@ -31,6 +32,7 @@ const WELL_KNOWN: [Guarantee; 7] = [
 /// durability if the store only claims it for runs without crashes.
 pub fn given(config: &ClusterConfig) -> Vec<Claim> {
     let mut claims = config.strongest_claims();
+    claims.extend(implied_durability(config));
     claims.retain(|claim| match claim.guarantee {
         Guarantee::Convergence => true,
         Guarantee::Durability if claim.ended_by.contains(&Fault::Crash) => false,
@@ -39,7 +41,8 @@ pub fn given(config: &ClusterConfig) -> Vec<Claim> {
     claims
 }
 
-/// Returns the well-known guarantees that a store doesn't give, and that a search can check.
+/// Returns the well-known guarantees that a store doesn't claim, and that a search can check. The store may keep
+/// them all the same.
 pub fn lacking(config: &ClusterConfig) -> Vec<Guarantee> {
     let claims = given(config);
     let is_given = |goal| {

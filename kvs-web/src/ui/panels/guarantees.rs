@@ -64,7 +64,7 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
             if let Some(note) = note { <p class="hint" data-testid="checked">{ note }</p> }
             if !others.is_empty() {
                 <details>
-                    <summary>{ "What this store doesn't guarantee" }</summary>
+                    <summary>{ "Other guarantees in this run" }</summary>
                     <ul class="verdicts">{ for others.iter().map(row) }</ul>
                 </details>
             }

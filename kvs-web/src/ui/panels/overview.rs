@@ -1,4 +1,4 @@
-//! The overview beside the stage: what the store guarantees, what it doesn't, and the statistics of the run.
+//! The overview beside the stage: what the store guarantees, what it doesn't claim, and the statistics of the run.
 //!
 //! Each guarantee that the store lacks has a "Show me" button, which plays an example run that breaks it. A handwritten
 //! example is used if one fits the store. Otherwise, workers search for one. While the example plays, its steps replace
@@ -67,7 +67,7 @@ pub fn Overview(props: &OverviewProps) -> Html {
                 </ul>
             }
             if !lacking.is_empty() {
-                <h2>{ "It doesn't guarantee" }</h2>
+                <h2>{ "It doesn't claim" }</h2>
                 <ul>{ for lacking.iter().map(|guarantee| lacking_row(*guarantee, &search)) }</ul>
             }
             if !config.workload().has_keys() && config.replication().gossips() {
