@@ -24,7 +24,7 @@ use kvs_process::model::{
 };
 use kvs_process::store::{ClusterConfig, InitialState, Store, StoreInfo};
 use kvs_sim::check::PANIC;
-use kvs_sim::explore::use_crdt;
+use kvs_sim::explore::{WorkLimit, use_crdt};
 use kvs_sim::schedule::LatticeCheck;
 use serde::{Serialize, Serializer};
 
@@ -70,6 +70,16 @@ impl LatticeType {
             return None;
         };
         Some(initial.get::<InterpretedValue>()?.lattice.clone())
+    }
+
+    /// Returns the limit for random runs of this lattice. Without it, a state that grows with each update can make one
+    /// run take minutes.
+    pub(crate) fn work_limit(&self) -> WorkLimit {
+        /// In operations of the interpreter. They take about two seconds.
+        const WORK_PER_SEED: u64 = 20_000_000;
+
+        let code = self.code.clone();
+        WorkLimit::new(WORK_PER_SEED, move || code.work())
     }
 
     /// Builds a store that acts as `KVSServer::new(Gossip::default(), Sticky)` would if the lattice were compiled.

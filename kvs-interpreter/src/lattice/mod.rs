@@ -12,7 +12,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt::Debug;
 use core::ops::Range;
-use core::sync::atomic::{AtomicUsize, Ordering};
+use core::sync::atomic::{AtomicU64, Ordering};
 
 use kvs_process::model::ReplicaId;
 use kvs_process::store::{FileNotes, Names};
@@ -89,7 +89,7 @@ pub struct Lattice {
     updates: Vec<NamedUpdate>,
     /// The total work done so far: the fuel used by all calls of interpreted code, plus the encoded size of all states
     /// that they produced.
-    work: AtomicUsize,
+    work: AtomicU64,
     /// The first error that was caused by a resource limit.
     limit_error: OnceBox<Error>,
 }
@@ -131,7 +131,7 @@ impl Lattice {
             has_reading: file.functions.iter().any(|function| function.name == "reading"),
             checks,
             updates: Vec::new(),
-            work: AtomicUsize::new(0),
+            work: AtomicU64::new(0),
             limit_error: OnceBox::new(),
         };
         // Fill in `updates` last, because listing them runs interpreted code, which needs the other fields.
@@ -165,7 +165,7 @@ impl Lattice {
     }
 
     /// Returns the work that all calls so far have done. This is a deterministic stand-in for their running time.
-    pub fn work(&self) -> usize {
+    pub fn work(&self) -> u64 {
         self.work.load(Ordering::Relaxed)
     }
 
@@ -364,7 +364,7 @@ impl Lattice {
     fn run(&self, function: FunctionId, arguments: Vec<Value>) -> Result<Value> {
         let mut host = self.host_for(&arguments);
         let outcome = machine::run(&self.code.program, function, arguments, &mut host);
-        self.work.fetch_add(outcome.fuel.burned(), Ordering::Relaxed);
+        self.work.fetch_add(outcome.fuel.burned() as u64, Ordering::Relaxed);
         outcome.result.map_err(|trap| self.report_trap(trap))
     }
 
@@ -375,7 +375,7 @@ impl Lattice {
             .layout
             .encode(value, &mut Fuel::new(SIZE_MAX))
             .map_err(|_| too_large())?;
-        self.work.fetch_add(bytes.len(), Ordering::Relaxed);
+        self.work.fetch_add(bytes.len() as u64, Ordering::Relaxed);
         // Keep a decoded copy instead of `value`. A short slice inside `value` could keep the whole list that it came
         // from in memory.
         self.decode(&bytes).ok_or_else(too_large)

@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 use core::ops::Range;
-use core::sync::atomic::{AtomicU32, Ordering};
+use core::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use super::code::StoreCode;
 use super::effects::Aspect;
@@ -31,7 +31,7 @@ pub struct Program {
     corrected_steps: Vec<(StepId, Vec<Aspect>)>,
     corrected_elsewhere: Vec<Aspect>,
     compared_steps: Arc<AtomicU32>,
-    work: Arc<AtomicU32>,
+    work: Arc<AtomicU64>,
 }
 
 /// The correct code that a program is compared with.
@@ -116,15 +116,15 @@ impl Program {
         self.compared_steps.load(Ordering::Relaxed)
     }
 
-    /// Returns the work that this program and all its copies have done, and resets the counter.
+    /// Returns the work that this program and all its copies have done so far.
     ///
     /// Work is counted in interpreter operations. It grows with the running time, but is the same on every machine.
-    pub fn take_work(&self) -> u32 {
-        self.work.swap(0, Ordering::Relaxed)
+    pub fn work(&self) -> u64 {
+        self.work.load(Ordering::Relaxed)
     }
 
     pub(super) fn count_step(&self, fuel_burned: usize) {
-        let work = u32::try_from(fuel_burned + STEP_OVERHEAD).unwrap_or(u32::MAX);
+        let work = (fuel_burned + STEP_OVERHEAD) as u64;
         self.work.fetch_add(work, Ordering::Relaxed);
     }
 

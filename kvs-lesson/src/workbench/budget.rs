@@ -5,37 +5,28 @@
 
 use kvs_interpreter::Program;
 
-/// The [work](Program::take_work) that a program may still do.
+/// The [work](Program::work) that a program may still do.
 pub(super) struct WorkBudget<'a> {
     program: &'a Program,
-    operations_left: u32,
+    /// The program's total work at which the budget is spent.
+    end: u64,
 }
 
 impl<'a> WorkBudget<'a> {
     /// Allows `program` this many operations from now on.
-    pub(super) fn new(program: &'a Program, operations: u32) -> Self {
-        // Reset the program's counter, so that earlier work isn't charged to this budget.
-        program.take_work();
+    pub(super) fn new(program: &'a Program, operations: u64) -> Self {
         Self {
             program,
-            operations_left: operations,
+            end: program.work() + operations,
         }
     }
 
     /// Takes from `runs` until the budget is spent. The work of checking a run counts, too.
-    pub(super) fn limit<T>(mut self, runs: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
-        runs.take_while(move |_| {
-            self.charge();
-            !self.is_spent()
-        })
-    }
-
-    /// Deducts the work that the program has done since the last call.
-    pub(super) fn charge(&mut self) {
-        self.operations_left = self.operations_left.saturating_sub(self.program.take_work());
+    pub(super) fn limit<T>(self, runs: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
+        runs.take_while(move |_| !self.is_spent())
     }
 
     pub(super) fn is_spent(&self) -> bool {
-        self.operations_left == 0
+        self.program.work() >= self.end
     }
 }

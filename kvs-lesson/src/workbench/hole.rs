@@ -17,7 +17,7 @@ use std::rc::Rc;
 
 use kvs_interpreter::Program;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::explore::{Counterexample, Tally, stall_after, with_readable_data};
+use kvs_sim::explore::{Counterexample, Style, Tally, stall_after, with_readable_data};
 use kvs_sim::moves::Move;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::search::SearchVerdict;
@@ -32,7 +32,7 @@ use super::{TaskError, TaskReply, TestPhase, TestVerdict, Tester, schedules_of};
 use crate::scene::Scene;
 
 /// The budget for fully random runs, in operations of the interpreter. It lasts about half a second.
-const RANDOM_WORK: u32 = 5_000_000;
+const RANDOM_WORK: u64 = 5_000_000;
 /// The seed of the runs that check whether a fresh cluster answers requests.
 const STALL_SEED: u64 = 1;
 
@@ -192,19 +192,17 @@ impl Tester {
         reply: &mut dyn FnMut(TaskReply),
     ) -> Result<TestVerdict, TaskError> {
         let mut search = self.default_search();
-        self.install(&mut search);
         search.settings.config = strict.install(&search.settings.config);
         // Skip the liveness check. If the code acted differently from the book's answer during that check, it would go
         // unnoticed.
         search.settings.checks_progress = false;
 
         let mut driver = search.start().map_err(TaskError::untestable)?;
-        let mut budget = WorkBudget::new(strict, RANDOM_WORK);
+        let budget = WorkBudget::new(strict, RANDOM_WORK);
         while !budget.is_spent()
             && let Some(batch) = driver.next_batch(1)
         {
             driver.record(search.simulate(&batch));
-            budget.charge();
         }
 
         let runs = driver.passed();
@@ -212,6 +210,13 @@ impl Tester {
             && let SearchVerdict::Failed { run, .. } = search.conclude(driver, &mut |_| true)
         {
             return Ok(self.explain(run.counterexample, reply));
+        }
+        // The budget runs out long before a seed has this style.
+        if self.config.has_transactions() {
+            search.settings.style = Some(Style::LongTransactions);
+            if let Some(counterexample) = search.settings.run(search.first_seed) {
+                return Ok(self.explain(counterexample, reply));
+            }
         }
         reply(TaskReply::Passed(TestPhase::Search, runs));
         Ok(TestVerdict::MatchesReference(strict.compared_steps()))

@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use kvs_interpreter::{Error, LatticeListing, Program};
 use kvs_process::store::{ClusterConfig, StoreInfo};
-use kvs_sim::explore::CheckTarget;
+use kvs_sim::explore::{CheckTarget, WorkLimit};
 use kvs_sim::search::{Search, Shrinking};
 use xxhash_rust::xxh64::xxh64;
 
@@ -17,6 +17,9 @@ use super::{Chapter, Draft, Exercise, SourceKind, Submission, TaskError};
 use crate::lattice_store::LatticeType;
 use crate::library::Library;
 use crate::scene::Scene;
+
+/// The operations of the interpreter that servers may use for one seed of a search. They take a few seconds.
+const WORK_PER_SEED: u64 = 60_000_000;
 
 thread_local! {
     /// The code that was loaded last. It is cached because a worker gets many tasks in a row for the same code.
@@ -164,10 +167,9 @@ impl Tester {
     /// Returns a search for violations of the store's claims. It makes the same runs as `hunt(&server()).check_all()`
     /// does in a compiled test.
     pub(super) fn default_search(&self) -> Search {
-        Search {
-            shrinking: Shrinking::Off,
-            ..Search::new(self.config.clone(), CheckTarget::Claims, &[])
-        }
+        let mut search = Search::new(self.config.clone(), CheckTarget::Claims, &[]);
+        self.install(&mut search);
+        search
     }
 
     /// Returns a copy of `config` whose servers run the reader's code.
@@ -182,6 +184,15 @@ impl Tester {
     pub(crate) fn install(&self, search: &mut Search) {
         search.settings.config = self.with_reader_code(&search.settings.config);
         search.settings.cluster_sizes.clone_from(&self.sizes);
+        search.settings.work_limit = self.work_limit();
         search.shrinking = Shrinking::Off;
+    }
+
+    fn work_limit(&self) -> Option<WorkLimit> {
+        if let Some(lattice) = LatticeType::from_config(&self.config) {
+            return Some(lattice.work_limit());
+        }
+        let program = self.programs.as_ref()?.reader.clone();
+        Some(WorkLimit::new(WORK_PER_SEED, move || program.work()))
     }
 }

@@ -29,9 +29,9 @@ use crate::scene::Scene;
 
 /// How many operations of the interpreter `find_difference` and `find_failure` may each use for variations. That
 /// takes about a second.
-const VARIATION_WORK: u32 = 11_000_000;
+const VARIATION_WORK: u64 = 11_000_000;
 /// Likewise for random walks.
-const WALK_WORK: u32 = 5_000_000;
+const WALK_WORK: u64 = 5_000_000;
 /// The maximum number of walks in each phase. A walk in which no move is possible uses up no work.
 const WALKS_MAX: usize = 200;
 /// This many detours take about as much work as a walk.

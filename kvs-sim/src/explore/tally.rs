@@ -31,8 +31,10 @@ const EMPTY_READS_MAX: u64 = 30;
 /// The counts that show what the runs of a search have tested.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// The total number of runs, including those that have tested nothing.
+    /// The number of finished runs, including those that have tested nothing.
     pub runs: u32,
+    /// The number of further runs, which a [`WorkLimit`](super::WorkLimit) has cut short.
+    pub cut_short: u32,
     /// The number of runs that tested nothing, because they had faults under which the store claims no guarantee.
     pub unclaimed: u32,
     /// The number of runs that a check could not decide, grouped by the reason.
@@ -107,6 +109,8 @@ impl Occurrence {
 pub(crate) enum VacuousSearch {
     #[error("there was no run, so nothing was tested: ask for 1 or more")]
     NoRuns,
+    #[error("no random run has failed, but the code was too slow to finish any of them")]
+    TooSlow,
     #[error(
         "there is no invariant to check: use `Servers::invariant`, or give the process a `status` with a term or a \
          log. If its steps check themselves with `assert!`, use `check_assertions`"
@@ -277,6 +281,7 @@ impl Tally {
     /// Adds the runs of another tally.
     pub fn merge(&mut self, other: &Self) {
         self.runs = self.runs.saturating_add(other.runs);
+        self.cut_short += other.cut_short;
         self.unclaimed += other.unclaimed;
         for (reason, runs) in &other.undecided {
             *self.undecided.entry(reason.clone()).or_default() += runs;
@@ -307,7 +312,9 @@ impl Tally {
 
     /// Checks that the runs have tested something, so that they could have failed.
     pub(crate) fn check(&self, settings: &RandomRuns) -> Result<(), VacuousSearch> {
-        if self.runs == 0 {
+        if self.runs == 0 && self.cut_short > 0 {
+            Err(VacuousSearch::TooSlow)
+        } else if self.runs == 0 {
             Err(VacuousSearch::NoRuns)
         } else if !settings.guarantees().is_empty() {
             self.check_guarantees_tested()

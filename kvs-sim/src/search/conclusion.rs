@@ -148,7 +148,7 @@ impl Search {
         let mut similar_failures = (index + 1..self.runs)
             .take_while(|later| u64::from(later - index) <= extra_runs)
             .map(|later| self.seed(later))
-            .filter_map(|seed| Some((seed, self.settings.run_for_safety(seed)?)))
+            .filter_map(|seed| Some((seed, self.settings.run_for_safety(seed, &mut Tally::default())?)))
             .filter(|(_, other)| other.violation.is_same_failure(&first.violation))
             .take(EXTRA_FAILURES);
         while session.has_budget() && shortest.is_long() {

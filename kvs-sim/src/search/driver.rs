@@ -13,6 +13,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::explore::{Counterexample, Tally};
 
+/// A search ends once a [`WorkLimit`](crate::explore::WorkLimit) has cut this many of its runs short.
+const CUT_SHORT_MAX: u32 = 5;
+
 /// A range of a search's runs, which one thread or web worker simulates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SeedBatch {
@@ -116,7 +119,12 @@ impl Driver {
     fn count(&mut self, result: SeedResult) {
         self.counted += 1;
         match &result.outcome {
-            SeedOutcome::Passed(tally) => self.tally.merge(tally),
+            SeedOutcome::Passed(tally) => {
+                self.tally.merge(tally);
+                if self.tally.cut_short >= CUT_SHORT_MAX {
+                    self.needed = self.counted;
+                }
+            }
             // Ignore this result. An earlier stall is already recorded as the failure, and only a safety violation may
             // replace it.
             SeedOutcome::Stalled | SeedOutcome::Aborted(_) if self.failure.is_some() => {}
@@ -136,7 +144,8 @@ impl Driver {
 
     /// Returns the number of runs that have passed, up to the first failure.
     pub fn passed(&self) -> u32 {
-        self.failure.as_ref().map_or(self.counted, |failure| failure.index)
+        let ended = self.failure.as_ref().map_or(self.counted, |failure| failure.index);
+        ended.saturating_sub(self.tally.cut_short)
     }
 }
 

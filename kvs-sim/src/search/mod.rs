@@ -31,11 +31,10 @@ pub use self::driver::{Driver, SeedBatch, SeedResult};
 pub use self::summary::{Replayed, Summary, Untested, describe_setting};
 #[cfg(feature = "std")]
 pub use self::threads::{InvalidVariable, Limits, parse_time};
-use crate::explore::{CheckScope, CheckTarget, Counterexample, FailedCheck, RandomRuns, ShrinkProgress, Tally};
+use crate::explore::{
+    CLIENTS_MIN, CheckScope, CheckTarget, Counterexample, FailedCheck, RandomRuns, ShrinkProgress, Tally,
+};
 use crate::moves::ReportedRun;
-
-/// The minimum number of clients, unless the user has set their number. Many races need a third client.
-pub const CLIENTS_MIN: u32 = 3;
 
 /// The default for [`Search::runs`].
 const RUNS: u32 = 500;

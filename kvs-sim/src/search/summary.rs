@@ -118,6 +118,13 @@ impl Summary {
                 guarantees.push((claim, runs));
             }
         }
+        if tally.cut_short > 0 {
+            let what = format!(
+                "the end of {} for which the code was too slow",
+                count(tally.cut_short, "run")
+            );
+            untested.push(Untested::new(&what, "each run has a budget of work"));
+        }
         if skips_claimed_wipes(settings) {
             let hint = "a claim covers them: list `Fault::Wipe` in the claim, or add that fault to the search";
             untested.push(Untested::new("lost disks", hint));

@@ -93,3 +93,50 @@ fn condition_that_turns_false_only_at_a_million_passes_as_monotonic() {
 
     assert_eq!(page.failed_check(), None);
 }
+
+/// A right counter whose state grows with each like.
+const LIST_OF_LIKES: &str = "
+    type Count = Vec<(usize, usize)>;
+    const ZERO: Count = Vec::new();
+    fn like(count: &mut Count, me: usize) {
+        let own = count.iter().filter(|(replica, _)| *replica == me).count();
+        count.push((me, own));
+        count.sort();
+    }
+    fn merge(mine: &Count, theirs: &Count) -> Count {
+        let mut all = [mine.clone(), theirs.clone()].concat();
+        all.sort();
+        all.dedup();
+        all
+    }
+    fn total(count: &Count) -> u32 { count.len() as u32 }";
+
+#[test]
+fn counter_that_is_too_slow_for_a_long_run_passes_the_shorter_ones() {
+    let verdict = Page::open("merge/counter").write(LIST_OF_LIKES).judge();
+
+    assert_eq!(verdict.passed, 6);
+    assert!(verdict.is_exhaustive);
+    assert!(verdict.is_cut_short);
+}
+
+#[test]
+fn counter_that_is_too_slow_for_all_short_runs_passes_some_of_them() {
+    let slower = LIST_OF_LIKES.replace("all.dedup();", "all.dedup(); for i in 0..50_000 { let _ = i + 1; }");
+
+    let verdict = Page::open("merge/counter").write(&slower).judge();
+
+    assert_eq!(verdict.passed, 6);
+    assert!(!verdict.is_exhaustive);
+    assert!(verdict.is_cut_short);
+}
+
+#[test]
+fn books_own_answers_get_the_whole_test() {
+    for scene in ["merge/counter", "merge/removal", "calm/gift"] {
+        let mut page = Page::open(scene);
+        let answer = page.bench.exercise().with_solution().code;
+
+        assert!(!page.write(&answer).judge().is_cut_short, "{scene}");
+    }
+}

@@ -37,6 +37,8 @@ pub struct LatticeVerdict {
     pub is_exhaustive: bool,
     /// The number of random runs in the simulated gossip store that have passed.
     pub random_runs: u32,
+    /// Whether the code was so slow that the test has left out some runs, or hasn't finished them.
+    pub is_cut_short: bool,
     /// Whether the merge breaks a law that the scene doesn't ask for.
     pub breaks_other_law: bool,
 }
@@ -52,6 +54,9 @@ impl LatticeModel {
         self.breadth_first(&[], &self.moves_of_two_replicas(), TWO_REPLICA_UPDATES_MAX, visit);
         if checks.contains(&LatticeCheck::Associative) {
             for moves in self.runs_with_three_values() {
+                if self.table.is_budget_spent() {
+                    break;
+                }
                 let cluster = self.play(&moves).ok();
                 visit(self, cluster.as_ref(), &moves);
             }
@@ -67,6 +72,7 @@ impl LatticeModel {
             counterexample,
             is_exhaustive,
             random_runs: 0,
+            is_cut_short: self.table.is_budget_spent(),
             breaks_other_law: findings.breaks_other_law,
         }
     }

@@ -5,7 +5,7 @@
 
 use kvs_process::model::Law;
 use kvs_process::store::{ClusterConfig, Fault, StoreInfo};
-use kvs_sim::explore::{CheckTarget, Counterexample, Style};
+use kvs_sim::explore::{CheckTarget, Counterexample, Style, Tally};
 use kvs_sim::schedule::LatticeCheck;
 use kvs_sim::search::Search;
 
@@ -16,16 +16,10 @@ use crate::workbench::{TaskReply, TestVerdict, Tester};
 
 /// The budget for the random runs, in [operations of the interpreter](kvs_interpreter::Lattice::work). It lasts about a
 /// second.
-const RANDOM_WORK: usize = 3_000_000;
+const RANDOM_WORK: u64 = 3_000_000;
 /// The maximum number of random runs, not counting the long run at the end. Simulating them takes about a second, even
 /// if the reader's code is fast.
 const RANDOM_RUNS_MAX: u64 = 40;
-
-/// The result of a search through random runs, which ends at the first failure.
-struct SearchOutcome {
-    runs_passed: u32,
-    counterexample: Option<Counterexample>,
-}
 
 impl LatticeModel {
     /// Returns a gossip store that holds this lattice, with one server and one client for each replica of the scene.
@@ -54,9 +48,11 @@ impl LatticeModel {
             Ok(config) => config,
             Err(error) => return TestVerdict::Error(error),
         };
-        let outcome = self.search_random_runs(&config);
-        verdict.random_runs = outcome.runs_passed;
-        let Some(counterexample) = outcome.counterexample else {
+        let mut tally = Tally::default();
+        let failure = self.search_random_runs(&config, &mut tally);
+        verdict.random_runs = tally.runs;
+        verdict.is_cut_short |= tally.cut_short > 0;
+        let Some(counterexample) = failure else {
             return TestVerdict::Judged(self.check_nontrivial(verdict, &config));
         };
 
@@ -76,32 +72,22 @@ impl LatticeModel {
         Tester::from_config(config, library).explain(counterexample, reply)
     }
 
-    fn search_random_runs(&self, config: &ClusterConfig) -> SearchOutcome {
+    /// Returns the first random run that fails, and counts the runs before it in `tally`.
+    fn search_random_runs(&self, config: &ClusterConfig, tally: &mut Tally) -> Option<Counterexample> {
         let fixed_options = ["clients"];
         let mut hunt = Search::new(config.clone(), CheckTarget::Claims, &fixed_options).settings;
         // The book's lattices keep a counter per server, and would break if a server lost its own count.
         hunt.faults = hunt.faults.without(&[Fault::Crash, Fault::Wipe]);
-        hunt.checks_progress = false;
+        hunt.work_limit = LatticeType::from_config(config).map(|lattice| lattice.work_limit());
 
         let budget = self.table.code.work() + RANDOM_WORK;
         let seeds = (1..=RANDOM_RUNS_MAX).take_while(|_| self.table.code.work() < budget);
         // The last run has hundreds of updates, to catch counters that overflow.
-        let runs = seeds.map(|seed| (seed, None)).chain([(1, Some(Style::Long))]);
-        let mut runs_passed = 0;
-        for (seed, style) in runs {
+        let mut runs = seeds.map(|seed| (seed, None)).chain([(1, Some(Style::Long))]);
+        runs.find_map(|(seed, style)| {
             hunt.style = style;
-            if let Some(counterexample) = hunt.run_with_observer(seed, &mut ()) {
-                return SearchOutcome {
-                    runs_passed,
-                    counterexample: Some(counterexample),
-                };
-            }
-            runs_passed += 1;
-        }
-        SearchOutcome {
-            runs_passed,
-            counterexample: None,
-        }
+            hunt.run_for_safety(seed, tally)
+        })
     }
 
     /// Returns the index of the scene's check that a run fails.

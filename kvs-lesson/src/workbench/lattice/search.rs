@@ -103,6 +103,9 @@ impl LatticeModel {
             }
             let may_update = cluster.history.len() < updates_max;
             for &next in allowed.iter().filter(|next| may_update || !next.is_update()) {
+                if self.table.is_budget_spent() {
+                    return false;
+                }
                 let after = self.apply_move(&cluster, next).ok();
                 let is_known = after
                     .as_ref()

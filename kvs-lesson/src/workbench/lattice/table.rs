@@ -10,8 +10,10 @@ use std::sync::Arc;
 use kvs_interpreter::{Error, Lattice, LatticeOp, LatticeValue, LineValues};
 use kvs_process::store::Names;
 
-/// The total [work](Lattice::work) after which the code is rejected as too slow. It amounts to a few seconds.
-const WORK_MAX: usize = 60_000_000;
+/// The total [work](Lattice::work) after which a search stops with what it has found. It amounts to a few seconds.
+const SEARCH_WORK: u64 = 30_000_000;
+/// The total work after which the code is rejected as too slow. This leaves room to finish after a search has stopped.
+const WORK_MAX: u64 = 3 * SEARCH_WORK;
 
 /// Identifies a state in a [`StateTable`]. Equal states have the same ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -98,6 +100,11 @@ impl StateTable {
         let operation = operation.map(|operation| self.resolve(operation));
         self.code
             .line_values(operation, queried_state.map(|state| self.value(state)), names)
+    }
+
+    /// Whether the code has done so much work that no further run should be tried.
+    pub(super) fn is_budget_spent(&self) -> bool {
+        self.code.work() > SEARCH_WORK
     }
 
     /// Returns the code, or an error once it has hit a limit of the interpreter or exceeded [`WORK_MAX`].

@@ -11,6 +11,7 @@
 //! - [`rounds`] decides which servers each broadcast reaches.
 //! - [`outage`] lets a fault outlast the store's timers.
 //! - [`long`] sends enough writes to trigger snapshots and compaction.
+//! - [`long_transactions`] keeps a transaction open while many others commit.
 //!
 //! In any style, a run uses only some kinds of faults and requests ([`swarm`]), and may change some options of the
 //! store ([`varied`]). Some seeds also have a batch of [`tiny`] runs, or of runs on [`slow_disks`].
@@ -20,6 +21,7 @@ mod epochs;
 mod inputs;
 mod leaders;
 mod long;
+mod long_transactions;
 mod message_picker;
 mod moves;
 mod operations;
@@ -36,6 +38,7 @@ mod swarm;
 mod timed_restarts;
 mod tiny;
 mod varied;
+mod work_limit;
 
 use alloc::vec::Vec;
 
@@ -47,10 +50,11 @@ pub(super) use self::leaders::LeaderClaim;
 pub(super) use self::operations::reads_several_keys;
 pub(super) use self::recovery::{releases, reliable_links, repairs_of, view_of_current_members};
 pub(super) use self::rng::RunRng;
+pub use self::settings::{CLIENTS_MIN, RandomRuns, RequestMix};
 pub(crate) use self::settings::{CheckScope, FailedCheck};
-pub use self::settings::{RandomRuns, RequestMix};
 pub use self::style::Style;
 use self::swarm::Swarm;
+pub use self::work_limit::WorkLimit;
 use super::{Counterexample, RunCheck};
 use crate::check::Violation;
 use crate::world::Observer;
@@ -130,6 +134,7 @@ impl<'a> RandomRun<'a> {
         match self.style {
             Style::Epochs => epochs::play(self),
             Style::Long => long::play(self),
+            Style::LongTransactions => long_transactions::play(self),
             Style::Outage => outage::play(self),
             Style::Rounds => rounds::play(self),
             Style::Steady | Style::Calm | Style::Mixed | Style::OneKey | Style::Network | Style::Crashes => {
@@ -173,6 +178,9 @@ impl<'a> RandomRun<'a> {
         let mut own_observers = (&mut self.checks, &mut *self.observer);
         let stepped = self.runner.step(&mut (&mut own_observers, observer));
         self.checks.after_step(&self.runner)?;
+        if let Some(limit) = &self.settings.work_limit {
+            limit.check()?;
+        }
         Ok(stepped)
     }
 

@@ -123,7 +123,7 @@ impl RandomRun<'_> {
         Some(ops.map(|op| Input::call(client, op, None)).into())
     }
 
-    fn get_or_put(&mut self, access: ReadOrWrite, key_index: u32) -> Option<KVSOperation> {
+    pub(super) fn get_or_put(&mut self, access: ReadOrWrite, key_index: u32) -> Option<KVSOperation> {
         let key = numbered_key(key_index + 1);
         match access {
             Read => Some(KVSOperation::Get(key)),

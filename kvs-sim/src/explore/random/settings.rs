@@ -10,10 +10,13 @@ use kvs_process::model::{OperationKind, numbered_key};
 use kvs_process::options::OptionSpec;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Faults, Guarantee};
 
-use super::{RandomRun, Style};
+use super::{RandomRun, Style, WorkLimit};
 use crate::check::{Violation, can_judge};
 use crate::explore::{CheckTarget, Counterexample, RunCheck, Tally};
 use crate::world::Observer;
+
+/// The minimum number of clients, unless the user has set their number. Many races need a third client.
+pub const CLIENTS_MIN: u32 = 3;
 
 /// The requests of a random run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,6 +104,8 @@ pub struct RandomRuns {
     /// Other numbers of servers to try, besides the number in `config`. Half of the runs use a random size from this
     /// list.
     pub cluster_sizes: Vec<u32>,
+    /// The limit for code that may be very slow, such as a reader's.
+    pub work_limit: Option<WorkLimit>,
 }
 
 impl RandomRuns {
@@ -123,6 +128,7 @@ impl RandomRuns {
             checks_progress: true,
             varied_options: Vec::new(),
             cluster_sizes: Vec::new(),
+            work_limit: None,
         }
     }
 
@@ -196,10 +202,10 @@ impl RandomRuns {
         Some(failure.counterexample)
     }
 
-    /// Like [`Self::run`], but skips the extra runs and the progress check.
-    pub(crate) fn run_for_safety(&self, seed: u64) -> Option<Counterexample> {
+    /// Like [`Self::run`], but skips the extra runs and the progress check. Counts the run in `tally` unless it fails.
+    pub fn run_for_safety(&self, seed: u64, tally: &mut Tally) -> Option<Counterexample> {
         let settings = self.for_seed(seed);
-        let failure = settings.simulate(seed, CheckScope::SafetyOnly, &mut (), &mut Tally::default())?;
+        let failure = settings.simulate(seed, CheckScope::SafetyOnly, &mut (), tally)?;
         Some(failure.counterexample)
     }
 
@@ -215,8 +221,10 @@ impl RandomRuns {
         }
 
         // A safety violation in an extra run takes precedence over a stall.
-        let violation = settings.tiny_runs(seed).or_else(|| settings.runs_on_slow_disks(seed));
-        violation.map(FailedRun::safety).or(failure)
+        match settings.tiny_runs(seed).or_else(|| settings.runs_on_slow_disks(seed)) {
+            Some(found) if !WorkLimit::has_caused(&found.violation) => Some(FailedRun::safety(found)),
+            _ => failure,
+        }
     }
 
     /// Creates the checks of a run.
@@ -241,6 +249,10 @@ impl RandomRuns {
         let mut run = RandomRun::new(self, seed, observer);
         match self.play(&mut run, scope, tally) {
             Ok(stall) => stall.map(FailedRun::progress),
+            Err(violation) if WorkLimit::has_caused(&violation) => {
+                tally.cut_short += 1;
+                None
+            }
             Err(violation) => Some(FailedRun::safety(Counterexample::new(violation, &run.runner))),
         }
     }

@@ -35,10 +35,14 @@ pub enum Style {
     Outage,
     /// Hundreds of writes and a few restarts, to find bugs in snapshots and compaction.
     Long,
+    /// No faults, and transactions that stay open while dozens of others commit.
+    LongTransactions,
 }
 
 /// One in this many seeds has a [long](Style::Long) run, which takes as much time as dozens of others.
 const SEEDS_PER_LONG_RUN: u64 = 250;
+/// In a store with transactions, one in this many seeds has [long ones](Style::LongTransactions).
+const SEEDS_PER_LONG_TRANSACTIONS: u64 = 100;
 /// One in this many seeds has a [steady](Style::Steady) run.
 const SEEDS_PER_STEADY_RUN: u64 = 6;
 
@@ -50,6 +54,9 @@ impl Style {
         }
         if seed % SEEDS_PER_LONG_RUN == SEEDS_PER_LONG_RUN - 1 {
             return Self::Long;
+        }
+        if settings.config.has_transactions() && seed % SEEDS_PER_LONG_TRANSACTIONS == SEEDS_PER_LONG_TRANSACTIONS - 1 {
+            return Self::LongTransactions;
         }
         if seed.is_multiple_of(SEEDS_PER_STEADY_RUN) {
             return Self::Steady;
@@ -110,7 +117,7 @@ impl Style {
             Self::Long => Faults::new(&[Roaming, Crash]),
             Self::Rounds => Faults::new(&[Roaming, Crash, Duplicate, Delay]),
             Self::Outage => Faults::new(&[Roaming, Crash, Partition, Pause, Delay]),
-            Self::Calm => Faults::new(&[Roaming]),
+            Self::Calm | Self::LongTransactions => Faults::new(&[Roaming]),
             Self::Network => Faults::new(&[Roaming, Loss, Duplicate, Delay, BadLinks, Pause]),
             Self::Crashes => Faults::new(&[Roaming, Crash, Wipe]),
         };
@@ -120,7 +127,7 @@ impl Style {
     /// Adapts the workload of a search to this style.
     pub(super) fn workload(self, base: RequestMix, random: &mut RunRng) -> RequestMix {
         match self {
-            Self::Steady | Self::Mixed | Self::Crashes => base,
+            Self::Steady | Self::Mixed | Self::Crashes | Self::LongTransactions => base,
             Self::Calm => RequestMix {
                 moves: base.moves.saturating_mul(3),
                 keys: 1,

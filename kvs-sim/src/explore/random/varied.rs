@@ -11,7 +11,7 @@ use alloc::vec::Vec;
 use kvs_process::options::OptionSpec;
 use kvs_process::store::{ClusterConfig, DiskOptions};
 
-use super::{Counterexample, RandomRuns, RunRng};
+use super::{Counterexample, RandomRuns, RunRng, WorkLimit};
 use crate::explore::{RunCheck, replay_checked, without_needless_inputs};
 
 /// Seeds alternate in blocks of this size between the original options and varied ones. The first block has the
@@ -33,17 +33,19 @@ impl RandomRuns {
         self
     }
 
-    /// Returns these settings with the store options and the number of servers that `seed` uses.
+    /// Returns these settings with the store options and the number of servers that `seed` uses, and with a
+    /// fresh limit of work.
     pub fn for_seed(&self, seed: u64) -> Cow<'_, Self> {
         let block = seed.saturating_sub(1) / SEEDS_PER_BLOCK;
         let varies_options = !self.varied_options.is_empty() && !block.is_multiple_of(2);
-        if !varies_options && self.cluster_sizes.is_empty() {
+        if !varies_options && self.cluster_sizes.is_empty() && self.work_limit.is_none() {
             return Cow::Borrowed(self);
         }
 
         // The seed is reversed so that this generator doesn't repeat the numbers of the run's own generator.
         let mut random = RunRng::new(seed.reverse_bits());
         let mut settings = self.clone();
+        settings.work_limit = self.work_limit.as_ref().map(WorkLimit::restarted);
         if let Some(&servers) = random.choose(&self.cluster_sizes)
             && random.one_in(2)
         {

@@ -7,6 +7,7 @@
 use kvs_lesson::workbench::TestState;
 use kvs_lesson::workbench::lattice::{Help, LatticeSession, LatticeVerdict};
 use kvs_sim::schedule::LatticeScene;
+use kvs_sim::words::counted;
 use yew::prelude::*;
 
 use super::banner::{Banner, BannerKind};
@@ -146,10 +147,14 @@ fn success_banner(verdict: &LatticeVerdict, max_updates: u8) -> Banner {
     };
     let random_runs = match verdict.random_runs {
         0 => String::new(),
-        runs => format!(", and {runs} random runs of a store that gossips"),
+        runs => format!(", and {} of a store that gossips", counted(runs as usize, "random run")),
     };
-    let remark =
-        format!("The test tried {extent} runs with up to {max_updates} updates{random_runs}. That is not a proof.");
+    let limit = if verdict.is_cut_short {
+        "Your code was too slow for the rest of the test."
+    } else {
+        "That is not a proof."
+    };
+    let remark = format!("The test tried {extent} runs with up to {max_updates} updates{random_runs}. {limit}");
 
     let caveat = if verdict.breaks_other_law {
         " But it breaks a law that we'll get to later."
