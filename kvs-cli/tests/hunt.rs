@@ -188,3 +188,33 @@ fn hunt_reads_a_schedule_from_standard_input() {
 
     assert_contains(&found, "replicas=2");
 }
+
+#[test]
+fn report_explains_the_claim_that_has_failed_rather_than_a_voided_one() {
+    let store = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stores/early_reply.rs");
+
+    let report = kvs("hunt").arg(store).printed().stdout;
+
+    assert_contains(&report, "breaks monotonic reads");
+    assert_contains(&report, "This store should guarantee it.");
+}
+
+#[test]
+fn report_explains_the_guarantee_that_the_user_has_asked_for() {
+    let report = kvs("hunt local --guarantee monotonic-reads").printed().stdout;
+
+    assert_contains(&report, "breaks monotonic reads");
+}
+
+#[test]
+fn run_that_is_costly_to_replay_keeps_only_the_requests_that_it_needs() {
+    let store = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/stores/old_generation.rs");
+
+    let report = kvs("hunt").arg(store).printed().stdout;
+
+    assert_eq!(
+        requests_in_schedule(&report).len(),
+        3,
+        "not one put and two reads:\n{report}"
+    );
+}

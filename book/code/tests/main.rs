@@ -3,6 +3,7 @@
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "a failed test panics")]
 
+mod advice;
 mod anchors;
 mod claims;
 mod copies;
@@ -24,6 +25,7 @@ mod merge;
 mod near_misses;
 mod noraft;
 mod one_server;
+mod overview;
 mod pages;
 mod paths;
 mod paxos;

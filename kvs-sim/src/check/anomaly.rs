@@ -160,6 +160,11 @@ impl Judge {
         let first_event = candidates.iter().map(|broken| broken.answer.event).min()?;
         candidates.retain(|broken| broken.answer.event == first_event);
 
+        // A claim that a fault has voided would make a real bug look like a false alarm.
+        if candidates.iter().any(|broken| self.is_claimed(broken.guarantee, run)) {
+            candidates.retain(|broken| self.is_claimed(broken.guarantee, run));
+        }
+
         // Choose which of the broken guarantees to report. Prefer linearizability if the store claims it, then the
         // weakest one that the store claims. If it claims none of them, take the weakest.
         let is_claimed = |guarantee| self.claims().iter().any(|claim| claim.guarantee == guarantee);

@@ -10,7 +10,7 @@ use kvs_process::model::Outcome;
 use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 
-use super::{RunCheck, replay_checked};
+use super::{RunCheck, replay_checked, search_after_fix};
 use crate::check::explain::Explanation;
 use crate::check::{Anomaly, AnomalyKind, Proof, Property, Violation, last_answer};
 use crate::schedule::{Line, Schedule, Statement};
@@ -129,15 +129,18 @@ impl Counterexample {
     /// Explains what went wrong, and looks for a change that prevents it. Returns `None` if the violation is not an
     /// [anomaly](Self::anomaly).
     pub fn explanation(&self) -> Option<Explanation> {
-        Explanation::new(&self.recording, &self.anomaly()?)
+        Some(self.outline()?.with_fix(search_after_fix))
+    }
+
+    /// Like [`explanation`](Self::explanation), without the fix.
+    pub(crate) fn outline(&self) -> Option<Explanation> {
+        Explanation::of_violation(&self.recording, &self.anomaly()?)
     }
 
     /// Says what happened to clients, if a guarantee is broken. Otherwise describes the violation.
     pub fn outcome(&self) -> String {
-        let outline = self
-            .anomaly()
-            .and_then(|anomaly| Explanation::outline(&self.recording, &anomaly));
-        outline.map_or_else(|| self.summary(), |outline| outline.outcome())
+        self.outline()
+            .map_or_else(|| self.summary(), |outline| outline.outcome())
     }
 
     /// Describes the violation in full: the name of the property, what happened, and a line for each operation of the

@@ -9,10 +9,11 @@ use core::fmt;
 
 use super::Story;
 use crate::Recording;
-use crate::check::Anomaly;
 use crate::check::explain::{Explanation, Fix};
-use crate::explore::{Counterexample, shrink_anomaly};
+use crate::check::{Anomaly, Property};
+use crate::explore::{Counterexample, search_after_fix, shrink_anomaly};
 use crate::moves::{Play, ReportedRun};
+use crate::words::counted;
 
 /// A failure in words. `Display` writes it for a terminal.
 #[derive(Clone)]
@@ -34,15 +35,20 @@ pub struct Report {
 impl Report {
     /// Reports the run of a search, and includes its story regardless of length.
     pub fn explained(run: &ReportedRun) -> Self {
+        let mut report = Self::with_explanation(run);
+        if report.fix.as_ref().is_none_or(|fix| fix.runs_passed.is_none()) {
+            report.conclusion.extend(advise_rules(run));
+        }
+        report
+    }
+
+    fn with_explanation(run: &ReportedRun) -> Self {
         let counterexample = &run.counterexample;
         if run.attack().is_none() {
             return Self::with_story(run, counterexample.explanation());
         }
 
-        let outline = counterexample
-            .anomaly()
-            .and_then(|anomaly| Explanation::outline(&counterexample.recording, &anomaly));
-        let mut report = Self::with_story(run, outline);
+        let mut report = Self::with_story(run, counterexample.outline());
 
         // Look for a fix with the original timed run, not with the moves. A fixed store may send other messages, which
         // these moves would never deliver.
@@ -78,7 +84,8 @@ impl Report {
     pub fn from_anomaly(recording: &Recording, anomaly: &Anomaly) -> Self {
         let counterexample = Counterexample::from_anomaly(recording, anomaly);
         let story = Story::if_short(&counterexample);
-        Self::new(counterexample, Explanation::new(recording, anomaly), story)
+        let explanation = Explanation::outline(recording, anomaly).map(|outline| outline.with_fix(search_after_fix));
+        Self::new(counterexample, explanation, story)
     }
 
     fn new(counterexample: Counterexample, explanation: Option<Explanation>, story: Option<Story>) -> Self {
@@ -116,6 +123,34 @@ impl Report {
 fn shrink_and_explain(run: &Counterexample) -> Option<Explanation> {
     let small = shrink_anomaly(&run.recording, &run.anomaly()?);
     small.as_ref().unwrap_or(run).explanation()
+}
+
+/// Says that the store passes a search with its safety rules back on, if it does. This needs no replay, so it also
+/// works for a violated invariant.
+fn advise_rules(run: &ReportedRun) -> Option<String> {
+    let mut config = run.config().clone();
+    let rules = config.rules_off();
+    // The search doesn't look for stalls, or at guarantees that the store doesn't claim.
+    let is_searched = matches!(
+        run.counterexample.violation.property,
+        Property::Invariant(_) | Property::Claim(_)
+    );
+    if rules.is_empty() || !is_searched {
+        return None;
+    }
+
+    let mut settings = Vec::new();
+    for rule in rules {
+        config.set(rule.name, "on").ok()?;
+        settings.push(format!("{}=on", rule.name));
+    }
+    config.validate().ok()?;
+    let runs = search_after_fix(&config, &run.counterexample.recording)?;
+    Some(format!(
+        "With all safety rules on ({}), the store passes {}.",
+        settings.join(" "),
+        counted(runs as usize, "random run")
+    ))
 }
 
 impl fmt::Display for Report {

@@ -61,7 +61,11 @@ fn assert_replay_has_the_change(fix: &Fix, run: &Runner, about: &str) {
     let before = run.config();
     let after = &fix.experiment.recording.config;
     match &fix.change {
-        FixKind::Option(option, value) => assert_eq!(after.option(option.name), Some(*value), "{about}"),
+        FixKind::Options { needed, .. } => {
+            for change in needed {
+                assert_eq!(after.option(change.option.name), Some(change.value), "{about}");
+            }
+        }
         FixKind::Store { .. } => {
             assert_eq!(after.servers, before.servers, "{about}");
             assert_eq!(after.links, before.links, "{about}");

@@ -11,7 +11,7 @@ use kvs_sim::story::Story;
 
 use super::evidence::assert_matches_run;
 use super::runs::{Found, first_anomaly};
-use super::{explain, random_runs, report, shrunk};
+use super::{explain, random_runs, shrunk, verified_report};
 use crate::effort::effort;
 use crate::support::parse_schedule;
 
@@ -85,9 +85,6 @@ fn each_anomaly_in_a_scene_gets_a_true_explanation() {
     assert!(anomalies.len() >= 20, "too few anomalies: {:#?}", anomalies.keys());
 
     for (name, found) in &anomalies {
-        let explanation = explain(found);
-
-        assert_matches_run(&explanation, found, name);
-        assert_ne!(report(found, name), "", "{name}");
+        assert_ne!(verified_report(found, name), "", "{name}");
     }
 }

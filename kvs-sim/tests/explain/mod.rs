@@ -10,7 +10,7 @@ mod runs;
 mod sentences;
 
 use kvs_sim::check::explain::{Explanation, is_small};
-use kvs_sim::explore::shrink_anomaly;
+use kvs_sim::explore::{search_after_fix, shrink_anomaly};
 use kvs_sim::story::Report;
 use runs::Found;
 
@@ -44,8 +44,12 @@ fn first_anomaly(schedule: &str) -> Found {
     any_anomaly(schedule).unwrap_or_else(|| panic!("no anomaly in:\n{schedule}"))
 }
 
+fn outline(found: &Found) -> Explanation {
+    Explanation::outline(&found.recording, &found.anomaly).expect("the run has the anomaly")
+}
+
 fn explain(found: &Found) -> Explanation {
-    Explanation::new(&found.recording, &found.anomaly).expect("the run has the anomaly")
+    outline(found).with_fix(search_after_fix)
 }
 
 /// Returns the run itself if it is small, and otherwise tries to shrink it.
@@ -72,13 +76,18 @@ fn random_runs(count: usize) -> impl Iterator<Item = (u64, Found)> {
     catalog().stores().iter().cycle().take(count).map(next_of)
 }
 
-/// Returns the text that a reader gets about the anomaly.
-fn report(found: &Found, name: &str) -> String {
+/// Returns the text that a reader gets about the anomaly. Panics if its facts are false, so that they can't be accepted
+/// into a snapshot.
+fn verified_report(found: &Found, name: &str) -> String {
     let mut report = Report::from_anomaly(&found.recording, &found.anomaly);
     assert_eq!(
         report.counterexample.recording, found.recording,
         "{name}: the report is about another run"
     );
+    let mut explanation = outline(found);
+    explanation.fix.clone_from(&report.fix);
+    evidence::assert_matches_run(&explanation, found, name);
+
     // The lines of rules move with each edit of a store.
     for step in report.story.iter_mut().flat_map(|story| &mut story.steps) {
         step.missed_rule_line = None;

@@ -5,16 +5,8 @@ use std::fmt::Write;
 use kvs_sim::check::explain::is_small;
 use kvs_sim::schedule::Schedule;
 
-use super::evidence::assert_matches_run;
-use super::runs::Found;
-use super::{any_anomaly, cases, explain, first_anomaly, named_schedules, report, shrunk};
+use super::{any_anomaly, cases, first_anomaly, named_schedules, shrunk, verified_report};
 use crate::support::catalog;
-
-/// Returns the report on a run. Panics if its facts are false, so that nobody can accept them into a snapshot.
-fn verified_report(found: &Found, name: &str) -> String {
-    assert_matches_run(&explain(found), found, name);
-    report(found, name)
-}
 
 /// `cases.txt` has each kind of anomaly, and runs whose explanations were once misleading.
 #[test]

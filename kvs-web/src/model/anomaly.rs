@@ -11,7 +11,7 @@ use kvs_lesson::share;
 use kvs_process::time::Time;
 use kvs_sim::check::explain::{Explanation, HopRole};
 use kvs_sim::check::{Anomaly, AnomalyKind};
-use kvs_sim::explore::{Counterexample, shrink_anomaly};
+use kvs_sim::explore::{Counterexample, search_after_fix, shrink_anomaly};
 use kvs_sim::story::Story;
 use kvs_sim::{HistoryEvent, Input, Runner};
 use serde::{Deserialize, Serialize};
@@ -71,9 +71,10 @@ impl AnomalyExplanation {
 
     /// Explains an anomaly in full, with its steps and a fix. This can take several seconds.
     pub fn new(player: &Player, anomaly: &Anomaly) -> Self {
-        let Some(explanation) = Explanation::new(player.recording(), anomaly) else {
+        let Some(outline) = Explanation::outline(player.recording(), anomaly) else {
             return Self::generic(player, anomaly);
         };
+        let explanation = outline.with_fix(search_after_fix);
         let summary = Self {
             fix: RunWithFix::new(&explanation),
             ..Self::summary(player, anomaly, &explanation)

@@ -41,8 +41,10 @@ pub(super) struct RunFinding {
     at_us: u64,
     /// The lines of the report: what is wrong, which steps led to it, and what prevents it.
     sentences: Vec<String>,
-    /// A store, with its options, in which the problem doesn't occur.
+    /// A store, with its options, in which this run doesn't have the problem.
     prevented_by: Option<String>,
+    /// The number of random runs that this store has passed. `None` if it only avoids the problem in this run.
+    runs_passed: Option<u32>,
     /// A schedule that runs the same requests and faults on the store in `prevented_by`.
     replay: Option<String>,
     /// A shorter run that breaks the same guarantee, if the original is too long to explain step by step.
@@ -69,6 +71,7 @@ impl RunFinding {
             at_us: report.counterexample.at.as_us(),
             sentences: lines(report),
             prevented_by: fixed.map(|fixed| describe_store(&fixed.recording.config, library)),
+            runs_passed: report.fix.as_ref().and_then(|fix| fix.runs_passed),
             replay: fixed
                 .map(|Experiment { recording, at, .. }| format!("{}at {at}\n", Schedule::from_recording(recording))),
             small_run: small.map(|small| SmallRun {
@@ -84,6 +87,7 @@ impl RunFinding {
             at_us: at.as_us(),
             sentences: vec![sentence],
             prevented_by: None,
+            runs_passed: None,
             replay: None,
             small_run: None,
         }

@@ -1,22 +1,22 @@
-//! Finds what prevents an anomaly: a change to one of the store's options, or else another store.
+//! Finds what prevents an anomaly: changes to the store's options, or else another store.
 //!
-//! A change must pass two tests. The anomaly must not recur in replays with several seeds, and the changed store must
-//! claim the broken guarantee under the faults of the run.
+//! A change *avoids* the anomaly if that doesn't recur in replays of the run with several seeds. That may be luck, so
+//! it only *prevents* the anomaly if the changed store also claims the broken guarantee under the faults of the run,
+//! and passes a search through random runs.
 //!
-//! The exception is a *correction*: a new value for an option that the run had changed from its default, such as
-//! switching a safety rule back on. A correction may be accepted on the replays alone, but changes that also gain a
-//! guarantee are tried first.
+//! If no change prevents the anomaly, the result may be a *correction* that avoids it: a new value for an option that
+//! the run had changed from its default.
 
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
 use kvs_process::data::sort_by_key;
-use kvs_process::options::{OptionSpec, OptionValue};
+use kvs_process::options::OptionSpec;
 use kvs_process::store::{ClusterConfig, CustomParts, Guarantee, Store};
 
 use super::experiments::{Experimenter, Randomness, RunVariant, SEEDS};
-use super::options::{SuspectOption, alternatives, is_count, suspect_options, with_option};
-use super::{Experiment, ExperimentResult, Fix, FixKind, faults_ending_claim};
+use super::options::{SuspectOption, alternatives, is_count, suspect_options, with_changes, with_option};
+use super::{Experiment, ExperimentResult, Fix, FixKind, FixSearch, OptionChange, faults_ending_claim};
 use crate::check::{AnomalyKind, CheckedRun};
 use crate::edit::ScriptStep;
 use crate::{Input, Pattern, Sim};
@@ -35,13 +35,12 @@ struct Diagnosis {
 
 /// A change of an option that may prevent the anomaly.
 struct ProposedChange {
-    option: &'static OptionSpec,
-    value: OptionValue,
+    change: OptionChange,
     is_correction: bool,
 }
 
-/// Returns the first change that prevents the anomaly.
-pub(super) fn find(experimenter: &mut Experimenter<'_>) -> Option<Fix> {
+/// Returns the first change that prevents the anomaly, or else the first correction that avoids it.
+pub(super) fn find(mut experimenter: Experimenter<'_>, search: FixSearch) -> Option<Fix> {
     let config = experimenter.config();
     if !is_built_in(config) {
         return None;
@@ -53,15 +52,21 @@ pub(super) fn find(experimenter: &mut Experimenter<'_>) -> Option<Fix> {
     }
 
     let run = experimenter.original.run.checked_run();
-    let diagnosis = Diagnosis::by_experiment(experimenter, &run);
-    if let Some(fix) = find_option(experimenter, &run, &diagnosis) {
+    let diagnosis = Diagnosis::by_experiment(&mut experimenter, &run);
+    let mut tester = FixTester {
+        experimenter,
+        run,
+        search,
+    };
+    if let Some(fix) = tester.find_options(&diagnosis) {
         return Some(fix);
     }
-    if diagnosis.needs_stronger_store {
-        find_other_store(experimenter, &run)
-    } else {
-        None
+    if diagnosis.needs_stronger_store
+        && let Some(fix) = tester.find_other_store()
+    {
+        return Some(fix);
     }
+    tester.find_correction(&diagnosis)
 }
 
 impl Diagnosis {
@@ -103,8 +108,7 @@ impl Diagnosis {
         let mut proposals = Vec::new();
         for &SuspectOption { option, default } in &self.suspects {
             let correction = |value| ProposedChange {
-                option,
-                value,
+                change: OptionChange { option, value },
                 is_correction: true,
             };
             if is_count(option) && should_vary_counts {
@@ -121,20 +125,45 @@ impl Diagnosis {
                 proposals.push(correction(default));
             }
         }
-        sort_by_key(&mut proposals, |proposal| !self.is_faulty(proposal.option));
+        sort_by_key(&mut proposals, |proposal| !self.is_faulty(proposal.change.option));
 
         if self.needs_stronger_store {
             for (option, _) in config.options().filter(|(option, _)| !is_count(option)) {
                 for value in alternatives(option) {
                     proposals.push(ProposedChange {
-                        option,
-                        value,
+                        change: OptionChange { option, value },
                         is_correction: false,
                     });
                 }
             }
         }
+        proposals.retain(|ProposedChange { change, .. }| config.option(change.option.name) != Some(change.value));
         proposals
+    }
+
+    /// Returns the sets of changes that may prevent the anomaly, the most promising first.
+    ///
+    /// Each set turns all safety rules back on, because a short search can't show that a store is safe without one.
+    /// The later sets also reset the other suspects.
+    fn change_sets(&self, config: &ClusterConfig) -> Vec<Vec<OptionChange>> {
+        let all_resets: Vec<_> = self.suspects.iter().map(SuspectOption::reset).collect();
+        let mut rule_resets = all_resets.clone();
+        rule_resets.retain(|reset| reset.option.mark.is_some());
+
+        let mut sets = Vec::new();
+        for resets in [rule_resets, all_resets] {
+            for ProposedChange { change, .. } in self.proposals(config) {
+                let mut set = resets.clone();
+                if !set.contains(&change) {
+                    set.retain(|reset| reset.option.name != change.option.name);
+                    set.insert(0, change);
+                }
+                if !sets.contains(&set) {
+                    sets.push(set);
+                }
+            }
+        }
+        sets
     }
 
     fn is_faulty(&self, option: &OptionSpec) -> bool {
@@ -142,89 +171,141 @@ impl Diagnosis {
     }
 }
 
-/// Finds an option whose change prevents the anomaly. Tries the changes that gain a guarantee first.
-fn find_option(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>, diagnosis: &Diagnosis) -> Option<Fix> {
-    let config = run.config;
-    let guarantee = experimenter.anomaly.guarantee;
-    // A store makes the same claims even if safety rules are off. So if several options are suspect, the claims can't
-    // tell us whether we corrected the right one. A small run is replayed often enough to catch a wrong choice, but a
-    // long run is replayed only once.
-    let can_trust_claims = experimenter.is_small || diagnosis.faulty.len() < 2;
-
-    let mut preferred = Vec::new();
-    let mut fallbacks = Vec::new();
-    for ProposedChange {
-        option,
-        value,
-        is_correction,
-    } in diagnosis.proposals(config)
-    {
-        let Some(changed) = with_option(config, option, value).filter(|changed| changed != config) else {
-            continue;
-        };
-        let is_guaranteed = can_trust_claims && guarantees(run, &changed, guarantee);
-        let is_testable_correction = is_correction && experimenter.is_small;
-        if is_guaranteed || (is_testable_correction && guarantees_more(run, &changed)) {
-            preferred.push((FixKind::Option(option, value), changed));
-        } else if is_testable_correction && !is_count(option) {
-            fallbacks.push((FixKind::Option(option, value), changed));
-        }
-    }
-
-    for (change, changed) in preferred.into_iter().chain(fallbacks) {
-        if let Some(experiment) = test_change(experimenter, &RunVariant::with_all_steps(&changed)) {
-            return Some(Fix {
-                change,
-                experiment,
-                claim_ended_by: faults_ending_claim(run, &changed, guarantee),
-            });
-        }
-    }
-    None
+/// Tests changes to the store of a run, by replays and by searches.
+struct FixTester<'a> {
+    experimenter: Experimenter<'a>,
+    /// The original run.
+    run: CheckedRun<'a>,
+    search: FixSearch,
 }
 
-/// Tests whether a [comparable store](comparable_store) that claims the broken guarantee prevents the anomaly.
-fn find_other_store(experimenter: &mut Experimenter<'_>, run: &CheckedRun<'_>) -> Option<Fix> {
-    let guarantee = experimenter.anomaly.guarantee;
-    let other = comparable_store(run.config).filter(|other| guarantees(run, other, guarantee))?;
+/// The evidence that a changed store prevents the anomaly.
+struct Prevention {
+    experiment: Experiment,
+    runs_passed: u32,
+}
 
-    // The replay may skip faults that make no sense for the other store, but it must have all the requests.
-    let sim = Sim::new(&other, 0, &mut ());
-    let mut skipped = Vec::new();
-    let mut left_out = 0;
-    for (index, step) in experimenter
-        .steps
-        .iter()
-        .enumerate()
-        .filter(|(_, step)| !is_portable(step, &sim))
-    {
-        if step.input.makes_requests() {
-            return None;
+impl FixTester<'_> {
+    /// Finds changes of options that together prevent the anomaly.
+    fn find_options(&mut self, diagnosis: &Diagnosis) -> Option<Fix> {
+        for changes in diagnosis.change_sets(self.run.config) {
+            if let Some(prevention) = self.test_options(&changes) {
+                let change = self.separate_precautions(changes);
+                return Some(self.fix(change, prevention.experiment, Some(prevention.runs_passed)));
+            }
         }
-        skipped.push(index);
-        if step.input.fault().is_some() || matches!(step.input, Input::View { .. }) {
-            left_out += 1;
-        }
+        None
     }
 
-    let variant = RunVariant {
-        config: &other,
-        skipped_steps: &skipped,
-    };
-    let experiment = test_change(experimenter, &variant)?;
-    Some(Fix {
-        change: FixKind::Store {
+    /// Leaves out one change after the other, to see which of them the tests can do without.
+    fn separate_precautions(&mut self, changes: Vec<OptionChange>) -> FixKind {
+        let mut needed = changes.clone();
+        let mut precautions = Vec::new();
+        for change in changes {
+            let mut others = needed.clone();
+            others.retain(|other| *other != change);
+            if !others.is_empty() && self.test_options(&others).is_some() {
+                needed = others;
+                precautions.push(change);
+            }
+        }
+        FixKind::Options { needed, precautions }
+    }
+
+    /// Finds a correction that avoids the anomaly in this run. Prefers one that gains a guarantee.
+    fn find_correction(&mut self, diagnosis: &Diagnosis) -> Option<Fix> {
+        // A long run is replayed only once, which shows too little.
+        if !self.experimenter.is_small {
+            return None;
+        }
+
+        let mut preferred = Vec::new();
+        let mut fallbacks = Vec::new();
+        let proposals = diagnosis.proposals(self.run.config);
+        for &ProposedChange { change, .. } in proposals.iter().filter(|proposal| proposal.is_correction) {
+            let Some(changed) = with_changes(self.run.config, &[change]) else {
+                continue;
+            };
+            if guarantees_more(&self.run, &changed) {
+                preferred.push((change, changed));
+            } else if !is_count(change.option) {
+                fallbacks.push((change, changed));
+            }
+        }
+
+        preferred.into_iter().chain(fallbacks).find_map(|(change, changed)| {
+            let experiment = replay_change(&mut self.experimenter, &RunVariant::with_all_steps(&changed))?;
+            let change = FixKind::Options {
+                needed: vec![change],
+                precautions: Vec::new(),
+            };
+            Some(self.fix(change, experiment, None))
+        })
+    }
+
+    /// Tests whether a [comparable store](comparable_store) prevents the anomaly.
+    fn find_other_store(&mut self) -> Option<Fix> {
+        let other = comparable_store(self.run.config)?;
+
+        // The replay may skip faults that make no sense for the other store, but it must have all the requests.
+        let sim = Sim::new(&other, 0, &mut ());
+        let mut skipped = Vec::new();
+        let mut left_out = 0;
+        let steps = self.experimenter.steps.iter().enumerate();
+        for (index, step) in steps.filter(|(_, step)| !is_portable(step, &sim)) {
+            if step.input.makes_requests() {
+                return None;
+            }
+            skipped.push(index);
+            if step.input.fault().is_some() || matches!(step.input, Input::View { .. }) {
+                left_out += 1;
+            }
+        }
+
+        let prevention = self.test(&RunVariant {
+            config: &other,
+            skipped_steps: &skipped,
+        })?;
+        let change = FixKind::Store {
             store: *other.info(),
             left_out,
-        },
-        experiment,
-        claim_ended_by: faults_ending_claim(run, &other, guarantee),
-    })
+        };
+        Some(self.fix(change, prevention.experiment, Some(prevention.runs_passed)))
+    }
+
+    fn test_options(&mut self, changes: &[OptionChange]) -> Option<Prevention> {
+        let changed = with_changes(self.run.config, changes)?;
+        self.test(&RunVariant::with_all_steps(&changed))
+    }
+
+    /// Tests whether a changed store prevents the anomaly. The cheapest test comes first.
+    fn test(&mut self, variant: &RunVariant<'_>) -> Option<Prevention> {
+        if !guarantees(&self.run, variant.config, self.experimenter.anomaly.guarantee) {
+            return None;
+        }
+        let experiment = replay_change(&mut self.experimenter, variant)?;
+        let original = self.experimenter.original.run.runner.recording();
+        let runs_passed = (self.search)(variant.config, original)?;
+        Some(Prevention {
+            experiment,
+            runs_passed,
+        })
+    }
+
+    fn fix(&self, change: FixKind, experiment: Experiment, runs_passed: Option<u32>) -> Fix {
+        let guarantee = self.experimenter.anomaly.guarantee;
+        Fix {
+            claim_ended_by: faults_ending_claim(&self.run, &experiment.recording.config, guarantee),
+            change,
+            experiment,
+            runs_passed,
+        }
+    }
 }
 
 /// Replays a variant of the run with several seeds. If none of the replays has the anomaly, returns the one with the
 /// original seed, to be shown to the user.
-fn test_change(experimenter: &mut Experimenter<'_>, variant: &RunVariant<'_>) -> Option<Experiment> {
+fn replay_change(experimenter: &mut Experimenter<'_>, variant: &RunVariant<'_>) -> Option<Experiment> {
     let anomaly = experimenter.anomaly;
     // Replay a long run with only one seed, because the event budget isn't enough for many replays.
     let seeds = if experimenter.is_small { SEEDS } else { 1 };

@@ -8,8 +8,8 @@
 //! - `original` replays the run up to its anomaly, and notes which server answered each request.
 //! - `contradiction` finds what contradicts the wrong reply, with the help of `stale_read` and `operations`.
 //! - `path` finds the few messages that show the anomaly in a picture of the cluster.
-//! - `fix` looks for one of the store's `options`, or for another store, that prevents the anomaly. `experiments` tests
-//!   each candidate by replaying the run with it.
+//! - `fix` looks for changes to the store's `options`, or for another store, that prevent the anomaly. Each candidate
+//!   has to pass `experiments`, which replay the run with it, and a search through random runs.
 //! - `words` turns the results into sentences. No decision depends on that text.
 //!
 //! None of these modules knows a specific protocol. They rely on the status and the values of servers, and on the
@@ -41,7 +41,7 @@ pub use stale_read::WriteEvidence;
 
 use self::experiments::Experimenter;
 use self::original::{OriginalRun, RequestRoutes};
-use super::{Anomaly, CheckedRun, Judge};
+use super::{Anomaly, CheckedRun, Judge, implied_durability};
 use crate::{Fate, Input, Operation, Recording};
 
 /// An explanation of an anomaly in a run: the evidence for it, and a way to prevent it.
@@ -69,13 +69,19 @@ pub struct Explanation {
     routes: RequestRoutes,
 }
 
-/// A change that prevents an anomaly, along with a replay that shows that the change works.
+/// Searches the random runs of a changed store, given the original run. Returns the number of runs if they all pass.
+pub type FixSearch = fn(&ClusterConfig, &Recording) -> Option<u32>;
+
+/// A change that prevents an anomaly, or at least avoids it in this run.
 #[derive(Clone, Debug)]
 pub struct Fix {
     /// The option or the store to switch to.
     pub change: FixKind,
     /// A replay of the same requests and faults with the change applied.
     pub experiment: Experiment,
+    /// The number of random runs that the changed store has passed. `None` if the change only avoids the anomaly in
+    /// this run.
+    pub runs_passed: Option<u32>,
     /// The faults in this run that void the changed store's claim to the broken guarantee. `None` if the changed store
     /// doesn't claim that guarantee.
     claim_ended_by: Option<SortedSet<Fault>>,
@@ -84,8 +90,13 @@ pub struct Fix {
 /// What a [`Fix`] changes.
 #[derive(Clone, Debug)]
 pub enum FixKind {
-    /// Set an option to this value.
-    Option(&'static OptionSpec, OptionValue),
+    /// Change options. The changes of both lists were tested together.
+    Options {
+        /// The changes without which a test has failed.
+        needed: Vec<OptionChange>,
+        /// The changes that restore a default, such as a safety rule, although no test has failed without them.
+        precautions: Vec<OptionChange>,
+    },
     /// Use another store, which has the guarantee that was broken.
     Store {
         /// The store.
@@ -94,6 +105,21 @@ pub enum FixKind {
         /// message that it never sends.
         left_out: usize,
     },
+}
+
+/// A new value for an option.
+#[derive(Clone, Copy, Debug)]
+pub struct OptionChange {
+    /// The option.
+    pub option: &'static OptionSpec,
+    /// Its new value.
+    pub value: OptionValue,
+}
+
+impl PartialEq for OptionChange {
+    fn eq(&self, other: &Self) -> bool {
+        self.option.name == other.option.name && self.value == other.value
+    }
 }
 
 /// A replay of a run's requests and faults with a different option or store.
@@ -168,46 +194,44 @@ pub fn is_small(recording: &Recording, until: Time) -> bool {
 }
 
 impl Explanation {
-    /// Explains an anomaly of a recording. Returns `None` if the anomaly's subject is not in the recording.
-    pub fn new(recording: &Recording, anomaly: &Anomaly) -> Option<Self> {
-        let original = OriginalRun::new(recording, anomaly);
-        let outline = Self::without_fix(recording, &original, anomaly)?;
-        let fix = fix::find(&mut Experimenter::new(&original, &outline));
-        Some(Self {
-            fix,
-            routes: original.routes,
-            ..outline
-        })
-    }
-
-    /// Finds only what is wrong, without looking for a fix. Takes at most two replays.
+    /// Finds what is wrong, without looking for a fix. Takes at most two replays. Returns `None` if the anomaly's subject
+    /// is not in the recording.
+    ///
+    /// One wrong answer often breaks several guarantees. The explanation is about the one that a [`Judge`] chooses.
     pub fn outline(recording: &Recording, anomaly: &Anomaly) -> Option<Self> {
         let original = OriginalRun::new(recording, anomaly);
-        let outline = Self::without_fix(recording, &original, anomaly)?;
-        Some(Self {
-            routes: original.routes,
-            ..outline
-        })
+        let judged = judge_again(&original, anomaly).unwrap_or_else(|| anomaly.clone());
+        Self::new(recording, original, judged)
     }
 
-    /// Builds an explanation whose `fix` and `routes` are still empty. The caller fills in `routes` by moving them out
-    /// of `original` when it is done with `original`.
-    fn without_fix(recording: &Recording, original: &OriginalRun, anomaly: &Anomaly) -> Option<Self> {
+    /// Like [`outline`](Self::outline), but keeps the anomaly's guarantee, because a check of it has failed.
+    pub(crate) fn of_violation(recording: &Recording, anomaly: &Anomaly) -> Option<Self> {
+        let original = OriginalRun::new(recording, anomaly);
+        let mut anomaly = anomaly.clone();
+        // The proof against a weaker guarantee also holds against this one, and is simpler.
+        if let Some(judged) = judge_again(&original, &anomaly)
+            && (judged.guarantee == anomaly.guarantee || anomaly.guarantee.implied().contains(&judged.guarantee))
+        {
+            anomaly.operations = judged.operations;
+        }
+        Self::new(recording, original, anomaly)
+    }
+
+    /// Looks for a [`Fix`], which can take a few seconds. The usual `search` is
+    /// [`search_after_fix`](crate::explore::search_after_fix).
+    #[must_use]
+    pub fn with_fix(self, search: FixSearch) -> Self {
+        let original = OriginalRun::new(&self.recording, &self.anomaly);
+        let fix = fix::find(Experimenter::new(&original, &self), search);
+        Self { fix, ..self }
+    }
+
+    fn new(recording: &Recording, original: OriginalRun, anomaly: Anomaly) -> Option<Self> {
         let config = &recording.config;
         let run = original.run.checked_run();
         if anomaly.subject >= run.operations().len() {
             return None;
         }
-
-        // The check that found the anomaly may have looked at only one key. Check again with the whole history, and if
-        // that finds the same anomaly, use its evidence instead.
-        let anomaly = match Judge::new(config).anomaly(&run, Budget::LIVE) {
-            Some(judged) if judged.subject == anomaly.subject && judged.kind == anomaly.kind => Anomaly {
-                at: anomaly.at,
-                ..judged
-            },
-            _ => anomaly.clone(),
-        };
 
         let contradiction = Contradiction::find(&run, &anomaly);
         let is_small = is_small(recording, anomaly.at);
@@ -218,14 +242,14 @@ impl Explanation {
 
         Some(Self {
             is_after_faults,
-            path: path::find(original, &anomaly, &contradiction, is_small),
+            path: path::find(&original, &anomaly, &contradiction, is_small),
             fix: None,
             is_small,
             claim_ended_by: faults_ending_claim(&run, config, anomaly.guarantee),
             recording: recording.clone(),
             names: Names::new(config),
             operations: run.operations().to_vec(),
-            routes: RequestRoutes::default(),
+            routes: original.routes,
             anomaly,
             contradiction,
         })
@@ -236,9 +260,23 @@ impl Explanation {
     }
 }
 
+/// Checks the whole history, because the check that found the anomaly may have looked at only one key. Returns the
+/// result if it is the same anomaly.
+fn judge_again(original: &OriginalRun, anomaly: &Anomaly) -> Option<Anomaly> {
+    let judged = Judge::new(original.config()).anomaly(&original.run.checked_run(), Budget::LIVE)?;
+    let is_same = judged.subject == anomaly.subject && judged.kind == anomaly.kind;
+    is_same.then_some(Anomaly {
+        at: anomaly.at,
+        ..judged
+    })
+}
+
 /// Returns the faults in `run` that void the claim that `config` makes to `guarantee`. Returns `None` if `config`
 /// doesn't claim that guarantee.
 fn faults_ending_claim(run: &CheckedRun<'_>, config: &ClusterConfig, guarantee: Guarantee) -> Option<SortedSet<Fault>> {
+    if guarantee == Guarantee::Durability && implied_durability(config).is_some() {
+        return faults_ending_claim(run, config, Guarantee::Linearizability);
+    }
     let (claim, mut ended_by) = Judge::new(config).claim(run, guarantee)?;
     // A server that loses its disk also crashes. So if a crash alone voids the claim, list the crash, too.
     if ended_by.contains(&Fault::Wipe) && claim.ended_by.contains(&Fault::Crash) {

@@ -6,6 +6,8 @@ use alloc::vec::Vec;
 use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::{ClaimChange, ClusterConfig, Guarantee};
 
+use super::OptionChange;
+
 /// The maximum number of values that are tried for a numeric option. That is enough for every quorum size.
 const COUNTS_MAX: usize = 10;
 
@@ -13,6 +15,15 @@ const COUNTS_MAX: usize = 10;
 pub(super) struct SuspectOption {
     pub(super) option: &'static OptionSpec,
     pub(super) default: OptionValue,
+}
+
+impl SuspectOption {
+    pub(super) fn reset(&self) -> OptionChange {
+        OptionChange {
+            option: self.option,
+            value: self.default,
+        }
+    }
 }
 
 /// Returns the changed options that may be the reason why a store has broken `guarantee`.
@@ -35,7 +46,7 @@ pub(super) fn suspect_options(config: &ClusterConfig, guarantee: Guarantee) -> V
     suspects
 }
 
-fn may_affect_safety(config: &ClusterConfig, option: &OptionSpec, default: OptionValue) -> bool {
+fn may_affect_safety(config: &ClusterConfig, option: &'static OptionSpec, default: OptionValue) -> bool {
     match option.kind {
         OptionKind::Switch | OptionKind::Choice(_) => true,
         // Most counts and durations don't affect safety. Suspect one only if it is a safety option, or if its value
@@ -50,7 +61,7 @@ fn may_affect_safety(config: &ClusterConfig, option: &OptionSpec, default: Optio
 
 /// Whether the current value of `option` costs the store a guarantee: the store would claim more with the `default`, or
 /// with some other value.
-fn costs_a_claim(config: &ClusterConfig, option: &OptionSpec, default: OptionValue) -> bool {
+fn costs_a_claim(config: &ClusterConfig, option: &'static OptionSpec, default: OptionValue) -> bool {
     alternatives(option)
         .into_iter()
         .chain([default])
@@ -71,11 +82,23 @@ fn is_no_weaker(config: &ClusterConfig, reset: &ClusterConfig, guarantee: Guaran
     changes.is_empty() || keeps_guarantee || changes.iter().any(ClaimChange::is_gain)
 }
 
-/// Returns a copy of `config` with one option changed. Returns `None` if the result is invalid, or if it has other
-/// nodes or another workload, so that the run can't be replayed on it.
-pub(super) fn with_option(config: &ClusterConfig, option: &OptionSpec, value: OptionValue) -> Option<ClusterConfig> {
+/// Like [`with_changes`], for a single option.
+pub(super) fn with_option(
+    config: &ClusterConfig,
+    option: &'static OptionSpec,
+    value: OptionValue,
+) -> Option<ClusterConfig> {
+    with_changes(config, &[OptionChange { option, value }])
+}
+
+/// Returns a copy of `config` with changed options. Returns `None` if the result is invalid, or if it has other nodes
+/// or another workload, so that the run can't be replayed on it.
+pub(super) fn with_changes(config: &ClusterConfig, changes: &[OptionChange]) -> Option<ClusterConfig> {
     let mut changed = config.clone();
-    changed.set(option.name, &value.to_string()).ok()?;
+    // A change can remove the options that depend on it, and those are listed after it.
+    for OptionChange { option, value } in changes.iter().rev() {
+        changed.set(option.name, &value.to_string()).ok()?;
+    }
     changed.validate().ok()?;
 
     let has_same_nodes = changed.servers == config.servers && changed.clients == config.clients;

@@ -184,7 +184,7 @@ fn step_row(step: &ExplainedStep, on_point: &Callback<Evidence>) -> Html {
 fn describe_fix(explanation: &AnomalyExplanation) -> String {
     match &explanation.fix {
         Some(RunWithFix { advice, outcome, .. }) => format!("{advice} {outcome}"),
-        None if explanation.is_partial => "Replaying the run to find what prevents it…".into(),
+        None if explanation.is_partial => "Testing which changes prevent it…".into(),
         None => "We found no option or store that prevents it.".into(),
     }
 }

@@ -10,47 +10,56 @@ use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 
 use super::{conditions, describe_values};
 use crate::check::explain::operations::write_of;
-use crate::check::explain::{Contradiction, Experiment, ExperimentResult, Explanation, Fix, FixKind, ReplayedReply};
+use crate::check::explain::{
+    Contradiction, Experiment, ExperimentResult, Explanation, Fix, FixKind, OptionChange, ReplayedReply,
+};
+use crate::words::{counted, list};
 
 impl Fix {
     /// Returns a title for the replay with this fix, such as `With “Journal” on`.
     pub fn title(&self) -> String {
         match &self.change {
-            FixKind::Option(option, value) => format!("With “{}” {}", option.label, value_label(option, *value)),
+            FixKind::Options { needed, precautions } => match (&**needed, &**precautions) {
+                ([OptionChange { option, value }], []) => {
+                    format!("With “{}” {}", option.label, value_label(option, *value))
+                }
+                _ => format!("With {} options changed", needed.len() + precautions.len()),
+            },
             FixKind::Store { store, .. } => store.title.into(),
         }
     }
 }
 
 impl Explanation {
-    /// Says what to change, if a fix was found.
+    /// Says what to change and how that was tested, if a fix was found.
     pub fn advice(&self) -> Option<String> {
-        let Fix {
-            change, claim_ended_by, ..
-        } = self.fix.as_ref()?;
-        let mut text = match change {
-            FixKind::Option(option, value) => {
-                let change = match option.kind {
-                    OptionKind::Switch => format!("turn “{}” {value}", option.label),
-                    _ => format!("set “{}” to {}", option.label, value_label(option, *value)),
-                };
-                format!("To prevent the anomaly, {change} ({}={value}).", option.name)
+        let fix = self.fix.as_ref()?;
+        let mut text = match &fix.change {
+            FixKind::Options { needed, .. } if fix.runs_passed.is_none() => {
+                format!("To avoid the anomaly in this run, {}.", describe_changes(needed))
             }
+            FixKind::Options { needed, .. } => format!("To prevent the anomaly, {}.", describe_changes(needed)),
             FixKind::Store { store, .. } => format!("{} prevents the anomaly.", store.title),
         };
+        if let FixKind::Options { precautions, .. } = &fix.change
+            && !precautions.is_empty()
+        {
+            text += &format!(" To be safe, also {}.", describe_changes(precautions));
+        }
 
         let guarantee = self.anomaly.guarantee.term();
-        match claim_ended_by {
-            None => text += &format!(" Even then, the store doesn't guarantee {guarantee}."),
-            Some(ended_by) if ended_by.is_empty() => {}
-            Some(ended_by) => {
-                text += &format!(
-                    " Even then, {guarantee} is guaranteed only as long as {}.",
-                    conditions(ended_by)
-                );
+        let evidence = match (fix.runs_passed, &fix.claim_ended_by) {
+            (Some(runs), _) => format!("That store passes {}.", counted(runs as usize, "random run")),
+            (None, None) => format!("Even then, the store doesn't claim {guarantee}."),
+            (None, Some(faults)) if faults.is_empty() => "Other runs may still fail.".into(),
+            (None, Some(faults)) => {
+                format!(
+                    "Even then, {guarantee} is guaranteed only as long as {}.",
+                    conditions(faults)
+                )
             }
-        }
-        Some(text)
+        };
+        Some(format!("{text} {evidence}"))
     }
 
     /// Says how the replay with the fix ends, if a fix was found.
@@ -167,6 +176,20 @@ impl Explanation {
             format!("{client} gets “{response}” for “{op}”")
         }
     }
+}
+
+/// Tells the reader to make these changes, such as `turn “Journal” on (journal=on)`.
+fn describe_changes(changes: &[OptionChange]) -> String {
+    let mut actions = Vec::new();
+    let mut settings = Vec::new();
+    for &OptionChange { option, value } in changes {
+        actions.push(match option.kind {
+            OptionKind::Switch => format!("turn “{}” {value}", option.label),
+            _ => format!("set “{}” to {}", option.label, value_label(option, value)),
+        });
+        settings.push(format!("{}={value}", option.name));
+    }
+    format!("{} ({})", list(actions), settings.join(" "))
 }
 
 /// Returns the value of an option as the playground shows it, such as `off` or `“Local”`.
