@@ -25,8 +25,13 @@ pub(crate) struct NodeFiles {
 /// damage. Fails if synced data is lost, unless the store can get it back from other nodes.
 ///
 /// Also syncs the files, because the previous process may have died between writing and syncing them.
-pub(crate) fn open(path: &Path, ignored: &[&str], config: &ClusterConfig) -> Result<NodeFiles, StorageFault> {
-    let mut directory = Directory::open(path)?;
+pub(crate) fn open(
+    path: &Path,
+    header: &[u8],
+    ignored: &[&str],
+    config: &ClusterConfig,
+) -> Result<NodeFiles, StorageFault> {
+    let mut directory = Directory::with_header(path, header)?;
     // Don't leave this to the node: one that reads its own files would take a missing file for a first start.
     let can_recover = !config.protocol.vocabulary().damage_marks.is_empty();
     if !can_recover {
@@ -178,7 +183,7 @@ mod tests {
             mut directory,
             mut disk,
             ..
-        } = open(&folder, &[], &config)?;
+        } = open(&folder, b"header", &[], &config)?;
 
         disk.append("log", b"one");
         disk.append("temp", b"old");
@@ -193,7 +198,7 @@ mod tests {
         disk.append("log", b"lost");
         drop((directory, disk));
 
-        let NodeFiles { directory, disk, .. } = open(&folder, &[], &config)?;
+        let NodeFiles { directory, disk, .. } = open(&folder, b"header", &[], &config)?;
         assert_eq!(directory.incarnation(), 1);
         assert_eq!(disk.files().collect::<Vec<_>>(), ["log", "store"]);
         assert_eq!(disk.read("log"), Some(&b"onetwo"[..]));

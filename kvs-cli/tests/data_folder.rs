@@ -7,11 +7,9 @@ use tempfile::tempdir;
 
 use crate::program::assert_contains;
 use crate::servers::{
-    Result, Server, ask_until_answered, free_addresses, launch, read_tree, refusal_of_s1, start_cluster, used_folder,
+    ABSENT_PEERS, Result, Server, ask_until_answered, free_addresses, launch, read_tree, refusal_of_s1, start_cluster,
+    used_folder,
 };
-
-/// Addresses at which no process listens.
-const ABSENT_PEERS: &str = "S1=127.0.0.1:1,S2=127.0.0.1:2,S3=127.0.0.1:3";
 
 #[test]
 fn a_cluster_refuses_another_store_or_incompatible_options() -> Result<()> {

@@ -227,6 +227,9 @@ pub(crate) fn read_tree(folder: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     Ok(files)
 }
 
+/// Addresses at which no process listens.
+pub(crate) const ABSENT_PEERS: &str = "S1=127.0.0.1:1,S2=127.0.0.1:2,S3=127.0.0.1:3";
+
 #[derive(Debug)]
 pub(crate) struct Refusal {
     pub message: String,

@@ -7,9 +7,10 @@
 //!
 //! A node gets a random member ID along with its folder, and the IDs of all members together identify the cluster. No
 //! node runs before that list is on its disk. A node that loses its files also loses its ID, so it can't come back as
-//! an empty voter.
+//! an empty voter. Each of its data files names its [`owner`], so it can't come back with another's votes either.
 
 mod format;
+mod owner;
 mod record;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +28,7 @@ use kvs_process::store::{ClusterConfig, Names};
 use serde::{Deserialize, Serialize};
 
 use self::format::DataFormat;
+use self::owner::Owner;
 use crate::files::{self, NodeFiles};
 use crate::{Error, Result, error, random_u64};
 
@@ -267,7 +269,9 @@ impl DataFolder {
         let mut opened = Vec::new();
         for (&node, mut record) in nodes.iter().zip(records) {
             let path = self.node_path(node);
-            let files = files::open(&path, &BOOKKEEPING_FILES, &self.config).map_err(|why| fault_at(&path, why))?;
+            let header = Owner::new(&record.name, members).header();
+            let files =
+                files::open(&path, &header, &BOOKKEEPING_FILES, &self.config).map_err(|why| fault_at(&path, why))?;
             if !record.has_run {
                 record.has_run = true;
                 // So far, only another node in this folder may have recorded the cluster.
@@ -279,7 +283,7 @@ impl DataFolder {
         Ok(opened)
     }
 
-    /// Reads the record of a node that must be one of `members`, and must still have its files.
+    /// Reads the record of a node that must be one of `members`, and must still have its files and no others.
     fn read_member(&self, node: NodeId, members: &MemberIds) -> Result<NodeRecord> {
         let path = self.node_path(node);
         let name = self.names.name(node);
@@ -290,7 +294,9 @@ impl DataFolder {
             let why = format!("these files are from another cluster: put this cluster's {name} back");
             return Err(error_at(&path, why));
         }
-        if record.has_run && !has_data_files(&path).map_err(|why| error_at(&path, why))? {
+        let own_files = count_own_files(&path, &Owner::new(name, members))?;
+        let has_data = own_files > 0 && has_data_files(&path).map_err(|why| error_at(&path, why))?;
+        if record.has_run && !has_data {
             return Err(lost_files());
         }
         Ok(record)
@@ -367,6 +373,27 @@ impl DataFolder {
         folder.lock().map_err(fail)?;
         Ok(folder)
     }
+}
+
+/// Counts the files in a node's folder that name `owner`. Fails if one names another member instead.
+///
+/// A file that names none is left to the checks for damage, so that a replica can still repair it.
+fn count_own_files(folder: &Path, owner: &Owner) -> Result<usize> {
+    let names = list(folder).map_err(|why| error_at(folder, why))?;
+    let mut count = 0;
+    for path in names.iter().map(|name| folder.join(name)).filter(|path| path.is_file()) {
+        let named = Owner::named_in(&path).map_err(|why| error_at(&path, why))?;
+        if named.contains(owner) {
+            count += 1;
+        } else if let Some(other) = named.first() {
+            let why = format!(
+                "this file belongs to {other}, not to {owner}. A member can't use another's files, because confirmed \
+                 writes could be lost. Put its own files back (not an older copy), or run the cluster without it"
+            );
+            return Err(error_at(&path, why));
+        }
+    }
+    Ok(count)
 }
 
 /// Whether a node's folder has data, or the file `synced`, which says what data it should have.

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod every_file;
+mod owners;
 mod single_server;
 
 use std::fs;

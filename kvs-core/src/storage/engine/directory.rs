@@ -37,6 +37,8 @@ const CHECKED_MAX: u64 = 1 << 20;
 #[derive(Debug)]
 pub struct Directory {
     lock: DirectoryLock,
+    /// The bytes that precede the content of each file.
+    header: Vec<u8>,
     incarnation: u32,
     /// Open file handles, for reading and appending.
     handles: RefCell<BTreeMap<String, File>>,
@@ -58,11 +60,18 @@ impl Directory {
     /// Opens a directory, and creates it if necessary. Fails while another process, or another `Directory` in this one,
     /// has it open.
     pub fn open(path: impl AsRef<Path>) -> Result<Self, StorageFault> {
+        Self::with_header(path, &[])
+    }
+
+    /// Like [`Self::open`], for a directory in which each file that isn't empty starts with `header`, even the ledger.
+    /// Reads, lengths and positions skip that many bytes, without checking them.
+    pub fn with_header(path: impl AsRef<Path>, header: &[u8]) -> Result<Self, StorageFault> {
         let lock = DirectoryLock::acquire(path.as_ref())
             .map_err(|error| io_fault(&path.as_ref().to_string_lossy(), &error))?;
-        let ledger = Ledger::open(&lock).map_err(|error| io_fault(LEDGER, &error))?;
+        let ledger = Ledger::open(&lock, header).map_err(|error| io_fault(LEDGER, &error))?;
         let mut directory = Self {
             lock,
+            header: header.to_vec(),
             incarnation: 0,
             handles: RefCell::default(),
             ledger,
@@ -99,9 +108,7 @@ impl Directory {
 
     fn find_losses(&mut self) -> Result<(), StorageFault> {
         for (file, entry) in self.ledger.entries().iter().filter(|(file, _)| *file != INCARNATIONS) {
-            let found = self.with_file(file, IfMissing::Skip, |handle| {
-                read_from(handle, entry.from, entry.end.length - entry.from)
-            })?;
+            let found = self.read_content(file, entry.from, entry.end.length - entry.from)?;
             if !found.is_some_and(|bytes| entry.matches(&bytes)) {
                 self.losses.insert(file.clone(), entry.end.clone());
             }
@@ -126,7 +133,7 @@ impl Directory {
 
         // Grow the file to `count + 1` bytes. That takes more than one byte if it was cut short.
         let dots: Vec<u8> = (found..=count).map(|_| b'.').collect();
-        self.with_file(INCARNATIONS, IfMissing::Create, |handle| handle.write_all(&dots))?;
+        self.append_content(INCARNATIONS, found, &dots)?;
         self.sync(INCARNATIONS)?;
         self.sync_directory()
     }
@@ -158,9 +165,7 @@ impl Directory {
 
         let added = length - self.synced_length(file);
         let from = length.saturating_sub(added.clamp(CHECKED_MIN, CHECKED_MAX));
-        let bytes = self
-            .with_file(file, IfMissing::Skip, |handle| read_from(handle, from, length - from))?
-            .unwrap_or_default();
+        let bytes = self.read_content(file, from, length - from)?.unwrap_or_default();
         if !is_in_ledger {
             self.pending_entries
                 .insert(file.to_owned(), LedgerEntry::new(from, &bytes));
@@ -185,6 +190,28 @@ impl Directory {
             return Err(entry.end.fault(file, length));
         }
         Ok(length)
+    }
+
+    fn read_content(&self, file: &str, position: u64, length: u64) -> Result<Option<Vec<u8>>, StorageFault> {
+        self.with_file(file, IfMissing::Skip, |handle| {
+            let mut bytes = Vec::new();
+            handle.seek(SeekFrom::Start(position.saturating_add(self.header.len() as u64)))?;
+            handle.take(length).read_to_end(&mut bytes)?;
+            Ok(bytes)
+        })
+    }
+
+    /// Appends to a file that has `length` bytes of content.
+    fn append_content(&self, file: &str, length: u64, bytes: &[u8]) -> Result<(), StorageFault> {
+        self.with_file(file, IfMissing::Create, |handle| {
+            if length == 0 && !self.header.is_empty() {
+                // A crash may have left a part of the header.
+                handle.set_len(0)?;
+                handle.write_all(&self.header)?;
+            }
+            handle.write_all(bytes)
+        })
+        .map(drop)
     }
 
     fn path(&self, file: &str) -> Result<PathBuf, StorageFault> {
@@ -225,13 +252,6 @@ fn io_fault(file: &str, error: &std::io::Error) -> StorageFault {
     }
 }
 
-fn read_from(file: &mut File, position: u64, length: u64) -> std::io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    file.seek(SeekFrom::Start(position))?;
-    file.take(length).read_to_end(&mut bytes)?;
-    Ok(bytes)
-}
-
 impl Files for Directory {
     fn list(&self) -> Result<Vec<String>, StorageFault> {
         let mut names = Vec::new();
@@ -249,28 +269,23 @@ impl Files for Directory {
     }
 
     fn read(&self, file: &str) -> Result<Option<Cow<'_, [u8]>>, StorageFault> {
-        Ok(self
-            .with_file(file, IfMissing::Skip, |handle| read_from(handle, 0, u64::MAX))?
-            .map(Cow::Owned))
+        Ok(self.read_content(file, 0, u64::MAX)?.map(Cow::Owned))
     }
 
     fn length(&self, file: &str) -> Result<Option<u64>, StorageFault> {
-        self.with_file(file, IfMissing::Skip, |handle| Ok(handle.metadata()?.len()))
+        self.with_file(file, IfMissing::Skip, |handle| {
+            Ok(handle.metadata()?.len().saturating_sub(self.header.len() as u64))
+        })
     }
 
     fn read_at(&self, file: &str, position: u64, length: u32) -> Result<Option<Cow<'_, [u8]>>, StorageFault> {
-        Ok(self
-            .with_file(file, IfMissing::Skip, |handle| {
-                read_from(handle, position, length.into())
-            })?
-            .map(Cow::Owned))
+        Ok(self.read_content(file, position, length.into())?.map(Cow::Owned))
     }
 
     fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), StorageFault> {
         // Check the length first: once the file has grown, it may no longer show that synced bytes were cut off.
-        self.checked_length(file)?;
-        self.with_file(file, IfMissing::Create, |handle| handle.write_all(bytes))
-            .map(drop)
+        let length = self.checked_length(file)?.unwrap_or(0);
+        self.append_content(file, length, bytes)
     }
 
     fn truncate(&mut self, file: &str) -> Result<(), StorageFault> {

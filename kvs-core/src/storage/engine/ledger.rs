@@ -67,6 +67,8 @@ pub(super) struct Ledger {
     file: Arc<File>,
     /// The ledger file, shared with the thread that syncs it. When the ledger is rewritten, the new file is swapped in.
     shared: Arc<Mutex<Arc<File>>>,
+    /// The bytes that precede the records.
+    header: Vec<u8>,
     entries: BTreeMap<String, LedgerEntry>,
     /// The number of bytes that were appended since the file was rewritten.
     growth: usize,
@@ -75,7 +77,7 @@ pub(super) struct Ledger {
 
 impl Ledger {
     /// Reads the ledger of a directory up to its first unreadable record, and creates it if necessary.
-    pub(super) fn open(lock: &DirectoryLock) -> Result<Self> {
+    pub(super) fn open(lock: &DirectoryLock, header: &[u8]) -> Result<Self> {
         let mut file = OpenOptions::new()
             .read(true)
             .append(true)
@@ -84,7 +86,7 @@ impl Ledger {
         let mut bytes = Vec::new();
         file.read_to_end(&mut bytes)?;
 
-        let mut rest = &bytes[..];
+        let mut rest = bytes.get(header.len()..).unwrap_or_default();
         let mut entries = BTreeMap::new();
         while let Some((name, entry)) = take_frame(&mut rest) {
             entries.insert(name, entry);
@@ -92,7 +94,13 @@ impl Ledger {
 
         // Cut off a torn record. Reading stops there, so records appended after it would never be found.
         let intact = bytes.len() - rest.len();
-        file.set_len(intact as u64)?;
+        if entries.is_empty() {
+            // The header may be missing or torn, too.
+            file.set_len(0)?;
+            file.write_all(header)?;
+        } else {
+            file.set_len(intact as u64)?;
+        }
 
         let file = Arc::new(file);
         let shared = Arc::new(Mutex::new(file.clone()));
@@ -104,6 +112,7 @@ impl Ledger {
         Ok(Self {
             file,
             shared,
+            header: header.to_vec(),
             entries,
             growth: intact,
             syncer,
@@ -143,6 +152,7 @@ impl Ledger {
     fn rewrite(&mut self, lock: &DirectoryLock) -> Result<()> {
         let records: Vec<u8> = self.entries.iter().flat_map(|record| frame(&record)).collect();
         let mut file = File::create(lock.path(NEW_LEDGER)?)?;
+        file.write_all(&self.header)?;
         file.write_all(&records)?;
         file.sync_data()?;
         fs::rename(lock.path(NEW_LEDGER)?, lock.path(LEDGER)?)?;
