@@ -288,9 +288,10 @@ impl Clerk {
                 KVSOperation::PutIf(..),
                 KVSResponse::Refused(error @ (KVStoreError::KeyAlreadyExists | KVStoreError::VersionMismatch { .. })),
             ) => self.on_version_conflict(op, *version, *error, sequence, cx),
-            // The put was sent more than once, and another copy may have succeeded or may still succeed. So this error
-            // proves nothing.
-            (KVSOperation::PutIf(..), _, KVSResponse::Refused(KVStoreError::StorageError)) if self.copies_sent > 1 => {
+            // A retry or a duplicate of the put may have succeeded, or may still succeed. So this error proves nothing.
+            (KVSOperation::PutIf(..), _, KVSResponse::Refused(KVStoreError::StorageError))
+                if !self.is_only_copy() || self.has_server_restarted() =>
+            {
                 Conclusion::KeepWaiting
             }
             (.., KVSResponse::Refused(_)) => Conclusion::Finished(Outcome::Ok(result.clone())),
