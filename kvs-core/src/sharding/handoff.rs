@@ -274,7 +274,7 @@ impl Sharding {
 
     /// Packs the keys that wait to be handed over, with their values. Only includes keys for which `is_wanted` returns
     /// true.
-    pub(super) fn parcels<C: FromIterator<(Key, Parcel)>>(&self, is_wanted: impl Fn(&Key) -> bool) -> C {
+    pub(crate) fn parcels<C: FromIterator<(Key, Parcel)>>(&self, is_wanted: impl Fn(&Key) -> bool) -> C {
         let pack = |key: Key| self.leaving.pack(&key).map(|parcel| (key, parcel));
         self.leaving()
             .keys()

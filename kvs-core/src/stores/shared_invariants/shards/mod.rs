@@ -10,7 +10,7 @@
 //! - **refusals are final**: a server never applies a request that it has refused.
 //! - **durable forwarding** (with a journal): a server knows even after a crash which writes it has forwarded.
 //! - **handoff before deletion**: a server deletes a key of another shard only after all servers of that shard have
-//!   acknowledged it.
+//!   acknowledged its latest value.
 //! - **shards settle** (when quiet): all servers use the newest shard map, wait for no keys, and store no keys of other
 //!   shards.
 //! - **minimal movement** (with a ring): keys move only to a shard that joins or away from a shard that leaves.
