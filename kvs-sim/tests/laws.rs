@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use kvs_core::crdt::CRDTS;
 use kvs_core::lattice::{DomPair, LwwWrapper, SetUnion};
 use kvs_process::message::Traffic;
 use kvs_process::model::{Key, Law, Merge, ReplicaId, StoredCrdt, VectorClock, check_laws};
@@ -86,10 +87,26 @@ fn first_broken_law(values: &str) -> Option<Law> {
 }
 
 #[test]
-fn registers_satisfy_the_laws_on_reached_states() {
-    for values in ["mv-register", "lww"] {
-        for states in reached_states(values) {
-            assert_eq!(check_laws(&states), Ok(()), "{values}");
+fn lattices_satisfy_the_laws_on_reached_states() {
+    for crdt in CRDTS.iter().filter(|crdt| crdt.is_lattice) {
+        for states in reached_states(crdt.name) {
+            assert_eq!(check_laws(&states), Ok(()), "{}", crdt.name);
+        }
+    }
+}
+
+/// `check_laws` would stop at the law that such a type breaks on purpose.
+#[test]
+fn other_values_report_exactly_their_changes_on_reached_states() {
+    for crdt in CRDTS.iter().filter(|crdt| !crdt.is_lattice) {
+        for states in reached_states(crdt.name) {
+            for before in &states {
+                for other in &states {
+                    let mut merged = before.clone();
+                    let has_changed = merged.merge(other);
+                    assert_eq!(has_changed, merged != *before, "{other:?} into {before:?}");
+                }
+            }
         }
     }
 }
@@ -104,16 +121,6 @@ fn vector_clocks_satisfy_the_laws_on_reached_states() {
         .collect();
 
     assert_eq!(check_laws(&clocks), Ok(()));
-}
-
-#[test]
-fn set_union_satisfies_the_laws() {
-    // All subsets of four elements.
-    let sets: Vec<SetUnion<u8>> = (0..16_u8)
-        .map(|bits| SetUnion((0..4).filter(|bit| bits >> bit & 1 == 1).collect()))
-        .collect();
-
-    assert_eq!(check_laws(&sets), Ok(()));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Merges of lattices, without a cluster.
 
 mod changes;
+mod contract;
 mod registers;
 mod tombstone_map;
 
