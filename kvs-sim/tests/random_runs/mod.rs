@@ -7,6 +7,7 @@
 mod abd;
 mod consensus;
 mod coverage;
+mod pairs;
 mod primary_backup;
 mod regressions;
 mod replicated;
@@ -33,6 +34,8 @@ struct Run {
     kind: &'static str,
     /// Options with fixed values instead of random ones. Runs use the listed values in turn.
     options: &'static [(&'static str, &'static [&'static str])],
+    /// Returns the mix of a seed.
+    mix: fn(u64) -> Mix,
     /// Changes the requests of the mix.
     requests: fn(RequestMix) -> RequestMix,
     /// The usual number of runs.
@@ -51,6 +54,7 @@ impl Run {
             name,
             kind,
             options: &[],
+            mix: mix_of,
             requests: |usual| usual,
             count: 160,
             marks: &[],
@@ -94,7 +98,7 @@ impl Run {
 
     fn simulate(&self, seed: u64, coverage: &mut Coverage) -> Result<(), String> {
         let fixed = in_turn(self.options, seed / MIX_PERIOD);
-        let mix = (mix_of(seed), Variety::All);
+        let mix = ((self.mix)(seed), Variety::All);
         let run = || simulate(self.kind, seed, &fixed, mix, self.requests, coverage);
         // A panic in a store wouldn't name the seed.
         let result = catch_unwind(AssertUnwindSafe(run)).map_err(|_| "the run panicked")?;
@@ -126,6 +130,7 @@ fn all_runs() -> impl Iterator<Item = &'static Run> {
     let tables = [
         abd::RUNS,
         consensus::RUNS,
+        pairs::RUNS,
         primary_backup::RUNS,
         replicated::RUNS,
         sharded::RUNS,
@@ -135,7 +140,7 @@ fn all_runs() -> impl Iterator<Item = &'static Run> {
     tables.into_iter().flatten()
 }
 
-/// Returns the mix of a run. Three quarters are `Races`, which take a tenth of the time of the others, because they
+/// Returns the usual mix. Three quarters are `Races`, which take a tenth of the time of the others, because they
 /// have no final phase without faults.
 fn mix_of(seed: u64) -> Mix {
     match seed % MIX_PERIOD {

@@ -15,6 +15,9 @@ pub(crate) enum Mix {
     /// Timeouts shorter than the latency: elections, leases, view changes and retries race with late messages. Only
     /// safety is judged.
     Races,
+    /// Faults come in [pairs](super::pairs), on lossy links, and may damage many disks. Unless they have, the same
+    /// phase without faults follows.
+    Pairs,
 }
 
 impl Mix {
@@ -24,7 +27,7 @@ impl Mix {
         // The default search leaves these out, because such a run can hardly be shrunk.
         hunt.faults = hunt.faults.with(&[Fault::FlippedBit, Fault::DamagedFile]);
         match self {
-            Self::Usual => {}
+            Self::Usual | Self::Pairs => {}
             // Otherwise so many requests for one key overlap that the checker can't decide the run.
             Self::Large => {
                 hunt.faults = hunt.faults.without(&[Fault::BadLinks, Fault::Delay, Fault::EarlyTimer]);
@@ -45,7 +48,7 @@ impl Mix {
     pub(crate) fn workload(self, pick: &mut impl FnMut(&[u32]) -> u32) -> RequestMix {
         let usual = RequestMix::default();
         match self {
-            Self::Usual => usual,
+            Self::Usual | Self::Pairs => usual,
             Self::Large => RequestMix {
                 keys: pick(&[3, 6, 12]),
                 moves: pick(&[40, 80, 160]),
@@ -63,6 +66,7 @@ impl Mix {
     pub(crate) fn draws(self, kind: &'static str) -> Vec<&'static Draw> {
         let (for_all, for_store) = match self {
             Self::Usual => return Vec::new(),
+            Self::Pairs => return LOSSY.iter().collect(),
             Self::Large => (LARGE, large(kind)),
             Self::Races => (LATE, races(kind)),
         };
@@ -74,6 +78,8 @@ impl Mix {
 pub(crate) type Draw = (&'static [&'static str], &'static [&'static [&'static str]]);
 
 const LARGE: &[Draw] = &[(&["clients"], &[&["3"], &["5"], &["8"]])];
+
+const LOSSY: &[Draw] = &[(&["clients"], &[&["2"], &["3"]]), (&["loss"], &[&["5%"], &["25%"]])];
 
 const LATE: &[Draw] = &[
     (

@@ -5,13 +5,14 @@ mod coverage;
 pub(crate) mod declared;
 mod mixes;
 mod options;
+mod pairs;
 
 use kvs_check::Budget;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
-use kvs_process::store::ClusterConfig;
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_sim::Input;
 use kvs_sim::check::{CheckedRun, Judge, Violation, is_stuck, settling_time};
 use kvs_sim::explore::{Counterexample, RandomRun, RandomRuns, RequestMix, Style, has_long_timeouts};
@@ -85,14 +86,28 @@ pub(crate) fn simulate(
         ];
         hunt.style = hunt.style.or(Some(luck.pick(&styles)));
     }
-    simulate_hunt(&hunt, seed, coverage)
+    simulate_with(&hunt, seed, coverage, (mix == Mix::Pairs).then_some(luck))
 }
 
 /// Simulates the run of this seed.
 pub(crate) fn simulate_hunt(hunt: &RandomRuns, seed: u64, coverage: &mut Coverage) -> Result<(), Box<Counterexample>> {
+    simulate_with(hunt, seed, coverage, None)
+}
+
+/// Simulates a run. Its faults come in pairs if there is a source of randomness for them.
+fn simulate_with(
+    hunt: &RandomRuns,
+    seed: u64,
+    coverage: &mut Coverage,
+    pairs: Option<Luck>,
+) -> Result<(), Box<Counterexample>> {
     let mut run = RandomRun::new(hunt, seed, coverage);
-    let mut outcome = run.play_fault_phase().and_then(|()| {
-        if hunt.checks_progress {
+    let fault_phase = match pairs {
+        Some(luck) => pairs::play(&mut run, luck),
+        None => run.play_fault_phase(),
+    };
+    let mut outcome = fault_phase.and_then(|()| {
+        if hunt.checks_progress && !may_have_lost_all_copies(&run) {
             recover(&mut run)
         } else {
             run.judge()
@@ -108,11 +123,24 @@ pub(crate) fn simulate_hunt(hunt: &RandomRuns, seed: u64, coverage: &mut Coverag
         is_undecided = !judge.out_of_budget().is_empty();
     }
 
+    if let Err(violation) = &outcome
+        && violation.property.guarantee() == Some(Guarantee::Durability)
+        && may_have_lost_all_copies(&run)
+    {
+        outcome = Ok(());
+    }
+
     let result = outcome.map_err(|violation| Box::new(Counterexample::new(violation, run.runner())));
     let runner = run.runner().clone();
     coverage.count(&runner);
     coverage.undecided.extend(is_undecided.then_some(seed));
     result
+}
+
+/// Whether several disks are damaged. A store may then lose data and stop, but must not give a wrong reply.
+fn may_have_lost_all_copies(run: &RandomRun<'_>) -> bool {
+    let world = run.runner().world();
+    world.node_ids().filter(|node| world.disk(*node).has_rotted()).count() > 1
 }
 
 /// Ends all faults, and checks what must hold then.
