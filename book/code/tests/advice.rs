@@ -1,5 +1,6 @@
 //! A reader who follows the advice of a report gets a store that passes the search.
 
+use kvs_process::options::OptionValue;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::store::ClusterConfig;
 use kvs_sim::explore::{CheckTarget, first_violation};
@@ -75,7 +76,8 @@ fn stores_with_rules() -> Vec<(&'static Store, Vec<&'static str>)> {
     let mut stores = Vec::new();
     for store in crate::library().catalog().stores() {
         let config = store.config();
-        let options = config.options().map(|(option, _)| option);
+        let switches = config.options().filter(|(_, value)| *value == OptionValue::Switch(true));
+        let options = switches.map(|(option, _)| option);
         let rules: Vec<_> = options.filter(|option| option.mark.is_some()).map(|option| option.name).collect();
         if !built_in.contains(&store.name) && !config.claims().is_empty() {
             stores.push((store, rules));
