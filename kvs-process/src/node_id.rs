@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 /// Identifies a node of a cluster. Nodes are numbered from 0, servers before clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(transparent)]
+// Not `serde(transparent)`: the playground's inspector tells an ID from other numbers by the name of this type.
 pub struct NodeId(pub u32);
 
 impl NodeId {

@@ -75,7 +75,7 @@ fn convert(label: String, serialized: &SerdeValue, names: &Names) -> Tree {
         SerdeValue::Nothing => Tree::leaf(label, "none"),
         SerdeValue::Bool(yes) => Tree::leaf(label, if *yes { "yes" } else { "no" }),
         SerdeValue::Number(number) => {
-            let value = format_number(&label, *number, names);
+            let value = format_number(&label, *number);
             Tree::leaf(label, value)
         }
         SerdeValue::Text(text) => Tree::leaf(label, quoted(text)),
@@ -92,6 +92,14 @@ fn convert(label: String, serialized: &SerdeValue, names: &Names) -> Tree {
                     .map(|(key, value)| convert(format_key(key, names), value, names))
                     .collect(),
             )
+        }
+        SerdeValue::Struct {
+            name: "NodeId",
+            fields: Fields::One(id),
+        } if let SerdeValue::Number(id) = **id
+            && let Ok(id) = u32::try_from(id) =>
+        {
+            Tree::leaf(label, names.name(NodeId(id)))
         }
         SerdeValue::Struct { fields, .. } => convert_fields(label, String::new(), fields, names),
         SerdeValue::Variant { name, fields } => convert_fields(label, split_words(name), fields, names),
@@ -143,26 +151,17 @@ fn collection(label: String, children: Vec<Tree>) -> Tree {
     Tree::branch(label, value, children)
 }
 
-/// Formats a number. Nodes and times are serialized as plain numbers, so only the field's label can identify them.
-fn format_number(label: &str, number: i128, names: &Names) -> String {
+/// Formats a number. Times are serialized as plain numbers, so only the field's label can identify them.
+fn format_number(label: &str, number: i128) -> String {
     match label {
-        "node" | "server" | "to" | "from" | "began at" if let Ok(node) = u32::try_from(number) => {
-            names.name(NodeId(node)).into()
-        }
         "time" | "last time" | "every" if let Ok(us) = u64::try_from(number) => Time::from_us(us).to_string(),
         _ => number.to_string(),
     }
 }
 
-/// Formats a map key in one line. A numeric key is assumed to be a node.
+/// Formats a map key in one line.
 fn format_key(key: &SerdeValue, names: &Names) -> String {
-    match key {
-        SerdeValue::Number(number) => format_number("node", *number, names),
-        key => {
-            let tree = convert(String::new(), key, names);
-            format_inline(&tree)
-        }
-    }
+    format_inline(&convert(String::new(), key, names))
 }
 
 /// Formats a tree in one line, such as `R1 · 3`, leaving out the children that are zero or empty.
@@ -246,6 +245,32 @@ mod tests {
         let text = format!("{after:?}");
         assert!(text.contains("R1:1"), "the vector clock is shown in one line: {text}");
         assert!(text.contains("\"x\""), "{text}");
+    }
+
+    #[test]
+    fn only_the_id_of_a_node_gets_its_name() {
+        #[derive(Serialize)]
+        struct State {
+            from: u64,
+            leader: Option<NodeId>,
+            slots: SortedMap<u64, bool>,
+            votes: SortedMap<NodeId, bool>,
+        }
+        let names = Names::new(&kvs_core::catalog::built_in().get("replicated").config());
+        let state = State {
+            from: 1,
+            leader: Some(NodeId(1)),
+            slots: SortedMap::from([(1, true)]),
+            votes: SortedMap::from([(NodeId(1), true)]),
+        };
+
+        let tree = tree("state", &state, &names);
+
+        let field = |label| tree.child(label).expect(label);
+        assert_eq!(field("from").value, "1");
+        assert_eq!(field("leader").value, "R2");
+        assert_eq!(field("slots").children[0].label, "1");
+        assert_eq!(field("votes").children[0].label, "R2");
     }
 
     #[test]
