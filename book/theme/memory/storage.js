@@ -10,7 +10,7 @@
 const PREFIX = "kvs-zoo/";
 /**
  * Matches the keys of the reader's code. Such a key ends with a number, and the program finds the code under any
- * number, so an import can renumber a key instead of overwriting existing code.
+ * number, so an import can renumber a key to keep both versions.
  */
 const CODE_KEY = /^kvs-zoo\/(file|hole\/.*\/code)\//;
 
@@ -61,22 +61,18 @@ export function clear() {
   }
 }
 
-/** Adds all of these entries, or none. */
+/** Adds all of these entries, or none. An entry that this browser already has is never replaced. */
 export function addAll(added) {
-  const replaced = [];
+  const written = [];
   try {
     for (const [wanted, value] of added) {
       const key = CODE_KEY.test(wanted) ? freeKey(wanted, value) : wanted;
-      const old = localStorage.getItem(key);
+      if (localStorage.getItem(key) !== null) continue;
       localStorage.setItem(key, value);
-      replaced.push([key, old]);
+      written.push(key);
     }
   } catch (error) {
-    // Roll back the entries that were already written.
-    for (const [key, old] of replaced.reverse()) {
-      if (old === null) localStorage.removeItem(key);
-      else localStorage.setItem(key, old);
-    }
+    for (const key of written) localStorage.removeItem(key);
     throw error;
   }
 }

@@ -119,6 +119,38 @@ fn import_restores_an_export_without_overwriting_newer_files() {
 }
 
 #[test]
+fn import_replaces_no_kind_of_entry() {
+    let page = browse(LAPTOP);
+    page.go(&book_address("index.html"));
+    let names = [
+        "hole/a/b/rule",
+        "hole/a/b/attack",
+        "hole/a/b/code/f",
+        "file/7",
+        "solved/a",
+        "seen/a",
+        "setting/a",
+        "place",
+    ];
+    let fill = |value| {
+        page.script(&format!(
+            "for (const name of {names:?}) localStorage['kvs-zoo/' + name] = '{value}'"
+        ))
+    };
+    fill("imported");
+    export(&page);
+    fill("own");
+
+    import(&page, "exported");
+
+    page.wait_for_text(STATUS, "File imported");
+    let entries = local_storage(&page);
+    for name in names {
+        assert_eq!(entries[format!("kvs-zoo/{name}")], "own", "{name}");
+    }
+}
+
+#[test]
 fn failed_import_changes_nothing() {
     let page = browse(LAPTOP);
     page.go(&book_address("index.html"));
