@@ -87,6 +87,21 @@ impl Element {
         self
     }
 
+    /// Prints an `svg` element as a file with these styles. The text can also be pasted into any page: it has only one
+    /// line, and doesn't inherit the page's direction.
+    pub fn into_svg_file(mut self, styles: &str) -> String {
+        // A title must stay the first child.
+        let index = self.children.iter().take_while(|child| child.tag == "title").count();
+        self.children
+            .insert(index, element("style").text(styles.replace(['\n', '\r'], " ")));
+
+        let mut text = String::new();
+        self.with("xmlns", "http://www.w3.org/2000/svg")
+            .with("direction", "ltr")
+            .print(&mut text);
+        text
+    }
+
     /// Appends the element and its descendants to `out`, as SVG text.
     pub fn print(&self, out: &mut String) {
         out.push('<');
@@ -105,11 +120,15 @@ impl Element {
 }
 
 /// Escapes a text for XML and HTML. A `>` needs escaping only as part of `]]>` (XML 1.0, section 2.4).
+///
+/// Line breaks are escaped, too, because in Markdown, a blank line ends a block of HTML.
 pub fn escape(text: &str) -> String {
     printable(
         text.replace('&', "&amp;")
             .replace('<', "&lt;")
             .replace('"', "&quot;")
+            .replace('\n', "&#10;")
+            .replace('\r', "&#13;")
             .replace("]]>", "]]&gt;"),
     )
 }

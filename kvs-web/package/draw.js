@@ -76,8 +76,8 @@ const addressOf = (path) => encodeURIComponent(basename(path));
 function withCaption(picture, svg) {
   const title = /<svg[^>]*><title>([^<]*)</.exec(svg)?.[1];
   if (!title) return picture;
-  // In MDX, a brace begins an expression.
-  const caption = title.replaceAll("{", "&#123;").replaceAll("}", "&#125;");
+  // MDX reads Markdown even between tags, and a brace begins an expression.
+  const caption = title.replace(/[{}[\]*_`~\\]/g, (sign) => `&#${sign.charCodeAt(0)};`);
   return `<figure>\n${picture}\n<figcaption>${caption}</figcaption>\n</figure>`;
 }
 

@@ -96,7 +96,8 @@ function jsxOf({ schedule, kind }, { poster, files }) {
   return jsxElement("kvs-zoo", { schedule, files: inBraces(files), dangerouslySetInnerHTML });
 }
 
-const escape = (attribute) => attribute.replaceAll("&", "&amp;").replaceAll('"', "&quot;");
+const escape = (attribute) =>
+  attribute.replaceAll("&", "&amp;").replaceAll('"', "&quot;").replaceAll("\n", "&#10;").replaceAll("\r", "");
 
 // ---- constructors for the nodes of the syntax tree
 

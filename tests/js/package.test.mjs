@@ -101,6 +101,15 @@ describe("the command line", () => {
     assert.match(read(post, "story-narrow.svg"), /^<svg [^>]*width="375".*misses Alice/s);
   });
 
+  test("prints a title that neither Markdown nor MDX can turn into a link", () => {
+    write("title.kvs", String.raw`title "One.\n\n[Two](javascript:void(0))"` + "\nput x=1 expect ok");
+
+    const html = run("npx", "kvs-zoo", "draw", "title.kvs");
+
+    assert.doesNotMatch(html, /\n\s*\n/);
+    assert.match(html, /<figcaption>One\.&#10;&#10;&#91;Two&#93;/);
+  });
+
   test("copies all files that a live figure loads", () => {
     mkdirSync(join(project, "live"));
     write("live/my story.kvs", "put x=1 expect ok");

@@ -65,3 +65,12 @@ test("the picture of a run is an SVG that needs no browser", () => {
   assert.match(svg, /data-node="Berlin"/);
   assert.doesNotMatch(svg, /var\(|light-dark/);
 });
+
+test("a picture can be pasted into Markdown, and into a page that runs right to left", () => {
+  const run = new Run({ schedule: String.raw`title "One.\n\nTwo."` + "\nput x=1 expect ok" });
+
+  for (const svg of [run.svg(720, 400), run.storySvg(720)]) {
+    assert.doesNotMatch(svg, /[\n\r]/);
+    assert.match(svg, /^<svg [^>]*direction="ltr"/);
+  }
+});

@@ -144,10 +144,7 @@ pub struct Drawing {
 impl Drawing {
     /// Returns the drawing as an SVG file with its styles.
     pub fn into_svg(self) -> String {
-        let mut text = String::new();
-        self.root.with("xmlns", "http://www.w3.org/2000/svg").print(&mut text);
-        // Insert the styles as the first child of the root element.
-        text.replacen("><", &format!("><style><![CDATA[{STYLES}]]></style><"), 1)
+        self.root.into_svg_file(STYLES)
     }
 }
 

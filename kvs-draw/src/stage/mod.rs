@@ -143,7 +143,6 @@ pub fn to_bare_svg(player: &Player, options: &StageOptions, width: f64, height: 
 
 /// Returns the stage as an SVG file with its styles.
 pub fn to_svg(player: &Player, options: &StageOptions, width: f64, height: f64) -> String {
-    // The first `>` ends the opening `svg` tag, so the styles become its first child.
-    let styles = format!("><style><![CDATA[{}]]></style>", STYLES.concat());
-    to_bare_svg(player, options, width, height).replacen('>', &styles, 1)
+    let stage = Stage::new(player, options, width, height).draw(&Interaction::default());
+    stage.into_svg_file(&STYLES.concat())
 }

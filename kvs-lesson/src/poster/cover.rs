@@ -6,10 +6,11 @@
 use std::rc::Rc;
 
 use kvs_draw::figure;
+use kvs_draw::markup::escape;
 use kvs_draw::stage::{self, Interaction, Stage};
 use kvs_sim::schedule::SceneButton;
 
-use super::html::{NARROW, div, image, on_one_line, plain, responsive, text};
+use super::html::{NARROW, div, image, responsive, text};
 use crate::author::SimulatedReader;
 use crate::playthrough::{TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};
 use crate::scene::{FreezeFrame, Scene, StillKind};
@@ -34,7 +35,7 @@ fn with_room_for(texts: &[String], class: &str, content: &str) -> String {
     let longest = texts.iter().max_by_key(|text| text.len()).map_or("", String::as_str);
     format!(
         r#"<div class="{class}" data-longest="{}">{content}</div>"#,
-        plain(longest)
+        escape(longest)
     )
 }
 
@@ -136,7 +137,7 @@ pub(super) fn draw_lattice(scene: &Scene, width: u32) -> String {
     let mut svg = String::new();
     let mut keep_picture = |reply| {
         if let TaskReply::Viewed(_, Ok(view)) = reply {
-            svg = on_one_line(&view.svg);
+            svg = view.svg;
         }
     };
     if let Ok(workbench) = Workbench::new(scene)

@@ -23,22 +23,13 @@ pub(super) fn text(markdown: &str) -> String {
     let mut html = String::new();
     for (style, content) in spans(markdown) {
         html += &match style {
-            InlineStyle::Plain => plain(content),
+            InlineStyle::Plain => escape(content),
             InlineStyle::Term => format!("<b>{}</b>", text(content)),
-            InlineStyle::Name => format!("<i>{}</i>", plain(content)),
-            InlineStyle::Code => format!("<code>{}</code>", plain(content)),
+            InlineStyle::Name => format!("<i>{}</i>", escape(content)),
+            InlineStyle::Code => format!("<code>{}</code>", escape(content)),
         };
     }
     html
-}
-
-/// Escapes a text, also for an attribute, and keeps it on one line.
-pub(super) fn plain(text: &str) -> String {
-    on_one_line(&escape(text))
-}
-
-pub(super) fn on_one_line(html: &str) -> String {
-    html.replace(['\n', '\r'], " ")
 }
 
 /// Prints a picture as an image, without the parts that take clicks and keys.
@@ -48,7 +39,7 @@ pub(super) fn image(mut svg: Element) -> String {
 
     let mut html = String::new();
     svg.with("role", "img").print(&mut html);
-    on_one_line(&html)
+    html
 }
 
 fn remove_controls(elements: &mut Vec<Element>) {

@@ -204,16 +204,13 @@ impl<'a> Still<'a> {
         } else {
             figure::STYLES.into()
         };
-        let mut text = String::new();
         element("svg")
-            .with("xmlns", "http://www.w3.org/2000/svg")
             .with("viewBox", format!("0 0 {} {}", number(self.width), number(height)))
             .at("width", self.width)
             .at("height", height)
             .with("role", "img")
             .with("aria-label", description)
             .children(title.map(|title| element("title").text(title)))
-            .child(element("style").text(styles))
             // The colors are designed for a white background, so the file brings its own in case the page is dark.
             .child(
                 element("rect")
@@ -222,8 +219,7 @@ impl<'a> Still<'a> {
                     .with("fill", "#fff"),
             )
             .children(groups)
-            .print(&mut text);
-        text
+            .into_svg_file(&styles)
     }
 
     /// Adds the pictures of the time `at` to `panel`. That time must lie in the last of `passages`; the earlier ones

@@ -43,7 +43,7 @@ fn escape_attribute(text: &str) -> String {
 }
 
 fn escape_html(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;")
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('\r', "&#13;")
 }
 
 #[cfg(test)]
