@@ -10,6 +10,7 @@ import { crashNotice, onCrash } from "./crash.js";
 import { SCRIPT_FOLDER, fetchNamedFiles, resolveAttributes } from "./files.js";
 import { closestStill, fetchStills, sceneClasses, scenePlaceholder, storeName } from "./placeholder.js";
 import { markCrashed, playground } from "./program.js";
+import { offerReloadIfOutdated } from "./release.js";
 import { hasStatement, hasWorkbench, sceneName } from "./schedule.js";
 import { holdHeight, isNewVisit } from "./scroll-anchor.js";
 import { isInSight, unwatchSight, watchSight } from "./sight.js";
@@ -172,6 +173,7 @@ export class KvsZoo extends HTMLElement {
       style.onload = resolve;
       style.onerror = resolve;
     });
+    style.addEventListener("error", offerReloadIfOutdated);
 
     this.#errorMessage.setAttribute("role", "status");
     this.#errorMessage.dataset.testid = "trouble";
@@ -325,6 +327,8 @@ export class KvsZoo extends HTMLElement {
     this.#errorMessage.hidden = !this.#hasFailed;
     this.#errorMessage.textContent = text;
     if (this.#hasFailed) emit(this, "kvs-zoo:error", text);
+    // A new release may have removed the schedule, or have changed it in a way that this program doesn't understand.
+    if (this.#hasFailed && this.src) offerReloadIfOutdated();
   }
 }
 

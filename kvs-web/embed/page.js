@@ -3,6 +3,7 @@
 import "../../book/theme/memory/front.js";
 import "../search/element.js";
 import { crashNotice, onCrash } from "./crash.js";
+import { offerReloadIfOutdated } from "./release.js";
 import { allowTranslation } from "./translation.js";
 
 const page = document.getElementById("kvs-zoo-page");
@@ -41,6 +42,7 @@ try {
     ? "The cluster can't run, because WebAssembly is blocked here. " +
       "Allow it for this page, or open the page in another browser."
     : "The cluster couldn't be loaded. Check your connection, and reload the page.";
+  offerReloadIfOutdated();
   throw error;
 }
 

@@ -1,4 +1,5 @@
 // Loads the WebAssembly program, which all <kvs-zoo> elements of a page share.
+import { offerReloadIfOutdated } from "./release.js";
 
 /** The promise of the program's module. Undefined before the first attempt, and after a failed attempt. */
 let loading;
@@ -8,6 +9,7 @@ export function playground() {
   loading ??= start().catch((error) => {
     // Let the next call try again.
     loading = undefined;
+    offerReloadIfOutdated();
     throw error;
   });
   return loading;

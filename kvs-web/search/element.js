@@ -1,6 +1,7 @@
 // <kvs-search> is the search field in the bar of the playground and of the book. It downloads the engine and the index
 // when the reader first uses it. Queries never leave the browser.
 import { createElement } from "../dom.js";
+import { offerReloadIfOutdated } from "../embed/release.js";
 
 /** The site's root folder, which is where the build puts all scripts. */
 const SITE = new URL(".", import.meta.url);
@@ -37,6 +38,7 @@ async function showResults() {
     search = await loading;
   } catch {
     loading = undefined;
+    offerReloadIfOutdated();
     return showMessage("The search couldn't be loaded. Check your connection, and try again.");
   }
 

@@ -17,6 +17,13 @@ fn fetched_releases(page: &Page, window: &str) -> String {
     ))
 }
 
+/// Gives the test chapter so much to check that it starts a worker.
+fn start_worker(page: &Page) {
+    let first = page.element("first");
+    first.input(&"put x=1 -> Berlin; run 300ms\n".repeat(20));
+    first.eval("find('.more:last-of-type').open = true");
+}
+
 /// Makes the test chapter fetch the files that it loads on demand: for another element, a scene, and a worker.
 fn load_remaining_files(page: &Page) {
     let far = page.element("far");
@@ -25,13 +32,11 @@ fn load_remaining_files(page: &Page) {
     far.set("{ store: null, autoplay: false, src: 'story.kvs' }");
     far.wait_for("[data-testid=scene]");
 
-    // A worker starts when there is much to check.
-    let first = page.element("first");
-    first.input(&"put x=1 -> Berlin; run 10ms\n".repeat(20));
-    first.eval("find('.more:last-of-type').open = true");
+    start_worker(page);
     let is_checked =
         "find('[data-guarantee]') !== null && !find('[data-testid=checked]')?.innerText.startsWith('Checking')";
-    first.wait_until("the worker has checked the run", is_checked);
+    page.element("first")
+        .wait_until("the worker has checked the run", is_checked);
 }
 
 /// Leaves the page and returns, each time after a longer pause. Returns whether the cache then has only release `b`.
@@ -80,6 +85,30 @@ fn embedded_playground_never_mixes_two_releases() {
 
     page.show_tab(&first_tab);
     assert_eq!(fetched_releases(&page, "window"), "a");
+}
+
+#[test]
+fn page_offers_a_reload_if_a_release_has_deleted_its_files() {
+    let page = browse(WIDE);
+    let show_code = |page: &Page| page.element("first").set("{ code: true }");
+    for need_file in [show_code, start_worker] {
+        let folder = Folder::new("replaced");
+        release(b'a', &folder.path);
+        let book = Site::open(folder.path.clone());
+        page.go(&format!("{}a/chapter/chapter.html", book.address));
+        page.element("first").wait_until_live();
+        std::fs::remove_dir_all(&folder.path).expect("the old release is there");
+        release(b'b', &folder.path);
+
+        need_file(&page);
+        page.wait_for_text("#kvs-zoo-new-release", "new version");
+        page.click("#kvs-zoo-new-release button");
+
+        // The browser may cache the old `kvs-zoo.js` for a year, but must not use it again.
+        page.wait_until_gone("#kvs-zoo-new-release");
+        page.element("first").wait_until_live();
+        assert_eq!(fetched_releases(&page, "window"), "b");
+    }
 }
 
 #[test]

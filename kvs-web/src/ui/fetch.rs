@@ -7,7 +7,7 @@ use std::rc::Rc;
 use js_sys::{Function, Promise};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{HtmlScriptElement, Node, Response};
+use web_sys::{Event, HtmlScriptElement, Node, Response};
 
 #[wasm_bindgen]
 extern "C" {
@@ -33,7 +33,7 @@ const ATTACK_TERMINATOR: char = '\x0c';
 
 /// The script of a [`LazyElement`] could not be loaded.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
-#[error("The code could not be loaded. Check your network connection.")]
+#[error("The code could not be loaded. Check your connection, or reload the page.")]
 pub(crate) struct ScriptError;
 
 /// A custom element `<kvs-NAME>` whose script, `NAME.js`, is loaded only when the element is needed.
@@ -52,11 +52,22 @@ pub(super) fn url_of(part: &str) -> String {
     PROGRAM.with(|program| format!("{}_{part}", program.trim_end_matches(".js")))
 }
 
+/// Tells `embed/release.js` that a download has failed. It offers a reload if the cause is a new release.
+pub(super) fn report_missing_file() {
+    if let Some(window) = web_sys::window() {
+        let sent = Event::new("kvs-zoo:missing-file").and_then(|event| window.dispatch_event(&event));
+        debug_assert!(sent.is_ok(), "a new event can always be dispatched");
+    }
+}
+
 /// Fetches the schedules of the book's scenes that break a store. Returns an empty list if the download fails, and
 /// tries again on the next call.
 pub(super) async fn attacks() -> Rc<[String]> {
     if ATTACKS.with_borrow(|attacks| attacks.is_empty()) {
         let text = download("attacks.txt").await.unwrap_or_default();
+        if text.is_empty() {
+            report_missing_file();
+        }
         ATTACKS.set(text.split_terminator(ATTACK_TERMINATOR).map(String::from).collect());
     }
     ATTACKS.with_borrow(Rc::clone)
@@ -87,6 +98,7 @@ pub(crate) async fn define(element: LazyElement) -> Result<(), ScriptError> {
     });
     if JsFuture::from(loaded).await.is_err() {
         FAILURES.set(FAILURES.get() + 1);
+        report_missing_file();
         return Err(ScriptError);
     }
     Ok(())

@@ -14,7 +14,7 @@ use web_sys::{Blob, BlobPropertyBag, ErrorEvent, Event, MessageEvent, Url, Worke
 
 use super::{WorkerError, decode, encode};
 use crate::model::work::{WorkerJob, WorkerReport};
-use crate::ui::fetch::url_of;
+use crate::ui::fetch::{report_missing_file, url_of};
 use crate::ui::library;
 
 thread_local! {
@@ -65,6 +65,7 @@ impl Worker {
             let error = if has_message {
                 WorkerError::Crashed
             } else {
+                report_missing_file();
                 WorkerError::LoadFailed
             };
             on_report(error.into());
