@@ -82,11 +82,14 @@ impl RunDiagram {
         }
     }
 
-    /// Carries out the reader's turn. A run that depends on timing ignores everything but [`Turn::Show`].
+    /// Carries out the reader's turn. A run that depends on timing can only be stepped through.
     pub fn take(&mut self, turn: Turn) {
         match (self, turn) {
             (Self::Moves(attempt), turn) => attempt.take(turn),
             (Self::Steps { found, shown, .. }, Turn::Show(steps)) => *shown = steps.min(found.steps.len()),
+            (Self::Steps { found, shown, .. }, Turn::Step(offset)) => {
+                *shown = shown.saturating_add_signed(offset).min(found.steps.len());
+            }
             (Self::Steps { .. }, _) => {}
         }
     }

@@ -42,6 +42,8 @@ pub enum Turn {
     Restore(Vec<Move>),
     /// Shows the run after this many moves, including the moves that lead to the starting position.
     Show(usize),
+    /// Shows this many more moves, or fewer if the number is negative.
+    Step(isize),
 }
 
 /// A reader's moves in a puzzle, and the run that results from them.
@@ -241,6 +243,7 @@ impl Attempt {
                 self.show_latest();
             }
             Turn::Show(count) => self.show(count),
+            Turn::Step(offset) => self.show(shown.saturating_add_signed(offset)),
             Turn::Hint => self.hint = self.can_move().then(|| self.puzzle.hint(&self.shown, self.setup_len)),
             Turn::Move(action) => {
                 if let Some(next) = self.try_move(action) {

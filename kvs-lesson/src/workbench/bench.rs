@@ -8,6 +8,7 @@
 //! lattice figure, which are kept in a [`LatticeSession`]. Stepping and drawing apply to whichever run is displayed.
 
 use std::iter::zip;
+use std::mem::discriminant;
 
 use kvs_interpreter::{Error, LatticeListing, LineValues};
 
@@ -27,6 +28,10 @@ pub struct TestState {
     pub lattice_verdict: Option<LatticeVerdict>,
     /// The index of the step that the debugger shows.
     pub step: usize,
+    /// Whether the reader has moved through the run of `verdict`.
+    pub(super) is_being_read: bool,
+    /// The same verdict with a shrunk run. It waits here if it has arrived while the first run was being read.
+    pub shrunk: Option<TestVerdict>,
 }
 
 impl TestState {
@@ -203,12 +208,39 @@ impl Bench {
             verdict: None,
             lattice_verdict: None,
             step: 0,
+            is_being_read: false,
+            shrunk: None,
         });
         code
     }
 
     /// Goes to a step of the displayed run. An index past the end selects the last step.
     pub fn show_step(&mut self, step: usize) {
+        self.set_step(step);
+        if self.session().is_none()
+            && let Some(test) = &mut self.test
+        {
+            test.is_being_read = test.traced_run().is_some();
+        }
+    }
+
+    /// Goes forward by this many steps of the displayed run, or backward if the number is negative.
+    pub fn step_by(&mut self, offset: isize) {
+        let current = match self.session() {
+            Some(session) => session.shown(),
+            None => self.test().map_or(0, |test| test.step),
+        };
+        self.show_step(current.saturating_add_signed(offset));
+    }
+
+    /// Replaces the run that is being read with the [shrunk](TestState::shrunk) one.
+    pub fn show_shrunk_run(&mut self) {
+        if let Some(verdict) = self.test.as_mut().and_then(|test| test.shrunk.take()) {
+            self.show_verdict(verdict);
+        }
+    }
+
+    fn set_step(&mut self, step: usize) {
         if let Some(session) = self.session_mut() {
             session.show(step);
         } else if let Some(test) = &mut self.test {
@@ -259,6 +291,19 @@ impl Bench {
     }
 
     fn receive_verdict(&mut self, verdict: TestVerdict) {
+        // Only a new kind of verdict, such as a failure after a mere difference, may interrupt the reader.
+        if let Some(test) = &mut self.test
+            && test.is_being_read
+            && let Some(shown) = &test.verdict
+            && discriminant(shown) == discriminant(&verdict)
+        {
+            test.shrunk = (*shown != verdict).then_some(verdict);
+        } else {
+            self.show_verdict(verdict);
+        }
+    }
+
+    fn show_verdict(&mut self, verdict: TestVerdict) {
         let Some(test) = &mut self.test else { return };
         if let TestVerdict::Judged(lattice_verdict) = &verdict {
             test.lattice_verdict = Some(lattice_verdict.clone());
@@ -274,10 +319,12 @@ impl Bench {
             self.shows_figure = !matches!(verdict, TestVerdict::Fails(_));
         }
         test.verdict = Some(verdict);
+        test.is_being_read = false;
+        test.shrunk = None;
 
         // Start the debugger at the mistake, or at the end of the run if no single step is to blame.
         let mistake = test.traced_run().and_then(|traced| traced.run.mistake);
-        self.show_step(mistake.unwrap_or(usize::MAX));
+        self.set_step(mistake.unwrap_or(usize::MAX));
     }
 }
 

@@ -64,6 +64,19 @@ fn failure_shows_how_the_rule_was_evaluated_at_each_step() {
 }
 
 #[test]
+fn keys_that_arrive_before_the_next_render_all_count() {
+    let page = submit_wrong_rule();
+
+    page.script(
+        "const diagram = document.querySelector('[data-testid=run]');
+         for (const key of ['Home', 'ArrowRight', 'ArrowRight'])
+             diagram.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }))",
+    );
+
+    page.wait_for("[data-testid=run][aria-valuenow='2']");
+}
+
+#[test]
 fn failure_is_readable_on_a_laptop_without_revealing_the_answer() {
     let page = submit_wrong_rule();
     page.wait_for_editor_text(CONDITION, "is false");

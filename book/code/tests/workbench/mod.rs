@@ -7,6 +7,7 @@ mod blame;
 mod final_scenes;
 mod holes;
 mod links;
+mod place;
 mod rules;
 mod values;
 mod verdicts;

@@ -97,10 +97,7 @@ impl LivePuzzle {
             LiveAction::Board(attribute, index) => Turn::press(&mut self.board, attribute, *index),
             LiveAction::Move(input) => Some(Turn::Move(input.clone())),
             LiveAction::Undo => Some(Turn::Undo(1)),
-            LiveAction::Step(offset) => {
-                let (shown, _total) = self.board.progress();
-                Some(Turn::Show(shown.saturating_add_signed(*offset)))
-            }
+            LiveAction::Step(offset) => Some(Turn::Step(*offset)),
             LiveAction::Point(x, y) => {
                 let axis = self.board.draw(width, height).axis?;
                 let along_axis = if axis.runs_down { *y } else { *x };
@@ -112,7 +109,7 @@ impl LivePuzzle {
     }
 
     fn take_turn(&mut self, turn: Turn, tester: &Tester) {
-        let keeps_moves = matches!(turn, Turn::Show(_));
+        let keeps_moves = matches!(turn, Turn::Show(_) | Turn::Step(_));
         self.attempt.take(turn);
         if keeps_moves {
             self.board = self.attempt.board();

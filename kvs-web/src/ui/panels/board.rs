@@ -167,14 +167,14 @@ impl BoardView {
     }
 
     fn handle_key(&mut self, target: &Element, key: &str) -> Option<Turn> {
-        let (shown, total) = self.board.progress();
+        let (_, total) = self.board.progress();
         match key {
             "Enter" | " " => {
                 self.needs_focus = true;
                 self.press(target)
             }
-            "ArrowLeft" | "ArrowUp" => Some(Turn::Show(shown.saturating_sub(1))),
-            "ArrowRight" | "ArrowDown" => Some(Turn::Show(shown + 1)),
+            "ArrowLeft" | "ArrowUp" => Some(Turn::Step(-1)),
+            "ArrowRight" | "ArrowDown" => Some(Turn::Step(1)),
             "Home" => Some(Turn::Show(0)),
             // This must be End, the only other key that `view` forwards.
             _ => Some(Turn::Show(total)),

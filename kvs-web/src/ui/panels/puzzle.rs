@@ -265,11 +265,11 @@ fn step_buttons(board: &Board, attempt: Option<&Attempt>, on_turn: &Callback<Tur
         |attempt: &Attempt| !attempt.is_repelled() && !attempt.play().moves().eq(&attempt.puzzle().solution);
     html! { <>
         { turn_button("Start", "step-first", (shown > 0).then_some(Turn::Show(0)), on_turn) }
-        { turn_button("Back", "step-before", shown.checked_sub(1).map(Turn::Show), on_turn) }
+        { turn_button("Back", "step-before", (shown > 0).then_some(Turn::Step(-1)), on_turn) }
         if attempt.is_some_and(has_other_moves) && shown == total {
             { turn_button("Restore", "scene-show", Some(Turn::ShowMe), on_turn) }
         } else {
-            { turn_button("Next", "step-after", (shown < total).then_some(Turn::Show(shown + 1)), on_turn) }
+            { turn_button("Next", "step-after", (shown < total).then_some(Turn::Step(1)), on_turn) }
         }
     </> }
 }

@@ -5,7 +5,7 @@
 //!
 //! The debugger is rendered by methods of [`CodeTools`], which gets the diagram from a worker.
 
-use kvs_lesson::workbench::{Picture, TracedRun};
+use kvs_lesson::workbench::{Picture, TestState, TracedRun};
 use web_sys::Element;
 use yew::prelude::*;
 
@@ -16,13 +16,21 @@ use super::widgets::{button, caption};
 const PRIMARY_BUTTON: u16 = 1;
 
 impl CodeTools {
-    /// Renders a run at the step with the given index. `footer_end` is placed after the debugger's own buttons.
-    pub fn debugger(&self, traced: &TracedRun, index: usize, clients: &[String], footer_end: Option<Html>) -> Html {
+    /// Renders the run of a test at its current step. `footer_end` is placed after the debugger's own buttons.
+    pub fn debugger(&self, test: &TestState, clients: &[String], footer_end: Option<Html>) -> Html {
+        let Some(traced) = test.traced_run() else {
+            return Html::default();
+        };
+        let index = test.step;
+        let on_shrunk = self.on_click(|| ToolMsg::ShowShrunkRun);
         let step = &traced.steps[index];
         let description = format!("**{}:** {}", capitalized(&step.when), step.caption);
         html! { <>
             { self.diagram(traced, index) }
             { caption(&description, clients) }
+            if test.shrunk.is_some() {
+                <button class="quiet" data-testid="shrunk-run" onclick={on_shrunk}>{ "Show a simpler run" }</button>
+            }
             { self.step_buttons(traced, index, footer_end) }
         </> }
     }
@@ -30,16 +38,16 @@ impl CodeTools {
     fn diagram(&self, traced: &TracedRun, index: usize) -> Html {
         let last = traced.steps.len() - 1;
         let onkeydown = self.on_event(move |event: KeyboardEvent| {
-            let step = match event.key().as_str() {
-                "ArrowLeft" | "ArrowUp" => index.saturating_sub(1),
-                "ArrowRight" | "ArrowDown" => index + 1,
-                "Home" => 0,
-                "End" => last,
+            let msg = match event.key().as_str() {
+                "ArrowLeft" | "ArrowUp" => ToolMsg::StepBy(-1),
+                "ArrowRight" | "ArrowDown" => ToolMsg::StepBy(1),
+                "Home" => ToolMsg::ShowStep(0),
+                "End" => ToolMsg::ShowStep(last),
                 _ => return None,
             };
             event.prevent_default();
             event.stop_propagation();
-            Some(ToolMsg::ShowStep(step))
+            Some(msg)
         });
 
         let picture = self.picture.clone();
@@ -62,20 +70,20 @@ impl CodeTools {
     }
 
     fn step_buttons(&self, traced: &TracedRun, index: usize, footer_end: Option<Html>) -> Html {
-        let go_to = |target: Option<usize>| {
-            let target = target.filter(|&target| target != index && target < traced.steps.len())?;
-            Some(self.on_click(move || ToolMsg::ShowStep(target)))
-        };
+        let on_back = (index > 0).then(|| self.on_click(|| ToolMsg::StepBy(-1)));
+        let on_next = (index + 1 < traced.steps.len()).then(|| self.on_click(|| ToolMsg::StepBy(1)));
+        let mistake = traced.run.mistake.filter(|&mistake| mistake != index);
+        let on_mistake = mistake.map(|mistake| self.on_click(move || ToolMsg::ShowStep(mistake)));
         // `step.server` is only set for steps in which the reader's code was traced. A lattice exercise has no such
         // steps, because its servers are built in.
         let traces_readers_code = traced.steps.iter().any(|step| step.server.is_some());
 
         html! {
             <footer>
-                { button("Back", "step-before", go_to(index.checked_sub(1))) }
-                { button("Next", "step-after", go_to(Some(index + 1))) }
+                { button("Back", "step-before", on_back) }
+                { button("Next", "step-after", on_next) }
                 if traces_readers_code {
-                    { button("Go to the mistake", "step-circled", go_to(traced.run.mistake)) }
+                    { button("Go to the mistake", "step-circled", on_mistake) }
                     <span class="bench-legend">{ "Your lines ran here." }</span>
                 }
                 { footer_end }

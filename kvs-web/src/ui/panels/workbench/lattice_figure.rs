@@ -84,9 +84,8 @@ impl CodeTools {
     fn lattice_footer(&self, session: &LatticeSession, checks: &[LatticeCheck], extra_buttons: Vec<Html>) -> Html {
         let shown_moves = session.shown();
         let total_moves = session.moves().len();
-        let go_to = |moves| self.on_click(move || ToolMsg::ShowStep(moves));
-        let on_back = shown_moves.checked_sub(1).map(go_to);
-        let on_next = (shown_moves < total_moves).then(|| go_to(shown_moves + 1));
+        let on_back = (shown_moves > 0).then(|| self.on_click(|| ToolMsg::StepBy(-1)));
+        let on_next = (shown_moves < total_moves).then(|| self.on_click(|| ToolMsg::StepBy(1)));
         let on_reset = (total_moves > 0).then(|| self.on_click(|| ToolMsg::ResetLattice));
 
         let legend = if session.is_full() {

@@ -90,8 +90,8 @@ impl WorkbenchPanel {
                 <small>{ rich_text(self.remark(status).unwrap_or_default()) }</small>
                 { self.rule_status() }
             </div>
-            if let Some((traced, step)) = run {
-                { self.tools.debugger(traced, step, clients, progress) }
+            if let Some(test) = self.bench.test() && run.is_some() {
+                { self.tools.debugger(test, clients, progress) }
             } else if let Some(test) = self.bench.test() && shows_checklist {
                 { self.test_checklist(test) }
             }

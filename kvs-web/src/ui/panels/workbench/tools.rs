@@ -34,6 +34,10 @@ pub enum ToolMsg {
     Editor(EditorEvent),
     /// Goes to the step with this index, in the debugger or the lattice figure.
     ShowStep(usize),
+    /// Goes forward or backward from the current step. A listener can't compute the new index: on a busy machine, the
+    /// next key arrives before Yew has rendered the result of the last one.
+    StepBy(isize),
+    ShowShrunkRun,
     MakeMove(LatticeMove),
     /// Takes back all moves in the lattice figure.
     ResetLattice,
@@ -101,6 +105,11 @@ impl CodeTools {
                 self.notice = Some("That text is too long for this editor.".into());
             }
             ToolMsg::ShowStep(step) => bench.show_step(step),
+            ToolMsg::StepBy(offset) => bench.step_by(offset),
+            ToolMsg::ShowShrunkRun => {
+                bench.show_shrunk_run();
+                self.clear_picture();
+            }
             ToolMsg::MakeMove(lattice_move) => {
                 if let Some(session) = bench.session_mut() {
                     session.make_move(lattice_move);

@@ -61,7 +61,7 @@ impl Workshop {
         let is_current = self.tests.current_test().is_some_and(|current| current.index == index);
         let class = if coverage.is_some() {
             "done"
-        } else if is_current && self.failing_run().is_some() {
+        } else if is_current && self.failed_test().is_some() {
             "failed"
         } else {
             "open"

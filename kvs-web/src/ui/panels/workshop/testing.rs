@@ -182,7 +182,7 @@ impl Workshop {
 
         self.bench.receive(reply);
         self.tools.clear_picture();
-        if self.tab == WorkshopTab::Parts && self.failing_run().is_some() {
+        if self.tab == WorkshopTab::Parts && self.failed_test().is_some() {
             self.tab = WorkshopTab::Verdict;
         }
     }

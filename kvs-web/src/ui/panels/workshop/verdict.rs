@@ -1,7 +1,7 @@
 //! The [`Workshop`]'s "Verdict" tab: a banner with the result of the tests, and the debugger if a run has failed.
 
 use kvs_lesson::words::sentence;
-use kvs_lesson::workbench::{TestPhase, TestVerdict, TracedRun};
+use kvs_lesson::workbench::{TestPhase, TestState, TestVerdict, TracedRun};
 use yew::prelude::*;
 
 use super::testing::TestConclusion;
@@ -12,21 +12,20 @@ use crate::ui::panels::workbench::widgets::{button, progress_bar};
 impl Workshop {
     pub(super) fn test_result(&self) -> Html {
         let banner = self.verdict_banner();
-        let Some((traced, step)) = self.failing_run() else {
+        let Some(test) = self.failed_test() else {
             return html! { <>{ banner }{ self.progress_footer() }</> };
         };
 
         let failure = html! { <>
             { self.failed_requirement() }
-            { self.tools.debugger(traced, step, &self.clients, None) }
+            { self.tools.debugger(test, &self.clients, None) }
         </> };
         html! { <>{ banner }{ failure }</> }
     }
 
-    /// Returns the run that has failed, and the index of the step that the debugger shows.
-    pub(super) fn failing_run(&self) -> Option<(&TracedRun, usize)> {
-        let test = self.bench.test()?;
-        Some((test.traced_run()?, test.step))
+    /// Returns the last test, if it has found a failing run.
+    pub(super) fn failed_test(&self) -> Option<&TestState> {
+        self.bench.test().filter(|test| test.traced_run().is_some())
     }
 
     pub(super) fn verdict_banner(&self) -> Html {
