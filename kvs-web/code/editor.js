@@ -7,7 +7,7 @@ import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
 import { bracketMatching } from "@codemirror/language";
 import { setDiagnostics } from "@codemirror/lint";
 import { EditorState } from "@codemirror/state";
-import { EditorView, highlightSpecialChars, keymap, lineNumbers } from "@codemirror/view";
+import { EditorView, highlightSpecialChars, keymap, lineNumbers, tooltips } from "@codemirror/view";
 import { keepOwnKeys } from "../dom.js";
 import { draftOf, hole, setScope, withHole } from "./hole.js";
 import { diagnostics, highlighting, rustEditing } from "./language.js";
@@ -26,7 +26,7 @@ const PREFERRED_COMPLETIONS = ["Field", "Variable", "Variant"];
 /** Handles requests to scroll a line to the top. CodeMirror's default would scroll the surrounding page, too. */
 const scrollOnlyEditor = EditorView.scrollHandler.of((view, { head }, { y }) => {
   if (y !== "start") return false;
-  view.scrollDOM.scrollTop = view.lineBlockAt(head).top;
+  view.scrollDOM.scrollTop = view.lineBlockAt(head).top / view.scaleY;
   return true;
 });
 
@@ -119,6 +119,8 @@ class KvsEditor extends HTMLElement {
       highlighting,
       scrollOnlyEditor,
       rustEditing,
+      // Fixed tooltips, the default, miss the cursor if the page has a `zoom`.
+      tooltips({ position: "absolute" }),
       autocompletion({ override: [(context) => this.#complete(context)], icons: false }),
       EditorView.contentAttributes.of({ "aria-label": "Your code", tabindex: "0" }),
       EditorState.changeFilter.of((transaction) => this.#checkSize(transaction)),
@@ -198,8 +200,9 @@ function scrollTopForHole(view) {
   const range = view.state.field(hole, false);
   if (!range) return undefined;
 
-  const { top } = view.lineBlockAt(range.from);
-  const { bottom } = view.lineBlockAt(range.to);
+  // If the page scales the editor, CodeMirror scales the positions of lines, but scroll positions stay as they are.
+  const top = view.lineBlockAt(range.from).top / view.scaleY;
+  const bottom = view.lineBlockAt(range.to).bottom / view.scaleY;
   const spareHeight = view.scrollDOM.clientHeight - (bottom - top);
   if (spareHeight > 0) return top - SPACE_ABOVE_HOLE * spareHeight;
   // The hole is taller than the editor, so jumping to its top could hide the line that the reader is typing.

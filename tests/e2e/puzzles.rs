@@ -2,6 +2,7 @@
 
 use crate::harness::scene::{WHO_MAY_LEAD, open_scene};
 use crate::harness::{NARROW, Page, Screen, WIDE, browse};
+use crate::webdriver::key;
 
 const CURSOR: &str = "[data-now]";
 /// A label at the start of the time axis.
@@ -40,4 +41,18 @@ fn swiping_the_cursor_to_the_start_shows_the_initial_state() {
     phone.swipe(&[[x, y], [x, y - 20.0], [x, top]]);
 
     phone.wait_for(INITIAL_STATE);
+}
+
+#[test]
+fn cursor_follows_the_pointer_on_a_scaled_page() {
+    let page = open_solved_puzzle(WIDE);
+    page.style_body("transform: scale(0.5)");
+    let end = page.middle(CURSOR);
+    page.focus(CURSOR);
+    page.press(key::HOME);
+    page.wait_for(INITIAL_STATE);
+
+    page.drag(&[page.middle(CURSOR), end]);
+
+    page.wait_for(FINAL_STATE);
 }

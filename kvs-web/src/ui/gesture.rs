@@ -49,15 +49,6 @@ impl InputDevice {
     }
 }
 
-/// Returns the position of the pointer, relative to the top left corner of the stage.
-pub(super) fn position_on(stage: &NodeRef, event: &PointerEvent) -> Option<Point> {
-    let bounds = stage.cast::<Element>()?.get_bounding_client_rect();
-    Some(Point {
-        x: f64::from(event.client_x()) - bounds.left(),
-        y: f64::from(event.client_y()) - bounds.top(),
-    })
-}
-
 /// Returns the part of the stage that an event belongs to.
 pub(super) fn part_of(event: &Event) -> Option<StagePart> {
     let target = event.target_dyn_into::<Element>()?;

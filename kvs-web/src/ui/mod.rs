@@ -24,6 +24,7 @@ mod nav;
 pub mod painter;
 mod panels;
 mod panic;
+mod pointer;
 pub mod root;
 pub mod saved;
 pub mod shared_player;

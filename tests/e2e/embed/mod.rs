@@ -3,6 +3,7 @@
 mod attributes;
 mod fallback;
 mod frames;
+mod hosts;
 mod isolation;
 mod loading;
 mod mdbook;

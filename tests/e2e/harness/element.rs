@@ -80,6 +80,15 @@ impl Element<'_> {
         self.number("element.offsetHeight")
     }
 
+    /// Returns the middle of a part in the window.
+    pub(crate) fn middle(&self, selector: &str) -> [f64; 2] {
+        let bounds = format!("find({}).getBoundingClientRect()", json!(selector));
+        [
+            self.number(&format!("{bounds}.x + {bounds}.width / 2")),
+            self.number(&format!("{bounds}.y + {bounds}.height / 2")),
+        ]
+    }
+
     pub(crate) fn has_run(&self) -> bool {
         self.eval("run !== undefined") == true
     }

@@ -203,6 +203,13 @@ impl Page {
         serde_json::from_value(self.script(script)).expect(script)
     }
 
+    /// Replaces the inline styles of the page's body, such as `zoom: 2`.
+    pub(crate) fn style_body(&self, css: &str) {
+        self.script(&format!("document.body.style.cssText = {}", json!(css)));
+        // Pictures adapt to their new size in the next frame.
+        self.script("dispatchEvent(new Event('resize')); return new Promise(requestAnimationFrame)");
+    }
+
     /// Adds HTML at the top of the page.
     pub(crate) fn prepend_html(&self, html: &str) {
         self.script(&format!(

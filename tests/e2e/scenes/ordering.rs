@@ -94,3 +94,16 @@ fn run_is_played_after_the_last_round() {
     page.wait_for_text("[data-testid=scene-head]", "Lima is cut off.");
     page.wait_for("[data-node=Lima]");
 }
+
+#[test]
+fn dragged_point_stays_under_the_pointer_on_a_scaled_page() {
+    let page = open_game(&[LINEARIZABLE]);
+    page.style_body("transform: scale(0.5)");
+    let [x, y] = page.middle(READ);
+
+    page.drag(&[[x, y], [x - 10.0, y]]);
+
+    let point = format!("document.querySelector({READ:?}).getBoundingClientRect()");
+    let has_followed = format!("return Math.abs({point}.x + {point}.width / 2 - ({x} - 10)) < 3");
+    page.wait_until("the point is under the pointer", &has_followed);
+}

@@ -9,6 +9,7 @@ use std::rc::Rc;
 
 use kvs_draw::command::Command;
 use kvs_draw::figure::{Axis, FigureOptions, draw};
+use kvs_draw::stage::Point;
 use kvs_draw::{Selection, markup};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
@@ -26,9 +27,10 @@ use crate::ui::canvas::DomCanvas;
 use crate::ui::gesture::PRIMARY_BUTTON;
 use crate::ui::panels::shards::shards;
 use crate::ui::panels::{field_value, open_list};
+use crate::ui::pointer::position_in;
 
 /// A pressed pointer that moves farther than this is dragging, not clicking.
-const DRAG_THRESHOLD_PX: i32 = 4;
+const DRAG_THRESHOLD_PX: f64 = 4.0;
 
 /// The SVG attribute with the time of a message, an operation or a fault, in microseconds.
 const TIME_ATTRIBUTE: &str = "data-go";
@@ -129,7 +131,8 @@ impl FigureCanvas {
 
         let onpointerdown = Callback::from({
             let pointer = self.pointer.clone();
-            move |event: PointerEvent| pointer.borrow_mut().press(&event)
+            let node = self.canvas.node.clone();
+            move |event: PointerEvent| pointer.borrow_mut().press(&event, &node)
         });
         let onpointermove = ctx.link().batch_callback({
             let pointer = self.pointer.clone();
@@ -166,8 +169,8 @@ struct FigurePointer {
     /// The figure's time axis, if it has one. It isn't updated during a drag, so that the same position always maps to
     /// the same time.
     axis: Option<Axis>,
-    /// Where the pointer went down, in viewport coordinates. `None` while it is up.
-    pressed_at: Option<(i32, i32)>,
+    /// Where the pointer went down on the figure. `None` while it is up.
+    pressed_at: Option<Point>,
     spare: Option<DraggedServer>,
     has_dragged: bool,
 }
@@ -180,8 +183,11 @@ struct DraggedServer {
 }
 
 impl FigurePointer {
-    fn press(&mut self, event: &PointerEvent) {
-        self.pressed_at = (event.button() == PRIMARY_BUTTON).then(|| (event.client_x(), event.client_y()));
+    fn press(&mut self, event: &PointerEvent, canvas: &NodeRef) {
+        self.pressed_at = match canvas.cast() {
+            Some(canvas) if event.button() == PRIMARY_BUTTON => position_in(&canvas, event),
+            _ => None,
+        };
         self.spare = spare_server_at(event).map(|server| DraggedServer {
             server,
             offset: (0.0, 0.0),
@@ -190,15 +196,14 @@ impl FigurePointer {
     }
 
     fn drag(&mut self, event: &PointerEvent, canvas: &NodeRef, may_seek: bool) -> Option<Msg> {
-        let (start_x, start_y) = self.pressed_at?;
-        let dx = event.client_x() - start_x;
-        let dy = event.client_y() - start_y;
+        let start = self.pressed_at?;
+        let offset = position_in(&canvas.cast()?, event)? - start;
         if let Some(spare) = &mut self.spare {
-            spare.offset = (dx.into(), dy.into());
+            spare.offset = (offset.x, offset.y);
             return Some(Msg::Redraw);
         }
 
-        self.has_dragged |= dx.abs() > DRAG_THRESHOLD_PX;
+        self.has_dragged |= offset.x.abs() > DRAG_THRESHOLD_PX;
         if self.has_dragged && may_seek {
             self.seek_to(event, canvas)
         } else {
@@ -235,8 +240,8 @@ impl FigurePointer {
 
     /// Returns the message that seeks to the time under the pointer.
     fn seek_to(&self, event: &MouseEvent, canvas: &NodeRef) -> Option<Msg> {
-        let left = canvas.cast::<Element>()?.get_bounding_client_rect().left();
-        let time = self.axis.as_ref()?.time_at(f64::from(event.client_x()) - left);
+        let position = position_in(&canvas.cast()?, event)?;
+        let time = self.axis.as_ref()?.time_at(position.x);
         Some(Msg::Command(Command::Seek(time)))
     }
 }

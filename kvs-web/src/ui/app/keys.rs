@@ -85,7 +85,7 @@ fn is_left_by_focused_control(event: &KeyboardEvent, focused_by: InputDevice) ->
 fn applies(action: KeyAction, app: &App) -> bool {
     match action {
         // The browser needs Escape to close an open menu.
-        KeyAction::Escape => app.find("[popover]:popover-open").is_none(),
+        KeyAction::Escape => app.find("[popover=auto]:popover-open").is_none(),
         KeyAction::FullScreen => app.find(".full-screen").is_some(),
         KeyAction::Heal
         | KeyAction::TogglePlay

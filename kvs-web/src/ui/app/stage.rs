@@ -22,9 +22,10 @@ use crate::model::guide::GuidedPlayer;
 use crate::model::keymap::KeyAction;
 use crate::ui::canvas::DomCanvas;
 use crate::ui::focus::focus_on;
-use crate::ui::gesture::{Gesture, InputDevice, PRIMARY_BUTTON, key_on_stage, part_of, position_on};
+use crate::ui::gesture::{Gesture, InputDevice, PRIMARY_BUTTON, key_on_stage, part_of};
 use crate::ui::panels::popover::{Popover, PopoverAnchor, heal_all};
 use crate::ui::panels::time_controls::clock;
+use crate::ui::pointer::position_in;
 
 /// The stage of each side. Without a comparison, only the first is shown.
 #[derive(Default)]
@@ -251,11 +252,11 @@ impl StageCanvas {
             }
             // A wall may leave the stage. Capturing only fails if the pointer is already up, and then there is no drag.
             let _ = canvas.cast::<Element>()?.set_pointer_capture(event.pointer_id());
-            Some(Gesture::Press(part_of(&event)?, position_on(&canvas, &event)?))
+            Some(Gesture::Press(part_of(&event)?, position_in(&canvas.cast()?, &event)?))
         });
         let canvas = self.canvas.node.clone();
         let onpointermove = send.reform(move |event: PointerEvent| {
-            let gesture = Gesture::Move(part_of(&event)?, position_on(&canvas, &event)?);
+            let gesture = Gesture::Move(part_of(&event)?, position_in(&canvas.cast()?, &event)?);
             event.is_primary().then_some(gesture)
         });
         let onpointerup = send.reform(|_: PointerEvent| Some(Gesture::Release));

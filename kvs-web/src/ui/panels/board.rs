@@ -7,12 +7,14 @@
 use gloo_events::{EventListener, EventListenerOptions};
 use kvs_draw::board::Board;
 use kvs_draw::figure::Axis;
+use kvs_draw::stage::Point;
 use kvs_lesson::puzzle::Turn;
 use wasm_bindgen::JsCast;
 use web_sys::{Element, SvgElement};
 use yew::prelude::*;
 
 use crate::ui::canvas::DomCanvas;
+use crate::ui::pointer::position_in;
 
 #[derive(PartialEq, Properties)]
 pub struct BoardProps {
@@ -32,11 +34,8 @@ pub enum BoardEvent {
     Grab {
         pointer: i32,
     },
-    /// A pointer has moved to this position in the window.
-    Drag {
-        x: f64,
-        y: f64,
-    },
+    /// A pointer has moved to this position in the diagram.
+    Drag(Point),
     Release,
 }
 
@@ -89,8 +88,8 @@ impl Component for BoardView {
                 self.is_dragging = board.is_some_and(|board| board.set_pointer_capture(pointer).is_ok());
                 return false;
             }
-            BoardEvent::Drag { x, y } => {
-                if let Some(turn) = self.drag(x, y) {
+            BoardEvent::Drag(pointer) => {
+                if let Some(turn) = self.drag(pointer) {
                     ctx.props().on_turn.emit(turn);
                 }
                 return false;
@@ -125,9 +124,10 @@ impl Component for BoardView {
                 pointer: event.pointer_id(),
             })
         });
-        let onpointermove = link.callback(|event: PointerEvent| BoardEvent::Drag {
-            x: event.client_x().into(),
-            y: event.client_y().into(),
+        let board = self.canvas.node.clone();
+        let onpointermove = link.batch_callback(move |event: PointerEvent| {
+            let diagram = board.cast::<Element>()?.first_element_child()?;
+            position_in(&diagram, &event).map(BoardEvent::Drag)
         });
         let release = link.callback(|_| BoardEvent::Release);
 
@@ -183,23 +183,13 @@ impl BoardView {
 
     /// Returns the action that moves the “now” line to the pointer. `None` if the line isn't being dragged, or is
     /// already there.
-    fn drag(&self, x: f64, y: f64) -> Option<Turn> {
+    fn drag(&self, pointer: Point) -> Option<Turn> {
         if !self.is_dragging {
             return None;
         }
 
         let axis = self.axis.as_ref()?;
-        let bounds = self
-            .canvas
-            .node
-            .cast::<Element>()?
-            .first_element_child()?
-            .get_bounding_client_rect();
-        let position = if axis.runs_down {
-            y - bounds.top()
-        } else {
-            x - bounds.left()
-        };
+        let position = if axis.runs_down { pointer.y } else { pointer.x };
         let steps = self.board.steps_ended_by(axis.nearest_time(position));
         let (shown, _) = self.board.progress();
         (steps != shown).then_some(Turn::Show(steps))

@@ -8,6 +8,8 @@ use wasm_bindgen::JsCast;
 use web_sys::{Element, EventTarget, HtmlElement};
 use yew::prelude::*;
 
+use crate::ui::pointer::popover_position_below;
+
 /// Renders a button and its menu. `id` is the menu's element ID, and the button gets the test ID `open-{id}`.
 pub fn menu(id: impl Into<AttrValue>, class: &'static str, label: Html, items: Html) -> Html {
     let id = id.into();
@@ -26,11 +28,11 @@ pub fn menu(id: impl Into<AttrValue>, class: &'static str, label: Html, items: H
 /// anchor positioning, which not all browsers support.
 fn position_menu(event: &MouseEvent) -> Option<()> {
     let button = closest(event.target(), "button")?;
-    let area = button.get_bounding_client_rect();
+    let corner = popover_position_below(&button);
     // Use the DOM API, because a strict content security policy forbids `style` attributes.
     let style = button.next_element_sibling()?.unchecked_ref::<HtmlElement>().style();
-    style.set_property("--left", &format!("{}px", area.left())).ok()?;
-    style.set_property("--top", &format!("{}px", area.bottom())).ok()
+    style.set_property("--left", &format!("{}px", corner.x)).ok()?;
+    style.set_property("--top", &format!("{}px", corner.y)).ok()
 }
 
 fn close_when_chosen(event: &MouseEvent) -> Option<()> {

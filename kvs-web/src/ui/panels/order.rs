@@ -13,6 +13,7 @@ use yew::prelude::*;
 
 use super::emphasis::rich_text_with_clients;
 use crate::ui::canvas::DomCanvas;
+use crate::ui::pointer::position_in;
 
 /// Renders an ordering game with its task and buttons.
 ///
@@ -116,9 +117,8 @@ struct OrderBoard {
 enum PointDrag {
     /// The reader has grabbed the point of the operation with this index.
     Start(usize),
-    Move {
-        client_x: i32,
-    },
+    /// The pointer is now this far from the left edge of the board.
+    Move(f64),
     End,
 }
 
@@ -133,13 +133,12 @@ impl Component for OrderBoard {
     fn update(&mut self, ctx: &Context<Self>, drag: PointDrag) -> bool {
         match drag {
             PointDrag::Start(bar) => self.dragged = Some(bar),
-            PointDrag::Move { client_x } => {
+            PointDrag::Move(x) => {
                 let Some(bar) = self.dragged else { return false };
-                let Some(board) = self.canvas.node.cast::<Element>() else {
+                let Some((width, _)) = self.canvas.size() else {
                     return false;
                 };
-                let bounds = board.get_bounding_client_rect();
-                let fraction = fraction_at(f64::from(client_x) - bounds.left(), bounds.width());
+                let fraction = fraction_at(x, width);
                 ctx.props().on_move.emit(OrderMove::Drag(bar, fraction));
             }
             PointDrag::End => self.dragged = None,
@@ -154,8 +153,10 @@ impl Component for OrderBoard {
             point.set_pointer_capture(event.pointer_id()).ok()?;
             Some(PointDrag::Start(bar))
         });
-        let onpointermove = ctx.link().callback(|event: PointerEvent| PointDrag::Move {
-            client_x: event.client_x(),
+        let board = self.canvas.node.clone();
+        let onpointermove = ctx.link().batch_callback(move |event: PointerEvent| {
+            let position = position_in(&board.cast()?, &event)?;
+            Some(PointDrag::Move(position.x))
         });
         let on_end = ctx.link().callback(|_| PointDrag::End);
         let on_move = ctx.props().on_move.clone();

@@ -13,6 +13,7 @@ use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Span;
 use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Links};
+use wasm_bindgen::JsValue;
 use web_sys::HtmlElement;
 use yew::prelude::*;
 
@@ -93,9 +94,23 @@ fn use_position(anchor: PopoverAnchor) -> NodeRef {
                 // This can't fail, since custom properties accept any value.
                 let _ = element.style().set_property(name, &format!("{value:.0}{unit}"));
             }
+            let lifted = lift_on_phone(&element);
+            debug_assert!(lifted.is_ok(), "a closed popover in the document can be shown");
         }
     });
     popover
+}
+
+/// On a phone, moves the menu to the top layer, where its styles put it at the bottom of the screen. With only
+/// `position: fixed`, it would go to the bottom of any ancestor that has a `transform`.
+fn lift_on_phone(menu: &HtmlElement) -> Result<(), JsValue> {
+    let window = web_sys::window().ok_or(JsValue::NULL)?;
+    let phone = window.match_media("(max-width: 560px)")?.ok_or(JsValue::NULL)?;
+    if phone.matches() && menu.is_connected() && !menu.matches(":popover-open")? {
+        menu.set_attribute("popover", "manual")?;
+        menu.show_popover()?;
+    }
+    Ok(())
 }
 
 fn client_menu(player: &Player, client: NodeId, props: &PopoverProps) -> PopoverContent {

@@ -11,6 +11,7 @@ use yew::prelude::*;
 
 use super::tools::{CodeTools, ToolMsg};
 use super::widgets::{button, caption};
+use crate::ui::pointer::position_in;
 
 /// The value of [`MouseEvent::buttons`] while only the primary button is held down.
 const PRIMARY_BUTTON: u16 = 1;
@@ -102,10 +103,8 @@ fn dragged_step(event: &MouseEvent, picture: &Picture) -> Option<usize> {
         .target_dyn_into::<Element>()?
         .closest("[data-figure=time]")
         .ok()??;
-    let bounds = diagram.get_bounding_client_rect();
-    let x = f64::from(event.client_x()) - bounds.left();
-    let y = f64::from(event.client_y()) - bounds.top();
-    picture.step_at(x, y)
+    let position = position_in(&diagram, event)?;
+    picture.step_at(position.x, position.y)
 }
 
 /// Returns `text` with its first letter in upper case, if that letter is ASCII.

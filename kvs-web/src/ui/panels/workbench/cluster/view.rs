@@ -14,6 +14,7 @@ use crate::ui::gesture::{Gesture, key_on_stage, part_of};
 use crate::ui::panels::board::{diagram_button, is_on_handle, target};
 use crate::ui::panels::workbench::banner::{Banner, BannerKind};
 use crate::ui::panels::workbench::widgets::{button, caption};
+use crate::ui::pointer::position_in;
 
 impl LiveCluster {
     pub(super) fn render(&self, ctx: &Context<Self>, mode: LiveMode) -> Html {
@@ -113,8 +114,14 @@ impl LiveCluster {
             }
         };
         let onpointermove = link.batch_callback(|event: PointerEvent| {
-            let is_dragging = enclosing_svg(&event)?.has_pointer_capture(event.pointer_id());
-            is_dragging.then(|| Msg::Action(LiveAction::Point(event.offset_x(), event.offset_y())))
+            let picture = enclosing_svg(&event)?;
+            if !picture.has_pointer_capture(event.pointer_id()) {
+                return None;
+            }
+            let position = position_in(&picture, &event)?;
+            #[expect(clippy::cast_possible_truncation, reason = "whole pixels are precise enough")]
+            let action = LiveAction::Point(position.x as i32, position.y as i32);
+            Some(Msg::Action(action))
         });
 
         html! {
