@@ -3,6 +3,7 @@
 //! The servers state what they [wait](Wait) for. The simulator adds what they can't know: why an answer is missing.
 
 use alloc::vec::Vec;
+use core::cell::LazyCell;
 
 use kvs_process::process::NodeId;
 use kvs_process::status::{Blocked, Need, ServerRole, Wait};
@@ -81,7 +82,7 @@ impl Obstacle {
             if sent.handled_in().is_some() {
                 involved.push(sent.to);
             } else if (sent.carries_request() || sent.message.replied_to().is_some())
-                && let Some(why) = Absence::of(sent.to, sent.from, world)
+                && let Some((_, why)) = Absence::among(&[sent.to], sent.from, world).pop()
                 && (why != Absence::Held || sent.outcome == MessageOutcome::Outstanding)
             {
                 obstacles.push(Self::Unreachable {
@@ -185,50 +186,52 @@ impl Shortfall {
 impl Absence {
     /// Returns those of the `nodes` from which `asker` can't get an answer.
     pub(crate) fn among(nodes: &[NodeId], asker: NodeId, world: &World) -> Vec<(NodeId, Self)> {
-        nodes
-            .iter()
-            .filter_map(|node| Some((*node, Self::of(*node, asker, world)?)))
-            .collect()
-    }
+        let is_connected = LazyCell::new(|| connected_to(asker, world));
+        let mut held = world.in_flight();
+        held.retain(|(_, status, _)| *status == MessageStatus::Held);
 
-    fn of(node: NodeId, asker: NodeId, world: &World) -> Option<Self> {
+        let mut absent = Vec::new();
         // A user's store may name any ID in a wait.
-        if node.index() >= world.node_ids().len() {
-            return None;
-        }
-        if !world.is_up(node) {
-            return Some(Self::Down);
-        }
-        if world.is_cut(asker, node) || world.is_cut(node, asker) {
-            return Some(if is_connected(asker, node, world) {
+        for &node in nodes.iter().filter(|node| node.index() < world.node_ids().len()) {
+            let links = [(asker, node), (node, asker)];
+            let is_cut = links.iter().any(|(from, to)| world.is_cut(*from, *to));
+            let why = if !world.is_up(node) {
+                Self::Down
+            } else if is_cut && is_connected[node.index()] {
                 Self::LinkCut
-            } else {
+            } else if is_cut {
                 Self::BehindWall
-            });
+            } else if world.is_paused(node) {
+                Self::Paused
+            } else if held
+                .iter()
+                .any(|(_, _, envelope)| links.contains(&(envelope.from, envelope.to)))
+            {
+                Self::Held
+            } else {
+                continue;
+            };
+            absent.push((node, why));
         }
-        if world.is_paused(node) {
-            return Some(Self::Paused);
-        }
-        let is_held = world.in_flight().iter().any(|(_, status, envelope)| {
-            *status == MessageStatus::Held && [(asker, node), (node, asker)].contains(&(envelope.from, envelope.to))
-        });
-        is_held.then_some(Self::Held)
+        absent
     }
 }
 
-/// Whether a chain of servers connects two nodes, over links that work in at least one direction.
-fn is_connected(from: NodeId, to: NodeId, world: &World) -> bool {
-    let mut reached = vec![from];
-    let mut next = 0;
-    while let Some(&node) = reached.get(next) {
+/// Returns for each node whether a chain of servers connects it to `from`, over links that work in at least one
+/// direction.
+fn connected_to(from: NodeId, world: &World) -> Vec<bool> {
+    let mut is_reached: Vec<bool> = world.node_ids().map(|node| node == from).collect();
+    let mut frontier = vec![from];
+    while let Some(node) = frontier.pop() {
         for other in world.node_ids() {
-            let is_on_the_way = other == to || world.node(other).as_client().is_none();
-            let is_linked = !world.is_cut(node, other) || !world.is_cut(other, node);
-            if is_on_the_way && is_linked && !reached.contains(&other) {
-                reached.push(other);
+            if is_reached[other.index()] || (world.is_cut(node, other) && world.is_cut(other, node)) {
+                continue;
+            }
+            is_reached[other.index()] = true;
+            if world.node(other).as_client().is_none() {
+                frontier.push(other);
             }
         }
-        next += 1;
     }
-    reached.contains(&to)
+    is_reached
 }
