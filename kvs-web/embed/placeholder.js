@@ -26,7 +26,7 @@ export function closestStill(svgByWidth, width) {
 /** Returns the name of the store that an element with these attributes runs. */
 export function storeName({ preset, store, run, schedule }) {
   const fromLink = run?.match(/^(?:.*#)?\s*([\w-]+)/s)?.[1];
-  const fromSchedule = schedule?.match(/^\s*zoo\s+([\w-]+)/m)?.[1];
+  const fromSchedule = schedule?.match(/^[ \t]*zoo\s+([\w-]+)/m)?.[1];
   return store ?? fromLink ?? fromSchedule ?? (preset || DEFAULT_STORE);
 }
 
