@@ -28,11 +28,15 @@ pub const LENGTH_MAX: usize = 750_000;
 /// The most bytes that a reader's work may decompress to. The editor's own limit is lower.
 const DATA_MAX: usize = 200_000;
 /// The most bytes that the inputs may decompress to.
-const UNPACKED_MAX: usize = 4_000_000;
+const UNPACKED_MAX: usize = 500_000;
 /// The longest schedule in a link, in bytes.
 const SCHEDULE_MAX: usize = 1_000_000;
 /// The most inputs in a link.
-const INPUTS_MAX: usize = 50_000;
+const INPUTS_MAX: usize = 5_000;
+/// The most connections between nodes that one input may change. An input can't be spread over several frames.
+const CONNECTIONS_MAX: u64 = 20_000;
+/// The most names after `hide`.
+const HIDDEN_MAX: usize = 100;
 /// The latest instant a link may point to.
 pub const AT_MAX: Time = Time::from_us(24 * 3_600 * 1_000_000);
 
@@ -83,6 +87,9 @@ pub enum ShareError {
         "This link can't be replayed: step {0} uses a node or message that doesn't exist. Here is a new run instead."
     )]
     BadInput(usize),
+    /// An input cuts, heals or changes too many connections between nodes.
+    #[error("Step {0} of this link changes more than {CONNECTIONS_MAX} connections. Here is a new run instead.")]
+    TooManyConnections(usize),
 }
 
 /// The parts of a link that say how its run is shown.
@@ -105,6 +112,7 @@ impl Presentation {
             match name {
                 "back" => presentation.steps_back = value.parse().map_err(|_| ShareError::BadPart("back"))?,
                 "figure" => presentation.figure = Some(Figure::named(value).ok_or(ShareError::BadPart("figure"))?),
+                "hide" if value.split(',').count() > HIDDEN_MAX => return Err(ShareError::BadPart("hide")),
                 "hide" => presentation.hidden = value.split(',').map(String::from).collect(),
                 _ => {}
             }
@@ -176,6 +184,11 @@ pub fn decode(fragment: &str, catalog: &Catalog) -> Result<(Recording, Time), Sh
     };
     for (index, (moment, input)) in inputs.into_iter().enumerate() {
         sim.dry_run(&input).map_err(|_| ShareError::BadInput(index + 1))?;
+        if let Input::Cut(links) | Input::Heal(links) | Input::LinksBetween(links, _) = &input
+            && links.count() > CONNECTIONS_MAX
+        {
+            return Err(ShareError::TooManyConnections(index + 1));
+        }
         if moment.time > AT_MAX {
             return Err(ShareError::TooFar(moment.time));
         }

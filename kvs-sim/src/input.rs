@@ -192,6 +192,18 @@ impl Links {
         Self::Between(vec![vec![one], vec![other]])
     }
 
+    /// Returns how many [`directions`](Self::directions) there are at most, without listing them.
+    pub fn count(&self) -> u64 {
+        match self {
+            Self::OneWay { from, to } => from.len() as u64 * to.len() as u64,
+            Self::Between(groups) => {
+                let sizes = groups.iter().map(|group| group.len() as u64);
+                let nodes: u64 = sizes.clone().sum();
+                sizes.map(|size| size * (nodes - size)).sum()
+            }
+        }
+    }
+
     /// Returns a `(from, to)` pair for each direction of each link, without links from a node to itself.
     pub fn directions(&self) -> Vec<(NodeId, NodeId)> {
         let mut directions = Vec::new();

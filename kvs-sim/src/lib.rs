@@ -63,6 +63,7 @@ pub mod story;
 pub mod storyboard;
 mod trace;
 pub mod words;
+mod work;
 pub mod world;
 
 pub use difference::{Divergence, first_difference};
@@ -75,3 +76,4 @@ pub use recording::{Recording, Replay};
 pub use runner::Runner;
 pub use sim::Sim;
 pub use trace::{Trace, TraceEntry, TraceEvent, TraceHash};
+pub use work::WorkMeter;

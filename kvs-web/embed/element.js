@@ -133,7 +133,7 @@ export class KvsZoo extends HTMLElement {
     try {
       const options = await this.#runOptions();
       if (change !== this.#changes) return;
-      this.#run.load(options);
+      this.#run.loadForElement(options);
       this.#setError(null);
     } catch (error) {
       this.#setError(error);
@@ -253,7 +253,7 @@ export class KvsZoo extends HTMLElement {
     try {
       const options = await this.#runOptions();
       const [module] = await Promise.all([playground(), this.#stylesLoaded]);
-      const run = new module.Run(options);
+      const run = module.Run.forElement(options);
       run.subscribe(changeListener(this));
       this.#run = run;
       if (this.isConnected) this.#mount();

@@ -96,13 +96,13 @@ fn seek_for_one_frame(player: &mut Player) {
 }
 
 #[test]
-fn a_seek_beyond_the_step_limit_is_spread_over_several_frames() {
+fn a_seek_beyond_the_work_limit_is_spread_over_several_frames() {
     let target = seconds(60);
     let mut player = player("replicated", &[]);
     start_traffic(&mut player);
     apply(&mut player, Command::Seek(target));
     // The limit also applies to a restarted run.
-    player.set_step_limit(1_000);
+    player.set_work_limit(1_000);
     apply(&mut player, Command::Restart);
     start_traffic(&mut player);
 

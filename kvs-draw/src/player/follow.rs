@@ -31,6 +31,8 @@ const FLIGHT_MS: f64 = 1_000.0;
 const READING_MS: f64 = 1_500.0;
 /// The smallest unit of simulated time. It separates the end of one step from the beginning of the next.
 const TICK: Span = Span::from_us(1);
+/// The most servers for which the story of a restart looks up what they had before their crash. Each takes a replay.
+const REMEMBERED_CRASHES_MAX: usize = 9;
 
 /// The request that the player follows, and the state of its playback.
 pub(super) struct FollowState {
@@ -194,6 +196,7 @@ impl Player {
                     .iter()
                     .rposition(|(_, input)| matches!(*input, Input::Crash(node) | Input::Wipe(node) if node == server))
                 && !replay.sim().world().is_up(server)
+                && crashed.len() < REMEMBERED_CRASHES_MAX
             {
                 crashed.push((server, self.timeline.replay_before_input(crash)?));
             }

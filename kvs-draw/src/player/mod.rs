@@ -5,8 +5,8 @@
 //! keyframe, a saved copy of an earlier state. An input in the past starts a new *branch*, and discards the inputs
 //! after it.
 //!
-//! A run can be long, but a frame must be short. So a command executes only a [limited](Player::set_step_limit) number
-//! of steps, and leaves the rest of its seek to later frames.
+//! A run can be long, but a frame must be short. So a command does only a [limited](Player::set_work_limit) amount
+//! of work, and leaves the rest of its seek to later frames.
 //!
 //! This file dispatches commands and answers queries. The submodules do the work:
 //!
@@ -68,8 +68,8 @@ use crate::command::{Command, Speed};
 
 /// How far a seek may go beyond the latest time simulated so far.
 const SEEK_AHEAD_MAX: Span = Span::from_secs(600);
-/// The default for [`Player::set_step_limit`].
-const DEFAULT_STEP_LIMIT: u64 = 200_000;
+/// The default for [`Player::set_work_limit`].
+const DEFAULT_WORK_LIMIT: u64 = 1_000_000;
 
 /// A run and the current position in it.
 pub struct Player {
@@ -101,7 +101,7 @@ pub struct Player {
 #[derive(Clone, Copy)]
 struct PlayerSettings {
     speed: Speed,
-    step_limit: u64,
+    work_limit: u64,
     pauses_at_violations: bool,
     criterion: Criterion,
     follows_requests: bool,
@@ -116,7 +116,7 @@ impl Player {
             timeline: Timeline::new(recording),
             settings: PlayerSettings {
                 speed: Speed::default(),
-                step_limit: DEFAULT_STEP_LIMIT,
+                work_limit: DEFAULT_WORK_LIMIT,
                 pauses_at_violations: false,
                 criterion: Criterion::SingleCopy,
                 follows_requests: false,
@@ -153,9 +153,9 @@ impl Player {
         player
     }
 
-    /// Limits the number of steps that one command executes. [`advance`](Self::advance) executes the rest.
-    pub fn set_step_limit(&mut self, steps: u64) {
-        self.settings.step_limit = steps;
+    /// Limits the [work](kvs_sim::WorkMeter) that one command does. [`advance`](Self::advance) does the rest.
+    pub fn set_work_limit(&mut self, work: u64) {
+        self.settings.work_limit = work;
     }
 
     /// Executes a command. On an error, nothing changes.
@@ -282,6 +282,11 @@ impl Player {
     /// The number of events and inputs executed so far.
     pub fn progress(&self) -> u64 {
         self.timeline.progress()
+    }
+
+    /// The [work](kvs_sim::WorkMeter) that it takes to get to the current moment.
+    pub fn work(&self) -> u64 {
+        self.timeline.work()
     }
 
     /// The number of events and inputs that are still due at the current simulated time.

@@ -22,9 +22,11 @@ const SKIP_MAX: Span = Span::from_secs(10);
 const MINOR_SPEEDUP: u64 = 2;
 /// How many times faster the run plays during [`NetworkActivity::Routine`].
 const ROUTINE_SPEEDUP: u64 = 6;
-/// How many steps are executed between two checks of whether the frame's time is used up.
-const STEPS_PER_TIME_CHECK: u64 = 64;
-const NO_STEP_LIMIT: u64 = u64::MAX;
+/// How much work is done between two checks of whether the frame's time is used up.
+const WORK_PER_TIME_CHECK: u64 = 64;
+/// The [weight](kvs_sim::WorkMeter::weight) above which a single step or picture may no longer fit into a frame.
+const WEIGHT_MAX: u64 = 100;
+const NO_WORK_LIMIT: u64 = u64::MAX;
 
 /// What a seek does when one of its steps causes a violation.
 #[derive(Clone, Copy, PartialEq)]
@@ -47,6 +49,18 @@ impl Player {
     /// Whether a seek is still in progress.
     pub fn is_seeking(&self) -> bool {
         self.timeline.seek_target().is_some()
+    }
+
+    /// Whether the run has so many messages or values that frames no longer advance it.
+    pub fn is_overloaded(&self) -> bool {
+        self.timeline.weight() > WEIGHT_MAX
+    }
+
+    /// Pauses, and gives up the rest of the current seek.
+    pub fn stop(&mut self) -> Changes {
+        self.timeline.stop_seek();
+        self.is_playing = false;
+        Changes::TIME_AND_PLAYBACK
     }
 
     /// The time at which the current seek will end. `None` if no seek is in progress, or if its target is a step count
@@ -132,8 +146,11 @@ impl Player {
     /// Continues the seek that is in progress, if any. Otherwise, advances a playing run by `span` of simulated time.
     /// Stops early when `has_time` returns false.
     pub fn advance_by(&mut self, span: Span, has_time: impl FnMut() -> bool) -> Changes {
+        if self.is_overloaded() && (self.is_seeking() || self.is_playing) {
+            return self.stop();
+        }
         if self.is_seeking() {
-            self.run_seek(NO_STEP_LIMIT, OnViolation::Continue, has_time);
+            self.run_seek(NO_WORK_LIMIT, OnViolation::Continue, has_time);
             return Changes::TIME;
         }
         if !self.is_playing || span == Span::ZERO {
@@ -148,7 +165,7 @@ impl Player {
         };
         let span = pause_at.map_or(span, |pause_at| span.min(pause_at.since(self.now())));
         self.timeline.start_advancing(span);
-        let hit_violation = self.run_seek(NO_STEP_LIMIT, OnViolation::Pause, has_time);
+        let hit_violation = self.run_seek(NO_WORK_LIMIT, OnViolation::Pause, has_time);
         // If the frame ran out of time, drop the rest of the span instead of catching up later.
         self.timeline.stop_seek();
 
@@ -195,7 +212,7 @@ impl Player {
         let hit_violation = match self.end_of_path_playback() {
             Some(end) => {
                 self.timeline.start_seek(SeekTarget::Time(end));
-                self.run_seek(NO_STEP_LIMIT, OnViolation::Pause, no_deadline)
+                self.run_seek(NO_WORK_LIMIT, OnViolation::Pause, no_deadline)
             }
             None => self.run_until_quiet(),
         };
@@ -208,7 +225,8 @@ impl Player {
     /// Executes steps until the run is quiet, but at most for [`SKIP_MAX`]. Returns true if it paused at a violation.
     fn run_until_quiet(&mut self) -> bool {
         let end = self.now() + SKIP_MAX;
-        for _ in 0..self.settings.step_limit {
+        let start = self.work();
+        while self.work() - start < self.settings.work_limit {
             if self.is_quiet() || self.next_instant().is_none_or(|next| next > end) {
                 break;
             }
@@ -224,25 +242,33 @@ impl Player {
         false
     }
 
-    /// Starts a seek, and executes as many steps as [the step limit](Self::set_step_limit) allows.
+    /// Starts a seek, and executes as many steps as [the work limit](Self::set_work_limit) allows.
     pub(super) fn seek(&mut self, target: SeekTarget) {
         self.timeline.start_seek(target);
         self.continue_seek();
     }
 
-    /// Continues the current seek by as many steps as [the step limit](Self::set_step_limit) allows.
+    /// Continues the current seek by as many steps as [the work limit](Self::set_work_limit) allows.
     pub(super) fn continue_seek(&mut self) {
-        self.run_seek(self.settings.step_limit, OnViolation::Continue, no_deadline);
+        self.continue_seek_within(self.settings.work_limit);
+    }
+
+    /// Continues the current seek until it has ended, or has done this much [work](Self::work).
+    pub fn continue_seek_within(&mut self, work: u64) {
+        self.run_seek(work, OnViolation::Continue, no_deadline);
     }
 
     /// Finishes the current seek, however long it takes.
     pub fn finish_seek(&mut self) {
-        self.run_seek(NO_STEP_LIMIT, OnViolation::Continue, no_deadline);
+        self.run_seek(NO_WORK_LIMIT, OnViolation::Continue, no_deadline);
     }
 
-    /// Continues the current seek by at most `steps_max` steps. Returns true if it paused at a violation.
-    fn run_seek(&mut self, steps_max: u64, on_violation: OnViolation, mut has_time: impl FnMut() -> bool) -> bool {
-        for step in 1..=steps_max {
+    /// Continues the current seek by about `work_max` at most. Returns true if it paused at a violation.
+    fn run_seek(&mut self, work_max: u64, on_violation: OnViolation, mut has_time: impl FnMut() -> bool) -> bool {
+        let mut work = 0;
+        let mut next_time_check = WORK_PER_TIME_CHECK;
+        while work < work_max {
+            let before = self.work();
             let is_seeking = self.timeline.seek_step();
             if !is_seeking {
                 return false;
@@ -254,8 +280,13 @@ impl Player {
             if has_paused {
                 return true;
             }
-            if step % STEPS_PER_TIME_CHECK == 0 && !has_time() {
-                return false;
+            // A seek that ends with steps back returns to a keyframe, which has less work behind it.
+            work += self.work().saturating_sub(before);
+            if work >= next_time_check {
+                if !has_time() {
+                    return false;
+                }
+                next_time_check = work + WORK_PER_TIME_CHECK;
             }
         }
         false

@@ -9,7 +9,7 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use kvs_sim::check::LiveCheck;
 use kvs_sim::world::{Moment, Observer};
-use kvs_sim::{Input, Recording, Refusal, Replay};
+use kvs_sim::{Input, Recording, Refusal, Replay, WorkMeter};
 
 use super::stats::RequestCounts;
 use super::window::TraceWindow;
@@ -24,6 +24,7 @@ const KEYS_CHECKED_PER_INPUT: usize = 64;
 pub(super) struct ReplayState {
     pub(super) replay: Replay,
     pub(super) totals: Totals,
+    pub(super) work: WorkMeter,
 }
 
 /// Counters and checks that cover the run from its beginning.
@@ -57,12 +58,21 @@ impl ReplayState {
             },
         );
         window.finish_step();
-        Self { replay, totals }
+        Self {
+            replay,
+            totals,
+            work: WorkMeter::default(),
+        }
     }
 
     /// The number of events and inputs executed so far.
     pub(super) fn progress(&self) -> u64 {
         self.replay.progress()
+    }
+
+    /// The work of one event at this moment.
+    pub(super) fn weight(&self) -> u64 {
+        self.work.weight(self.replay.sim().world())
     }
 
     pub(super) fn moment(&self) -> Moment {
@@ -88,6 +98,8 @@ impl ReplayState {
         let has_stepped = self.replay.step(recording, &mut observer);
 
         if has_stepped {
+            self.work
+                .add_step(input.map(|(_, input)| input), self.replay.sim().world());
             self.finish_step(keys_to_check, recording, window);
         }
         has_stepped
@@ -109,6 +121,7 @@ impl ReplayState {
             window: Some(window),
         };
         observer.record_input(now, &input);
+        self.work.add_step(Some(&input), self.replay.sim().world());
         self.replay.act(recording, input, &mut observer)?;
         self.finish_step(KEYS_CHECKED_PER_INPUT, recording, Some(window));
         Ok(())

@@ -11,6 +11,7 @@ use kvs_sim::world::Observer;
 use kvs_sim::{Recording, Replay};
 
 use super::keyframes::Keyframes;
+use super::replay_state::ReplayState;
 use super::stamp::Stamp;
 use super::stats::TRACKED_SERVERS_MAX;
 use super::stored_value::StoredValue;
@@ -23,6 +24,8 @@ const LOOK_BACK_STEPS: u64 = 2_000;
 const LOOK_AHEAD_STEPS: u64 = 1_000;
 /// The most steps that the recorder replays to catch up with the player. If it is further behind, it starts over.
 const CATCH_UP_STEPS_MAX: u64 = 3_000;
+/// In a heavy run, the recorder replays fewer steps, so that it stays within this much work.
+const WORK_MAX: u64 = 30_000;
 /// The recorder starts over once it holds more states than this. The limit must exceed the number of states that one
 /// call of `catch_up` can add.
 const STATES_MAX: usize = 6_000;
@@ -103,13 +106,13 @@ impl StateRecorder {
         &mut self,
         recording: &Recording,
         keyframes: &Keyframes,
-        current: &Replay,
+        current: &ReplayState,
         last_step: u64,
         is_playing: bool,
     ) {
         let mut replay = self.resume_or_start_over(recording, keyframes, current, is_playing);
         let now = current.progress();
-        let end = last_step.clamp(now, now + LOOK_AHEAD_STEPS);
+        let end = last_step.clamp(now, now + LOOK_AHEAD_STEPS.min(WORK_MAX / current.weight()));
         while replay.progress() < end {
             let mut actor = StepActor::default();
             let has_stepped = replay.step(recording, &mut actor);
@@ -131,14 +134,15 @@ impl StateRecorder {
         &mut self,
         recording: &Recording,
         keyframes: &Keyframes,
-        current: &Replay,
+        current: &ReplayState,
         is_playing: bool,
     ) -> Replay {
         let now = current.progress();
+        let steps_max = CATCH_UP_STEPS_MAX.min(WORK_MAX / current.weight());
         let has_fallen_behind = self
             .replay
             .as_ref()
-            .is_some_and(|replay| replay.progress() + CATCH_UP_STEPS_MAX < now);
+            .is_some_and(|replay| replay.progress() + steps_max < now);
         let must_start_over = has_fallen_behind || now < self.first_step || self.states.len() > STATES_MAX;
         let previous = self.replay.take();
         if !must_start_over && let Some(replay) = previous {
@@ -150,8 +154,14 @@ impl StateRecorder {
         // than the recorder can follow, because the recorder then starts over in every frame, and replaying the history
         // each time would be too slow.
         let is_outpaced = is_playing && has_fallen_behind;
-        let can_look_back = !is_outpaced && now - keyframe.progress() <= CATCH_UP_STEPS_MAX;
-        let start = if can_look_back { &keyframe.replay } else { current };
+        let can_look_back = !is_outpaced
+            && now - keyframe.progress() <= steps_max
+            && current.work.spent() <= keyframe.work.spent() + WORK_MAX;
+        let start = if can_look_back {
+            &keyframe.replay
+        } else {
+            &current.replay
+        };
         self.start_over(recording, start);
         start.clone()
     }

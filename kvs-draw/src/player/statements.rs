@@ -58,10 +58,11 @@ fn continue_run(player: &Player, text: &str) -> Result<(Recording, Time), Statem
     schedule.lines.extend(lines);
 
     // The limits should apply only to the new statements, so raise them by what the run has already used.
-    let RunLimits { time, events } = RunLimits::BROWSER;
+    let RunLimits { time, work } = RunLimits::BROWSER;
     let limits = RunLimits {
         time: player.world().moment().time + time.since(Time::ZERO),
-        events: player.world().events().saturating_add(events),
+        // The two estimates of the past differ a little, because they count the values at different steps.
+        work: work.map(|work| work + 2 * player.work()),
     };
 
     let outcome = play_within(limits, &schedule, &mut ());

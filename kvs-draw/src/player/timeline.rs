@@ -23,8 +23,8 @@ use super::window::TraceWindow;
 const WINDOW_LEAD_STEPS: u64 = 3_000;
 /// [`Timeline::steps_to_end_of_instant`] stops counting at this number.
 const STEPS_PER_INSTANT_MAX: u32 = 1_000;
-/// The most steps that are replayed to look at another moment without seeking to it.
-const PEEK_STEPS_MAX: u64 = 20_000;
+/// The most work that is done to look at another moment without seeking to it.
+const PEEK_WORK_MAX: u64 = 20_000;
 
 /// A replay that can move backward as well as forward.
 pub(super) struct Timeline {
@@ -106,13 +106,7 @@ impl Timeline {
         // have moved since that call, so the recorder is already up to date.
         if let Ok(mut recorder) = self.state_recorder.try_borrow_mut() {
             let last_step = self.window.last_step();
-            recorder.catch_up(
-                &self.recording,
-                &self.keyframes,
-                &self.current.replay,
-                last_step,
-                is_playing,
-            );
+            recorder.catch_up(&self.recording, &self.keyframes, &self.current, last_step, is_playing);
         }
         Ref::map(self.state_recorder.borrow(), StateRecorder::states)
     }
@@ -131,6 +125,14 @@ impl Timeline {
 
     pub(super) fn progress(&self) -> u64 {
         self.current.progress()
+    }
+
+    pub(super) fn work(&self) -> u64 {
+        self.current.work.spent()
+    }
+
+    pub(super) fn weight(&self) -> u64 {
+        self.current.weight()
     }
 
     // ---- trace and history
@@ -173,11 +175,11 @@ impl Timeline {
 
     // ---- looking at other moments
 
-    /// Returns the world before the last step, unless that takes more than [`PEEK_STEPS_MAX`] steps of replay.
+    /// Returns the world before the last step, unless that takes more than [`PEEK_WORK_MAX`].
     pub(super) fn before_last_step(&self) -> Option<World> {
         let step = self.progress().checked_sub(1)?;
         let mut state = self.keyframes.at_or_before(step).clone();
-        if step - state.progress() > PEEK_STEPS_MAX {
+        if self.work() > state.work.spent() + PEEK_WORK_MAX {
             return None;
         }
         while state.progress() < step {
@@ -189,7 +191,7 @@ impl Timeline {
         Some(state.replay.sim().world().clone())
     }
 
-    /// Returns the world right before an input, unless that takes more than [`PEEK_STEPS_MAX`] steps of replay.
+    /// Returns the world right before an input, unless that takes more than [`PEEK_WORK_MAX`].
     pub(super) fn before_input(&self, index: usize) -> Option<World> {
         let (at, _) = self.recording.inputs().get(index)?;
         let mut sim = self.replay_before_input(index)?.sim().clone();
@@ -197,7 +199,7 @@ impl Timeline {
         Some(sim.world().clone())
     }
 
-    /// Returns a replay whose next step is this input, unless getting there takes more than [`PEEK_STEPS_MAX`] steps.
+    /// Returns a replay whose next step is this input, unless getting there takes more than [`PEEK_WORK_MAX`].
     pub(super) fn replay_before_input(&self, index: usize) -> Option<Replay> {
         let (at, _) = self.recording.inputs().get(index)?;
         let keyframe = self
@@ -205,9 +207,12 @@ impl Timeline {
             .last_where(|keyframe| keyframe.replay.inputs_done() <= index && keyframe.moment() <= *at);
 
         let mut replay = keyframe.replay.clone();
-        let step_limit = replay.progress() + PEEK_STEPS_MAX;
+        let mut work = keyframe.work.clone();
+        let work_limit = work.spent() + PEEK_WORK_MAX;
         while replay.inputs_done() < index || replay.next_input(&self.recording).is_none() {
-            if replay.progress() >= step_limit {
+            let input = replay.next_input(&self.recording).map(|(_, input)| input);
+            work.add_step(input, replay.sim().world());
+            if work.spent() > work_limit {
                 return None;
             }
             let has_stepped = replay.step(&self.recording, &mut ());
@@ -226,11 +231,14 @@ impl Timeline {
     /// Returns how many more steps are due at the current simulated time.
     pub(super) fn steps_to_end_of_instant(&self) -> u32 {
         let mut replay = self.current.replay.clone();
+        let mut work = self.current.work.clone();
         for steps in 0..STEPS_PER_INSTANT_MAX {
             let is_due = replay
                 .next_moment(&self.recording)
                 .is_some_and(|next| next.time <= self.now());
-            if !is_due {
+            let input = replay.next_input(&self.recording).map(|(_, input)| input);
+            work.add_step(input, replay.sim().world());
+            if !is_due || work.spent() > self.work() + PEEK_WORK_MAX {
                 return steps;
             }
             let has_stepped = replay.step(&self.recording, &mut ());

@@ -66,7 +66,7 @@ fn an_input_cancels_the_steps_back_that_wait_for_a_seek() {
     let mut player = player("local");
     put(&mut player, "C1", "a");
     // With one step per command, the seek stays unfinished.
-    player.set_step_limit(1);
+    player.set_work_limit(1);
     apply(&mut player, seek_ms(1_000));
     apply(&mut player, Command::StepsBack(2));
     assert!(player.is_seeking());

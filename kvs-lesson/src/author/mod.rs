@@ -38,7 +38,7 @@ pub use self::compare::{DraftError, first_different_run};
 pub use self::error::Mistake;
 pub use self::files::{ReadFile, is_rust_file, link, load_store, named_files, no_files};
 use self::lines::line_number;
-pub use self::on_open::check_on_open;
+pub use self::on_open::{check_on_open, check_size};
 pub use self::reader::{FRAME_MS, SimulatedReader};
 pub use self::suggestions::SearchEffort;
 use crate::library::Library;
@@ -59,6 +59,7 @@ impl Review {
     ///
     /// Fails if a line doesn't parse, an expectation doesn't hold, or a part of the scene can't be displayed.
     pub fn new(text: &str, library: &Library) -> Result<Self, Mistake> {
+        check_size(text)?;
         let schedule = Schedule::parse(text, library.catalog())?;
         let scene = Scene::new(&schedule, library)?;
         check_on_open(&schedule, &scene, text)?;

@@ -16,6 +16,31 @@ use super::listing::check_listing;
 use crate::library::AuthorFile;
 use crate::scene::Scene;
 
+const BYTES_MAX: usize = 50_000;
+const LINES_MAX: usize = 1_000;
+/// The keywords whose lines each take a check of the whole run, or a place in each picture.
+const COSTLY_KEYWORDS: [&str; 6] = ["order", "goal", "finish", "allow", "button", "attack"];
+const COSTLY_LINES_MAX: usize = 20;
+
+/// Checks that a scene is short enough to be opened without blocking a page. Call this before parsing it.
+///
+/// # Errors
+///
+/// Fails if the text is too long, or has too many lines of one kind.
+pub fn check_size(text: &str) -> Result<(), Mistake> {
+    if text.len() > BYTES_MAX || text.lines().count() > LINES_MAX {
+        let message = format!("a scene has at most {LINES_MAX} lines and {BYTES_MAX} bytes: split it, or shorten it");
+        return Err(Mistake::new(1, message));
+    }
+    for keyword in COSTLY_KEYWORDS {
+        if let Some(line) = keyword_lines(keyword, text).nth(COSTLY_LINES_MAX) {
+            let message = format!("a scene has at most {COSTLY_LINES_MAX} `{keyword}` lines: remove some");
+            return Err(Mistake::new(line.number, message));
+        }
+    }
+    Ok(())
+}
+
 /// Checks that the playground can display the whole scene. `text` is the source text of `schedule`.
 ///
 /// # Errors

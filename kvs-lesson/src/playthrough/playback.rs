@@ -16,6 +16,8 @@ const JUMP_WAIT: Span = Span::from_secs(1);
 /// The maximum number of points in time that `Playthrough::jump` steps through while it waits for the run to become
 /// quiet. A run under load never does.
 const JUMP_INSTANTS_MAX: u32 = 2_000;
+/// The most work of a jump, for runs in which a single instant has many events or heavy ones.
+const JUMP_WORK_MAX: u64 = 20_000;
 
 impl Playthrough {
     /// Advances the run by one frame, and checks the task.
@@ -108,6 +110,7 @@ impl Playthrough {
         }
 
         let deadline = player.now() + JUMP_WAIT;
+        let work_limit = player.work() + JUMP_WORK_MAX;
         let mut was_busy = false;
         let mut changes = player.apply(Command::Pause)?;
         changes = changes.and(self.check_task(player));
@@ -115,7 +118,7 @@ impl Playthrough {
         // The goals may hold only briefly, so check them at every instant.
         for _ in 0..JUMP_INSTANTS_MAX {
             let is_quiet = player.is_quiet();
-            if is_quiet && (was_busy || player.now() >= deadline) {
+            if player.work() >= work_limit || (is_quiet && (was_busy || player.now() >= deadline)) {
                 break;
             }
             was_busy |= !is_quiet;
@@ -127,7 +130,7 @@ impl Playthrough {
                 next_instant
             };
             changes = changes.and(player.apply(Command::Seek(target))?);
-            player.finish_seek();
+            player.continue_seek_within(JUMP_WORK_MAX);
             changes = changes.and(self.check_task(player));
         }
         Ok(changes)

@@ -181,9 +181,12 @@ impl Scene {
 /// Creates a game for each `order` line, from the operations that clients have made by the end of `passage`.
 fn order_games(schedule: &Schedule, passage: &Passage) -> Result<Vec<OrderGame>, LineError> {
     let mut games = Vec::new();
+    if schedule.header.orders.is_empty() {
+        return Ok(games);
+    }
+    let mut player = Player::at(passage.recording.clone(), passage.to);
+    player.finish_seek();
     for order in &schedule.header.orders {
-        let mut player = Player::at(passage.recording.clone(), passage.to);
-        player.finish_seek();
         let Some(puzzle) = order::OrderPuzzle::new(order, &player) else {
             let expected = "2 to 8 puts of different values and gets of one value, for `order`".into();
             let problem = LineProblem::Mismatch {

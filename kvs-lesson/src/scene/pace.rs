@@ -10,18 +10,18 @@ use kvs_process::data::sort_by;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::{LossReason, WorldEvent};
 use kvs_process::time::{Span, Time};
-use kvs_sim::Replay;
 use kvs_sim::schedule::ScheduleOutcome;
 use kvs_sim::world::Observer;
+use kvs_sim::{Replay, WorkMeter};
 
 /// The slow-motion factor around notable events, such as an input or a reply to a client.
 const SLOWDOWN: f64 = 20.0;
 /// How much simulated time plays in slow motion after each notable event, and before a server's data changes. This is
 /// the longest that a message takes on a typical link.
 const FLIGHT_TIME: Span = Span::from_ms(60);
-/// The most events that are replayed to find dropped messages and changes of data. A longer run slows down only for its
+/// The most work that is done to find dropped messages and changes of data. A longer run slows down only for its
 /// inputs and its replies to clients.
-const EVENTS_MAX: u32 = 20_000;
+const WORK_MAX: u64 = 20_000;
 /// The most real time spent on one segment, a stretch of the run that plays at constant speed. This is just enough to
 /// play [`FLIGHT_TIME`] at the full [`SLOWDOWN`].
 const SEGMENT_MAX_MS: f64 = 1_200.0;
@@ -129,12 +129,14 @@ fn event_boundaries(outcome: &ScheduleOutcome) -> Vec<Time> {
         .collect();
 
     let mut boundaries = Vec::new();
-    for _ in 0..EVENTS_MAX {
+    let mut work = WorkMeter::default();
+    while work.spent() < WORK_MAX {
         if replay.next_moment(recording).is_none_or(|next| next.time > outcome.end) {
             return boundaries;
         }
         step = DeliveryObserver::default();
         replay.step(recording, &mut step);
+        work.add_step(None, replay.sim().world());
 
         let now = replay.moment().time;
         if step.has_dropped {

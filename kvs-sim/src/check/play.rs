@@ -31,6 +31,7 @@ pub fn play_lines(
 ) -> ScheduleOutcome {
     let mut interpreter = Interpreter::new(schedule, observer).with_limits(limits);
     let mut judge = Judge::new(&schedule.config);
+    let budget = verdict_budget(limits, schedule);
     let mut verdicts_checked = 0;
     let mut first_mismatch = None;
 
@@ -45,7 +46,7 @@ pub fn play_lines(
         if let Some(expected) = interpreter.verdicts().get(verdicts_checked) {
             verdicts_checked += 1;
             if first_mismatch.is_none() {
-                first_mismatch = check_verdict(expected, &mut judge, interpreter.runner());
+                first_mismatch = check_verdict(expected, &mut judge, interpreter.runner(), budget);
             }
         }
         after_line(&line.statement, interpreter.runner());
@@ -64,9 +65,22 @@ pub fn play_lines(
     outcome
 }
 
+/// Returns the budget of each expected verdict. If the run's work is limited, they share one.
+fn verdict_budget(limits: RunLimits, schedule: &Schedule) -> Budget {
+    if limits.work.is_none() {
+        return Budget::PATIENT;
+    }
+    let statements = schedule.lines.iter().map(|line| &line.statement);
+    let verdicts = statements.filter(|statement| matches!(statement, Statement::ExpectVerdict { .. }));
+    Budget {
+        steps: Budget::LIVE.steps / verdicts.count().max(1) as u64,
+        ..Budget::LIVE
+    }
+}
+
 /// Judges the run so far, and returns an error if the verdict is not the expected one.
-fn check_verdict(expected: &ExpectedVerdict, judge: &mut Judge, runner: &Runner) -> Option<LineError> {
-    let judgment = judge.judge_only(expected.guarantee, &CheckedRun::so_far(runner), Budget::PATIENT);
+fn check_verdict(expected: &ExpectedVerdict, judge: &mut Judge, runner: &Runner, budget: Budget) -> Option<LineError> {
+    let judgment = judge.judge_only(expected.guarantee, &CheckedRun::so_far(runner), budget);
     let found = describe_mismatch(expected, judgment.map(|judgment| judgment.verdict))?;
 
     let word = if expected.holds { "holds" } else { "broken" };

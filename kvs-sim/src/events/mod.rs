@@ -23,7 +23,7 @@ use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::time::Time;
 
 pub(crate) use self::obstacle::{Absence, Obstacle, Shortfall, waits_of};
-pub(crate) use self::recorder::Recorder;
+pub(crate) use self::recorder::{Recorder, WORK_MAX};
 pub use self::server::contents;
 pub(crate) use self::server::{Change, HELD_BACK, Item, LogChange, LogVerb, ServerState};
 use crate::world::Moment;

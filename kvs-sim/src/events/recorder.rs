@@ -22,7 +22,12 @@ use super::{
     Ancestry, ClientReport, EventLog, Lateness, MessageOutcome, Obstacle, ServerState, Step, Transmission, Trigger,
 };
 use crate::world::{MessageStatus, World};
-use crate::{Fate, Input, Recording, Replay, Trace, TraceEntry, TraceEvent};
+use crate::{Fate, Input, Recording, Replay, Trace, TraceEntry, TraceEvent, WorkMeter};
+
+/// The most work for telling one request or fault, which the playground does between two animation frames.
+pub(crate) const WORK_MAX: u64 = 20_000;
+/// Each step compares the waits of its server. This many take as long as the rest of the step.
+const WAITS_PER_EVENT: usize = 8;
 
 /// Builds a log, one event of the simulator at a time.
 pub(crate) struct Recorder<'a> {
@@ -115,6 +120,18 @@ impl<'a> Recorder<'a> {
             last.has_panicked = true;
         }
         first..self.log.steps.len()
+    }
+
+    /// Like [`advance`](Self::advance), but adds the step to `work`. Returns `None` if it is past [`WORK_MAX`].
+    pub(crate) fn advance_within(&mut self, work: &mut WorkMeter) -> Option<Range<usize>> {
+        if work.spent() > WORK_MAX {
+            return None;
+        }
+        let input = self.replay.next_input(self.recording).map(|(_, input)| input);
+        work.add_step(input, self.world());
+        let waits = self.servers.iter().map(|server| server.waits.len()).max().unwrap_or(0);
+        work.add_events((waits / WAITS_PER_EVENT) as u64, self.world());
+        Some(self.advance())
     }
 
     /// Finds out why the latest request of a client has no reply yet, not counting any that it sends in step `before`

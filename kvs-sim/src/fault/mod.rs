@@ -19,10 +19,10 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{ClusterConfig, Role};
 use kvs_process::time::{Span, Time};
 
-use crate::events::{Change, ClientReport, EventLog, Excerpt, LogVerb, Recorder, Shortfall, Step, Trigger};
+use crate::events::{Change, ClientReport, EventLog, Excerpt, LogVerb, Recorder, Shortfall, Step, Trigger, WORK_MAX};
 use crate::narrator::{Narrator, Quoting};
 use crate::world::Observer;
-use crate::{Input, Recording, Replay};
+use crate::{Input, Recording, Replay, WorkMeter};
 
 /// The store has settled once there has been nothing to tell for this long, unless it says that it reacts more slowly.
 const QUIET: Span = Span::from_secs(4);
@@ -90,12 +90,16 @@ impl FaultStory {
             recorder.remember(*server, before.sim().world());
         }
 
+        let mut work = WorkMeter::default();
         let mut steps: Vec<FaultStep> = Vec::new();
         for _ in 0..EVENTS_MAX {
             if !recorder.has_step_by(steps.last().map_or(start.time, |last| last.at) + quiet) {
                 break;
             }
-            for index in recorder.advance() {
+            let Some(added) = recorder.advance_within(&mut work) else {
+                break;
+            };
+            for index in added {
                 if let Some(excerpt) = selection.select(index, &recorder.log, steps.len()) {
                     let at = excerpt.step.at.time;
                     let changes_role = excerpt.step.changes.iter().any(Change::is_about_role);
@@ -123,6 +127,7 @@ impl FaultStory {
             trade_off,
             lasting_wait(&recorder).filter(|_| !selection.has_traffic),
             &narrator,
+            work,
         );
         let reason = if outlook.reason.is_empty() {
             selection.election_reason.into()
@@ -231,8 +236,13 @@ impl<'a> Selection<'a> {
     fn new(replay: &Replay, recording: &'a Recording, start: Time) -> Self {
         let mut routine = RoutineMarks::default();
         let mut without_fault = replay.sim().clone();
+        let mut work = WorkMeter::default();
         for _ in 0..EVENTS_MAX {
-            if without_fault.world().now() > start + QUIET || !without_fault.step(&mut routine) {
+            work.add_step(None, without_fault.world());
+            if work.spent() > WORK_MAX
+                || without_fault.world().now() > start + QUIET
+                || !without_fault.step(&mut routine)
+            {
                 break;
             }
         }

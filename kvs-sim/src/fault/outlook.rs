@@ -13,7 +13,7 @@ use crate::events::{Absence, Obstacle, Shortfall, waits_of};
 use crate::narrator::{Narrator, waits};
 use crate::path::{self, CausalGraph};
 use crate::words::list;
-use crate::{Input, Recording, Replay};
+use crate::{Input, Recording, Replay, WorkMeter};
 
 /// The most clients whose requests are tried.
 const CLIENTS_MAX: usize = 3;
@@ -57,11 +57,13 @@ pub(super) fn conclude(
     trade_off: Option<&'static str>,
     lasting_wait: Option<Shortfall>,
     narrator: &Narrator<'_>,
+    work: WorkMeter,
 ) -> Outlook {
     let keys = sample_keys(replay, recording);
     let mut trials = Trials {
         replay,
         recording,
+        work,
         obstacles: Vec::new(),
         quorum: None,
         has_written: false,
@@ -169,6 +171,8 @@ fn sample_keys(replay: &Replay, recording: &Recording) -> Vec<Key> {
 struct Trials<'a> {
     replay: &'a Replay,
     recording: &'a Recording,
+    /// The work for the whole story. Once it reaches its limit, trials no longer tell anything.
+    work: WorkMeter,
     /// What has stopped the requests that got no reply.
     obstacles: Vec<Obstacle>,
     /// Whether any write has succeeded.
@@ -210,7 +214,7 @@ impl Trials<'_> {
         let mut recording = self.recording.clone();
         recording.swap_tail(self.replay.inputs_done(), vec![(self.replay.moment(), call)]);
 
-        let graph = path::record(self.replay.clone(), &recording, Span::ZERO)?;
+        let graph = path::record(self.replay.clone(), &recording, Span::ZERO, &mut self.work)?;
         if graph.end.as_ref().is_some_and(|end| end.outcome.is_success()) {
             if is_write {
                 self.note_success(&graph);

@@ -41,7 +41,7 @@ pub use self::summary::RequestSummary;
 use self::walk::{Leg, LegPurpose};
 use crate::events::{MessageOutcome, Trigger};
 use crate::narrator::{Narrator, Quoting};
-use crate::{Recording, Replay};
+use crate::{Recording, Replay, WorkMeter};
 
 /// The path of one request through a store, assuming that the run gets no inputs other than the recorded ones.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -142,7 +142,7 @@ impl RequestPath {
     ///
     /// Returns `None` if the next step of the replay is not a call.
     pub fn find(replay: Replay, recording: &Recording) -> Option<Self> {
-        let graph = record(replay, recording, recorder::SPREAD_WAIT_MAX)?;
+        let graph = record(replay, recording, recorder::SPREAD_WAIT_MAX, &mut WorkMeter::default())?;
         let narrator = Narrator::new(&graph.log, recording, Quoting::Brief);
         let critical = graph.critical_messages();
 

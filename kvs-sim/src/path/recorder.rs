@@ -8,9 +8,9 @@ use kvs_process::time::{Span, Time};
 
 use super::graph::{CallEnd, CausalGraph};
 use super::progress::ProgressTracker;
-use crate::events::{ClientReport, EventLog, MessageOutcome, Obstacle, Recorder, Step, Trigger};
+use crate::events::{ClientReport, EventLog, MessageOutcome, Obstacle, Recorder, Step, Trigger, WORK_MAX};
 use crate::world::World;
-use crate::{Input, Recording, Replay};
+use crate::{Input, Recording, Replay, WorkMeter};
 
 /// How long the simulation waits for the reply to the traced request. The built-in clients time out sooner than this.
 const REPLY_WAIT_MAX: Span = Span::from_secs(30);
@@ -22,8 +22,16 @@ const EVENTS_MAX: u32 = 10_000;
 /// Simulates the run until the request has ended, and for up to `spread_wait` longer, until all replicas have its
 /// write.
 ///
-/// Returns `None` unless the next step of the replay is a call.
-pub(crate) fn record(mut replay: Replay, recording: &Recording, spread_wait: Span) -> Option<CausalGraph<'_>> {
+/// Returns `None` unless the next step of the replay is a call, or if `work` exceeds [`WORK_MAX`].
+pub(crate) fn record<'a>(
+    mut replay: Replay,
+    recording: &'a Recording,
+    spread_wait: Span,
+    work: &mut WorkMeter,
+) -> Option<CausalGraph<'a>> {
+    if work.spent() > WORK_MAX {
+        return None;
+    }
     let (moment, Input::Call { client, call }) = replay.next_input(recording)? else {
         return None;
     };
@@ -63,7 +71,7 @@ pub(crate) fn record(mut replay: Replay, recording: &Recording, spread_wait: Spa
         );
         queue.behind += usize::from(is_later_call);
 
-        for index in recorder.advance() {
+        for index in recorder.advance_within(work)? {
             queue.note_step(index, &recorder.log.steps[index], recorder.world(), &mut graph);
             note_progress(index, &mut recorder, &mut graph);
         }

@@ -11,7 +11,7 @@ use kvs_process::time::Span;
 use super::{CausalGraph, PathEnd, record};
 use crate::events::{Absence, Obstacle, Shortfall, waits_of};
 use crate::narrator::{Narrator, Quoting, waits};
-use crate::{Recording, Replay};
+use crate::{Recording, Replay, WorkMeter};
 
 /// How a request ends, assuming that the run gets no inputs other than the recorded ones.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,7 +28,7 @@ impl RequestSummary {
     /// Simulates the client call that is the next input of `replay`, with the limits of
     /// [`RequestPath::find`](super::RequestPath::find). Returns `None` if the next step of the replay is not a call.
     pub fn find(replay: Replay, recording: &Recording) -> Option<Self> {
-        let graph = record(replay, recording, Span::ZERO)?;
+        let graph = record(replay, recording, Span::ZERO, &mut WorkMeter::default())?;
         let narrator = Narrator::new(&graph.log, recording, Quoting::Brief);
         let ending = PathEnd::from_graph(&graph);
         let cause = match ending {

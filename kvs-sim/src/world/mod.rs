@@ -28,6 +28,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 pub(crate) use clock::NORMAL_CLOCK_SPEED;
+use kvs_process::client::ClientNode;
 use kvs_process::data::{CustomPart, SortedSet};
 use kvs_process::disk::{Disk, WriteNumber};
 use kvs_process::message::{Message, Timer};
@@ -376,6 +377,17 @@ impl World {
     /// this number.
     pub fn pending_event_count(&self) -> usize {
         self.queue.len() + self.nodes.iter().map(|slot| slot.work_queue.len()).sum::<usize>()
+    }
+
+    /// Returns roughly how many messages, timers, calls and cuts there are, each by how much it slows the world down.
+    pub(crate) fn backlog(&self) -> usize {
+        // Held messages are searched one by one, while a busy node only looks at the front of its queue.
+        let mut backlog = self.queue.len() + self.held.len() * 4 + self.network.cut.len() / 2;
+        for slot in &self.nodes {
+            backlog += slot.backlog.len() + slot.parked.len() + slot.work_queue.len() / 16;
+            backlog += slot.process.as_client().map_or(0, ClientNode::waiting_count);
+        }
+        backlog
     }
 
     /// Returns how many events were postponed and later queued again, because a paused node resumed or a held message

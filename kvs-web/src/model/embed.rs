@@ -133,6 +133,7 @@ impl Start {
         } else if attributes.has("preset") {
             open_preset(&attributes, library.catalog())?
         } else if let Some(text) = attributes.get("schedule") {
+            author::check_size(text)?;
             // Load the files that the schedule refers to.
             let text = author::link(text, read, library)?;
             open_schedule(&text, &attributes, library)
@@ -236,7 +237,9 @@ fn open_link(link: &str, library: &Library) -> Result<Start, EmbedError> {
     let fragment = link.rsplit('#').next().unwrap_or(link);
     match fragment.strip_prefix(share::SCHEDULE_PREFIX) {
         Some(encoded) => {
-            let text = author::link(&share::decode_schedule(encoded)?, &author::no_files, library)?;
+            let text = share::decode_schedule(encoded)?;
+            author::check_size(&text)?;
+            let text = author::link(&text, &author::no_files, library)?;
             open_schedule(&text, &AttributeValues::default(), library)
         }
         None if compare::is_comparison(fragment) => Ok(compare::parse_link(fragment, library.catalog())?),

@@ -34,10 +34,14 @@ pub use self::time::RunLimits;
 use super::{ExpectedOutcome, Line, Schedule, Statement};
 use crate::edit::with_options;
 use crate::world::{Moment, Observer, World};
-use crate::{Input, ManualNetwork, Recording, Refusal, Runner};
+use crate::{Input, ManualNetwork, Recording, Refusal, Runner, WorkMeter};
 
 /// How long a statement such as `crash leader` waits for an election.
 const ELECTION_WAIT: Span = Span::from_secs(10);
+/// A move of a puzzle counts as this many events for each node, because it delivers messages, and is told and drawn.
+const MOVE_EVENTS: u64 = 100;
+/// A `set` counts as this many events besides those that it repeats, because it boots several clusters.
+const RERUN_EVENTS: u64 = 2_000;
 
 /// Turns the lines of a schedule into inputs, and checks their expectations.
 pub struct Interpreter<'a> {
@@ -57,6 +61,7 @@ pub struct Interpreter<'a> {
     is_in_solution: bool,
     failure: Option<LineError>,
     limits: RunLimits,
+    work: WorkMeter,
     /// In a puzzle, decides which messages are delivered automatically. `None` for all other schedules.
     manual_network: Option<&'a ManualNetwork>,
 }
@@ -85,6 +90,7 @@ impl<'a> Interpreter<'a> {
             is_in_solution: false,
             failure: None,
             limits: RunLimits::TOOL,
+            work: WorkMeter::default(),
             manual_network,
         }
     }
@@ -210,6 +216,7 @@ impl<'a> Interpreter<'a> {
             | Statement::ExpectMark { .. }
             | Statement::ExpectNotified { .. } => self.check_state(&line.statement),
             Statement::ExpectVerdict { guarantee, holds } => {
+                self.count_events(self.runner.history().events().len() as u64)?;
                 self.verdicts.push(ExpectedVerdict {
                     line: line.number,
                     guarantee,
@@ -226,6 +233,10 @@ impl<'a> Interpreter<'a> {
     /// Applies an input to the simulation, and adds it to the recording.
     fn act(&mut self, input: Input, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         self.advance_past_answer(observer)?;
+        self.count_step(Some(&input))?;
+        if self.manual_network.is_some() {
+            self.count_events(MOVE_EVENTS * self.world().node_ids().len() as u64)?;
+        }
         let observer = &mut (observer, &mut self.observations);
         match self.manual_network {
             Some(network) => network.act(&mut self.runner, &[input], observer)?,
@@ -314,6 +325,7 @@ impl<'a> Interpreter<'a> {
         let mut config = self.runner.config().clone();
         config.set(option, value)?;
         config.validate()?;
+        self.count_events(RERUN_EVENTS)?;
 
         let (recording, now) = with_options(self.runner.recording(), self.runner.now(), &config);
         self.names = Names::new(&config);

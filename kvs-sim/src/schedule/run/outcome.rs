@@ -150,6 +150,12 @@ pub enum LineProblem {
         /// The limit on the number of events.
         max: u64,
     },
+    /// The run exceeds the limit on work at this time.
+    #[error(
+        "by {0}, this run takes more work than a page can do at once: let less time pass, or use fewer requests, keys \
+         or servers"
+    )]
+    TooMuchWork(Time),
     /// The run exceeds the maximum simulated time.
     #[error("this runs until {until}, but a schedule can last {max} at most: let less time pass")]
     TooLong {
@@ -168,8 +174,11 @@ impl LineProblem {
         }
     }
 
-    /// Whether the run was stopped for exceeding its limit on time or events.
+    /// Whether the run was stopped for exceeding its limit on time, events or work.
     pub fn is_limit(&self) -> bool {
-        matches!(self, Self::TooManyEvents { .. } | Self::TooLong { .. })
+        matches!(
+            self,
+            Self::TooManyEvents { .. } | Self::TooMuchWork(_) | Self::TooLong { .. }
+        )
     }
 }

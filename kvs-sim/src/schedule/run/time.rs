@@ -4,10 +4,17 @@ use kvs_process::time::{Span, Time};
 
 use super::convergence::{are_clients_idle, has_converged};
 use super::{Interpreter, LineProblem};
+use crate::Input;
 use crate::world::{Moment, Observer};
 
 /// How much simulated time `settle` gives the cluster to come to rest.
 const SETTLE_TIMEOUT: Span = Span::from_secs(120);
+/// The most events of any schedule.
+const EVENTS_MAX: u64 = 10_000_000;
+/// A server may search all pending requests for each new one. Scenes about load stay below this number.
+const FREE_PENDING_REQUESTS: usize = 2_000;
+/// Beyond the free ones, this many pending requests make each step count once more.
+const PENDING_REQUESTS_PER_EVENT: usize = 100;
 
 /// Limits on the length of a run, so that a mistaken or malicious schedule can't freeze the program. A line that
 /// exceeds them fails.
@@ -15,20 +22,20 @@ const SETTLE_TIMEOUT: Span = Span::from_secs(120);
 pub struct RunLimits {
     /// The latest simulated time.
     pub time: Time,
-    /// The maximum number of events.
-    pub events: u64,
+    /// The most [work](crate::WorkMeter). Without it, only the number of events is limited.
+    pub work: Option<u64>,
 }
 
 impl RunLimits {
     /// The limits for tests and the command line: a few seconds of computation, and any amount of simulated time.
     pub const TOOL: Self = Self {
         time: Time::MAX,
-        events: 10_000_000,
+        work: None,
     };
-    /// The limits in a browser: less than a second of computation, and one hour of simulated time.
+    /// The limits in a browser: about a second of computation, and one hour of simulated time.
     pub const BROWSER: Self = Self {
         time: Time::from_us(3_600 * 1_000_000),
-        events: 300_000,
+        work: Some(150_000),
     };
 }
 
@@ -96,14 +103,38 @@ impl Interpreter<'_> {
         }
     }
 
-    /// Executes the next event. Fails if there is none, or if the run has reached its limit on events.
+    /// Counts the work of the next input or event. Fails if that exceeds the limit.
+    pub(super) fn count_step(&mut self, input: Option<&Input>) -> Result<(), LineProblem> {
+        if self.limits.work.is_none() {
+            return Ok(());
+        }
+        self.work.add_step(input, self.runner.world());
+
+        // An operation has two events once it has ended.
+        let history = self.runner.history();
+        let pending = (2 * history.operations().len()).saturating_sub(history.events().len());
+        let excess = pending.saturating_sub(FREE_PENDING_REQUESTS);
+        self.count_events((excess / PENDING_REQUESTS_PER_EVENT) as u64)
+    }
+
+    /// Counts other work, which takes as long as this many events. Fails if that exceeds the limit.
+    pub(super) fn count_events(&mut self, events: u64) -> Result<(), LineProblem> {
+        self.work.add_events(events, self.runner.world());
+        if self.limits.work.is_some_and(|max| self.work.spent() > max) {
+            return Err(LineProblem::TooMuchWork(self.world().now()));
+        }
+        Ok(())
+    }
+
+    /// Executes the next event. Fails if there is none, or if the run has reached a limit.
     pub(super) fn step(&mut self, observer: &mut dyn Observer) -> Result<(), LineProblem> {
-        if self.world().events() >= self.limits.events {
+        if self.world().events() >= EVENTS_MAX {
             return Err(LineProblem::TooManyEvents {
                 by: self.world().now(),
-                max: self.limits.events,
+                max: EVENTS_MAX,
             });
         }
+        self.count_step(None)?;
         let has_happened = self.runner.step(&mut (observer, &mut self.observations));
         if has_happened {
             Ok(())

@@ -16,17 +16,23 @@ pub(super) fn advance(
     elapsed_ms: f64,
     mut has_time: impl FnMut() -> bool,
 ) -> Result<Changes, CommandError> {
-    for run in [&mut *first, &mut *second] {
-        if run.player.is_seeking() {
-            return run.advance(0.0, &mut has_time);
-        }
+    // The run that is behind goes first, so that little is lost if the reader stops the seek.
+    let seeking = [&mut *first, &mut *second]
+        .into_iter()
+        .filter(|run| run.player.is_seeking());
+    if let Some(run) = seeking.min_by_key(|run| run.player.now()) {
+        return run.advance(0.0, &mut has_time);
     }
 
     let span = first.pace(elapsed_ms).min(second.pace(elapsed_ms));
-    let changes = first.advance_by(span, has_time)?;
+    let mut changes = first.advance_by(span, &mut has_time)?;
     // The first run may have run out of time, and the second must stop exactly there.
     let lag = first.player.now().since(second.player.now());
-    Ok(changes.and(second.advance_by(lag, || true)?))
+    changes = changes.and(second.advance_by(lag, has_time)?);
+    if second.player.is_playing() && second.player.now() < first.player.now() {
+        changes = changes.and(second.player.apply(Command::Seek(first.player.now()))?);
+    }
+    Ok(changes)
 }
 
 /// Brings the `other` run to the instant of the one in which the reader has acted, and plays or pauses it likewise.

@@ -274,10 +274,35 @@ impl Runs {
 
     /// Advances the runs by one frame, like [`GuidedPlayer::advance`].
     pub fn advance(&mut self, elapsed_ms: f64, has_time: impl FnMut() -> bool) -> Result<Changes, CommandError> {
-        match self.pair(Side::First) {
-            Some([first, second]) => clock::advance(first, second, elapsed_ms, has_time),
-            None => self.first.advance(elapsed_ms, has_time),
+        let Some([first, second]) = self.pair(Side::First) else {
+            return self.first.advance(elapsed_ms, has_time);
+        };
+        let changes = clock::advance(first, second, elapsed_ms, has_time)?;
+        // An overloaded run has stopped by itself, so the other one must stop, too.
+        if changes.playback && (first.player.is_overloaded() || second.player.is_overloaded()) {
+            return self.stop();
         }
+        Ok(changes)
+    }
+
+    /// Gives up the current seek, and pauses at the latest instant that both runs have reached.
+    pub fn stop(&mut self) -> Result<Changes, CommandError> {
+        let reached = self.first.player.now().min(self.side(Side::Second).player.now());
+        let mut changes = Changes::default();
+        for side in Side::BOTH {
+            let run = self.side_mut(side);
+            changes = changes.and(run.player.stop());
+            if run.player.now() > reached {
+                changes = changes.and(run.player.apply(Command::Seek(reached))?);
+            }
+            run.on_external_change(changes);
+        }
+        Ok(changes)
+    }
+
+    /// Whether a run is still on its way to another moment.
+    pub fn is_seeking(&self) -> bool {
+        Side::BOTH.iter().any(|side| self.side(*side).player.is_seeking())
     }
 
     /// Finishes the seeks of both runs, however long that takes.
@@ -289,7 +314,7 @@ impl Runs {
 
     /// Whether a run needs another frame.
     pub fn is_moving(&self) -> bool {
-        self.first.player.is_playing() || Side::BOTH.iter().any(|side| self.side(*side).player.is_seeking())
+        self.first.player.is_playing() || self.is_seeking()
     }
 
     /// Returns how long all pictures will stay still, like [`GuidedPlayer::idle_ms`].

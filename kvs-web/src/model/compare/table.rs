@@ -89,8 +89,17 @@ impl RequestTable {
             self.rows = paired_calls(recordings);
         }
 
-        let made = self.rows.iter().rev().filter_map(|calls| row(calls, players));
-        let mut rows: Vec<RequestRow> = made.take(ROWS_MAX).collect();
+        let made = self
+            .rows
+            .iter()
+            .rev()
+            .filter_map(|calls| Some((calls, row(calls, players)?)));
+        // If a request takes too much work to simulate, its row would wrongly say that it was not sent.
+        let is_unknown = |call: &Call| matches!(call.summary.get(), Some(None));
+        let known = made
+            .take(ROWS_MAX)
+            .filter(|(calls, _)| !calls.iter().flatten().any(is_unknown));
+        let mut rows: Vec<RequestRow> = known.map(|(_, row)| row).collect();
         rows.reverse();
         rows
     }

@@ -14,7 +14,7 @@ use kvs_process::store::Catalog;
 use kvs_process::time::{Span, Time};
 use kvs_sim::path::PathEnd;
 
-use super::GuidedPlayer;
+use super::{GuidedPlayer, OPENING_WORK};
 use crate::model::start::Start;
 use crate::model::zoo::opening::Opening;
 
@@ -28,6 +28,13 @@ impl GuidedPlayer {
         let mut run = Self::new(Player::at(start.recording.clone(), start.at), catalog);
         run.configure(start);
         run
+    }
+
+    /// Creates a player for a page, which has yet to [open](Self::open) `start`. It leaves long seeks to its frames.
+    pub fn for_page(start: &Start, catalog: &Catalog) -> Self {
+        let mut player = Player::new(start.recording.clone());
+        player.set_work_limit(OPENING_WORK);
+        Self::new(player, catalog)
     }
 
     /// Takes over the scene and the display settings of `start`, without loading its recording.
@@ -122,7 +129,8 @@ impl GuidedPlayer {
             return Ok(Changes::default());
         };
         let changes = self.player.apply(Command::Seek(Time::ZERO + WARM_UP))?;
-        self.player.finish_seek();
+        // A heavy cluster gets its write earlier, because an input ends the seek.
+        self.player.continue_seek_within(OPENING_WORK);
 
         // A plain write needs only the first button. A transaction needs a press on each of the first client's buttons.
         let presses = if self.player.config().servers_run_transactions() {

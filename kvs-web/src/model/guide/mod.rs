@@ -35,6 +35,9 @@ use super::zoo::swap::PreviousStore;
 /// The hint that is shown while a link is cut.
 pub const HOW_TO_HEAL: &str = "Click the ✕ on a wall, or a cut link, to heal it.";
 
+/// The work that a page does at once when it opens a run. Most runs need less, so their first picture is the right one.
+pub const OPENING_WORK: u64 = 10_000;
+
 /// A user's action or a worker's report that the [`GuidedPlayer`] handles itself, unlike a [`Command`] for the player.
 pub enum GuideEvent {
     /// The reader has used one of the scene's controls.
@@ -346,7 +349,10 @@ impl GuidedPlayer {
 
     /// Shows all the messages that the last request causes, provided that the request gets a reply.
     fn show_last_path(&mut self) -> Result<Changes, CommandError> {
-        self.player.finish_seek();
+        self.player.continue_seek_within(OPENING_WORK);
+        if self.player.is_seeking() {
+            return Ok(Changes::default());
+        }
         let path = self.player.follow_last_call(self.player.now());
         let answered = path.is_some_and(|path| path.latency().is_some());
         if !answered {

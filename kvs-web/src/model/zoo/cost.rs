@@ -16,6 +16,7 @@ use kvs_sim::{Input, Recording};
 
 use super::opening::Opening;
 use super::translate::translate_request;
+use crate::model::guide::OPENING_WORK;
 use crate::model::start::DEFAULT_SEED;
 
 /// The stores whose cost is shown for comparison.
@@ -50,7 +51,7 @@ pub struct RequestCost {
 }
 
 impl RequestCost {
-    /// Measures a request of the first client. `None` if it gets no reply.
+    /// Measures a request of the first client. `None` if it gets no reply, or if the store takes too much work.
     pub fn measure(kind: RequestKind, config: &ClusterConfig, catalog: &Catalog) -> Option<Self> {
         let put = |value| KVSOperation::Put(Key::abridged("cart"), Value::abridged(value));
         let measured = match kind {
@@ -66,10 +67,13 @@ impl RequestCost {
         let mut calm = config.clone();
         calm.links.loss = Probability::NEVER;
         let mut player = Player::new(Recording::new(calm, DEFAULT_SEED));
+        player.set_work_limit(OPENING_WORK);
         // Measure the second request, because the first may include the client's search for the leader.
         for op in [put("milk"), measured] {
             let _changes = player.apply(Command::Seek(player.now() + PAUSE)).ok()?;
-            player.finish_seek();
+            if player.is_seeking() {
+                return None;
+            }
             let call = Call {
                 op: translate_request(&op, default_client, &default_store, config),
                 to: None,

@@ -58,7 +58,8 @@ impl Animation {
     /// Advances the run by the time since the previous frame, as far as this frame's budget allows. If time
     /// `is_frozen`, only a seek goes on.
     pub(super) fn simulate(&mut self, runs: &mut Runs, now_ms: f64, is_frozen: bool) -> Result<Changes, CommandError> {
-        let budget_ms = if self.is_batch_due(&runs.side(Side::First).player, now_ms) {
+        // No panels are rendered during a seek.
+        let budget_ms = if !runs.is_seeking() && self.is_batch_due(&runs.side(Side::First).player, now_ms) {
             BUDGET_WITH_PANELS_MS
         } else {
             BUDGET_MS

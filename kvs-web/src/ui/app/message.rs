@@ -45,6 +45,8 @@ pub enum Msg {
     ShowPane(Pane),
     /// Draw the pictures again.
     Redraw,
+    /// Gives up a long seek.
+    StopSeek,
     /// JavaScript on the embedding page has changed the player.
     ChangedByScript(Changes),
     /// Highlight the node, link or messages that the text of the embedding page refers to.

@@ -26,6 +26,7 @@ mod panes;
 mod parts;
 mod scene;
 mod scene_controls;
+mod seek_status;
 mod solved;
 mod stage;
 mod tabs;
@@ -73,9 +74,8 @@ use crate::ui::panels::popover;
 use crate::ui::shared_player::SharedPlayer;
 use crate::ui::{focus, library};
 
-/// The maximum number of events and inputs that a command simulates right away. The rest is left to later frames, so
-/// that the tab doesn't freeze.
-const STEP_LIMIT: u64 = 2_000;
+/// The most work that a command does right away. The rest is left to later frames, so that the tab doesn't freeze.
+const WORK_LIMIT: u64 = 2_000;
 
 /// Where a run is shown, and how it starts.
 #[derive(Clone, PartialEq)]
@@ -293,6 +293,7 @@ impl App {
                 self.change_runs(ctx, |runs, _| runs.change_comparison(event));
                 self.next_focus = Some(".difference, .stage > .canvas");
             }
+            Msg::StopSeek => self.change_runs(ctx, |runs, _| runs.stop()),
             Msg::Redraw => {}
             Msg::ChangedByScript(changes) => {
                 self.player.guided_mut(|run| run.on_external_change(changes));
@@ -357,6 +358,7 @@ impl App {
         if renders_batch {
             self.panels.next_batch();
         }
+        let was_seeking = self.player.runs(Runs::is_seeking);
         let simulated = self
             .player
             .runs_mut(|runs| self.animation.simulate(runs, now_ms, self.stages.freezes_time()));
@@ -368,9 +370,9 @@ impl App {
             }
         };
         self.update_animation(ctx);
-        if self.player.read(Player::is_seeking) && !changes.playback {
-            // Nothing is drawn until the seek has finished.
-            return false;
+        if self.player.runs(Runs::is_seeking) && !changes.playback {
+            // Nothing but its progress is drawn until the seek has finished.
+            return !was_seeking;
         }
 
         // If the run has paused, render all panels now, because no more frames will come in which they could take
@@ -664,10 +666,7 @@ fn start_player(location: &AppLocation) -> SharedPlayer {
     let catalog = library().catalog();
     let player = match location {
         AppLocation::Chapter(embedding) => embedding.player.clone(),
-        AppLocation::Page(visit) => {
-            let player = Player::new(visit.start.recording.clone());
-            SharedPlayer::new(GuidedPlayer::new(player, catalog))
-        }
+        AppLocation::Page(visit) => SharedPlayer::new(GuidedPlayer::for_page(&visit.start, catalog)),
         AppLocation::Front => SharedPlayer::new(GuidedPlayer::from_start(&front::puzzle(library()), catalog)),
     };
 
@@ -681,7 +680,7 @@ fn start_player(location: &AppLocation) -> SharedPlayer {
         AppLocation::Page(visit) => player.runs_mut(|runs| runs.open(&visit.start)),
     };
     for side in Side::BOTH {
-        player.on(side).write(|player| player.set_step_limit(STEP_LIMIT));
+        player.on(side).write(|player| player.set_work_limit(WORK_LIMIT));
     }
     player
 }

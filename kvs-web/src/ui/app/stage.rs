@@ -16,7 +16,7 @@ use yew::html::Scope;
 use yew::prelude::*;
 
 use super::parts::Parts;
-use super::{App, Drawer, Msg};
+use super::{App, Drawer, Msg, seek_status};
 use crate::model::compare::{Runs, Side};
 use crate::model::guide::GuidedPlayer;
 use crate::model::keymap::KeyAction;
@@ -24,7 +24,6 @@ use crate::ui::canvas::DomCanvas;
 use crate::ui::focus::focus_on;
 use crate::ui::gesture::{Gesture, InputDevice, PRIMARY_BUTTON, key_on_stage, part_of};
 use crate::ui::panels::popover::{Popover, PopoverAnchor, heal_all};
-use crate::ui::panels::time_controls::clock;
 use crate::ui::pointer::position_in;
 
 /// The stage of each side. Without a comparison, only the first is shown.
@@ -235,9 +234,7 @@ impl StageCanvas {
                 // keyboard controls.
                 <p class="stage-keys" aria-hidden="true">{ "Press ↑ or ↓ to choose, and Enter to click." }</p>
                 if !is_comparison && (is_zoo || is_picking) { { self.tools(parts) } }
-                if let Some(time) = parts.player.read(Player::destination) {
-                    <p class="travelling" role="status">{ format!("Going to {}…", clock(time)) }</p>
-                }
+                { seek_status::view(parts) }
                 if self.is_menu_open { { self.menu(parts) } }
             </div>
         }

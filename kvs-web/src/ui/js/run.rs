@@ -58,10 +58,17 @@ impl Run {
     pub fn new(
         #[wasm_bindgen(unchecked_optional_param_type = "Start")] start: Option<Object>,
     ) -> Result<Self, JsError> {
+        let run = Self::for_element(start)?;
+        run.finish_opening()?;
+        Ok(run)
+    }
+
+    /// Like the constructor, but leaves a long seek to the frames of the mounted run.
+    #[wasm_bindgen(js_name = forElement, skip_typescript)]
+    pub fn for_element(start: Option<Object>) -> Result<Self, JsError> {
         let start = parse_start(start.as_ref())?;
-        let player = Player::new(start.recording.clone());
         let inner = Inner {
-            player: SharedPlayer::new(GuidedPlayer::new(player, library().catalog())),
+            player: SharedPlayer::new(GuidedPlayer::for_page(&start, library().catalog())),
             app: RefCell::new(None),
             listeners: RefCell::default(),
             next_listener: Cell::new(1),
@@ -77,6 +84,13 @@ impl Run {
         &self,
         #[wasm_bindgen(unchecked_optional_param_type = "Start")] start: Option<Object>,
     ) -> Result<(), JsError> {
+        self.load_for_element(start)?;
+        self.finish_opening()
+    }
+
+    /// Like `load`, but leaves a long seek to the frames of the mounted run.
+    #[wasm_bindgen(js_name = loadForElement, skip_typescript)]
+    pub fn load_for_element(&self, start: Option<Object>) -> Result<(), JsError> {
         self.open(parse_start(start.as_ref())?)
     }
 
@@ -312,14 +326,23 @@ impl Run {
         self.inner.send(Msg::DisplayChanged);
     }
 
-    /// Loads the recording of `start`, and seeks to the instant that `start` specifies.
+    /// Finishes the seek that [`open`](Self::open) has begun, however long that takes.
+    fn finish_opening(&self) -> Result<(), JsError> {
+        if !self.inner.player.runs(Runs::is_seeking) {
+            return Ok(());
+        }
+        self.change(|runs| {
+            runs.finish_seek();
+            Ok(Changes::RUN)
+        })
+    }
+
+    /// Loads the recording of `start`, and begins to seek to the instant that `start` specifies.
     fn open(&self, start: Start) -> Result<(), JsError> {
         if start.is_zoo {
             return self.change(|runs| {
                 runs.side_mut(Side::First).reduces_motion = prefers_reduced_motion();
-                let changes = runs.open(&start)?;
-                runs.finish_seek();
-                Ok(changes)
+                runs.open(&start)
             });
         }
 
@@ -336,8 +359,12 @@ impl Run {
             autoplay,
             ..
         } = start;
-        self.apply(Command::Load(Box::new(recording), at))?;
-        self.apply(Command::StepsBack(steps_back))?;
+        self.change(|runs| {
+            let loaded = runs.apply_directly(Command::Load(Box::new(recording), at))?;
+            let changes = loaded.and(runs.apply_directly(Command::StepsBack(steps_back))?);
+            sync_scene(runs, changes);
+            Ok(changes)
+        })?;
         self.apply(Command::SetSpeed(speed))?;
 
         // Only rewind a scene to its beginning if it is mounted. An unmounted scene stays at the end of the author's
@@ -354,12 +381,11 @@ impl Run {
     fn apply(&self, command: Command) -> Result<(), JsError> {
         self.change(|runs| {
             let changes = runs.apply_directly(command)?;
-            // Scripts expect `seek` to be finished when it returns.
-            runs.finish_seek();
-            let run = runs.side_mut(Side::First);
-            if let Some(playthrough) = &mut run.playthrough {
-                playthrough.sync_with_player(changes, &run.player);
+            // Scripts expect `seek` to be finished when it returns. But `play` must not wait for a run that is opening.
+            if changes.time {
+                runs.finish_seek();
             }
+            sync_scene(runs, changes);
             Ok(changes)
         })
     }
@@ -374,6 +400,14 @@ impl Run {
             self.inner.notify_listeners(changes);
         }
         Ok(())
+    }
+}
+
+/// Tells the scene, if there is one, that a script has changed its player.
+fn sync_scene(runs: &mut Runs, changes: Changes) {
+    let run = runs.side_mut(Side::First);
+    if let Some(playthrough) = &mut run.playthrough {
+        playthrough.sync_with_player(changes, &run.player);
     }
 }
 
@@ -397,7 +431,9 @@ impl Inner {
         // When another run is loaded, its existing trace is not reported as new events.
         let entry_count = self.read(Player::entry_count);
         let reported = if changes.run { entry_count } else { self.reported.get() };
-        self.reported.set(entry_count);
+        // Neither are the events that a long seek skips, which are too many to describe in one frame.
+        let is_seeking = self.read(Player::is_seeking);
+        self.reported.set(if is_seeking { usize::MAX } else { entry_count });
 
         // Copy the list, because a listener may subscribe or unsubscribe while it is being called.
         let listeners = self.listeners.borrow().clone();

@@ -13,9 +13,10 @@ use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Judge;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::{Recording, Runner};
+use kvs_sim::{Recording, Runner, WorkMeter};
 
 use super::translate::{count_omissions, translate_run};
+use crate::model::guide::OPENING_WORK;
 use crate::model::work::CheckResults;
 
 /// Pairs of a guarantee and a schedule that violates it. They are tried in this order.
@@ -105,9 +106,18 @@ struct ObservedReply {
 }
 
 /// Returns the replies of a run, and the time of the last one. Returns `None` if a request fails, has no key, or is
-/// still pending [`GRACE`] after `written_end`.
+/// still pending [`GRACE`] after `written_end`, or if the run takes too much work for the main thread.
 fn replies(run: &Recording, written_end: Time) -> Option<(Vec<ObservedReply>, Time)> {
-    let runner = Runner::until(run.clone(), written_end + GRACE);
+    let mut runner = Runner::new(run.clone(), &mut ());
+    let mut work = WorkMeter::default();
+    while runner.has_step_by(written_end + GRACE) {
+        runner.step(&mut ());
+        work.add_step(None, runner.world());
+        if work.spent() > OPENING_WORK {
+            return None;
+        }
+    }
+
     let mut replies = Vec::new();
     let mut end = Time::ZERO;
     for operation in runner.history().operations() {
