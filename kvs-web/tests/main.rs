@@ -15,6 +15,7 @@ mod drawing;
 mod effort;
 mod faults;
 mod free_play;
+mod heavy_links;
 mod links;
 mod load;
 mod long_runs;

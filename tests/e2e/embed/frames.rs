@@ -41,6 +41,26 @@ fn frame_cannot_grow_beyond_the_maximum_height() {
 }
 
 #[test]
+fn frame_can_be_stopped_on_its_way_to_a_distant_moment() {
+    let page = browse(WIDE);
+    page.go(&format!(
+        "{}embed.html?store=raft&options=heartbeat=5ms&at=86000s",
+        site()
+    ));
+    page.wait_until(
+        "the frame has its element",
+        "return document.querySelector('kvs-zoo') !== null",
+    );
+    let element = page.assign_id("kvs-zoo", "distant");
+    element.wait_for("[data-testid=seek-progress]");
+
+    element.click("[data-testid=stop-seek]");
+
+    element.wait_until_gone("[data-testid=seek-progress]");
+    wait_for_cluster_in(&page, "document");
+}
+
+#[test]
 fn address_of_a_frame_cannot_run_a_script() {
     let page = browse(WIDE);
 
