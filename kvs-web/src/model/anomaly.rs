@@ -16,8 +16,8 @@ use kvs_sim::story::Story;
 use kvs_sim::{HistoryEvent, Input, Runner};
 use serde::{Deserialize, Serialize};
 
-/// The longest run that the main thread replays, in events and inputs. Such a replay takes a few milliseconds.
-const MAIN_THREAD_EVENTS_MAX: u64 = 10_000;
+/// The longest run that the main thread replays, in units of [work](Player::work). That takes a few milliseconds.
+const MAIN_THREAD_WORK_MAX: u64 = 10_000;
 /// The longest run that a worker explains, in events and inputs. That takes a few seconds.
 const WORKER_EVENTS_MAX: u64 = 1_000_000;
 
@@ -241,5 +241,5 @@ fn collect_evidence(runner: &mut Runner, progress: u64) -> Evidence {
 
 /// Whether the run can be replayed on the main thread.
 fn is_short(player: &Player) -> bool {
-    player.progress() <= MAIN_THREAD_EVENTS_MAX
+    player.work() <= MAIN_THREAD_WORK_MAX
 }
