@@ -23,6 +23,7 @@ jobs:
           - long-checks
           - long-book
           - long-files
+          - long-advice
           - tasks
           - layout
           - peers

@@ -194,8 +194,8 @@ pub fn is_small(recording: &Recording, until: Time) -> bool {
 }
 
 impl Explanation {
-    /// Finds what is wrong, without looking for a fix. Takes at most two replays. Returns `None` if the anomaly's subject
-    /// is not in the recording.
+    /// Finds what is wrong, without looking for a fix. Takes at most two replays. Returns `None` if the anomaly's
+    /// subject is not in the recording.
     ///
     /// One wrong answer often breaks several guarantees. The explanation is about the one that a [`Judge`] chooses.
     pub fn outline(recording: &Recording, anomaly: &Anomaly) -> Option<Self> {
