@@ -1,6 +1,6 @@
 //! `kvs hunt` searches for a counterexample. It prints one as a story in comments, followed by a replayable schedule.
 
-use crate::program::{CommandExt, FAILURE, Printed, SUCCESS, assert_contains, kvs, save};
+use crate::program::{CommandExt, FAILURE, Printed, SUCCESS, assert_contains, assert_lacks, kvs, save};
 
 /// A store that executes a duplicated request twice.
 const BUGGY_STORE: &str = "local dedupe=off duplication=25% journal=off";
@@ -217,4 +217,23 @@ fn run_that_is_costly_to_replay_keeps_only_the_requests_that_it_needs() {
         3,
         "not one put and two reads:\n{report}"
     );
+}
+
+#[test]
+fn advice_restores_each_safety_option_but_keeps_a_stronger_choice() {
+    let report = kvs("hunt local journal=on dedupe=off sync-before-reply=off")
+        .printed()
+        .stdout;
+
+    assert_contains(&report, "dedupe=on");
+    assert_contains(&report, "sync-before-reply=on");
+    assert_lacks(&report, "journal=off");
+}
+
+#[test]
+fn advice_names_the_guarantee_that_other_options_give_up() {
+    let report = kvs("hunt raft reads=local vote-once=off").printed().stdout;
+
+    assert_contains(&report, "(vote-once=on)");
+    assert_contains(&report, "it doesn't claim linearizability");
 }

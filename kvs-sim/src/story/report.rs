@@ -3,15 +3,15 @@
 //! The steps come from a [`Story`], and the text around them from an [`Explanation`]. The run is either timed, or made
 //! of a few [moves](crate::moves), such as single deliveries.
 
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt;
 
 use super::Story;
 use crate::Recording;
-use crate::check::explain::{Explanation, Fix};
+use crate::check::explain::{Explanation, Fix, safety_resets, with_changes};
 use crate::check::{Anomaly, Property};
-use crate::explore::{Counterexample, search_after_fix, shrink_anomaly};
+use crate::explore::{Counterexample, RandomRuns, search_after_fix, shrink_anomaly};
 use crate::moves::{Play, ReportedRun};
 use crate::words::counted;
 
@@ -125,32 +125,31 @@ fn shrink_and_explain(run: &Counterexample) -> Option<Explanation> {
     small.as_ref().unwrap_or(run).explanation()
 }
 
-/// Says that the store passes a search with its safety rules back on, if it does. This needs no replay, so it also
+/// Says that the store passes a search with its safety options restored, if it does. This needs no replay, so it also
 /// works for a violated invariant.
 fn advise_rules(run: &ReportedRun) -> Option<String> {
-    let mut config = run.config().clone();
-    let rules = config.rules_off();
+    let resets = safety_resets(run.config());
     // The search doesn't look for stalls, or at guarantees that the store doesn't claim.
     let is_searched = matches!(
         run.counterexample.violation.property,
         Property::Invariant(_) | Property::Claim(_)
     );
-    if rules.is_empty() || !is_searched {
+    if resets.is_empty() || !is_searched {
         return None;
     }
 
-    let mut settings = Vec::new();
-    for rule in rules {
-        config.set(rule.name, "on").ok()?;
-        settings.push(format!("{}=on", rule.name));
-    }
-    config.validate().ok()?;
-    let runs = search_after_fix(&config, &run.counterexample.recording)?;
-    Some(format!(
-        "With all safety rules on ({}), the store passes {}.",
+    let restored = with_changes(run.config(), &resets)?;
+    let runs = search_after_fix(&restored, &run.counterexample.recording)?;
+    let settings: Vec<String> = resets.iter().map(ToString::to_string).collect();
+    let mut advice = format!(
+        "With its safety options restored ({}), the store keeps its invariants and its own claims in {}.",
         settings.join(" "),
         counted(runs as usize, "random run")
-    ))
+    );
+    if let Some(dropped) = RandomRuns::new(restored).dropped_guarantees().first() {
+        advice += &format!(" But with its other options, it doesn't claim {}.", dropped.term());
+    }
+    Some(advice)
 }
 
 impl fmt::Display for Report {

@@ -15,7 +15,9 @@ use kvs_process::options::OptionSpec;
 use kvs_process::store::{ClusterConfig, CustomParts, Guarantee, Store};
 
 use super::experiments::{Experimenter, Randomness, RunVariant, SEEDS};
-use super::options::{SuspectOption, alternatives, is_count, suspect_options, with_changes, with_option};
+use super::options::{
+    SuspectOption, alternatives, harmless_resets, is_count, safety_resets, suspect_options, with_changes, with_option,
+};
 use super::{Experiment, ExperimentResult, Fix, FixKind, FixSearch, OptionChange, faults_ending_claim};
 use crate::check::{AnomalyKind, CheckedRun};
 use crate::edit::ScriptStep;
@@ -146,12 +148,8 @@ impl Diagnosis {
     /// Each set turns all safety rules back on, because a short search can't show that a store is safe without one.
     /// The later sets also reset the other suspects.
     fn change_sets(&self, config: &ClusterConfig) -> Vec<Vec<OptionChange>> {
-        let all_resets: Vec<_> = self.suspects.iter().map(SuspectOption::reset).collect();
-        let mut rule_resets = all_resets.clone();
-        rule_resets.retain(|reset| reset.option.mark.is_some());
-
         let mut sets = Vec::new();
-        for resets in [rule_resets, all_resets] {
+        for resets in [safety_resets(config), harmless_resets(config)] {
             for ProposedChange { change, .. } in self.proposals(config) {
                 let mut set = resets.clone();
                 if !set.contains(&change) {

@@ -28,6 +28,7 @@ mod stale_read;
 mod words;
 
 use alloc::vec::Vec;
+use core::fmt;
 
 pub use contradiction::{Contradiction, ReplicaValues};
 use kvs_check::Budget;
@@ -36,6 +37,7 @@ use kvs_process::model::Outcome;
 use kvs_process::options::{OptionSpec, OptionValue};
 use kvs_process::store::{ClusterConfig, Fault, Guarantee, Names, StoreInfo};
 use kvs_process::time::Time;
+pub(crate) use options::{safety_resets, with_changes};
 pub use path::{Hop, HopRole};
 pub use stale_read::WriteEvidence;
 
@@ -114,6 +116,13 @@ pub struct OptionChange {
     pub option: &'static OptionSpec,
     /// Its new value.
     pub value: OptionValue,
+}
+
+impl fmt::Display for OptionChange {
+    /// Writes the change as a schedule has it, such as `journal=on`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}={}", self.option.name, self.value)
+    }
 }
 
 impl PartialEq for OptionChange {

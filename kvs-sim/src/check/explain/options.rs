@@ -18,7 +18,7 @@ pub(super) struct SuspectOption {
 }
 
 impl SuspectOption {
-    pub(super) fn reset(&self) -> OptionChange {
+    fn reset(&self) -> OptionChange {
         OptionChange {
             option: self.option,
             value: self.default,
@@ -28,6 +28,26 @@ impl SuspectOption {
 
 /// Returns the changed options that may be the reason why a store has broken `guarantee`.
 pub(super) fn suspect_options(config: &ClusterConfig, guarantee: Guarantee) -> Vec<SuspectOption> {
+    changed_options(config, &|reset| is_no_weaker(config, reset, guarantee))
+}
+
+/// Returns the changes that put suspect options back to their defaults, as far as that costs the store no claim.
+pub(super) fn harmless_resets(config: &ClusterConfig) -> Vec<OptionChange> {
+    let is_harmless = |reset: &ClusterConfig| config.claim_changes(reset).iter().all(ClaimChange::is_gain);
+    let options = changed_options(config, &is_harmless);
+    options.iter().map(SuspectOption::reset).collect()
+}
+
+/// Returns the changes that restore the store's safety options, such as the rules that are switched off.
+pub(crate) fn safety_resets(config: &ClusterConfig) -> Vec<OptionChange> {
+    let mut resets = harmless_resets(config);
+    resets.retain(|reset| reset.option.group == "Safety" || reset.option.mark.is_some());
+    resets
+}
+
+/// Returns the changed options that may affect safety. With the option's default, the store must keep its keys on the
+/// same servers, and `accepts` must be true of it.
+fn changed_options(config: &ClusterConfig, accepts: &dyn Fn(&ClusterConfig) -> bool) -> Vec<SuspectOption> {
     // Apply the changes one by one, because a change can add further options with defaults of their own.
     let mut baseline = config.store_defaults();
     let mut suspects = Vec::new();
@@ -38,7 +58,9 @@ pub(super) fn suspect_options(config: &ClusterConfig, guarantee: Guarantee) -> V
         let is_applied = baseline.set(option.name, &value.to_string()).is_ok();
         if is_applied
             && may_affect_safety(config, option, default)
-            && with_option(config, option, default).is_some_and(|reset| is_no_weaker(config, &reset, guarantee))
+            && let Some(reset) = with_option(config, option, default)
+            && reset.initial_shard_map() == config.initial_shard_map()
+            && accepts(&reset)
         {
             suspects.push(SuspectOption { option, default });
         }
@@ -69,13 +91,9 @@ fn costs_a_claim(config: &ClusterConfig, option: &'static OptionSpec, default: O
         .any(|other| config.claim_changes(&other).iter().any(ClaimChange::is_gain))
 }
 
-/// Whether `reset`, which is `config` with one option back at its default, could be a fix. It can't if it puts keys on
-/// different servers, or if it only gives up claims and one of the two configurations lacks `guarantee`.
+/// Whether `reset`, which is `config` with one option back at its default, could be a fix. It can't if it only gives up
+/// claims and one of the two configurations lacks `guarantee`.
 fn is_no_weaker(config: &ClusterConfig, reset: &ClusterConfig, guarantee: Guarantee) -> bool {
-    if reset.initial_shard_map() != config.initial_shard_map() {
-        return false;
-    }
-
     let claims_guarantee = |config: &ClusterConfig| config.claims().iter().any(|claim| claim.guarantee == guarantee);
     let keeps_guarantee = claims_guarantee(config) && claims_guarantee(reset);
     let changes = config.claim_changes(reset);
@@ -93,7 +111,7 @@ pub(super) fn with_option(
 
 /// Returns a copy of `config` with changed options. Returns `None` if the result is invalid, or if it has other nodes
 /// or another workload, so that the run can't be replayed on it.
-pub(super) fn with_changes(config: &ClusterConfig, changes: &[OptionChange]) -> Option<ClusterConfig> {
+pub(crate) fn with_changes(config: &ClusterConfig, changes: &[OptionChange]) -> Option<ClusterConfig> {
     let mut changed = config.clone();
     // A change can remove the options that depend on it, and those are listed after it.
     for OptionChange { option, value } in changes.iter().rev() {

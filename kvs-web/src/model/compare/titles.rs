@@ -13,9 +13,12 @@ pub(super) fn titles([first, second]: [&ClusterConfig; 2], catalog: &Catalog) ->
         let types = StoreType::from_config(config, catalog).zip(StoreType::from_config(other, catalog));
         let part = types.and_then(|(own, other)| own.difference_from(&other));
         part.or_else(|| {
-            let mut options = config.options();
-            let (option, value) = options.find(|(option, value)| other.option(option.name).as_ref() != Some(value))?;
-            Some(format!("{}={value}", option.name))
+            let mut differing = config.changes_since(other);
+            let (option, value) = differing.next()?;
+            Some(match differing.count() {
+                0 => format!("{}={value}", option.name),
+                more => format!("{}={value} and {more} more", option.name),
+            })
         })
     };
     match title(first, second).zip(title(second, first)) {

@@ -19,12 +19,13 @@ impl Fix {
     /// Returns a title for the replay with this fix, such as `With “Journal” on`.
     pub fn title(&self) -> String {
         match &self.change {
-            FixKind::Options { needed, precautions } => match (&**needed, &**precautions) {
-                ([OptionChange { option, value }], []) => {
-                    format!("With “{}” {}", option.label, value_label(option, *value))
-                }
-                _ => format!("With {} options changed", needed.len() + precautions.len()),
-            },
+            FixKind::Options { needed, precautions } => {
+                let changes = needed.iter().chain(precautions);
+                let labels = changes.map(|OptionChange { option, value }| {
+                    format!("“{}” {}", option.label, value_label(option, *value))
+                });
+                format!("With {}", list(labels.collect()))
+            }
             FixKind::Store { store, .. } => store.title.into(),
         }
     }
@@ -181,13 +182,12 @@ impl Explanation {
 /// Tells the reader to make these changes, such as `turn “Journal” on (journal=on)`.
 fn describe_changes(changes: &[OptionChange]) -> String {
     let mut actions = Vec::new();
-    let mut settings = Vec::new();
+    let settings: Vec<String> = changes.iter().map(ToString::to_string).collect();
     for &OptionChange { option, value } in changes {
         actions.push(match option.kind {
             OptionKind::Switch => format!("turn “{}” {value}", option.label),
             _ => format!("set “{}” to {}", option.label, value_label(option, value)),
         });
-        settings.push(format!("{}={value}", option.name));
     }
     format!("{} ({})", list(actions), settings.join(" "))
 }
