@@ -23,7 +23,8 @@ export function keepOwnKeys(element) {
     element.addEventListener(type, (event) => {
       const [focused] = event.composedPath();
       const isForControl = KEYS_OF_CONTROLS.some(([control, keys]) => focused.closest(control) && keys.test(event.key));
-      if (isForControl || event.defaultPrevented) event.stopPropagation();
+      const closesMenu = event.key === "Escape" && element.shadowRoot?.querySelector(":popover-open, dialog[open]");
+      if (isForControl || closesMenu || event.defaultPrevented) event.stopPropagation();
     });
   }
 }

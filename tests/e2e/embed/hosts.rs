@@ -4,6 +4,7 @@ use super::DEFINE_ELEMENT;
 use crate::harness::element::{Element, open_blank_page};
 use crate::harness::run::stroke_through;
 use crate::harness::{NARROW, Page, WIDE, browse};
+use crate::webdriver::key;
 
 const HOSTS: [&str; 5] = [
     "width: 700px; transform: scale(1.4); transform-origin: 0 0",
@@ -86,4 +87,18 @@ fn nothing_sticks_out_of_a_phone_or_a_narrow_column() {
             assert_eq!(overflow, 0, "{attributes} with `{host}`");
         }
     }
+}
+
+#[test]
+fn escape_closes_a_menu_without_reaching_the_host_in_chromium() {
+    let page = browse(WIDE);
+    let element = open_in(&page, "", "preset='replicated'");
+    page.script("window.keys = 0; document.addEventListener('keydown', () => keys++)");
+    page.drag(&[element.middle(".signature [popovertarget]")]);
+    element.wait_for(":popover-open");
+
+    page.press(key::ESCAPE);
+
+    element.wait_until_gone(":popover-open");
+    assert_eq!(page.script("return keys"), 0);
 }
