@@ -6,6 +6,7 @@ use kvs_process::time::Time;
 use kvs_web::model::compare::{Runs, Side};
 use kvs_web::model::guide::{GuidedPlayer, OPENING_WORK};
 use kvs_web::model::route::PageRoute;
+use kvs_web::model::scene_draft::SceneDraft;
 
 use crate::library;
 use crate::players::{player_after, seconds};
@@ -105,11 +106,22 @@ fn a_fault_in_a_heavy_run_is_told_without_trying_requests() {
 #[test]
 fn a_scene_that_takes_too_much_work_is_refused() {
     let task = "\"Crash it.\"\ngoal R1 down\ndone \"Done.\"\n";
+    let group = |first: u32| {
+        (first..first + 100)
+            .map(|number| format!("R{number}"))
+            .collect::<Vec<_>>()
+            .join(" ")
+    };
     for scene in [
         "zoo raft\nopen-traffic 10000/s keys 5 reads 50%\nrun 3600s\nsay \"Hi\"".into(),
         // The others have few events, but slow ones.
         "zoo smr\nopen-traffic 1200/s reads 0%\nrun 3500ms".into(),
         "zoo replicated replicas=1000\nstep 10000".into(),
+        format!(
+            "zoo replicated replicas=200\nlinks {} | {} loss=5%",
+            group(1),
+            group(101)
+        ),
         "zoo raft\nfill 1000\nsettle\nrun 100s".into(),
         "zoo replicated\nopen-traffic 1000/s keys 1 reads 0%\nrun 10s".into(),
         format!("zoo sharded virtual-nodes=1000\n{}", "leave S2\njoin S2\n".repeat(200)),
@@ -140,4 +152,16 @@ fn a_short_link_that_unpacks_to_a_long_text_is_refused() {
     assert_is_refused(&scene("#", 60_000), "50000 bytes");
     assert_is_refused(&scene("button get x\n", 21), "at most 20 `button` lines");
     assert_is_refused(&link_to(&"heal\n".repeat(5_001)), "too long");
+}
+
+#[test]
+fn a_long_run_is_not_replayed_for_the_steps_of_a_scene() {
+    let has_draft = |link| {
+        let mut runs = open(link);
+        runs.finish_seek();
+        SceneDraft::new(runs.side(Side::First)).is_some()
+    };
+
+    assert!(has_draft("raft?at=10s"));
+    assert!(!has_draft("raft?at=3600s"));
 }

@@ -4,9 +4,9 @@
 //! themselves. For FIFO links, it tracks the order of their IDs, because arrival times alone can't preserve that order
 //! once a message is held or duplicated by hand.
 
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::data::SortedMap;
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream};
 use kvs_process::store::LinkOptions;
@@ -19,9 +19,10 @@ type DirectedLink = (NodeId, NodeId);
 #[derive(Clone, Debug)]
 pub(super) struct NetworkState {
     default_options: LinkOptions,
+    // One input can change thousands of links, which would take quadratic time in a sorted list.
     /// The options of the links that don't use `default_options`.
-    pub(super) overrides: SortedMap<DirectedLink, LinkOptions>,
-    pub(super) cut: SortedSet<DirectedLink>,
+    pub(super) overrides: BTreeMap<DirectedLink, LinkOptions>,
+    pub(super) cut: BTreeSet<DirectedLink>,
     /// When the last message on each FIFO link arrives.
     last_due: SortedMap<DirectedLink, Time>,
     /// The messages on each FIFO link, in the order in which they must arrive.
@@ -33,8 +34,8 @@ impl NetworkState {
     pub(super) fn new(default_options: LinkOptions, random: Stream) -> Self {
         Self {
             default_options,
-            overrides: SortedMap::new(),
-            cut: SortedSet::new(),
+            overrides: BTreeMap::new(),
+            cut: BTreeSet::new(),
             last_due: SortedMap::new(),
             fifo_queues: SortedMap::new(),
             random,

@@ -30,8 +30,14 @@ pub struct SceneDraft {
 
 impl SceneDraft {
     /// Makes a scene of the run so far, which begins with the reader's own first action. Returns `None` if only
-    /// absolute times repeat the run.
+    /// absolute times repeat the run, or if the run is too long.
     pub fn new(run: &GuidedPlayer) -> Option<Self> {
+        /// The run is replayed several times, on the main thread.
+        const WORK_MAX: u64 = 50_000;
+
+        if run.player.work() > WORK_MAX {
+            return None;
+        }
         let storyboard = Storyboard::new(&run.recording_so_far(), run.player.now())?;
         let prepared = run.prepared_inputs();
         let first_own = storyboard.steps.iter().position(|step| step.inputs_before >= prepared);

@@ -158,6 +158,10 @@ impl Interpreter<'_> {
         changes: &[(String, String)],
         observer: &mut dyn Observer,
     ) -> Result<(), LineProblem> {
+        /// Changing the options of one link takes as long as this many events, because it validates the whole cluster.
+        const EVENTS_PER_LINK: u64 = 10;
+
+        self.count_events(EVENTS_PER_LINK * links.count())?;
         let directions = links.directions();
         let mut new_options = Vec::new();
         for &(from, to) in &directions {

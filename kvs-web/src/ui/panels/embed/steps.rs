@@ -16,7 +16,7 @@ pub(super) fn editor(shared: &SharedDraft, redraw: UseForceUpdateHandle) -> Html
         redraw,
     };
     match &*shared.borrow() {
-        None => html! { <p>{ "This run depends on exact times, so you can only edit it as text." }</p> },
+        None => html! { <p>{ "This run is long or depends on exact times, so you can only edit it as text." }</p> },
         Some(draft) if draft.storyboard.steps.is_empty() => {
             html! { <p>{ "Send a request or cause a fault first. Each becomes a step of your scene." }</p> }
         }
