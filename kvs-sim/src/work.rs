@@ -3,10 +3,13 @@
 //! Counting events isn't enough: an event takes much longer to execute, check and describe if the cluster has many
 //! nodes, messages or values. So each step has a *weight*. The unit is one event of a small, idle cluster.
 
+use alloc::collections::BTreeMap;
+
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 
-use crate::Input;
 use crate::world::World;
+use crate::{History, Input};
 
 const NODES_PER_UNIT: u64 = 32;
 /// The weight grows with the square of the backlog: scenes about load need a small one, and a large one can't be drawn.
@@ -19,6 +22,8 @@ const DISK_BYTES_PER_UNIT: u64 = 32_000;
 const RING_POINTS_PER_UNIT: u64 = 16;
 /// A merge compares each pair of a key's siblings. This many pairs count as one value.
 const PAIRS_PER_VALUE: u64 = 256;
+/// A judge compares each read with the earlier writes of its key. This many comparisons count as one event.
+const COMPARISONS_PER_EVENT: u64 = 2;
 /// A restart reads the whole disk, so it counts as this many events.
 const RESTART_EVENTS: u64 = 10;
 /// Weighing the stored data is slow, so it is only done once in this many steps.
@@ -77,6 +82,22 @@ impl WorkMeter {
     pub(crate) fn add_events(&mut self, events: u64, world: &World) {
         self.spent += events * self.weight(world);
     }
+}
+
+/// Returns the number of events that take as long as a judge needs to read `history`.
+pub(crate) fn judging_events(history: &History) -> u64 {
+    let mut writes: BTreeMap<&Key, u64> = BTreeMap::new();
+    let mut comparisons = 0;
+    for operation in history.operations() {
+        let Some(key) = operation.op().key() else { continue };
+        let earlier_writes = writes.entry(key).or_default();
+        if operation.op().is_write() {
+            *earlier_writes += 1;
+        } else {
+            comparisons += *earlier_writes;
+        }
+    }
+    history.events().len() as u64 + comparisons / COMPARISONS_PER_EVENT
 }
 
 /// Returns the work of building the store's hash ring, if it has one.

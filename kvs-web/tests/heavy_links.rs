@@ -122,6 +122,7 @@ fn a_scene_that_takes_too_much_work_is_refused() {
             group(1),
             group(101)
         ),
+        "zoo local\nopen-traffic 1000/s keys 1 reads 50%\nrun 4s\nexpect linearizable holds".into(),
         "zoo raft\nfill 1000\nsettle\nrun 100s".into(),
         "zoo replicated\nopen-traffic 1000/s keys 1 reads 0%\nrun 10s".into(),
         format!("zoo sharded virtual-nodes=1000\n{}", "leave S2\njoin S2\n".repeat(200)),

@@ -33,6 +33,7 @@ pub use self::outcome::{ExpectedVerdict, LineError, LineProblem, MetExpectation,
 pub use self::time::RunLimits;
 use super::{ExpectedOutcome, Line, Schedule, Statement};
 use crate::edit::with_options;
+use crate::work::judging_events;
 use crate::world::{Moment, Observer, World};
 use crate::{Input, ManualNetwork, Recording, Refusal, Runner, WorkMeter};
 
@@ -216,7 +217,7 @@ impl<'a> Interpreter<'a> {
             | Statement::ExpectMark { .. }
             | Statement::ExpectNotified { .. } => self.check_state(&line.statement),
             Statement::ExpectVerdict { guarantee, holds } => {
-                self.count_events(self.runner.history().events().len() as u64)?;
+                self.count_events(judging_events(self.runner.history()))?;
                 self.verdicts.push(ExpectedVerdict {
                     line: line.number,
                     guarantee,
