@@ -232,8 +232,18 @@ fn advice_restores_each_safety_option_but_keeps_a_stronger_choice() {
 
 #[test]
 fn advice_names_the_guarantee_that_other_options_give_up() {
-    let report = kvs("hunt raft reads=local vote-once=off").printed().stdout;
+    let report = kvs("hunt abd replicas=4 read-quorum=1 write-quorum=2 read-writes-back=off")
+        .printed()
+        .stdout;
 
-    assert_contains(&report, "(vote-once=on)");
+    assert_contains(&report, "(read-writes-back=on)");
     assert_contains(&report, "it doesn't claim linearizability");
+}
+
+#[test]
+fn advice_names_a_lying_disk_if_the_safety_rules_are_not_enough() {
+    let report = kvs("hunt raft vote-once=off disk=lying").printed().stdout;
+
+    assert_contains(&report, "vote-once=on");
+    assert_contains(&report, "disk=honest");
 }

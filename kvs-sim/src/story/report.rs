@@ -9,7 +9,7 @@ use core::fmt;
 
 use super::Story;
 use crate::Recording;
-use crate::check::explain::{Explanation, Fix, safety_resets, with_changes};
+use crate::check::explain::{Explanation, Fix, OptionChange, harmless_resets, safety_resets, with_changes};
 use crate::check::{Anomaly, Property};
 use crate::explore::{Counterexample, RandomRuns, search_after_fix, shrink_anomaly};
 use crate::moves::{Play, ReportedRun};
@@ -37,7 +37,10 @@ impl Report {
     pub fn explained(run: &ReportedRun) -> Self {
         let mut report = Self::with_explanation(run);
         if report.fix.as_ref().is_none_or(|fix| fix.runs_passed.is_none()) {
-            report.conclusion.extend(advise_rules(run));
+            // Other options, such as a disk that ignores syncs, are only named if the safety options aren't enough.
+            let resets = [safety_resets(run.config()), harmless_resets(run.config())];
+            let advice = resets.iter().find_map(|resets| advise_resets(run, resets));
+            report.conclusion.extend(advice);
         }
         report
     }
@@ -125,10 +128,9 @@ fn shrink_and_explain(run: &Counterexample) -> Option<Explanation> {
     small.as_ref().unwrap_or(run).explanation()
 }
 
-/// Says that the store passes a search with its safety options restored, if it does. This needs no replay, so it also
-/// works for a violated invariant.
-fn advise_rules(run: &ReportedRun) -> Option<String> {
-    let resets = safety_resets(run.config());
+/// Says that the store passes a search with these options back at their defaults, if it does. This needs no replay, so
+/// it also works for a violated invariant.
+fn advise_resets(run: &ReportedRun, resets: &[OptionChange]) -> Option<String> {
     // The search doesn't look for stalls, or at guarantees that the store doesn't claim.
     let is_searched = matches!(
         run.counterexample.violation.property,
@@ -138,11 +140,11 @@ fn advise_rules(run: &ReportedRun) -> Option<String> {
         return None;
     }
 
-    let restored = with_changes(run.config(), &resets)?;
+    let restored = with_changes(run.config(), resets)?;
     let runs = search_after_fix(&restored, &run.counterexample.recording)?;
     let settings: Vec<String> = resets.iter().map(ToString::to_string).collect();
     let mut advice = format!(
-        "With its safety options restored ({}), the store keeps its invariants and its own claims in {}.",
+        "With the defaults restored ({}), the store keeps its invariants and its own claims in {}.",
         settings.join(" "),
         counted(runs as usize, "random run")
     );

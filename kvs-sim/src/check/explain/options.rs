@@ -32,7 +32,7 @@ pub(super) fn suspect_options(config: &ClusterConfig, guarantee: Guarantee) -> V
 }
 
 /// Returns the changes that put suspect options back to their defaults, as far as that costs the store no claim.
-pub(super) fn harmless_resets(config: &ClusterConfig) -> Vec<OptionChange> {
+pub(crate) fn harmless_resets(config: &ClusterConfig) -> Vec<OptionChange> {
     let is_harmless = |reset: &ClusterConfig| config.claim_changes(reset).iter().all(ClaimChange::is_gain);
     let options = changed_options(config, &is_harmless);
     options.iter().map(SuspectOption::reset).collect()
