@@ -76,4 +76,4 @@ pub use recording::{Recording, Replay};
 pub use runner::Runner;
 pub use sim::Sim;
 pub use trace::{Trace, TraceEntry, TraceEvent, TraceHash};
-pub use work::WorkMeter;
+pub use work::{WorkMeter, judging_events};

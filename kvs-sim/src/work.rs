@@ -85,7 +85,7 @@ impl WorkMeter {
 }
 
 /// Returns the number of events that take as long as a judge needs to read `history`.
-pub(crate) fn judging_events(history: &History) -> u64 {
+pub fn judging_events(history: &History) -> u64 {
     let mut writes: BTreeMap<&Key, u64> = BTreeMap::new();
     let mut comparisons = 0;
     for operation in history.operations() {

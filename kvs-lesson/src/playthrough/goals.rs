@@ -9,6 +9,7 @@ use kvs_draw::player::{Changes, Player};
 use kvs_process::store::Guarantee;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Judge;
+use kvs_sim::judging_events;
 use kvs_sim::schedule::{Observations, RunState, Statement};
 
 use super::{PassageState, Playthrough, Success, miss, path};
@@ -17,6 +18,8 @@ use crate::scene::PassageText;
 /// How long a verdict stays cached while no request begins or ends. It must expire eventually, because a write can be
 /// lost even when all clients are idle.
 const VERDICT_LIFETIME: Span = Span::from_ms(100);
+/// If judging a history takes longer than this many events, its guarantees stay undecided, so that no frame blocks.
+const JUDGING_EVENTS_MAX: u64 = 100_000;
 
 impl Playthrough {
     /// Checks the goals of the current task, and records either the success or the reason why it isn't done yet.
@@ -126,6 +129,9 @@ impl GoalChecker {
             return *holds;
         }
 
+        if judging_events(run.history) > JUDGING_EVENTS_MAX {
+            return None;
+        }
         let judge = self.judge.get_or_insert_with(|| Judge::new(player.config()));
         let holds = match judge.judge_only(guarantee, &run, Budget::QUICK)?.verdict {
             Verdict::Holds => Some(true),
