@@ -52,7 +52,7 @@ pub fn Overview(props: &OverviewProps) -> Html {
         .verdicts
         .as_ref()
         .filter(|verdicts| props.player.read(|player| verdicts.applies_to(player)));
-    let result = |claim: &Claim| verdicts.and_then(|verdicts| verdicts.results.get(claim.guarantee));
+    let result = |claim: &Claim| verdicts.and_then(|verdicts| result_of(claim, verdicts));
     let given = given(&config);
     let lacking = lacking(&config);
     html! {
@@ -144,11 +144,23 @@ fn example_steps(run: &GuidedPlayer) -> Option<Html> {
     </> })
 }
 
+fn result_of<'a>(claim: &Claim, verdicts: &'a Verdicts) -> Option<&'a GuaranteeResult> {
+    let result = verdicts.results.get(claim.guarantee)?;
+    // Durability may only follow from linearizability. Then the same faults void both.
+    if !result.is_claimed
+        && let Some(linearizable) = verdicts.results.get(Guarantee::Linearizability)
+        && !linearizable.ended_by.is_empty()
+    {
+        return Some(linearizable);
+    }
+    Some(result)
+}
+
 /// Renders the row for a guarantee that the store claims. The row notes whether this run has broken the guarantee, or a
 /// fault has voided the claim.
 fn given_row(claim: &Claim, result: Option<&GuaranteeResult>) -> Html {
     let (class, icon, note) = match result {
-        Some(result) if result.is_breach() => ("trouble", "✕", "broken".into()),
+        Some(result) if result.holds == Some(false) && result.ended_by.is_empty() => ("trouble", "✕", "broken".into()),
         Some(result) if let Some(fault) = result.ended_by.first() => ("ended", "–", format!("voided by {fault}")),
         _ => {
             let note = if claim.ended_by.contains(&Fault::Crash) {
