@@ -20,6 +20,8 @@ use crate::{Fate, Input, Pattern, Recording, Refusal, Runner};
 const TICK: Span = Span::from_us(10);
 /// The maximum number of automatic steps after a move, in case servers keep answering each other forever.
 const STEPS_MAX: u32 = 500;
+/// The most timers that fire automatically after a move. A timer may send the very message that fires it again.
+const FIRINGS_MAX: u32 = 24;
 
 /// Decides which messages arrive automatically. By default, these are a server's messages to itself, and all messages
 /// from and to clients. All others wait to be delivered by hand.
@@ -92,6 +94,7 @@ impl ManualNetwork {
     /// Executes due events and delivers automatic messages until none are left, and then advances the time by a tick.
     fn deliver_automatic(&self, runner: &mut Runner, observer: &mut dyn Observer) -> Result<(), Refusal> {
         let now = runner.now();
+        let mut firings = 0;
         for _ in 0..STEPS_MAX {
             if runner.has_step_by(now) {
                 runner.step(observer);
@@ -108,7 +111,10 @@ impl ManualNetwork {
                 .and_then(|automatic| automatic.timer.clone());
             let node = envelope.to;
             deliver(runner, id, observer)?;
-            if let Some(timer) = timer {
+            if let Some(timer) = timer
+                && firings < FIRINGS_MAX
+            {
+                firings += 1;
                 // If the server has ignored the message, the timer may not be set, which is not an error.
                 let _refused = runner.act(Input::Fire { node, timer }, observer);
             }

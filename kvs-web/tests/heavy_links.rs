@@ -1,8 +1,11 @@
 //! No link blocks the page: a heavy run opens in slices, and a heavy scene is refused. These tests count work.
 
 use kvs_draw::command::Command;
+use kvs_lesson::playthrough::GoalChecker;
 use kvs_lesson::share;
+use kvs_process::store::Guarantee;
 use kvs_process::time::Time;
+use kvs_sim::schedule::Statement;
 use kvs_web::model::compare::{Runs, Side};
 use kvs_web::model::guide::{GuidedPlayer, OPENING_WORK};
 use kvs_web::model::route::PageRoute;
@@ -135,6 +138,36 @@ fn a_scene_that_takes_too_much_work_is_refused() {
     ] {
         assert_is_refused(&share::encode_schedule(&scene), "more work than a page can do");
     }
+}
+
+#[test]
+fn a_puzzle_whose_automatic_timers_fire_each_other_opens() {
+    let puzzle = "zoo raft pre-vote=off
+        auto RequestVote: fire Election
+        fire Election Berlin
+        puzzle \"Crash it.\"
+        goal Tokyo down
+        done \"Done.\"
+        crash Tokyo";
+
+    let runs = open(&share::encode_schedule(puzzle));
+
+    assert!(runs.side(Side::First).player.world().in_flight().len() < 100);
+}
+
+#[test]
+fn a_goal_stays_undecided_if_judging_it_would_block_a_frame() {
+    let goals = [Statement::ExpectVerdict {
+        guarantee: Guarantee::ReadYourWrites,
+        holds: true,
+    }];
+    let is_met_after = |span| {
+        let player = player_after(&format!("zoo local\ntraffic every 1ms keys 1 reads 50%\nrun {span}"));
+        GoalChecker::default().unmet_goal(&goals, &player).is_none()
+    };
+
+    assert!(is_met_after("1s"));
+    assert!(!is_met_after("120s"));
 }
 
 #[test]

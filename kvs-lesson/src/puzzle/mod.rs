@@ -158,12 +158,8 @@ impl Puzzle {
 /// Finds the next move in the author's run, and makes the same move in `play`. Returns `None` if there is no next move,
 /// or if it is impossible in `play`.
 fn copy_next_move<'a>(author: &Runner, play: &'a mut Play) -> Option<&'a Move> {
-    // Each move advances the clock a little, so the author's next move is the one made at the current time of `play`.
-    // If there are several inputs at that time, the first is the move, and the others are its automatic consequences.
-    let (_, input) = author
-        .inputs()
-        .iter()
-        .find(|(moment, _)| moment.time == play.runner().now())?;
+    // Both runs make the same automatic deliveries, so the first input that `play` lacks is the author's next move.
+    let (_, input) = author.inputs().get(play.runner().inputs().len())?;
     let action = play.to_move_input(input)?;
     let was_made = play.act(action);
     if was_made { play.moves().last() } else { None }

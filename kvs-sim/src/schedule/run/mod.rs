@@ -41,6 +41,8 @@ use crate::{Input, ManualNetwork, Recording, Refusal, Runner, WorkMeter};
 const ELECTION_WAIT: Span = Span::from_secs(10);
 /// A move of a puzzle counts as this many events for each node, because it delivers messages, and is told and drawn.
 const MOVE_EVENTS: u64 = 100;
+/// Each message that is waiting after a move counts as this many events, because a puzzle tries out its delivery.
+const WAITING_MESSAGE_EVENTS: u64 = 50;
 /// A `set` counts as this many events besides those that it repeats, because it boots several clusters.
 const RERUN_EVENTS: u64 = 2_000;
 
@@ -235,15 +237,14 @@ impl<'a> Interpreter<'a> {
     fn act(&mut self, input: Input, observer: &mut dyn Observer) -> Result<(), LineProblem> {
         self.advance_past_answer(observer)?;
         self.count_step(Some(&input))?;
-        if self.manual_network.is_some() {
-            self.count_events(MOVE_EVENTS * self.world().node_ids().len() as u64)?;
-        }
-        let observer = &mut (observer, &mut self.observations);
-        match self.manual_network {
-            Some(network) => network.act(&mut self.runner, &[input], observer)?,
-            None => self.runner.act(input, observer)?,
-        }
-        Ok(())
+        let Some(network) = self.manual_network else {
+            self.runner.act(input, &mut (observer, &mut self.observations))?;
+            return Ok(());
+        };
+
+        self.count_events(MOVE_EVENTS * self.world().node_ids().len() as u64)?;
+        network.act(&mut self.runner, &[input], &mut (observer, &mut self.observations))?;
+        self.count_events(WAITING_MESSAGE_EVENTS * self.world().in_flight().len() as u64)
     }
 
     /// Fires `timer` at `node`. If that timer isn't set, the error lists the timers that the node does have.
