@@ -53,6 +53,21 @@ fn violated_invariant_gets_advice_too() {
     assert_eq!(advised_settings(&report), [("vote-once", "on")]);
 }
 
+#[test]
+fn quorums_that_need_not_overlap_are_raised_until_they_do() {
+    for options in ["replicas=4", "replicas=4 ask-first=off", "replicas=5", "r=1", "r=1 w=1"] {
+        let mut config = parse_schedule(&format!("zoo small-quorums {options}")).config;
+
+        let report = Report::explained(&failure_of(&config, false).unwrap());
+
+        for (option, value) in advised_settings(&report) {
+            config.set(option, value).unwrap();
+        }
+        let size = |option| config.option(option).unwrap().to_string().parse::<u32>().unwrap();
+        assert!(size("r") + size("w") > config.servers, "{options}: {report}");
+    }
+}
+
 /// Returns the first failure of the default search. Without invariants, it is one that a client sees.
 fn failure_of(config: &ClusterConfig, checks_invariants: bool) -> Option<ReportedRun> {
     let mut search = Search::new(config.clone(), CheckTarget::Claims, &[]);

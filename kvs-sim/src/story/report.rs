@@ -38,7 +38,8 @@ impl Report {
         let mut report = Self::with_explanation(run);
         if report.fix.as_ref().is_none_or(|fix| fix.runs_passed.is_none()) {
             // Other options, such as a disk that ignores syncs, are only named if the safety options aren't enough.
-            let resets = [safety_resets(run.config()), harmless_resets(run.config())];
+            let mut resets = vec![safety_resets(run.config()), harmless_resets(run.config())];
+            resets.dedup();
             let advice = resets.iter().find_map(|resets| advise_resets(run, resets));
             report.conclusion.extend(advice);
         }

@@ -16,7 +16,8 @@ use kvs_process::store::{ClusterConfig, CustomParts, Guarantee, Store};
 
 use super::experiments::{Experimenter, Randomness, RunVariant, SEEDS};
 use super::options::{
-    SuspectOption, alternatives, harmless_resets, is_count, safety_resets, suspect_options, with_changes, with_option,
+    SuspectOption, alternatives, harmless_resets, is_count, majority_quorums, safety_resets, suspect_options,
+    with_changes, with_option,
 };
 use super::{Experiment, ExperimentResult, Fix, FixKind, FixSearch, OptionChange, faults_ending_claim};
 use crate::check::{AnomalyKind, CheckedRun};
@@ -146,7 +147,7 @@ impl Diagnosis {
     /// Returns the sets of changes that may prevent the anomaly, the most promising first.
     ///
     /// Each set turns all safety rules back on, because a short search can't show that a store is safe without one.
-    /// The later sets also reset the other suspects.
+    /// The later sets also reset the other suspects, and the last one makes the quorums overlap.
     fn change_sets(&self, config: &ClusterConfig) -> Vec<Vec<OptionChange>> {
         let mut sets = Vec::new();
         for resets in [safety_resets(config), harmless_resets(config)] {
@@ -160,6 +161,11 @@ impl Diagnosis {
                     sets.push(set);
                 }
             }
+        }
+
+        let quorums = majority_quorums(config);
+        if !quorums.is_empty() {
+            sets.push([quorums, safety_resets(config)].concat());
         }
         sets
     }

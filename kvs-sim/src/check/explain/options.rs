@@ -4,7 +4,7 @@ use alloc::string::ToString;
 use alloc::vec::Vec;
 
 use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
-use kvs_process::store::{ClaimChange, ClusterConfig, Guarantee};
+use kvs_process::store::{ClaimChange, ClusterConfig, Guarantee, Survives};
 
 use super::OptionChange;
 
@@ -43,6 +43,27 @@ pub(crate) fn safety_resets(config: &ClusterConfig) -> Vec<OptionChange> {
     let mut resets = harmless_resets(config);
     resets.retain(|reset| reset.option.group == "Safety" || reset.option.mark.is_some());
     resets
+}
+
+/// Returns the changes that raise each smaller quorum to a majority. Even a default can be too small, if the cluster is
+/// larger than usual.
+pub(super) fn majority_quorums(config: &ClusterConfig) -> Vec<OptionChange> {
+    let majority = config.group_size() / 2 + 1;
+    let mut changes = Vec::new();
+    for (option, value) in config.options() {
+        if matches!(value, OptionValue::Count(size) if size < majority) && is_quorum_size(config, option) {
+            let value = OptionValue::Count(majority);
+            changes.push(OptionChange { option, value });
+        }
+    }
+    changes
+}
+
+/// Whether the store says that it needs all of its servers if this option is set to their number.
+fn is_quorum_size(config: &ClusterConfig, option: &'static OptionSpec) -> bool {
+    let all = config.group_size();
+    let needs_all = |config: &ClusterConfig| config.protocol.survives(config) == Some(Survives::AllBut(all));
+    !needs_all(config) && with_option(config, option, OptionValue::Count(all)).is_some_and(|raised| needs_all(&raised))
 }
 
 /// Returns the changed options that may affect safety. With the option's default, the store must keep its keys on the
