@@ -75,6 +75,19 @@ impl CheckResults {
     pub fn get(&self, guarantee: Guarantee) -> Option<&GuaranteeResult> {
         self.guarantees.iter().find(|result| result.guarantee == guarantee)
     }
+
+    /// Returns the result that says whether the store's claim to `guarantee` still stands.
+    pub fn of_claim(&self, guarantee: Guarantee) -> Option<&GuaranteeResult> {
+        let result = self.get(guarantee)?;
+        // Durability may only follow from linearizability. Then the same faults void both.
+        if !result.is_claimed
+            && let Some(linearizable) = self.get(Guarantee::Linearizability)
+            && !linearizable.ended_by.is_empty()
+        {
+            return Some(linearizable);
+        }
+        Some(result)
+    }
 }
 
 /// The result for one guarantee.

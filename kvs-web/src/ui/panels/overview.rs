@@ -52,7 +52,7 @@ pub fn Overview(props: &OverviewProps) -> Html {
         .verdicts
         .as_ref()
         .filter(|verdicts| props.player.read(|player| verdicts.applies_to(player)));
-    let result = |claim: &Claim| verdicts.and_then(|verdicts| result_of(claim, verdicts));
+    let result = |claim: &Claim| verdicts.and_then(|verdicts| verdicts.results.of_claim(claim.guarantee));
     let given = given(&config);
     let lacking = lacking(&config);
     html! {
@@ -142,18 +142,6 @@ fn example_steps(run: &GuidedPlayer) -> Option<Html> {
         <h2>{ "A run that shows it" }</h2>
         <ol>{ for steps.map(|step| html! { <li>{ rich_text(step) }</li> }) }</ol>
     </> })
-}
-
-fn result_of<'a>(claim: &Claim, verdicts: &'a Verdicts) -> Option<&'a GuaranteeResult> {
-    let result = verdicts.results.get(claim.guarantee)?;
-    // Durability may only follow from linearizability. Then the same faults void both.
-    if !result.is_claimed
-        && let Some(linearizable) = verdicts.results.get(Guarantee::Linearizability)
-        && !linearizable.ended_by.is_empty()
-    {
-        return Some(linearizable);
-    }
-    Some(result)
 }
 
 /// Renders the row for a guarantee that the store claims. The row notes whether this run has broken the guarantee, or a
