@@ -13,7 +13,7 @@ fn a_figure_that_shows_nothing_is_a_mistake() {
     let mistake = preview(scene, library()).unwrap_err();
 
     assert_eq!(mistake.line, 2);
-    assert!(mistake.message.contains("This store has no shards"), "{mistake}");
+    assert!(mistake.message.contains("This store has no shard map"), "{mistake}");
 }
 
 #[test]

@@ -46,7 +46,7 @@ const BAR_THICKNESS: f64 = 9.0;
 pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     match RingFigure::new(run) {
         Some(figure) => figure.draw(canvas),
-        None => canvas.placeholder("This store has no shards: each server keeps all keys."),
+        None => canvas.placeholder("This store has no shard map to show."),
     }
 }
 
