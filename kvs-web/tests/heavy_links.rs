@@ -134,6 +134,10 @@ fn a_scene_that_takes_too_much_work_is_refused() {
             "setting rumors \"Rumors\"\ntask {task}{}",
             "set rumors=off\n".repeat(100)
         ),
+        format!(
+            "zoo raft replicas=9 pre-vote=off\nauto all\n{}puzzle \"x\"\ngoal Lima down\ndone \"y\"\ncrash Lima",
+            "fire Election Berlin\nfire Election Tokyo\n".repeat(30)
+        ),
         format!("puzzle {task}{}crash R1", "reboot R2\n".repeat(400)),
     ] {
         assert_is_refused(&share::encode_schedule(&scene), "more work than a page can do");

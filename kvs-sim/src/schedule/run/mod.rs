@@ -39,7 +39,7 @@ use crate::{Input, ManualNetwork, Recording, Refusal, Runner, WorkMeter};
 
 /// How long a statement such as `crash leader` waits for an election.
 const ELECTION_WAIT: Span = Span::from_secs(10);
-/// A move of a puzzle counts as this many events for each node, because it delivers messages, and is told and drawn.
+/// A move of a puzzle counts as this many events for each node and each delivery, because it is told and drawn.
 const MOVE_EVENTS: u64 = 100;
 /// Each message that is waiting after a move counts as this many events, because a puzzle tries out its delivery.
 const WAITING_MESSAGE_EVENTS: u64 = 50;
@@ -243,7 +243,9 @@ impl<'a> Interpreter<'a> {
         };
 
         self.count_events(MOVE_EVENTS * self.world().node_ids().len() as u64)?;
+        let inputs_before = self.runner.inputs().len();
         network.act(&mut self.runner, &[input], &mut (observer, &mut self.observations))?;
+        self.count_events(MOVE_EVENTS * (self.runner.inputs().len() - inputs_before) as u64)?;
         self.count_events(WAITING_MESSAGE_EVENTS * self.world().in_flight().len() as u64)
     }
 
