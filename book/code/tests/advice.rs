@@ -55,7 +55,7 @@ fn violated_invariant_gets_advice_too() {
 
 #[test]
 fn quorums_that_need_not_overlap_are_raised_until_they_do() {
-    for options in ["replicas=4", "replicas=4 ask-first=off", "replicas=5", "r=1", "r=1 w=1"] {
+    for options in ["replicas=4", "replicas=4 ask-first=off", "replicas=7 w=3", "r=1 w=1"] {
         let mut config = parse_schedule(&format!("zoo small-quorums {options}")).config;
 
         let report = Report::explained(&failure_of(&config, false).unwrap());
@@ -65,6 +65,7 @@ fn quorums_that_need_not_overlap_are_raised_until_they_do() {
         }
         let size = |option| config.option(option).unwrap().to_string().parse::<u32>().unwrap();
         assert!(size("r") + size("w") > config.servers, "{options}: {report}");
+        assert!(!report.to_string().contains("To be safe, also set"), "{report}");
     }
 }
 

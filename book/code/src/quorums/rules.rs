@@ -8,10 +8,10 @@ options! {
     /// The sizes of the quorums, and the rules. N is the number of servers.
     pub struct Quorums {
         /// How many replicas must say what they have. If R + W is no more than N, they can miss a confirmed write.
-        #[option(option("r", "R, read quorum").between(1, 9))]
+        #[option(option("r", "R, read quorum").between(1, 25))]
         pub r: u32 = 2,
         /// How many replicas must store a value. If R + W is no more than N, a read can miss it.
-        #[option(option("w", "W, write quorum").between(1, 9))]
+        #[option(option("w", "W, write quorum").between(1, 25))]
         pub w: u32 = 2,
         /// The switches.
         #[options(RuleSet<Rule>)]

@@ -205,7 +205,9 @@ impl FixTester<'_> {
     fn separate_precautions(&mut self, changes: Vec<OptionChange>) -> FixKind {
         let mut needed = changes.clone();
         let mut precautions = Vec::new();
-        for change in changes {
+        // Quorums that just fail to overlap can pass a short search.
+        let quorums = majority_quorums(self.run.config);
+        for change in changes.into_iter().filter(|change| !quorums.contains(change)) {
             let mut others = needed.clone();
             others.retain(|other| *other != change);
             if !others.is_empty() && self.test_options(&others).is_some() {
