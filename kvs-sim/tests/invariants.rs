@@ -111,3 +111,31 @@ fn an_abd_replica_whose_tag_goes_back_after_a_crash_is_caught() {
     assert_eq!(honest.first(), None);
     assert_eq!(lying.first(), Some(&"monotonic tags"));
 }
+
+#[test]
+fn a_paxos_slot_that_is_deleted_before_its_snapshots_are_on_disk_is_caught() {
+    let store = "zoo linearizable checkpoint-frequency=1";
+
+    let honest = violations(&format!("{store} disk=honest\nrun 1s"), store, undistorted);
+    let lying = violations(
+        &format!("{store} disk=lying write-back=60s\nrun 1s"),
+        store,
+        undistorted,
+    );
+
+    assert_eq!(honest.first(), None);
+    assert_eq!(lying.first(), Some(&"safe truncation"));
+}
+
+/// When `put c` begins, the replicas are swapped for some that haven't executed the leader's no-op.
+#[test]
+fn a_replica_that_goes_back_in_the_log_is_caught() {
+    let statements = "run 1s
+        put c=1
+        run 1s";
+    let real = format!("zoo linearizable\n{statements}");
+    let behind = format!("zoo linearizable\nhold Decide\nhold LearnReply\n{statements}");
+
+    assert_eq!(violation_after_swap(&real, &real), None);
+    assert_eq!(violation_after_swap(&real, &behind), Some("slots execute once"));
+}

@@ -134,7 +134,7 @@ fn failure_that_depends_on_clocks_is_not_reduced_to_moves() {
     let report = reduced_report(&found);
 
     assert!(report.play.is_none(), "{report}");
-    assert!(report.to_string().contains("A2's clock"), "{report}");
+    assert!(report.to_string().contains("S2's clock"), "{report}");
 }
 
 #[test]

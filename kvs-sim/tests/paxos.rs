@@ -214,32 +214,6 @@ fn ballots_with_equal_numbers_are_ordered_by_their_proposers() {
     }
 }
 
-/// L1 holds a lease and is cut off. If leases don't bind acceptors, they follow L2, which writes a new value.
-#[test]
-fn deposed_leader_answers_if_acceptors_ignore_leases() {
-    let statements = "run 600ms
-        C1: put k=1 expect ok
-        run 100ms
-        cut L1 A1 R1 | L2 L3 A2 A3 R2 R3
-        fire CheckIAmLeader L2
-        fire CheckIAmLeader L2
-        run 200ms
-        cut P1 | L1
-        C1: put k=2
-        run 4s
-        heal P1 | L1
-        cut P1 | L2 L3
-        C2: get k
-        run 4s";
-    let store = "zoo linearizable reads=lease lease=20s latency-min=20ms latency-max=20ms";
-
-    let with_rule = violation_in(&run(&format!("{store}\n{statements}")));
-    let without_rule = violation_in(&run(&format!("{store} leases-bind=off\n{statements}")));
-
-    assert_eq!(with_rule, None);
-    assert_eq!(without_rule.expect("a violation").name(), "ballot lease");
-}
-
 /// These schedule files are about Paxos. If one shows a failure, its last part has the fix.
 #[test]
 fn known_runs_with_all_rules_break_no_invariant() {
@@ -251,7 +225,6 @@ fn known_runs_with_all_rules_break_no_invariant() {
         "acceptor_amnesia",
         "minority_reads_alone",
         "deposed_leader_asks_first",
-        "lease_is_kept",
         "done_twice",
         "truncated_past_you",
     ];

@@ -20,7 +20,7 @@ fn cost(options: &str, statements: &str) -> Vec<(&'static str, u32)> {
     let before = sent_messages(&warm_up);
     let after = sent_messages(&format!("{warm_up}{statements}\nrun 600ms\n"));
 
-    let periodic = ["IAmLeader", "Applied", "Lease", "LeaseGrant", "Truncate"];
+    let periodic = ["IAmLeader", "Applied", "Truncate"];
     let costs = message_kinds(&parse(&warm_up).config)
         .into_iter()
         .filter(|kind| !periodic.contains(&kind.name))
@@ -69,34 +69,10 @@ fn write_goes_to_five_acceptors_if_two_may_fail() {
 }
 
 #[test]
-fn read_with_a_read_index_needs_no_slot() {
-    let sent = cost("reads=read-index", "C1: get a expect 1");
-
-    assert_eq!(
-        sent,
-        [
-            ("Request", 1),
-            ("Response", 2),
-            ("Propose", 1),
-            ("ReadIndex", 3),
-            ("ReadIndexReply", 3),
-            ("ReadAt", 1)
-        ]
-    );
-}
-
-#[test]
-fn read_with_a_lease_skips_the_acceptors() {
-    let sent = cost("reads=lease", "C1: get a expect 1");
-
-    assert_eq!(sent, [("Request", 1), ("Response", 2), ("Propose", 1), ("ReadAt", 1)]);
-}
-
-#[test]
 fn local_read_skips_the_leader() {
     let sent = cost("reads=local", "C1: get a expect 1");
 
-    assert_eq!(sent, [("Request", 1), ("Response", 2), ("ReadAt", 1)]);
+    assert_eq!(sent, [("Request", 1), ("Response", 2), ("LocalRead", 1)]);
 }
 
 // With `roles=together`, each server has all roles. C1 talks to the leader, and C2 to a follower.
@@ -127,20 +103,6 @@ fn follower_forwards_a_write_with_one_more_message() {
             ("Decide", 2)
         ]
     );
-}
-
-#[test]
-fn leader_with_a_lease_answers_a_read_alone() {
-    let sent = cost("roles=together reads=lease", "C1: get a expect 1");
-
-    assert_eq!(sent, [("Request", 1), ("Response", 1)]);
-}
-
-#[test]
-fn follower_asks_only_the_leaseholder_before_a_read() {
-    let sent = cost("roles=together reads=lease", "C2: get a expect 1");
-
-    assert_eq!(sent, [("Request", 1), ("Response", 1), ("Propose", 1), ("ReadAt", 1)]);
 }
 
 fn slots_for_three_concurrent_puts(options: &str) -> u32 {

@@ -11,5 +11,5 @@ mod reads;
 
 pub use self::log::LogCommand;
 pub use self::members::Members;
-pub use self::quorum::{VoteCounting, Votes, majority};
+pub use self::quorum::{Votes, majority};
 pub use self::reads::{READ_LOCALLY, READS, ReadMode};

@@ -4,56 +4,29 @@ use serde::{Deserialize, Serialize};
 
 use crate::data::SortedSet;
 use crate::node_id::NodeId;
-use crate::options::choices;
 
 /// Returns the size of the smallest majority of `n` nodes. Any two majorities share a node.
 pub const fn majority(n: u32) -> u32 {
     n / 2 + 1
 }
 
-/// The votes for one candidate or proposal. A repeated vote does not count, except with [`VoteCounting::Messages`].
+/// The votes for one candidate or proposal. A repeated vote does not count.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Votes {
     voters: SortedSet<NodeId>,
-    /// The number of duplicate votes that were counted. Always 0 with [`VoteCounting::Voters`].
-    repeated: u32,
-    counted: VoteCounting,
-}
-
-choices! {
-    /// How votes are counted.
-    #[derive(Default)]
-    pub enum VoteCounting {
-        /// Each voter counts once, however many messages it sends.
-        #[default]
-        Voters = ("voters", "Per acceptor"),
-        /// Each message counts, so a duplicated message is a second vote. This is deliberately unsafe.
-        Messages = ("messages", "Per message"),
-    }
 }
 
 impl Votes {
-    /// Creates an empty set of votes.
-    pub fn new(counted: VoteCounting) -> Self {
-        Self {
-            counted,
-            ..Self::default()
-        }
-    }
-
     /// Adds a vote. Returns the number of votes so far.
     pub fn add(&mut self, voter: NodeId) -> u32 {
-        let is_new = self.voters.insert(voter);
-        if !is_new && self.counted == VoteCounting::Messages {
-            self.repeated += 1;
-        }
+        self.voters.insert(voter);
         self.count()
     }
 
     /// Returns the number of votes.
     #[expect(clippy::cast_possible_truncation, reason = "nodes are numbered by u32")]
     pub fn count(&self) -> u32 {
-        self.voters.len() as u32 + self.repeated
+        self.voters.len() as u32
     }
 
     /// Returns the nodes that have voted.
@@ -81,8 +54,5 @@ mod tests {
 
         let mut votes = Votes::default();
         assert_eq!([votes.add(one), votes.add(one), votes.add(other)], [1, 1, 2]);
-
-        let mut messages = Votes::new(VoteCounting::Messages);
-        assert_eq!([messages.add(one), messages.add(one)], [1, 2]);
     }
 }

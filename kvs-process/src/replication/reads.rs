@@ -31,5 +31,6 @@ pub const READ_LOCALLY: Mark = Mark("answered a read without asking the other se
 pub const READS: OptionSpec = ORDER.named("reads", "Reads").marked(READ_LOCALLY).help(
     "How reads are answered. Through the log: like writes. Read index: the leader first checks with a majority that it \
      still leads. Lease: the leader skips that check while it holds a lease, which is safe if clocks run at nearly the \
-     same speed. Local: any server replies from its own copy, which can be stale.",
+     same speed. Local: any server replies from its own copy, which can be stale. Only Raft has a read index and \
+     leases.",
 );

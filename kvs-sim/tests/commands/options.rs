@@ -29,9 +29,11 @@ fn contradictory_options_get_clear_errors() {
 
 #[test]
 fn reads_with_a_lease_are_refused() {
-    let error = parse_error("zoo smr reads=lease");
+    for store in ["smr", "linearizable"] {
+        let error = parse_error(&format!("zoo {store} reads=lease"));
 
-    assert!(error.contains("reads must be log or local"), "{error}");
+        assert!(error.contains("reads must be log or local"), "{error}");
+    }
 }
 
 #[test]

@@ -50,7 +50,7 @@ const OVERLAPPING_REQUESTS: &str = "open-traffic 50/s keys 3 reads 50%
 
 #[test]
 fn overlapping_requests_are_all_answered_without_retries() {
-    for store in ["abd", "linearizable", "linearizable reads=read-index"] {
+    for store in ["abd", "linearizable", "raft reads=read-index"] {
         let history = history_of(&format!(
             "zoo {store} retry-after=500ms retries=0
              run 2s

@@ -4,8 +4,8 @@ use super::Mutant;
 use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
-    // Random runs almost never need `votes-by-ballot`, `ballot-journal`, `adopts` and `leases-bind`. The tests in
-    // `paxos` have schedules that do, and `model_checked` finds such runs.
+    // Random runs almost never need `votes-by-ballot`, `ballot-journal` and `adopts`. The tests in `paxos` have
+    // schedules that do, and `model_checked` finds such runs.
     Mutant {
         id: "Multi-Paxos: an acceptor loses its state in a crash",
         kind: "linearizable",
@@ -38,16 +38,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[2, 1],
     },
     Mutant {
-        id: "Multi-Paxos: duplicate votes count twice",
-        kind: "linearizable",
-        under: &[("duplication", "25%"), ("retries", "20")],
-        mix: Mix::Usual,
-        off: ("votes-counted", "messages"),
-        seen_by: &["chosen values stay", "learned values are chosen"],
-        budget: 50,
-        seeds: &[1, 8],
-    },
-    Mutant {
         id: "Multi-Paxos: gaps are not filled",
         kind: "linearizable",
         under: &[
@@ -69,41 +59,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[7, 2],
     },
     Mutant {
-        id: "Multi-Paxos: a new leader skips slots that look chosen",
-        kind: "linearizable",
-        under: &[("loss", "25%"), ("f", "1"), ("retries", "20"), ("reads", "log")],
-        mix: Mix::Usual,
-        off: ("proposed-again", "what-looks-open"),
-        seen_by: &["liveness", "replicas catch up"],
-        budget: 100,
-        seeds: &[4, 1],
-    },
-    Mutant {
-        id: "Multi-Paxos: replicas execute slots in order of arrival",
-        kind: "linearizable",
-        under: &[("fifo", "off"), ("retries", "20"), ("window", "16")],
-        mix: Mix::Usual,
-        off: ("gap-buffer", "none"),
-        seen_by: &["equal states", "exactly-once execution"],
-        budget: 50,
-        seeds: &[1, 1],
-    },
-    Mutant {
-        id: "Multi-Paxos: the gap buffer restarts at slot 0",
-        kind: "linearizable",
-        under: &[("fifo", "off"), ("retries", "20"), ("window", "16")],
-        mix: Mix::Usual,
-        off: ("gap-buffer", "restarts"),
-        seen_by: &[
-            "equal states",
-            "exactly-once execution",
-            "slots execute once",
-            "liveness",
-        ],
-        budget: 50,
-        seeds: &[1, 1],
-    },
-    Mutant {
         id: "Multi-Paxos: replicas don't deduplicate requests",
         kind: "linearizable",
         under: &[("loss", "25%"), ("retries", "20")],
@@ -121,16 +76,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         off: ("table-in-snapshot", "off"),
         seen_by: &["equal states", "exactly-once execution", "client table"],
         budget: 100,
-        seeds: &[1, 1],
-    },
-    Mutant {
-        id: "Multi-Paxos: acceptors truncate after a single snapshot",
-        kind: "linearizable",
-        under: &[("checkpoint-frequency", "1"), ("retries", "20")],
-        mix: Mix::Usual,
-        off: ("truncated-at", "one"),
-        seen_by: &["safe truncation"],
-        budget: 50,
         seeds: &[1, 1],
     },
 ];

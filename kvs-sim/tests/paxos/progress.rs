@@ -5,22 +5,18 @@
 
 use super::first_violation;
 
-/// A2 has heard nothing of the leader's ballot, and no write comes that would tell it.
+/// A2 has heard nothing of the leader's ballot before the read needs its vote.
 #[test]
-fn an_acceptor_that_missed_the_election_confirms_reads() {
-    for reads in ["read-index", "lease"] {
-        let text = format!(
-            "zoo linearizable reads={reads}
-             isolate A2
-             run 2s
-             heal
-             crash A1
-             run 10s
-             get k expect none"
-        );
+fn an_acceptor_that_missed_the_election_still_votes() {
+    let text = "zoo linearizable
+                isolate A2
+                run 2s
+                heal
+                crash A1
+                run 10s
+                get k expect none";
 
-        assert_eq!(first_violation(&text), None, "{reads}");
-    }
+    assert_eq!(first_violation(text), None);
 }
 
 /// L1 has crashed and L3 leads. L2, which only the proxy can reach, still names L1 as the leader.

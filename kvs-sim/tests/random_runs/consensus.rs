@@ -99,8 +99,6 @@ pub(super) const RUNS: &[Run] = &[
             paxos::CHECKPOINT,
             paxos::FILLED_GAP,
             paxos::LEADS,
-            paxos::LEASED,
-            paxos::NO_LEASE,
             paxos::QUEUED,
             paxos::STALE_BALLOT,
             paxos::STALE_VOTE,
@@ -116,7 +114,6 @@ pub(super) const RUNS: &[Run] = &[
             paxos::CHECKPOINT,
             paxos::FILLED_GAP,
             paxos::LEADS,
-            paxos::LEASED,
             paxos::STALE_BALLOT,
             paxos::STEPPED_DOWN,
         ],
@@ -128,18 +125,8 @@ pub(super) const RUNS: &[Run] = &[
         ..Run::of("Multi-Paxos, disks that reorder", "linearizable")
     },
     Run {
-        options: &[
-            ("reads", &["lease"]),
-            ("f", &["1"]),
-            ("clients", &["3"]),
-            ("lease", &["500ms", "5s"]),
-        ],
-        marks: &[paxos::LEASED, paxos::NO_LEASE],
-        ..Run::rare("Multi-Paxos, lease reads", "linearizable")
-    },
-    Run {
-        options: &[("reads", &["read-index"]), ("f", &["1"]), ("clients", &["3"])],
-        ..Run::rare("Multi-Paxos, read index", "linearizable")
+        options: &[("reads", &["local"]), ("f", &["1"]), ("clients", &["3"])],
+        ..Run::rare("Multi-Paxos, local reads", "linearizable")
     },
     // Several proposers use the same number in their ballots.
     Run {
@@ -154,7 +141,6 @@ pub(super) const RUNS: &[Run] = &[
     Run {
         options: &[
             ("roles", &["together"]),
-            ("reads", &["lease", "read-index", "log"]),
             ("crash-fate", &["reordered", "dropped"]),
             ("clients", &["3", "5"]),
         ],

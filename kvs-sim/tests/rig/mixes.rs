@@ -182,12 +182,12 @@ fn races(kind: &'static str) -> &'static [Draw] {
         "smr" => &[(&["resend-after"], &[&["20ms"], &["100ms"]])],
         "linearizable" => &[
             (
-                &["latency-max", "i-am-leader-check", "i-am-leader-send", "lease"],
+                &["latency-max", "i-am-leader-check", "i-am-leader-send"],
                 &[
-                    &["60ms", "120ms", "30ms", "200ms"],
-                    &["60ms", "60ms", "50ms", "100ms"],
-                    &["500ms", "300ms", "100ms", "500ms"],
-                    &["20ms", "20s", "100ms", "200ms"],
+                    &["60ms", "120ms", "30ms"],
+                    &["60ms", "60ms", "50ms"],
+                    &["500ms", "300ms", "100ms"],
+                    &["20ms", "20s", "100ms"],
                 ],
             ),
             (&["backoff"], &[&["on"], &["off"]]),

@@ -198,11 +198,9 @@ fn draw_linearizable(luck: &mut Luck, set: Set<'_>) {
     set("f", luck.pick(&["1", "1", "2"]));
     set("replicas", luck.pick(&["3", "4"]));
     set("proposers", luck.pick(&["3", "4"]));
-    set("reads", luck.pick(&["log", "log", "read-index", "lease", "read-index"]));
     set("batch", luck.pick(&["1", "4"]));
     set("window", luck.pick(&["1", "4", "16"]));
     set("checkpoint-frequency", luck.pick(&["1", "4", "16"]));
-    set("lease", luck.pick(&["200ms", "900ms"]));
     set("crash-fate", luck.pick(&["dropped", "kept", "torn"]));
     set("sync-latency", luck.pick(&["1ms", "30ms"]));
 }

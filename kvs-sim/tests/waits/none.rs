@@ -26,7 +26,6 @@ const STORES: [&str; 24] = [
     "raft spares=1",
     "sharded-raft",
     "paxos",
-    "paxos reads=lease",
     "paxos roles=together",
     "rabia",
     "transactions replicas=3",

@@ -145,10 +145,6 @@ const PAXOS_CLUSTERS: [&str; 4] = [
 fn paxos_requests_need_the_stated_acceptors() {
     for store in PAXOS_CLUSTERS {
         assert_quorum_is_exact(&wait_of_request(store, "put x=1", "commit slot"), is_answered);
-        assert_quorum_is_exact(
-            &wait_of_request(&format!("{store} reads=read-index"), "get x", "let a replica answer"),
-            is_answered,
-        );
     }
 }
 

@@ -19,8 +19,6 @@ fn cluster_of_each_read_mode() -> Vec<(String, Cluster<KVStoreSMR>)> {
         case(Raft, "reads", "read-index"),
         case(Raft, "reads", "lease"),
         case(Raft, "reads", "local"),
-        case(MultiPaxos, "reads", "read-index"),
-        case(MultiPaxos, "reads", "lease"),
         case(MultiPaxos, "reads", "local"),
         case(Rabia, "reads", "local"),
         case(PrimaryBackup, "primary-reads", "lease"),

@@ -25,7 +25,6 @@ fn store(text: &str) -> Result<ClusterConfig, OptionError> {
 const DEPENDENCIES: [(&str, &str, &str); 7] = [
     ("primary-backup", "answered-by=head", "form=chain"),
     ("primary-backup", "leases-bind=off", "primary-reads=lease"),
-    ("linearizable", "leases-bind=off", "reads=lease"),
     ("local", "sync-before-reply=off", "journal=on"),
     ("sharded", "disk=lying", "journal=on"),
     ("raft", "heed-leader=off", "reads=lease"),
@@ -56,7 +55,7 @@ fn option_is_accepted_before_or_after_the_one_that_it_needs() {
 #[test]
 fn options_that_the_rest_of_the_store_ignores_are_refused() {
     for text in [
-        "sharded-raft ordering=multi-paxos leases-bind=off",
+        "sharded-raft heed-leader=off",
         "versioned disk=lying",
         "raft one-change-at-a-time=off",
         "replicated rumor-identity=key rumors=off",

@@ -3,18 +3,18 @@
 //! The roles are the same types that otherwise run on separate servers. This module passes each event to the role that
 //! it is for, and delivers most messages between the server's own roles without going through the network.
 
-use alloc::boxed::Box;
+mod show;
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::message::Label;
 use kvs_process::model::Request;
 use kvs_process::process::{Event, NodeId, Process, Protocol, SendWhen, StoreContext};
-use kvs_process::replication::ReadMode;
-use kvs_process::status::{ServerRole, ServerStatus, Wait};
+use kvs_process::status::{ServerStatus, Wait};
 use serde::Serialize;
 
-use super::{Acceptor, Message, PaxosGroup, Proposer, Proxy, Replica, Timer};
+use super::{Acceptor, Message, PaxosConfig, PaxosGroup, Proposer, Proxy, Replica, Timer};
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 
 /// The proxy, proposer, acceptor and replica of one server. They share its disk, and crash together.
@@ -23,7 +23,7 @@ use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct AllRoles {
     #[serde(skip)]
-    reads: ReadMode,
+    config: Arc<PaxosConfig>,
     proxy: Proxy,
     pub(super) proposer: Proposer,
     pub(super) acceptor: Acceptor,
@@ -37,7 +37,7 @@ impl Protocol for AllRoles {
 
 impl Agreement for AllRoles {
     fn submit(&mut self, request: &Arc<Request>, cx: &mut ReplicaContext<'_, Self>) {
-        if !request.op.is_write() && self.reads == ReadMode::Local {
+        if self.config.is_local_read(request) {
             // A local read bypasses the proxy, so the proxy doesn't need to know that it was answered.
             cx.as_role(|cx| self.replica.submit(request, cx)).for_each(drop);
         } else {
@@ -49,7 +49,7 @@ impl Agreement for AllRoles {
     fn step(&mut self, event: Event<Message, Timer>, cx: &mut ReplicaContext<'_, Self>) {
         match event {
             Event::Boot => {
-                self.acceptor.on_boot(&mut cx.role());
+                self.acceptor.recover(&mut cx.role());
                 self.step_replica(event, cx);
                 self.proposer.on_boot(&mut cx.role());
             }
@@ -67,12 +67,7 @@ impl Agreement for AllRoles {
     }
 
     fn waits(&self, me: NodeId) -> Vec<Wait> {
-        let mut waits = self.proposer.phase_waits();
-        waits.extend(self.replica.waits(me));
-        if waits.is_empty() && self.proposer.leader().is_none() {
-            waits.extend(self.proxy.leader_wait(me));
-        }
-        waits
+        show::waits(self, me)
     }
 
     fn describe(message: &Message) -> Label<'_> {
@@ -85,25 +80,8 @@ impl Agreement for AllRoles {
 }
 
 impl AgreementProgress for AllRoles {
-    /// Returns the proposer's status, but with a combined log: the replica's chosen slots, followed by any later slots
-    /// that the acceptor has accepted.
     fn status(&self) -> ServerStatus<'_> {
-        let mut status = self.proposer.status();
-        if status.role == Some(ServerRole::Follower) {
-            status.term = status.term.max(self.acceptor.promised().as_term());
-        }
-
-        let replica = self.replica.status();
-        let log = replica
-            .log
-            .into_iter()
-            .flatten()
-            .chain(self.acceptor.entries_from(self.replica.chosen_end()));
-        ServerStatus {
-            log: Some(Box::new(log)),
-            next_to_apply: replica.next_to_apply,
-            ..status
-        }
+        show::status(self)
     }
 
     fn applied(&self) -> Option<u64> {
@@ -115,7 +93,7 @@ impl AllRoles {
     /// Creates a server that has not booted.
     pub(super) fn new(group: &PaxosGroup, me: NodeId) -> Self {
         Self {
-            reads: group.config.reads,
+            config: group.config.clone(),
             proxy: Proxy::new(group),
             proposer: Proposer::new(group, me),
             acceptor: Acceptor::new(group),
@@ -127,19 +105,13 @@ impl AllRoles {
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut ReplicaContext<'_, Self>) {
         match message {
             Message::NotLeader { .. } => self.proxy.on_message(from, message, &mut cx.role()),
-            Message::Propose { .. }
-            | Message::NeedsSlot { .. }
-            | Message::P1b { .. }
-            | Message::P2b { .. }
-            | Message::Applied { .. }
-            | Message::ReadIndexReply { .. }
-            | Message::LeaseGrant { .. } => self.proposer.on_message(from, message, &mut cx.role()),
-            Message::P1a { .. }
-            | Message::P2a(_)
-            | Message::Truncate { .. }
-            | Message::ReadIndex { .. }
-            | Message::Lease { .. } => self.acceptor.on_message(from, message, &mut cx.role()),
-            Message::Decide { .. } | Message::Learn { .. } | Message::LearnReply { .. } | Message::ReadAt { .. } => {
+            Message::Propose { .. } | Message::P1b(_) | Message::P2b(_) | Message::Applied { .. } => {
+                self.proposer.on_message(from, message, &mut cx.role());
+            }
+            Message::P1a { .. } | Message::P2a(_) | Message::Truncate { .. } => {
+                self.acceptor.on_message(from, message, &mut cx.role());
+            }
+            Message::Decide { .. } | Message::Learn { .. } | Message::LearnReply { .. } | Message::LocalRead { .. } => {
                 self.step_replica(Event::Receive { from, message }, cx);
             }
             Message::IAmLeader { ballot, .. } => {

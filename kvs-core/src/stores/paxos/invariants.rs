@@ -6,29 +6,23 @@
 //! - **chosen values stay**: once a command is chosen for a slot, every higher ballot proposes the same command.
 //! - **learned values are chosen**: replicas learn one command per slot, and it was chosen.
 //! - **safe truncation**: acceptors delete only slots that `f + 1` replicas have in snapshots on disk.
-//! - **recovery before reads**: a leader doesn't forward a read to a replica until it knows every command chosen in
-//!   earlier ballots.
 //! - **one leader per ballot**: a ballot has one leader, and `f + 1` acceptors have promised it.
-//! - **ballot lease** (with leases): while a leader holds a lease, `f + 1` acceptors would refuse to promise a higher
-//!   ballot. This assumes that clocks run at nearly the same speed.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::ops::Range;
 
 use kvs_process::data::{SortedMap, SortedSet};
-use kvs_process::model::RequestId;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::replication::{LogCommand, ReadMode};
+use kvs_process::replication::LogCommand;
 use kvs_process::store::invariant::{
     ClusterView, Invariant, InvariantResult, LossReason, ObservedStep, PreviousStates, RunFacts, WorldEvent, check,
-    violated, violated_at,
+    violated,
 };
 use kvs_process::store::{ClusterConfig, Node, Role};
-use kvs_process::time::Instant;
 
 use super::leader::Leader;
-use super::{Acceptor, AllRoles, Ballot, Message, P2a, PaxosConfig, Proposer, Replica};
+use super::{Acceptor, AllRoles, Ballot, Message, P1b, P2a, P2b, PaxosConfig, Proposer, Replica};
 use crate::server::{ReplicatedLog, initial_group};
 use crate::stores::shared_invariants::{LogProtocol, ReferenceMachine, after_power_loss, agreement};
 
@@ -37,8 +31,6 @@ use crate::stores::shared_invariants::{LogProtocol, ReferenceMachine, after_powe
 pub(super) struct PaxosInvariants {
     /// How many of the `2f + 1` acceptors may fail.
     f: u32,
-    /// The IDs of all nodes of the group.
-    nodes: Range<u32>,
     replicas: Vec<NodeId>,
     /// The highest ballot that each acceptor has promised in a message.
     promised: SortedMap<NodeId, Ballot>,
@@ -59,23 +51,8 @@ pub(super) struct PaxosInvariants {
     reference: ReferenceMachine,
     /// The leader of each ballot.
     leaders: SortedMap<Ballot, NodeId>,
-    /// Whether reads use leases and all clocks have always run at nearly the same speed.
-    trusts_clocks: bool,
-    /// Until when each acceptor is bound by a lease, by its own clock.
-    leased_until: SortedMap<NodeId, Instant>,
     /// The slot up to which each acceptor's truncation has been checked.
     truncated: SortedMap<NodeId, u64>,
-    forwarded_reads: SortedSet<ForwardedRead>,
-    /// The nodes that have forwarded a read in the current step.
-    forwarders: Vec<NodeId>,
-}
-
-/// A read that a node has passed on to a replica in a [`Message::ReadAt`].
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct ForwardedRead {
-    from: NodeId,
-    id: RequestId,
-    slot: u64,
 }
 
 impl Invariant for PaxosInvariants {
@@ -99,7 +76,6 @@ impl Invariant for PaxosInvariants {
                 .replace(step, acceptor.promised())
                 .unwrap_or_default();
             self.check_acceptor(step.node, before, acceptor, step.cluster)?;
-            self.check_granted(step.node, acceptor, step.cluster.monotonic_clock(step.node))?;
         }
         if let Some(proposer) = proposer_of(step.state) {
             self.check_proposer(step.node, proposer)?;
@@ -107,20 +83,6 @@ impl Invariant for PaxosInvariants {
         if let Some(server) = step.server() {
             let applied = log_of(server).and_then(|log| log.agreement().applied());
             self.reference.check(server, applied)?;
-        }
-        self.check_leases(step.cluster)
-    }
-
-    /// Checks that each leader that forwarded a read in this step knows all commands chosen under earlier leaders.
-    fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
-        for node in core::mem::take(&mut self.forwarders) {
-            let Some(proposer) = proposer_of(cluster.node(node)) else {
-                continue;
-            };
-            if proposer.leader().is_some_and(|leader| !leader.has_recovered_log()) {
-                let what = "it answers a read before it knows what earlier leaders have chosen".into();
-                return violated_at("recovery before reads", node, what);
-            }
         }
         Ok(())
     }
@@ -132,10 +94,8 @@ impl PaxosInvariants {
         let replicas = nodes.clone().map(NodeId).filter(is_replica).collect();
         Self {
             f: options.f,
-            nodes: nodes.clone(),
             replicas,
             reference: ReferenceMachine::new(initial_group(config, NodeId(nodes.start))),
-            trusts_clocks: options.reads == ReadMode::Lease,
             ..Self::default()
         }
     }
@@ -143,17 +103,17 @@ impl PaxosInvariants {
     /// Checks a message as it leaves a node.
     fn check_sent(&mut self, from: NodeId, message: &Message) -> InvariantResult {
         match message {
-            Message::P1b { promised, .. } => {
+            Message::P1b(P1b { promised, .. }) => {
                 self.record_promise(from, *promised);
                 self.supporters.entry(*promised).or_default().insert(from);
             }
             Message::P2a(proposal) => return self.check_proposal(proposal),
-            Message::P2b {
+            Message::P2b(P2b {
                 promised,
                 ballot,
                 slot,
                 truncated,
-            } => {
+            }) => {
                 self.record_promise(from, *promised);
                 if promised == ballot && slot >= truncated {
                     return self.check_vote(from, *slot, *ballot);
@@ -164,17 +124,6 @@ impl PaxosInvariants {
                 return decisions
                     .iter()
                     .try_for_each(|(slot, command)| self.check_decision(*slot, command));
-            }
-            Message::ReadAt { slot, request } => {
-                // The network may duplicate the message, and only the first copy counts.
-                let is_new = self.forwarded_reads.insert(ForwardedRead {
-                    from,
-                    id: request.id,
-                    slot: *slot,
-                });
-                if is_new {
-                    self.forwarders.push(from);
-                }
             }
             _ => {}
         }
@@ -291,20 +240,6 @@ impl PaxosInvariants {
         Ok(())
     }
 
-    /// Checks that an acceptor remembers each lease that it has granted until the lease ends, even across crashes.
-    fn check_granted(&mut self, node: NodeId, acceptor: &Acceptor, now: Instant) -> InvariantResult {
-        if let Some(lease) = acceptor.lease(now) {
-            self.leased_until.insert(node, lease.until);
-        } else if acceptor.promised() == Ballot::default() {
-            // A crash has undone the acceptor's first promise, so it may forget the lease, too. Its `LeaseGrant` was
-            // waiting for that promise to reach the disk, and was never sent.
-            self.leased_until.remove(&node);
-        } else if self.leased_until.get(&node).is_some_and(|until| now < *until) {
-            return violated("ballot lease", "it has forgotten a lease that it had granted".into());
-        }
-        Ok(())
-    }
-
     /// Checks that a ballot has one leader, and that `f + 1` acceptors have promised it.
     fn check_proposer(&mut self, node: NodeId, proposer: &Proposer) -> InvariantResult {
         let Some(ballot) = proposer.leader().map(Leader::ballot) else {
@@ -319,45 +254,6 @@ impl PaxosInvariants {
         check(supporters > self.f as usize, "one leader per ballot", || {
             format!("it leads ballot {ballot}, which only {supporters} acceptors have promised")
         })
-    }
-
-    /// Checks that while a leader holds a lease, `f + 1` acceptors are bound by it: they haven't promised a higher
-    /// ballot, and would refuse to. An acceptor that is down counts as bound, because it must honor the lease when it
-    /// restarts.
-    fn check_leases(&mut self, cluster: &dyn ClusterView) -> InvariantResult {
-        self.trusts_clocks = self.trusts_clocks && cluster.has_bounded_drift();
-        if !self.trusts_clocks {
-            return Ok(());
-        }
-
-        for node in self.nodes.clone().map(NodeId).filter(|node| cluster.is_up(*node)) {
-            let Some(proposer) = proposer_of(cluster.node(node)) else {
-                continue;
-            };
-            let Some(leader) = proposer
-                .leader()
-                .filter(|leader| leader.has_lease(cluster.monotonic_clock(node)))
-            else {
-                continue;
-            };
-
-            let ballot = leader.ballot();
-            let is_bound = |node: NodeId| match acceptor_of(cluster.node(node)) {
-                Some(acceptor) => acceptor
-                    .lease(cluster.monotonic_clock(node))
-                    .is_some_and(|lease| lease.ballot == ballot),
-                None => true,
-            };
-            let unbound = self
-                .last_promised
-                .iter()
-                .filter(|(node, promised)| **promised > ballot || !is_bound(**node))
-                .count();
-            check(unbound <= self.f as usize, "ballot lease", || {
-                format!("{node} has a lease for ballot {ballot}, but {unbound} acceptors can follow another")
-            })?;
-        }
-        Ok(())
     }
 }
 

@@ -14,13 +14,19 @@
 //! single server. Requests are answered while `f + 1` of the `2f + 1` acceptors, a proposer, a replica and a proxy
 //! are connected. A request that gets no reply may still be executed.
 //!
-//! **Damaged disks**: every record in an acceptor's journal repeats the promised ballot and the last slot voted on. An
-//! acceptor that has lost votes still accepts proposals. But it makes no promise to a new leader until the affected
-//! slots are truncated, because that leader could miss a chosen command. A replica that has lost its snapshot asks the
-//! others for one. As in Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, a node can
-//! recover data from others, but not its own promises.
-//!
 //! Not implemented: membership changes, and removal of old clients (the last response to each client is kept forever).
+//!
+//! # Reading order
+//!
+//! 1. `message.rs`: what the roles say to each other.
+//! 2. `acceptor.rs`: promises and votes.
+//! 3. `proposer.rs`: phase 1, in which a proposer becomes the leader.
+//! 4. `leader.rs`: phase 2, in which commands are chosen.
+//! 5. `replica.rs` and `slot_order.rs`: executing them in order.
+//! 6. `proxy.rs`: finding the leader.
+//!
+//! The folder of each role has what the papers leave to the implementer, such as recovery from a damaged disk
+//! (`disk.rs`), and what the pictures show (`show.rs`).
 
 mod acceptor;
 mod all_roles;
@@ -31,20 +37,20 @@ mod options;
 mod proposer;
 mod proxy;
 mod replica;
+mod show;
 mod slot_order;
 mod store;
-mod waits;
 
 use alloc::sync::Arc;
 
-pub use acceptor::{Acceptor, LEASED, LOST_VOTES, STALE_BALLOT};
+pub use acceptor::{Acceptor, LOST_VOTES, STALE_BALLOT};
 pub use all_roles::AllRoles;
 use kvs_process::process::NodeId;
 use kvs_process::status::Ballot;
-pub use leader::{FILLED_GAP, NO_LEASE, QUEUED, STALE_VOTE};
-pub use message::{LogValue, Message, P2a, Timer};
-pub use options::{Adopts, GapBuffer, PaxosConfig, PaxosNodes, PaxosRole, Reproposes, Roles, Rule, TruncatesAt};
-pub use proposer::{LEADER_SILENT, LEADS, Proposer, STEPPED_DOWN};
+pub use leader::{QUEUED, STALE_VOTE};
+pub use message::{LogValue, Message, P1b, P2a, P2b, Timer};
+pub use options::{Adopts, PaxosConfig, PaxosNodes, PaxosRole, Roles, Rule};
+pub use proposer::{FILLED_GAP, LEADER_SILENT, LEADS, Proposer, STEPPED_DOWN};
 pub use proxy::Proxy;
 pub use replica::{BEHIND, CAUGHT_UP, CHECKPOINT, FORWARDED_TO_PROXY, LOST_SNAPSHOT, Replica};
 pub use slot_order::SlotOrderEnforcer;

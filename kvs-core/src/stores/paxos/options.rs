@@ -5,19 +5,16 @@
 
 use alloc::sync::Arc;
 
+use kvs_process::model::Request;
 use kvs_process::options::{
     CLUSTER, Condition, LIMITS, Limits, Needs, ORDER, RuleSet, SAFETY, choices, options, rules,
 };
-use kvs_process::process::{Mark, NodeId};
-use kvs_process::replication::{READS, ReadMode, VoteCounting};
+use kvs_process::process::NodeId;
+use kvs_process::replication::{READS, ReadMode};
 use kvs_process::time::Span;
 
-// Some options have an effect only under one of these conditions.
-const LEASES: &[Condition] = &[Condition::Is("reads", "lease")];
+/// The condition of the options that count the servers of one role.
 const SEPARATE: &[Condition] = &[Condition::Is("roles", "separate")];
-
-/// The note that a replica leaves in the event log when an unsafe [`GapBuffer`] makes it lose the order of slots.
-pub(super) const LOST_ORDER: Mark = Mark("got a slot out of order, and lost track of which one to execute next");
 
 options! {
     /// Cluster size, timeouts and safety options.
@@ -61,38 +58,19 @@ options! {
         /// How many slots a replica executes before it writes a snapshot to its disk.
         #[option(ORDER.named("checkpoint-frequency", "Slots per snapshot").between(1, 1_000))]
         pub checkpoint_frequency: u32 = 16,
-        /// How reads are answered.
+        /// How reads are answered: in the log, or by a replica from its own state.
         #[option(READS)]
         pub reads: ReadMode = ReadMode::Log,
-        /// How long a lease lasts. Until it expires, an acceptor that granted it follows no other leader.
-        #[option(ORDER.named("lease", "Lease duration").between(10, 60_000).only_with(LEASES))]
-        pub lease: Span = Span::from_ms(800),
         /// How many records an acceptor's journal holds, and how many slots a message carries.
         #[option(LIMITS)]
         pub limits: Limits = Limits::Usual,
         /// The safety rules.
         #[options(RuleSet<Rule>)]
         pub rules: RuleSet<Rule> = RuleSet::default(),
-        /// How the acceptors' votes are counted. Per acceptor: a repeated vote counts once. Per message: a repeated
-        /// vote counts twice.
-        #[option(SAFETY.named("votes-counted", "Votes are counted"))]
-        pub counted: VoteCounting = VoteCounting::Voters,
         /// Which value a new leader proposes when acceptors report several for one slot. The safe choice is the value
         /// with the highest ballot. With “Any value”, a decided value can be replaced.
         #[option(SAFETY.named("adopts", "A new leader adopts"))]
         pub adopts: Adopts = Adopts::HighestBallot,
-        /// Which slots a new leader proposes again: all that may be undecided, or only those where the acceptors'
-        /// replies differ. With the second choice, replicas can wait forever for a slot that was decided.
-        #[option(SAFETY.named("proposed-again", "A new leader proposes"))]
-        pub reproposes: Reproposes = Reproposes::All,
-        /// What a replica does when a slot arrives out of order. “Wait”: it executes the earlier slots first. “Wait,
-        /// count from 0”: it loses its place and waits for slot 0 again. “Execute immediately”: it ignores the order.
-        #[option(SAFETY.named("gap-buffer", "Slots out of order").marked(LOST_ORDER))]
-        pub gap_buffer: GapBuffer = GapBuffer::Kept,
-        /// When acceptors may drop a slot: once f + 1 replicas have it in their snapshots, or once a single replica
-        /// does. With the second choice, a crash can lose the slot.
-        #[option(SAFETY.named("truncated-at", "Acceptors forget"))]
-        pub truncates_at: TruncatesAt = TruncatesAt::Quorum,
     }
 }
 
@@ -111,10 +89,6 @@ rules! {
         /// On: a snapshot records which requests were executed. Off: a retry can execute a request twice.
         TableInSnapshot =
             ("table-in-snapshot", "Snapshots include request IDs", "made a snapshot without the request IDs"),
-        /// On: an acceptor that granted a lease follows no other leader until the lease ends. Off: lease reads can be
-        /// stale.
-        LeasesBind = ("leases-bind", "Honor leases", "ignored a lease that it had granted to another leader")
-            .only_with(LEASES),
     }
 }
 
@@ -138,40 +112,6 @@ choices! {
     }
 }
 
-choices! {
-    /// Which slots a new leader proposes again.
-    pub enum Reproposes {
-        /// All slots that may not be chosen yet.
-        All = ("all", "All open slots"),
-        /// Only slots that don't look chosen: the acceptors of its quorum don't all report the same command.
-        WhatLooksOpen = ("what-looks-open", "Slots that look undecided"),
-    }
-}
-
-choices! {
-    /// How replicas handle commands that arrive out of order.
-    #[derive(Default)]
-    pub enum GapBuffer {
-        /// Keep them until all earlier slots are executed.
-        #[default]
-        Kept = ("kept", "Wait"),
-        /// Keep them, but restart the count of executed slots at 0 after a gap.
-        Restarts = ("restarts", "Wait, count from 0"),
-        /// Execute commands as they arrive.
-        None = ("none", "Execute immediately"),
-    }
-}
-
-choices! {
-    /// Which slots acceptors may delete.
-    pub enum TruncatesAt {
-        /// Slots that `f + 1` replicas have in a snapshot on disk.
-        Quorum = ("quorum", "What enough replicas have"),
-        /// Slots that one replica has in a snapshot.
-        One = ("one", "What one replica has"),
-    }
-}
-
 /// The role of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PaxosRole {
@@ -189,6 +129,16 @@ impl PaxosConfig {
     /// Returns the number of acceptors.
     pub fn acceptors(&self) -> u32 {
         2 * self.f + 1
+    }
+
+    /// Returns how many acceptors make a majority.
+    pub(super) fn majority(&self) -> u32 {
+        self.f + 1
+    }
+
+    /// Whether a replica answers this request from its own state, without a slot in the log.
+    pub(super) fn is_local_read(&self, request: &Request) -> bool {
+        self.reads == ReadMode::Local && !request.op.is_write()
     }
 
     /// Returns the number of nodes, clients not included.

@@ -3,6 +3,8 @@
 //! The proxy forwards each request to the proposer with the highest known ballot. If that proposer names another
 //! leader, the proxy follows the hint. If no reply comes, it tries the other proposers in turn.
 
+mod show;
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -10,11 +12,9 @@ use kvs_process::data::SortedMap;
 use kvs_process::message::{Label, Message as Common, sharding};
 use kvs_process::model::{Request, RequestId, Sender};
 use kvs_process::process::{Context, Inspect, NodeId, Process, StoreContext};
-use kvs_process::replication::ReadMode;
-use kvs_process::status::{ServerRole, ServerStatus, Wait};
+use kvs_process::status::{ServerStatus, Wait};
 use serde::Serialize;
 
-use super::waits::WHY_PROXY;
 use super::{Ballot, Message, PaxosConfig, PaxosGroup, PaxosNodes, Timer};
 use crate::storage::{Machine, RequestStatus};
 
@@ -37,86 +37,6 @@ pub struct Proxy {
     retries: u32,
     /// The round-robin position that picks the replica for the next local read.
     replica_cursor: u32,
-}
-
-impl Process for Proxy {
-    type Message = Message;
-    type Timer = Timer;
-    type Options = PaxosGroup;
-
-    fn boot(cx: &mut Context<'_, Self>) -> Self {
-        Self::new(cx.options())
-    }
-
-    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
-        self.submit(&Arc::new(request), cx);
-    }
-
-    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
-        match message {
-            // Forwarded by a replica that a client contacted directly.
-            Message::Propose { request } => self.submit(&request, cx),
-            Message::NotLeader { id, ballot } => self.on_not_leader(from, id, ballot, cx),
-            // Messages for other roles.
-            _ => {}
-        }
-    }
-
-    fn on_timer(&mut self, timer: Timer, cx: &mut Context<'_, Self>) {
-        debug_assert_eq!(timer, Timer::ProxyRetry);
-        self.on_retry(cx);
-    }
-
-    fn on_common_message(&mut self, _from: NodeId, message: Common, cx: &mut Context<'_, Self>) {
-        if let Common::Sharding(sharding::Message::View { .. }) = message {
-            // Forward the shard map, in case the replicas have missed it. Clients and other groups know only the
-            // proxies, so they can't tell the replicas directly.
-            for replica in &*self.cluster.replicas {
-                cx.send_common(*replica, message.clone());
-            }
-        } else if let Some(id) = message.replied_to()
-            && let Some(client) = self.on_reply(id)
-        {
-            cx.send_common(client, message);
-        }
-    }
-
-    fn status(&self) -> ServerStatus<'_> {
-        ServerStatus {
-            term: self.leader_ballot.as_term(),
-            ..ServerStatus::new(ServerRole::Proxy)
-        }
-    }
-
-    fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &PaxosGroup) -> Vec<Wait> {
-        if self.pending.is_empty() {
-            return Vec::new();
-        }
-
-        let PaxosNodes {
-            proposers, replicas, ..
-        } = &*self.cluster;
-        let wait = if self.pending.values().all(|request| self.is_local_read(request)) {
-            Wait::needing("answer a read", "a replica", replicas)
-        } else {
-            let sources = [&proposers[..], &replicas[..]].concat();
-            Wait::needing("answer a request", "both a leader and a replica", &sources)
-        };
-        // The proxy can't tell how far a request has come, so it leaves naming the request to the role that holds it.
-        vec![wait.because(WHY_PROXY).blocking_all()]
-    }
-
-    fn inspect(&self) -> Option<&dyn Inspect> {
-        Some(self)
-    }
-
-    fn describe(message: &Message) -> Label<'_> {
-        message.label()
-    }
-
-    fn describe_timer(timer: &Timer) -> Label<'_> {
-        timer.label()
-    }
 }
 
 impl Proxy {
@@ -158,26 +78,11 @@ impl Proxy {
             return;
         };
 
-        if !self.is_local_read(&request) {
+        if !self.config.is_local_read(&request) {
             cx.send(self.target(), Message::Propose { request });
         } else if let Some(replica) = super::next_round_robin(&self.cluster.replicas, &mut self.replica_cursor) {
-            // With slot 0, the replica has no slots to wait for, and answers at once.
-            cx.send(replica, Message::ReadAt { slot: 0, request });
+            cx.send(replica, Message::LocalRead { request });
         }
-    }
-
-    fn is_local_read(&self, request: &Request) -> bool {
-        !request.op.is_write() && self.config.reads == ReadMode::Local
-    }
-
-    /// On a server that plays all roles and doesn't lead: returns the wait for a leader, if a request is pending.
-    pub(super) fn leader_wait(&self, me: NodeId) -> Option<Wait> {
-        if self.pending.is_empty() {
-            return None;
-        }
-        let mut others = self.cluster.proposers.to_vec();
-        others.retain(|proposer| *proposer != me);
-        Some(Wait::needing("answer a request", "to hear from a leader", &others).blocking_all())
     }
 
     /// Returns the proposer that probably leads, or the next one after a timeout.
@@ -263,5 +168,68 @@ impl Proxy {
         }
         self.pending.remove(&sender);
         Some(id.client.node)
+    }
+}
+
+impl Process for Proxy {
+    type Message = Message;
+    type Timer = Timer;
+    type Options = PaxosGroup;
+
+    fn boot(cx: &mut Context<'_, Self>) -> Self {
+        Self::new(cx.options())
+    }
+
+    fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
+        self.submit(&Arc::new(request), cx);
+    }
+
+    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
+        match message {
+            // Forwarded by a replica that a client contacted directly.
+            Message::Propose { request } => self.submit(&request, cx),
+            Message::NotLeader { id, ballot } => self.on_not_leader(from, id, ballot, cx),
+            // Messages for other roles.
+            _ => {}
+        }
+    }
+
+    fn on_timer(&mut self, timer: Timer, cx: &mut Context<'_, Self>) {
+        debug_assert_eq!(timer, Timer::ProxyRetry);
+        self.on_retry(cx);
+    }
+
+    fn on_common_message(&mut self, _from: NodeId, message: Common, cx: &mut Context<'_, Self>) {
+        if let Common::Sharding(sharding::Message::View { .. }) = message {
+            // Forward the shard map, in case the replicas have missed it. Clients and other groups know only the
+            // proxies, so they can't tell the replicas directly.
+            for replica in &*self.cluster.replicas {
+                cx.send_common(*replica, message.clone());
+            }
+        } else if let Some(id) = message.replied_to()
+            && let Some(client) = self.on_reply(id)
+        {
+            cx.send_common(client, message);
+        }
+    }
+
+    fn status(&self) -> ServerStatus<'_> {
+        show::status(self)
+    }
+
+    fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &PaxosGroup) -> Vec<Wait> {
+        show::waits(self)
+    }
+
+    fn inspect(&self) -> Option<&dyn Inspect> {
+        Some(self)
+    }
+
+    fn describe(message: &Message) -> Label<'_> {
+        message.label()
+    }
+
+    fn describe_timer(timer: &Timer) -> Label<'_> {
+        timer.label()
     }
 }

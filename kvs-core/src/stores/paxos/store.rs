@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 
 use kvs_process::client::ClientOptions;
 use kvs_process::process::{NodeId, Server};
+use kvs_process::replication::ReadMode;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
     Claim, ClusterConfig, Commit, Figure, Membership, OptionError, PartNames, Replication, Resharding, Role, Store,
@@ -117,7 +118,7 @@ impl StoreProtocol for PaxosConfig {
 
     fn vocabulary(&self) -> Vocabulary {
         Vocabulary {
-            messages: super::message::KINDS,
+            messages: super::show::KINDS,
             timers: Timer::VARIANTS,
             damage_marks: &[super::LOST_VOTES, super::LOST_SNAPSHOT],
             figure: Figure::Votes,
@@ -146,6 +147,10 @@ impl StoreProtocol for PaxosConfig {
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
         check(config.group_size() == self.nodes(), || {
             "the number of servers doesn't match the proposers, acceptors, replicas and proxies".into()
+        })?;
+
+        check(matches!(self.reads, ReadMode::Log | ReadMode::Local), || {
+            "only Raft has a read index and leases: reads must be log or local".into()
         })?;
 
         let f = self.f;

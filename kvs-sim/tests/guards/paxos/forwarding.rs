@@ -9,16 +9,13 @@ use crate::guards::run::Run;
 #[test]
 fn write_goes_through_the_log_although_reads_are_local() {
     for roles in ["separate", "together"] {
-        let run = Run::play(&format!(
+        Run::play(&format!(
             "zoo linearizable reads=local roles={roles}
              run 100ms
              put x=1 expect ok
              run 100ms
              C2: get x expect 1"
         ));
-
-        assert_eq!(run.sent("ReadIndex"), 0, "{roles}");
-        assert_eq!(run.sent("NeedsSlot"), 0, "{roles}");
     }
 }
 

@@ -4,7 +4,6 @@ mod catch_up;
 mod elections;
 mod forwarding;
 mod proposals;
-mod reads;
 
 /// Makes L2 run for leader. That takes two checks, because the first still sees the last heartbeat.
 const L2_CAMPAIGNS: &str = "fire CheckIAmLeader L2

@@ -5,7 +5,6 @@
 
 use kvs_core::stores::paxos::{Adopts, PaxosConfig, Rule};
 use kvs_process::options::RuleSet;
-use kvs_process::replication::VoteCounting;
 
 use super::{BOTH_CAMPAIGN, L1_CAMPAIGNS, L2_CAMPAIGNS, MinStates, NO_FAULTS, assert_safe, first_violation};
 use crate::models::paxos::{FaultBudget, PaxosModel, Votes};
@@ -88,20 +87,6 @@ fn duplicated_message_is_harmless_during_a_takeover() {
     assert_safe(&model, MinStates(9_000));
 }
 
-#[test]
-fn leader_that_counts_a_duplicated_vote_decides_too_early() {
-    let config = PaxosConfig {
-        counted: VoteCounting::Messages,
-        ..PaxosConfig::default()
-    };
-    let faults = FaultBudget {
-        duplicates: 1,
-        ..NO_FAULTS
-    };
-    let model = PaxosModel::while_l1_leads(config, faults);
-
-    assert_eq!(first_violation(&model), "decided but not chosen");
-}
 
 #[test]
 fn vote_from_an_older_ballot_is_harmless() {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, RwLock};
 
-use kvs_core::stores::paxos::{Acceptor, Message, P2a, PaxosConfig, PaxosNodes, Proposer, Timer};
+use kvs_core::stores::paxos::{Acceptor, Message, P1b, P2a, P2b, PaxosConfig, PaxosNodes, Proposer, Timer};
 use kvs_process::disk::{CrashFate, Disk, Honesty};
 use kvs_process::message;
 use kvs_process::message::PeerMessage;
@@ -59,8 +59,7 @@ impl Member {
     }
 }
 
-/// Returns the state that an acceptor recovers after a restart. The history of its journal doesn't matter. (This model
-/// has no leases.)
+/// Returns the state that an acceptor recovers after a restart. The history of its journal doesn't matter.
 fn remembered(acceptor: &Acceptor) -> impl serde::Serialize {
     let accepted: Vec<_> = acceptor.accepted().map(|(slot, value)| (slot, value.clone())).collect();
     (acceptor.promised(), accepted, acceptor.truncated())
@@ -95,11 +94,11 @@ impl Kind {
     fn of(message: &Message) -> Self {
         match message {
             Message::P1a { ballot, .. } | Message::P2a(P2a { ballot, .. }) => Self::Asks(*ballot),
-            Message::P1b { promised, ballot, .. } | Message::P2b { promised, ballot, .. } if promised != ballot => {
+            Message::P1b(P1b { promised, ballot, .. }) | Message::P2b(P2b { promised, ballot, .. }) if promised != ballot => {
                 Self::Refusal
             }
-            Message::P1b { .. } => Self::Promise,
-            Message::P2b { .. } => Self::Vote,
+            Message::P1b(_) => Self::Promise,
+            Message::P2b(_) => Self::Vote,
             _ => Self::Other,
         }
     }

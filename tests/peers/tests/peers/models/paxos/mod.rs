@@ -271,7 +271,7 @@ impl PaxosModel {
             let is_lost = match &envelope.message {
                 // Proposers learn of another leader only from acceptors.
                 Message::IAmLeader { .. } => true,
-                Message::P2b { .. } => self.votes == Votes::Lost,
+                Message::P2b(_) => self.votes == Votes::Lost,
                 _ => !self.steps.is_member(envelope.to),
             };
             if !is_lost {

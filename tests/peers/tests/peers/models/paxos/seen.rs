@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use kvs_core::stores::paxos::{Message, P2a};
+use kvs_core::stores::paxos::{Message, P2a, P2b};
 use kvs_process::process::NodeId;
 use kvs_process::replication::LogCommand;
 use kvs_process::status::Ballot;
@@ -43,12 +43,12 @@ impl Seen {
                     None => Arc::make_mut(self).proposed.insert((*slot, *ballot), command.clone()),
                 };
             }
-            Message::P2b {
+            Message::P2b(P2b {
                 promised,
                 ballot,
                 slot,
                 truncated,
-            } if promised == ballot && slot >= truncated => {
+            }) if promised == ballot && slot >= truncated => {
                 if !Arc::make_mut(self)
                     .accepted
                     .entry((*slot, *ballot))
