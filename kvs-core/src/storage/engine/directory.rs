@@ -28,6 +28,8 @@ const HIDDEN: [&str; 4] = [LOCK, INCARNATIONS, LEDGER, NEW_LEDGER];
 // it covers what the last sync added, because only damage to those bytes could be mistaken for a torn write.
 const CHECKED_MIN: u64 = 64;
 const CHECKED_MAX: u64 = 1 << 20;
+/// The most bytes that a read reserves before it knows whether the file has that many.
+const RESERVED_MAX: u64 = 1 << 16;
 
 /// The files in a directory, locked for exclusive use.
 ///
@@ -194,7 +196,8 @@ impl Directory {
 
     fn read_content(&self, file: &str, position: u64, length: u64) -> Result<Option<Vec<u8>>, StorageFault> {
         self.with_file(file, IfMissing::Skip, |handle| {
-            let mut bytes = Vec::new();
+            // An empty buffer would grow in many small reads.
+            let mut bytes = Vec::with_capacity(length.min(RESERVED_MAX) as usize);
             handle.seek(SeekFrom::Start(position.saturating_add(self.header.len() as u64)))?;
             handle.take(length).read_to_end(&mut bytes)?;
             Ok(bytes)

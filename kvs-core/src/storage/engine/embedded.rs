@@ -306,9 +306,6 @@ impl Storage for EmbeddedDbStorage {
         let mut merge = MergedCursors::new(&self.tables, memtable, range);
         let mut found = Vec::new();
         while let Some((key, entry)) = merge.next(files)? {
-            if !range.contains(&key) {
-                break;
-            }
             if let Some(versioned) = entry {
                 found.push((key, versioned));
             }

@@ -31,7 +31,14 @@ impl KeyRange {
 
     /// Whether the range contains a key.
     pub fn contains(&self, key: &Key) -> bool {
-        self.bounds().contains(key)
+        self.contains_bytes(key.as_str().as_bytes())
+    }
+
+    /// Like [`Self::contains`], for a key that is still encoded. Keys are ordered by their bytes.
+    pub(super) fn contains_bytes(&self, key: &[u8]) -> bool {
+        let from = self.from.as_ref().map(|from| from.as_str().as_bytes());
+        let to = self.to.as_ref().map(|to| to.as_str().as_bytes());
+        (from, to).contains(&key)
     }
 
     /// Whether the bounds exclude every key.

@@ -14,7 +14,7 @@ use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cmp::Ordering;
-use core::ops::Bound;
+use core::ops::{Bound, Range};
 
 use kvs_process::data::to_bytes;
 use kvs_process::disk::frame::{framed, take_body, take_frame};
@@ -30,32 +30,21 @@ const FOOTER_BYTES: u32 = 24;
 /// A key and its value. None is a tombstone: the key was deleted, and its values in older tables no longer count.
 pub(super) type TableEntry = (Key, Option<Versioned>);
 
-/// The encoded form of a [`TableEntry`] in a block.
+/// The encoded form of a [`TableEntry`] in a block. It has bytes, because skipping a `str` would validate it.
 #[derive(Serialize, Deserialize)]
 struct RawEntry<'a> {
-    key: &'a str,
-    value: Option<(&'a str, Version)>,
+    key: &'a [u8],
+    value: Option<(&'a [u8], Version)>,
 }
 
 impl RawEntry<'_> {
-    /// Converts the entry into the result of a lookup. Returns None if the value is too long to be valid.
-    fn to_lookup(&self) -> Option<TableLookup> {
-        let Some((value, version)) = self.value else {
-            return Some(TableLookup::Deleted);
-        };
-        Some(TableLookup::Found(Versioned {
-            value: Value::new(value).ok()?,
-            version,
-        }))
-    }
-
-    /// Copies the entry out of its block. Returns None if the key or the value is too long to be valid.
+    /// Copies the entry out of its block. Returns None if the key or the value is invalid.
     fn to_entry(&self) -> Option<TableEntry> {
-        let key = Key::new(self.key).ok()?;
+        let key = Key::new(str::from_utf8(self.key).ok()?).ok()?;
         let Some((value, version)) = self.value else {
             return Some((key, None));
         };
-        let value = Value::new(value).ok()?;
+        let value = Value::new(str::from_utf8(value).ok()?).ok()?;
         Some((key, Some(Versioned { value, version })))
     }
 }
@@ -126,17 +115,19 @@ impl Table {
         }
 
         // The key can only be in the last block that starts at or before it.
-        let after = self.index.blocks.partition_point(|block| block.first <= *key);
-        let Some(block) = self.index.blocks[..after].last() else {
+        let Some(block) = self.blocks_up_to(key).last() else {
             return Ok(TableLookup::Absent);
         };
         self.with_block(files, block, |body| {
             let mut rest = body;
             while !rest.is_empty() {
                 let (entry, remainder) = postcard::take_from_bytes::<RawEntry<'_>>(rest).ok()?;
-                match entry.key.cmp(key.as_str()) {
+                match entry.key.cmp(key.as_str().as_bytes()) {
                     Ordering::Less => rest = remainder,
-                    Ordering::Equal => return entry.to_lookup(),
+                    Ordering::Equal => {
+                        let (_, value) = entry.to_entry()?;
+                        return Some(value.map_or(TableLookup::Deleted, TableLookup::Found));
+                    }
                     Ordering::Greater => break,
                 }
             }
@@ -144,13 +135,27 @@ impl Table {
         })
     }
 
-    fn entries(&self, files: &dyn Files, block: &Block) -> Result<VecDeque<TableEntry>, StorageFault> {
+    /// Returns the blocks that start at or before `key`.
+    fn blocks_up_to(&self, key: &Key) -> &[Block] {
+        let count = self.index.blocks.partition_point(|block| block.first <= *key);
+        &self.index.blocks[..count]
+    }
+
+    /// Returns the entries of a block that are in `range`.
+    fn entries(
+        &self,
+        files: &dyn Files,
+        block: &Block,
+        range: &KeyRange,
+    ) -> Result<VecDeque<TableEntry>, StorageFault> {
         self.with_block(files, block, |body| {
             let mut rest = body;
             let mut entries = VecDeque::new();
             while !rest.is_empty() {
                 let (entry, remainder) = postcard::take_from_bytes::<RawEntry<'_>>(rest).ok()?;
-                entries.push_back(entry.to_entry()?);
+                if range.contains_bytes(entry.key) {
+                    entries.push_back(entry.to_entry()?);
+                }
                 rest = remainder;
             }
             Some(entries)
@@ -221,9 +226,9 @@ impl TableWriter {
         key: &Key,
         entry: Option<&Versioned>,
     ) -> Result<(), StorageFault> {
-        let value = entry.map(|versioned| (versioned.value.as_str(), versioned.version));
+        let value = entry.map(|versioned| (versioned.value.as_str().as_bytes(), versioned.version));
         let raw = RawEntry {
-            key: key.as_str(),
+            key: key.as_str().as_bytes(),
             value,
         };
         self.first.get_or_insert_with(|| key.clone());
@@ -303,58 +308,52 @@ struct TableCursor {
     entries: VecDeque<TableEntry>,
     /// The table to read further blocks from. None for a cursor over entries in memory.
     table: Option<Arc<Table>>,
-    next_block: usize,
-    from: Bound<Key>,
+    /// The indices of the blocks that are still to be read.
+    blocks: Range<usize>,
 }
 
 impl TableCursor {
-    /// Creates a cursor at the start of `range`. The cursor doesn't stop at the end of the range, so the caller must
-    /// check for that.
     fn over_table(table: Arc<Table>, range: &KeyRange) -> Self {
-        let next_block = match &range.from {
+        let first = match &range.from {
             Bound::Unbounded => 0,
-            Bound::Included(from) | Bound::Excluded(from) => table
-                .index
-                .blocks
-                .partition_point(|block| block.first <= *from)
-                .saturating_sub(1),
+            Bound::Included(from) | Bound::Excluded(from) => table.blocks_up_to(from).len().saturating_sub(1),
+        };
+        let end = match &range.to {
+            Bound::Unbounded => table.index.blocks.len(),
+            Bound::Included(to) | Bound::Excluded(to) => table.blocks_up_to(to).len(),
         };
         Self {
             entries: VecDeque::new(),
             table: Some(table),
-            next_block,
-            from: range.from.clone(),
+            blocks: first..end,
         }
     }
 
-    /// Returns the next key, and reads another block if necessary.
-    fn peek(&mut self, files: &dyn Files) -> Result<Option<&Key>, StorageFault> {
-        while self.entries.is_empty() {
-            let Some(table) = &self.table else { break };
-            let Some(block) = table.index.blocks.get(self.next_block) else {
-                break;
-            };
-            self.entries = table.entries(files, block)?;
-            self.next_block += 1;
-
-            // The first block may begin before the start of the range.
-            let range = KeyRange {
-                from: self.from.clone(),
-                to: Bound::Unbounded,
-            };
-            while self.entries.pop_front_if(|(key, _)| !range.contains(key)).is_some() {}
+    /// Reads blocks until the cursor has an entry, or is at the end of `range`.
+    fn fill(&mut self, files: &dyn Files, range: &KeyRange) -> Result<(), StorageFault> {
+        while self.entries.is_empty()
+            && let Some(table) = &self.table
+            && let Some(block) = self.blocks.next()
+        {
+            self.entries = table.entries(files, &table.index.blocks[block], range)?;
         }
-        Ok(self.entries.front().map(|(key, _)| key))
+        Ok(())
+    }
+
+    fn next_key(&self) -> Option<&Key> {
+        self.entries.front().map(|(key, _)| key)
     }
 }
 
-/// Merges several cursors in key order. For equal keys, returns only the newest entry.
+/// Merges the entries in a range of keys from several cursors, in key order. For equal keys, returns only the newest.
 pub(super) struct MergedCursors {
     /// One cursor per table, oldest first, and then the cursor over the entries in memory.
     cursors: Vec<TableCursor>,
+    range: KeyRange,
 }
 
 impl MergedCursors {
+    /// Starts a merge. All entries of `memtable` must be in `range`.
     pub(super) fn new(tables: &[Arc<Table>], memtable: impl IntoIterator<Item = TableEntry>, range: &KeyRange) -> Self {
         let mut cursors: Vec<_> = tables
             .iter()
@@ -363,22 +362,21 @@ impl MergedCursors {
         cursors.push(TableCursor {
             entries: memtable.into_iter().collect(),
             table: None,
-            next_block: 0,
-            from: Bound::Unbounded,
+            blocks: 0..0,
         });
-        Self { cursors }
+        Self {
+            cursors,
+            range: range.clone(),
+        }
     }
 
     pub(super) fn next(&mut self, files: &dyn Files) -> Result<Option<TableEntry>, StorageFault> {
-        let mut least: Option<Key> = None;
         for cursor in &mut self.cursors {
-            if let Some(key) = cursor.peek(files)?
-                && least.as_ref().is_none_or(|least| key < least)
-            {
-                least = Some(key.clone());
-            }
+            cursor.fill(files, &self.range)?;
         }
-        let Some(least) = least else { return Ok(None) };
+        let Some(least) = self.cursors.iter().filter_map(TableCursor::next_key).min().cloned() else {
+            return Ok(None);
+        };
 
         // Advance every cursor that is at this key. The last of them has the newest entry.
         let mut newest = None;
