@@ -55,7 +55,8 @@ pub fn frame(record: &impl Serialize) -> Vec<u8> {
 
 /// Puts the length and the checksum before an encoded record.
 pub fn framed(body: &[u8]) -> Vec<u8> {
-    let mut frame = Vec::with_capacity(HEADER_BYTES + body.len());
+    // In a log, a seal follows.
+    let mut frame = Vec::with_capacity(HEADER_BYTES + body.len() + seal_length(PROMISE_WORDS_MAX));
     frame.extend_from_slice(&(body.len() as u64).to_le_bytes());
     frame.extend_from_slice(&checksum(body));
     frame.extend_from_slice(body);
@@ -108,7 +109,10 @@ const fn seal_length(promise_words: usize) -> usize {
 impl<const WORDS: usize> Seal<WORDS> {
     fn encode(&self) -> Vec<u8> {
         let words = [self.from as u64, self.synced as u64].into_iter().chain(self.promise);
-        let mut bytes: Vec<u8> = words.flat_map(u64::to_le_bytes).collect();
+        let mut bytes = Vec::with_capacity(seal_length(WORDS));
+        for word in words {
+            bytes.extend(word.to_le_bytes());
+        }
         bytes.extend(checksum(&bytes));
         bytes
     }
