@@ -1,23 +1,102 @@
 //! Distributed key-value stores as pure step functions.
 //!
-//! This crate is not a database. It is `no_std` and uses no sockets, threads, files or clocks: the caller supplies the
-//! time and, if there is one, the network. (With the feature `std`, the [storage engines](storage::engine) can also use
-//! a real directory.)
+//! This page is a tour of the five stores of Joe Hellerstein's [KVS Zoo](https://github.com/jhellerstein/kvs_zoo). Each
+//! adds one idea. Paths start at `kvs-core/src`, and those with a leading `/` at the top of the repository.
 //!
-//! A server is a [`Process`](kvs_process::process::Process): its state, and a method for each kind of event. `kvs-sim`
-//! runs such servers in a simulated world, and `kvs serve` as real processes.
+//! # The five stores
 //!
-//! # Modules
+//! 1. **[Local](stores::local)** is one server with a map. It executes each request as it arrives, so the last write
+//!    wins. Read `server/direct/requests.rs`. The next three stores use the same server.
+//! 2. **[Replicated](stores::replicated)** adds copies. A replica answers alone, tells the others later, and merges
+//!    what they tell it. Read the merge in `storage/lattice_core.rs`, and then `gossip/rumor.rs`. What the rumors miss,
+//!    `gossip/anti_entropy.rs` repairs.
+//! 3. **[Sharded](stores::sharded)** divides the keys among servers instead. A proxy hashes each key to find its shard.
+//!    Read `server/proxy.rs`, and the ring in `/kvs-process/src/routing/ring.rs`. When a shard joins,
+//!    `sharding/handoff.rs` moves its keys.
+//! 4. **[Sharded + replicated](stores::sharded_replicated)** does both, and adds causal consistency: a write stays
+//!    hidden until the writes that it depends on have arrived in the other shards. Read `lattice/causal_wrapper.rs`,
+//!    and then `server/direct/visibility.rs`.
+//! 5. **[Linearizable](stores::paxos)** adds consensus. Multi-Paxos puts all requests into one order, so a plain map is
+//!    enough again. In `stores/paxos`, read `acceptor.rs`, `proposer.rs` (phase 1), `leader.rs` (phase 2), `replica.rs`
+//!    and `proxy.rs`.
 //!
-//! - The components of a store: [`lattice`] and [`crdt`] (values that merge), [`storage`] (how values are stored),
-//!   [`gossip`] (how replicas exchange writes without agreement), [`consensus`] (how servers agree on an order of
-//!   requests), [`sharding`] (how keys are divided among servers), [`transactions`] (how several keys change
-//!   atomically).
-//! - [`server`]: the servers that several stores share, which combine the components.
-//! - [`stores`]: the built-in stores.
-//! - [`catalog`]: the list of those stores.
+//! Each has a folder in `stores` that puts its parts together, and an example, such as `cargo run --example local`. On
+//! a first reading, skip the files named `show.rs` (what the pictures show), `disk.rs` (recovery after a crash) and
+//! `invariants.rs` (what the simulator checks).
 //!
-//! The stores are written against [`kvs_process`], which has `Process`, requests, time and the disk.
+//! # One step, by hand
+//!
+//! A server is a [`Process`](kvs_process::process::Process): an event goes in, and effects come out. This crate is
+//! `no_std`, and the caller supplies the clock, the disk and the random numbers. Usually, that caller is the simulator
+//! or `kvs serve`, but it can be you:
+//!
+//! ```
+//! # use std::sync::Arc;
+//! # use kvs_process::disk::{Disk, Honesty};
+//! # use kvs_process::message::Message;
+//! # use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Key, Request, RequestId, Value};
+//! # use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId};
+//! # use kvs_process::random::{Stream, StreamPurpose};
+//! let mut server = kvs_core::stores::local::store().config().build().remove(0);
+//! let mut disk = Arc::new(Disk::new(Honesty::Honest));
+//! let mut random = Stream::new(1, StreamPurpose::Workload);
+//! let mut step = |event| {
+//!     let mut effects = Vec::new();
+//!     let host = Host {
+//!         me: NodeId(0),
+//!         incarnation: 0,
+//!         clocks: ClockReadings::default(),
+//!         effects: &mut effects,
+//!         disk: &mut disk,
+//!         choices: &mut random,
+//!     };
+//!     server.step(event, host);
+//!     effects
+//! };
+//! step(Event::Boot);
+//!
+//! // An event goes in: Alice's request arrives.
+//! let alice = ClientId { node: NodeId(1), session: 0 };
+//! let put = KVSOperation::Put(Key::new("cart")?, Value::new("milk")?);
+//! let request = Request::new(RequestId { client: alice, sequence: 1 }, put);
+//! let effects = step(Event::Receive { from: alice.node, message: Message::Request(request.into()) });
+//!
+//! // An effect comes out: the server asks for its reply to be sent.
+//! let Some(Effect::Send { to, message: Message::Response(reply), .. }) = effects.last() else {
+//!     panic!("the server has not replied");
+//! };
+//! assert_eq!(*to, alice.node);
+//! assert_eq!(reply.result, KVSResponse::PutOk);
+//! # Ok::<(), kvs_process::model::TooLong>(())
+//! ```
+//!
+//! # The KVS Zoo's types
+//!
+//! | name in the KVS Zoo | where it is here |
+//! |---|---|
+//! | [`KVSOperation`](kvs_process::model::KVSOperation) | `/kvs-process/src/model/operation.rs` |
+//! | [`KVSCore`](storage::KVSCore) | `KeyValue` in `/kvs-process/src/model/machine/key_value.rs` |
+//! | [`LatticeKVSCore`](storage::LatticeKVSCore) | `storage/lattice_core.rs` |
+//! | [`Merge`](kvs_process::model::Merge) | `/kvs-process/src/model/merge.rs` |
+//! | [`VectorClock`](kvs_process::model::VectorClock) | `/kvs-process/src/model/clock/vector_clock.rs` |
+//! | [`DomPair`](lattice::DomPair), [`SetUnion`](lattice::SetUnion) | `lattice/dom_pair.rs`, `lattice/set_union.rs` |
+//! | `CausalString` | [`MvRegister`](lattice::MvRegister) in `lattice/mv_register.rs`: `DomPair` isn't associative |
+//! | [`MapUnionWithTombstones`](lattice::MapUnionWithTombstones) | `lattice/map_union.rs`. It holds the rumors |
+//! | `CorePaxos` | [`Proposer`](stores::paxos::Proposer) and [`Acceptor`](stores::paxos::Acceptor), in `stores/paxos` |
+//! | `KVSServer<V, Storage, Router>` | `/src/server.rs`, in the crate `kvs-zoo` |
+//! | its `Storage` and `Router` | `Backend` in `/src/backend.rs`, and `Routing` in `/src/routing.rs` |
+//! | `ReplicatedKVSServer` | a `KVSServer` with the backend `Gossip`, as in `/examples/replicated.rs` |
+//! | `KVSDemo`, `run_kvs_demo_impl!` | `Cluster` in `/src/cluster/mod.rs` |
+//!
+//! # The other stores
+//!
+//! - [`stores::rabia`] replicates a state machine without a leader. That machine, `KVStoreSMR`, is in [`storage::smr`].
+//! - [`stores::versioned`] has conditional puts. Its `Storage` trait and three engines are in [`storage::engine`]. With
+//!   the feature `std`, they can also use a real directory.
+//! - [`stores::primary_backup`] is strongly consistent, and [`stores::sharded_causal`] is highly available.
+//! - [`stores::raft`], [`stores::sharded_raft`], [`stores::abd`] and [`stores::transactions`] complete the [`catalog`].
+//!
+//! `/book/src/reference/origins.md` says where they come from, and how ours differ.
 
 #![no_std]
 

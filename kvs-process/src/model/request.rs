@@ -32,6 +32,18 @@ pub struct Request<C = KVSOperation> {
 }
 
 impl Request {
+    /// Creates the request of a client that has seen no values and no shard map, and whose clock is at zero.
+    pub fn new(id: RequestId, op: KVSOperation) -> Self {
+        Self {
+            id,
+            op,
+            called: Time::ZERO,
+            context: VectorClock::default(),
+            seen: Seen::default(),
+            epoch: 0,
+        }
+    }
+
     /// Splits a multi-key read into one request per shard, and returns each part with the index of its shard. Other
     /// requests stay whole, and a request without keys goes to shard 0.
     pub fn split(self: &Arc<Self>, shard_of: &dyn Fn(&Key) -> usize) -> Vec<(usize, Arc<Self>)> {

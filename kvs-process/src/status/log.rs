@@ -7,10 +7,9 @@ use alloc::sync::Arc;
 use core::fmt;
 
 use super::Term;
-use crate::model::{KVSOperation, Request, RequestId, Seen, VectorClock};
+use crate::model::{KVSOperation, Request, RequestId};
 use crate::node_id::NodeId;
 use crate::replication::{LogCommand, Members};
-use crate::time::Time;
 
 /// An entry in one server's log.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,14 +38,7 @@ impl LogEntry {
     /// Creates an accepted entry with a client's request. Its index is assigned later, by
     /// [`ServerStatus::with_log`](super::ServerStatus::with_log).
     pub fn of(id: RequestId, op: KVSOperation) -> Self {
-        let request = Request {
-            id,
-            op,
-            called: Time::ZERO,
-            context: VectorClock::default(),
-            seen: Seen::default(),
-            epoch: 0,
-        };
+        let request = Request::new(id, op);
         Self {
             command: Some(LogCommand::Op(Arc::new(request))),
             ..Self::no_op()

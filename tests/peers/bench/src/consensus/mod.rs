@@ -10,7 +10,6 @@ use std::sync::Arc;
 
 use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Key, Request, RequestId, Response, Value};
 use kvs_process::process::NodeId;
-use kvs_process::time::Time;
 
 use crate::table::{Figures, Row};
 use crate::timing::{compare, processor_time};
@@ -76,15 +75,7 @@ fn request(id: RequestId) -> Request {
     } else {
         KVSOperation::Put(key, value(id.sequence))
     };
-    let (context, seen) = Default::default();
-    Request {
-        id,
-        op,
-        called: Time::ZERO,
-        context,
-        seen,
-        epoch: 0,
-    }
+    Request::new(id, op)
 }
 
 fn value(sequence: u32) -> Value {
