@@ -26,6 +26,9 @@
 //! - `store` converts states and messages into the compiled types, in order to reuse the compiled code for statuses,
 //!   labels and invariants. If there is no compiled version, `store::file` interprets that code, too.
 //! - `trace` picks the values to show beside each line of a step, and `view` formats them.
+//!
+//! To let a reader's code call another method, add it to `library`, with a case in `src/tests`. The methods of `hunt`,
+//! `Cluster` and `Servers` are in `library/file.rs`.
 
 #![no_std]
 

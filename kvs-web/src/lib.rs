@@ -12,6 +12,9 @@
 //!
 //! Trunk builds the program as configured in `index.html`. The hook `scripts/build/page.mjs` adds the scripts, the
 //! styles and the book, and puts one checksum into all file names, so that a browser never mixes two releases.
+//!
+//! A new panel goes into `ui/panels`, with its styles in `kvs-web/styles`. A new page is a `PageRoute` in
+//! `model/route.rs`. An attribute of the element is declared in both `model/embed.rs` and `kvs-web/embed`.
 
 pub mod model;
 #[cfg(feature = "ui")]

@@ -7,6 +7,9 @@
 //! | [`StoreModel`] | read, write and delete, with conditions; size, list, clear, batches | each group of keys |
 //! | [`TextModel`] | get, put, append, delete | each key |
 //! | [`Counter`] | add, read | each key |
+//!
+//! A new model also needs a `ModelName`, and its brute force in `tests/models`. The help in
+//! `kvs-cli/src/command/check.rs` and a message in `foreign/error.rs` list the models by hand.
 
 mod counter;
 mod store;

@@ -7,6 +7,8 @@
 //!
 //! Colors mean the same in all figures: red is a fault or a wrong answer, and green is a confirmation. Each client,
 //! term and shard has its own [color](crate::colors).
+//!
+//! A new figure also needs a variant in `kvs-process/src/store/figure.rs`.
 
 mod canvas;
 mod culprit;

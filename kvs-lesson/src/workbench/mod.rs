@@ -14,6 +14,34 @@
 //!
 //! In a [`Chapter`], the reader builds up one program over several scenes, each of which has a hole for one [`Rule`].
 //! The rule in the editor is the *open* rule. It is usually the current scene's, but the reader can *revisit* another.
+//!
+//! # How a hole is tested
+//!
+//! 1. The editor (`kvs-web/code`) hands its text to the workbench, which sends it to a worker.
+//! 2. There, `kvs-interpreter` runs the text in place of the compiled store. In each step that reaches the reader's
+//!    lines, it also runs the book's answer from the same state, and compares the two.
+//! 3. The `Tester` tries the book's scenes, variations of them, random walks with more keys and clients, and random
+//!    runs, also with other numbers of servers. A difference counts as a broken invariant, so it is found and shrunk
+//!    like any other failure. After this quick verdict, the search looks for a run that breaks a real guarantee, and
+//!    takes "solved" back if it finds one. If the code only differs, the reader decides whether to keep it.
+//! 4. The counterexample gets the setup, people, keys and values of the scene, as far as it still fails with them. Its
+//!    cause is found by experiment: the book's answer takes over at some step, or supplies only a part of that step.
+//! 5. The steps of the counterexample run again with a trace. Their values and the picture go back as plain data.
+//!
+//! There are four variations on this:
+//!
+//! - **Chapters that build one program.** In Paxos and Raft, a `Chapter` puts the reader's earlier answers into the
+//!   other holes of the file, on both sides of the comparison. To find the answer that causes a failure, it repeats the
+//!   run with fewer of them.
+//! - **Lattices.** `lattice_store.rs` runs the reader's type on the real gossip protocol, and
+//!   `kvs-sim/src/explore/crdt.rs` checks it like a compiled type. The laws are in `kvs-process/src/model/laws.rs`. In
+//!   a scene, `workbench/lattice` first tries all short runs of updates and merges, because its figure can show those.
+//! - **An author's own file** has no compiled version. `kvs_interpreter::load` also interprets its `server` and its
+//!   `status`, and runs its `#[test]` functions. `author` loads the files that a scene names, and adds them to the
+//!   catalog. `tests/listings` compares such interpreted files with the code that rustc makes of them.
+//! - **The Workshop** (`workshop`) has no answer to compare with, so the usual search or a lab tests the file. Its
+//!   running cluster is also in a worker (`workbench/live`): the main thread sends clicks, and paints the pictures that
+//!   come back.
 
 mod bench;
 mod blame;

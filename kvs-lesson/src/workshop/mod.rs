@@ -4,6 +4,8 @@
 //! usually starts as a [`Template`]. [`SavedFiles`] keeps it in the browser's storage, and it can be shared as a link
 //! or downloaded as a crate. If the file belongs to a lab, [`LabProgress`] tracks which of the lab's tests it has
 //! passed.
+//!
+//! A new template is a file in `kvs-lesson/templates`, and a line in this module.
 
 mod download;
 mod lab_progress;

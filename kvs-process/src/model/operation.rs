@@ -3,6 +3,8 @@
 //! All stores share one enum, so that the simulator can handle the requests of any store. Each store supports only some
 //! of the variants. The enum is generic so that a [`KVSOperation`] can be a batch, while a [`BatchOperation`] inside
 //! that batch can't.
+//!
+//! A new operation also needs its meaning for the checkers, in `kvs-sim/src/check/translation.rs`.
 
 use alloc::string::String;
 use alloc::sync::Arc;

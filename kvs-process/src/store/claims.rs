@@ -2,6 +2,8 @@
 //!
 //! A [`Guarantee`] is a property such as linearizability. A store makes a [`Claim`] that a guarantee holds unless
 //! certain faults occur, and the simulator checks each run against these claims.
+//!
+//! A new guarantee also needs a checker in `kvs-check`, and an arm in `kvs-sim/src/check/judge.rs`.
 
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -2,6 +2,9 @@
 //!
 //! A [`Claim`](super::Claim) lists the faults that void a guarantee, and a search for bugs has a set of [`Faults`] that
 //! it may inject. The simulator also classifies the inputs of a run by these kinds.
+//!
+//! A new fault also needs three things in `kvs-sim/src`: an `Input`, its effect in `world`, and its use in
+//! `explore/random`.
 
 use core::fmt;
 
