@@ -23,7 +23,6 @@ use kvs_process::store::ClusterConfig;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Proof, judge_isolation};
-use kvs_sim::explore::{Percentiles, load_curve};
 use kvs_sim::world::Observer;
 use kvs_sim::{History, HistoryEvent, export};
 
@@ -52,6 +51,33 @@ pub struct LoadMeasurement {
     pub replies_per_second: u32,
     /// How long the replies took. `None` if there were no replies.
     pub latency: Option<Percentiles>,
+}
+
+/// The median, 95th and 99th percentile of a duration.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Percentiles {
+    /// The median.
+    pub p50: Span,
+    /// The 95th percentile.
+    pub p95: Span,
+    /// The 99th percentile.
+    pub p99: Span,
+}
+
+impl Percentiles {
+    /// Returns the percentiles of these durations; `None` if there are none.
+    fn from_spans(mut spans: Vec<Span>) -> Option<Self> {
+        spans.sort();
+        let percentile = |percent: usize| {
+            let rank = (spans.len() * percent).div_ceil(100);
+            spans.get(rank.saturating_sub(1)).copied()
+        };
+        Some(Self {
+            p50: percentile(50)?,
+            p95: percentile(95)?,
+            p99: percentile(99)?,
+        })
+    }
 }
 
 /// A load test, with the history of all its clients.
@@ -208,7 +234,7 @@ impl Load {
         let from = history_time(self.began);
         wait();
         let history = self.history();
-        let latencies = load_curve::latencies(&history, from);
+        let latencies = history.latencies_after(from);
         let period = history_time(self.began).since(from);
         drop(history);
         drop(guards);
@@ -265,5 +291,14 @@ mod tests {
     #[test]
     fn two_loads_use_different_keys() {
         assert_ne!(Load::default().key(0, 0), Load::default().key(0, 0));
+    }
+
+    #[test]
+    fn percentiles_round_their_rank_up() {
+        let spans = (1..=30).rev().map(Span::from_ms).collect();
+
+        let Percentiles { p50, p95, p99 } = Percentiles::from_spans(spans).unwrap();
+
+        assert_eq!([p50, p95, p99], [15, 29, 30].map(Span::from_ms));
     }
 }

@@ -45,13 +45,6 @@ fn a_users_store_is_simulated() {
 }
 
 #[test]
-fn a_users_store_is_surveyed() {
-    let text = my_kvs("survey relay").exits_with(SUCCESS).text();
-
-    assert_contains(&text, "median latency");
-}
-
-#[test]
 fn a_search_finds_that_a_duplicate_breaks_a_users_store() {
     let found = my_kvs("hunt relay").exits_with(FAILURE).text();
 

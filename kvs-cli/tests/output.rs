@@ -5,13 +5,12 @@ use serde_json::Value;
 use crate::program::{CommandExt, ERROR, assert_contains, assert_lacks, kvs};
 
 /// One call of each command that prints a report without a cluster.
-const REPORTS: [&str; 7] = [
+const REPORTS: [&str; 6] = [
     "stores",
     "stores paxos",
     "run local",
     "hunt local dedupe=off duplication=25% journal=off",
     "check tests/stale_read.edn",
-    "survey local",
     "stress",
 ];
 /// The calls that have no JSON form.

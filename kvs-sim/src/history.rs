@@ -12,7 +12,7 @@ use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Outcome, Request, RequestId};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
-use kvs_process::time::Time;
+use kvs_process::time::{Span, Time};
 use serde::Serialize;
 
 use crate::world::Observer;
@@ -113,6 +113,18 @@ impl History {
             .iter()
             .rev()
             .find(|operation| operation.client() == client)
+    }
+
+    /// Returns the latency of each request that has succeeded after `from`.
+    pub fn latencies_after(&self, from: Time) -> Vec<Span> {
+        let latency = |operation: &Operation| {
+            let ended = operation
+                .ended
+                .as_ref()
+                .filter(|ended| ended.at > from && ended.outcome.is_success())?;
+            Some(ended.at.since(operation.called))
+        };
+        self.operations.iter().filter_map(latency).collect()
     }
 
     /// Returns the operation with this number, if it is stored.

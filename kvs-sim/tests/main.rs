@@ -52,7 +52,6 @@ mod raft_growth;
 mod random_runs;
 mod reach;
 mod rig;
-mod scenario_run;
 mod scene_texts;
 mod schedule;
 mod sequential;
@@ -63,7 +62,6 @@ mod sharding;
 mod shrink_predicate;
 #[path = "../../tests/support/schedule.rs"]
 mod support;
-mod survey;
 mod telling;
 mod tiny_runs;
 mod trace_difference;

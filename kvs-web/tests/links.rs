@@ -82,13 +82,6 @@ fn a_link_can_contain_a_schedule() {
     assert_eq!(parse("run", &link), parse("schedule", STALE_READ));
 }
 
-#[test]
-fn a_link_may_repeat_the_replay_flag_any_number_of_times() {
-    let link = format!("replicated?seed=3{}", "&replay".repeat(100_000));
-
-    assert!(parse("run", &link).autoplay);
-}
-
 fn fresh_player() -> Player {
     let (recording, _) = share::decode("replicated?seed=3", crate::library().catalog()).unwrap();
     Player::new(recording)

@@ -17,7 +17,6 @@ mod faults;
 mod free_play;
 mod heavy_links;
 mod links;
-mod load;
 mod long_runs;
 mod names;
 mod openings;

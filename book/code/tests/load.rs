@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use kvs_book::load::{server, store};
 use kvs_sim::History;
-use kvs_sim::explore::load_curve::latencies;
 use kvs_sim::schedule::Schedule;
 use kvs_zoo::prelude::*;
 use kvs_zoo::time::Time;
@@ -34,7 +33,7 @@ fn run_sale(options: &str, seconds: u64) -> History {
 
 /// Returns the replies per second that came in time.
 fn goodput(history: &History, seconds: Range<u64>) -> u64 {
-    let replies_since = |second| latencies(history, Time::ZERO + Span::from_secs(second)).len() as u64;
+    let replies_since = |second| history.latencies_after(Time::ZERO + Span::from_secs(second)).len() as u64;
     (replies_since(seconds.start) - replies_since(seconds.end)) / (seconds.end - seconds.start)
 }
 
@@ -49,14 +48,15 @@ fn percent_served_of_burst(options: &str) -> usize {
             run 12s"
         ),
     );
-    100 * latencies(&history, Time::ZERO).len() / history.operations().len()
+    100 * history.latencies_after(Time::ZERO).len() / history.operations().len()
 }
 
 /// Returns how long each request has waited in the queue, in microseconds and in ascending order.
 fn sorted_waits(rate: u32) -> Vec<u64> {
     let history = run("work=10ms shed=off deadline=off retry-after=60s", &traffic(rate, "2000s"));
     // A request spends 2 ms in the network, and 10 ms being worked on.
-    let mut waits: Vec<u64> = latencies(&history, Time::ZERO).iter().map(|latency| latency.as_us() - 12_000).collect();
+    let mut waits: Vec<u64> =
+        history.latencies_after(Time::ZERO).iter().map(|latency| latency.as_us() - 12_000).collect();
     waits.sort_unstable();
     waits
 }

@@ -7,13 +7,12 @@ use std::time::Duration;
 use clap::value_parser;
 use kvs_lesson::library::Library;
 use kvs_process::message::OpenTraffic;
-use kvs_sim::explore::Percentiles;
 use serde_json::json;
 
 use super::output::{OutputFormat, Status, progress, say};
 use super::request::ConnectionOptions;
 use crate::client::{BlockingClient, connect, discover};
-use crate::load::{Load, LoadMeasurement};
+use crate::load::{Load, LoadMeasurement, Percentiles};
 use crate::{Result, error, log, print};
 
 /// The number of clients that send random requests.

@@ -21,7 +21,6 @@ mod serve;
 mod source;
 mod stores;
 mod stress;
-mod survey;
 
 use std::io::ErrorKind;
 use std::process::ExitCode;
@@ -75,7 +74,6 @@ enum KvsCommand {
     Hunt(hunt::Arguments),
     Check(check::Arguments),
     Lab(lab::Arguments),
-    Survey(survey::Arguments),
     Stress(stress::Arguments),
     Serve(serve::Arguments),
     #[command(flatten)]
@@ -147,7 +145,6 @@ fn execute(arguments: Arguments, format: OutputFormat, library: &Library) -> Res
         KvsCommand::Hunt(arguments) => arguments.execute(format, library),
         KvsCommand::Check(arguments) => arguments.execute(format),
         KvsCommand::Lab(arguments) => arguments.execute(format),
-        KvsCommand::Survey(arguments) => arguments.execute(format, library),
         KvsCommand::Stress(arguments) => arguments.execute(format),
         KvsCommand::Serve(arguments) => arguments.execute(format, library),
         KvsCommand::Completions { shell } => {

@@ -1,6 +1,5 @@
 //! Stores under load.
 
-mod capacity;
 mod open_traffic;
 mod overload;
 

@@ -6,7 +6,7 @@
 //! - [`guide`] has the run that all panels share, with the reader's progress through its scene.
 //! - [`compare`] has the one or two runs that a page shows, and repeats in one what the reader does in the other.
 //! - [`front`] and [`zoo`] back the front page and the page for composing a store.
-//! - [`work`] has the jobs that run in web workers: checking guarantees, explaining anomalies, and measuring load.
+//! - [`work`] has the jobs that run in web workers: checking guarantees and explaining anomalies.
 //! - Most other modules compute the contents of one panel, such as [`inspect`] or [`transcript`].
 //!
 //! Scenes, puzzles, the workbench and the Workshop are in `kvs-lesson`.

@@ -154,12 +154,6 @@ mod tests {
     }
 
     #[test]
-    fn a_link_can_play_its_run_from_the_beginning() {
-        let start = run("raft?seed=7&at=2s&replay");
-        assert_eq!((start.recording.seed, start.at, start.autoplay), (7, Time::ZERO, true));
-    }
-
-    #[test]
     fn invalid_addresses_are_rejected_with_a_clear_error() {
         for (fragment, words) in [
             ("elephant", "names an unknown store (elephant)"),

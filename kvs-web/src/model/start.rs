@@ -14,9 +14,6 @@ use kvs_sim::Recording;
 
 use super::zoo::opening::Opening;
 
-/// The suffix that makes a link play its run from the beginning.
-pub const REPLAY: &str = "&replay";
-
 /// The seed of a new run, unless an attribute chooses another.
 pub(super) const DEFAULT_SEED: u64 = 1;
 
@@ -89,21 +86,8 @@ impl Start {
         )
     }
 
-    /// Parses a link made by the Share button. If it ends in [`REPLAY`], the run plays from the beginning in real time.
+    /// Parses a link made by the Share button.
     pub(crate) fn from_link(link: &str, catalog: &Catalog) -> Result<Self, ShareError> {
-        if link.ends_with(REPLAY) {
-            // The suffix may be repeated. Trim all copies at once, because recursing once for each would let a long
-            // link overflow the stack.
-            let start = Self::from_link(link.trim_end_matches(REPLAY), catalog)?;
-            return Ok(Self {
-                at: Time::ZERO,
-                steps_back: 0,
-                speed: Speed::REAL_TIME,
-                autoplay: true,
-                ..start
-            });
-        }
-
         let (recording, at) = share::decode(link, catalog)?;
         let Presentation {
             steps_back,

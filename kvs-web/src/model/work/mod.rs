@@ -5,7 +5,6 @@
 
 pub mod check;
 pub mod explain;
-pub mod load;
 
 use kvs_lesson::library::Library;
 use kvs_lesson::work::{Job, JobReport};
@@ -13,7 +12,6 @@ use serde::{Deserialize, Serialize};
 
 pub use self::check::{CheckJob, CheckResults, CheckedPrefix, GuaranteeResult, IncrementalChecker, Verdicts};
 pub use self::explain::ExplainJob;
-pub use self::load::LoadCurve;
 use crate::model::anomaly::AnomalyExplanation;
 
 /// A message from the main thread to a worker.
@@ -30,8 +28,6 @@ pub enum WorkerJob {
     Check(CheckJob),
     /// Explain an anomaly of a run.
     Explain(ExplainJob),
-    /// Measure the load curve of a store, which is given as a link to one of its runs.
-    Load(String),
 }
 
 impl WorkerJob {
@@ -44,7 +40,6 @@ impl WorkerJob {
     ) {
         match self {
             Self::Lesson(job) => job.execute(library, &mut |update| report(WorkerReport::Lesson(update))),
-            Self::Load(link) => report(load::load_curve(&link, library.catalog())),
             Self::Check(job) => report(IncrementalChecker::check(checker, &job, library.catalog())),
             Self::Explain(job) => report(job.execute(library.catalog())),
         }
@@ -62,8 +57,6 @@ pub enum WorkerReport {
     Checked(CheckResults),
     /// An anomaly has been explained.
     Explained(Box<AnomalyExplanation>),
-    /// The load curve of a store.
-    Load(LoadCurve),
     /// The job is invalid or has failed, for the given reason.
     Refused(String),
 }

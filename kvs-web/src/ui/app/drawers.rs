@@ -8,7 +8,7 @@ use super::parts::Parts;
 use super::{Msg, code};
 use crate::model::start::Start;
 use crate::ui::panels::menu::menu;
-use crate::ui::panels::{embed, guarantees, help, inspector, load, log, operations, options, search, share};
+use crate::ui::panels::{embed, guarantees, help, inspector, log, operations, options, search, share};
 
 /// A panel that the user opens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,8 +31,6 @@ pub enum Drawer {
     Share,
     /// The dialog that makes a scene or a tag of this run, for another page.
     Embed,
-    /// The load curve.
-    Load,
     /// The help.
     Help,
 }
@@ -50,7 +48,6 @@ impl Drawer {
             Self::Search => "search",
             Self::Share => "share",
             Self::Embed => "embed",
-            Self::Load => "load",
             Self::Help => "help",
         }
     }
@@ -66,7 +63,6 @@ impl Drawer {
             Self::Search => "Search for a failure",
             Self::Share => "Share",
             Self::Embed => "Embed",
-            Self::Load => "Load curve",
             Self::Help => "Help",
         }
     }
@@ -141,8 +137,8 @@ pub(super) fn button(parts: &Parts<'_>, drawer: Drawer) -> Html {
 
 /// Renders the buttons that open drawers, and the "Tools" menu. They appear beside the time controls.
 pub(super) fn buttons(parts: &Parts<'_>) -> Html {
-    use Drawer::{Code, Embed, Events, Guarantees, Help, Load, Requests, Search, Servers, Share};
-    let in_menu = [Servers, Requests, Events, Code, Guarantees, Load, Help];
+    use Drawer::{Code, Embed, Events, Guarantees, Help, Requests, Search, Servers, Share};
+    let in_menu = [Servers, Requests, Events, Code, Guarantees, Help];
     let menu_items = in_menu.into_iter().map(|drawer| button(parts, drawer)).collect();
 
     html! {
@@ -217,12 +213,6 @@ fn contents(parts: &Parts<'_>, drawer: Drawer) -> Html {
         }
         Drawer::Share => html! { <share::SharePanel {player} /> },
         Drawer::Embed => html! { <embed::EmbedDialog {player} draft={parts.drawers.scene_draft.clone()} {on_close} /> },
-        Drawer::Load => html! {
-            <section class="panel">
-                <h2>{ "Load curve" }</h2>
-                <load::LoadChart store={config()} />
-            </section>
-        },
         Drawer::Help => help::help(&config(), on_close),
     }
 }

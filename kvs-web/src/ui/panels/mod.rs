@@ -31,7 +31,6 @@ pub mod help;
 mod input;
 pub mod inspector;
 pub mod listing;
-pub mod load;
 pub mod log;
 pub mod menu;
 pub mod notice;
