@@ -3,6 +3,7 @@
 //! A [`Board`] holds a recording, the instants at which its steps end, and how many of the steps are shown. To draw
 //! itself, it replays the recording up to that step and passes the result to a figure, usually the space-time diagram.
 
+use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
@@ -10,9 +11,7 @@ use kvs_sim::Recording;
 use kvs_sim::schedule::SceneHeader;
 use kvs_sim::story::{Culprit, Report};
 
-use crate::command::Command;
 use crate::figure::{self, Circle, CircleTone, Controls, DisplayMode, Drawing, FigureOptions, MoveOptions};
-use crate::player::Player;
 
 /// The label for the step where a run goes wrong, if it isn't known what the server did wrong.
 const DEFAULT_CULPRIT_LABEL: &str = "fails the check here";

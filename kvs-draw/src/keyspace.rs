@@ -4,6 +4,7 @@
 //! playground summarizes it in words. Shards are identified by their index in the shard map. The simulator calls each
 //! version of that map a *view*.
 
+use kvs_player::Player;
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
@@ -12,8 +13,6 @@ use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::ring::{RingRouter, VirtualNode};
 use kvs_process::routing::view::{ShardName, ShardView};
 use kvs_sim::Input;
-
-use crate::player::Player;
 
 /// The distribution of keys over shards. Positions are fractions of the hash ring, from 0 to 1.
 #[derive(Clone, Debug, PartialEq)]

@@ -1,23 +1,19 @@
 //! Draws simulated runs: a run and a moment go in, and shapes or SVG come out. Uses no web API.
 //!
-//! A [`Player`](player::Player) holds a run at one moment, and a [`command`] moves it through time or changes the run.
-//! The pictures are trees of [`markup`] elements:
+//! A [`Player`](kvs_player::Player) holds the run at that moment. The pictures are trees of [`markup`] elements:
 //!
 //! - [`stage`] draws the cluster, with its clients, servers and messages.
 //! - [`figure`] draws one aspect of the run, such as the logs, the votes or the hash ring.
 //! - [`board`] shows a puzzle or a failing run step by step, and [`report`] exports a failing run as an HTML page.
-//! - [`order`] turns a run's history into a game, in which the reader looks for a valid order of its operations.
 
 pub mod board;
 pub mod colors;
-pub mod command;
 pub mod disk_view;
 pub mod figure;
 mod geometry;
 pub mod keyspace;
 pub mod markup;
-pub mod order;
-pub mod player;
+pub mod milestones;
 pub mod report;
 mod selection;
 pub mod stage;

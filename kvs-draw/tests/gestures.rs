@@ -3,8 +3,8 @@
 //! clients C1 and C2.
 
 use kvs_draw::Selection;
-use kvs_draw::command::Command;
 use kvs_draw::stage::{Intent, Point, Stage, StagePart};
+use kvs_player::Command;
 
 use crate::picture::{center, find, texts};
 use crate::screen::{LAPTOP, PHONE, Screen};

@@ -1,4 +1,4 @@
-//! Tests of the player, the figures and the stage.
+//! Tests of the figures and the stage.
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
 
@@ -6,9 +6,9 @@
 mod drawing;
 mod figures;
 mod gestures;
+mod keyspace;
 #[path = "../../tests/support/picture.rs"]
 mod picture;
-mod player;
 mod runs;
 mod screen;
 mod stage;

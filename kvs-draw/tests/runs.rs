@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_sim::check::play;
 use kvs_sim::schedule::Schedule;
 

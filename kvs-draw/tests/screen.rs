@@ -1,9 +1,8 @@
 //! Helpers that use the mouse on the stage.
 
-use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
-use kvs_draw::player::Player;
 use kvs_draw::stage::{Intent, Interaction, Point, Stage, StageOptions, StagePart};
+use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 
 use crate::picture::{drag, find};

@@ -2,9 +2,8 @@
 //!
 //! `INSTA_UPDATE=always cargo test -p kvs-lesson stills` regenerates them. Read the diff before you commit it.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_draw::stage::{StageOptions, to_bare_svg};
+use kvs_player::{Command, Player};
 
 use crate::support::parse_schedule;
 

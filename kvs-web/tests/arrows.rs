@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use kvs_draw::player::{Player, violations};
+use kvs_player::{Player, violations};
 use kvs_sim::TraceEvent;
 use kvs_web::model::anomaly::AnomalyExplanation;
 

@@ -6,8 +6,7 @@ mod source;
 use std::collections::BTreeSet;
 use std::panic::Location;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::message::Traffic;
 use kvs_process::process::SourceLine;
 use kvs_process::store::ClusterConfig;

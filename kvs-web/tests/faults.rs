@@ -3,7 +3,7 @@
 
 mod reader;
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_sim::Input;
 
 use self::reader::Reader;

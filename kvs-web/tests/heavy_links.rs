@@ -1,8 +1,8 @@
 //! No link blocks the page: a heavy run opens in slices, and a heavy scene is refused. These tests count work.
 
-use kvs_draw::command::Command;
 use kvs_lesson::playthrough::GoalChecker;
 use kvs_lesson::share;
+use kvs_player::Command;
 use kvs_process::store::Guarantee;
 use kvs_process::time::Time;
 use kvs_sim::schedule::Statement;

@@ -1,9 +1,8 @@
 //! Sharing the run that is on the screen, as a link or as a schedule.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
-use kvs_draw::player::statements::parse_command;
 use kvs_lesson::share;
+use kvs_player::statements::parse_command;
+use kvs_player::{Command, Player};
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_web::model::guide::GuidedPlayer;

@@ -1,7 +1,6 @@
 //! Seeking in long runs, of which the player keeps only a part in memory.
 
-use kvs_draw::command::{Command, Speed};
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player, Speed};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Judge;
 use kvs_sim::{History, Replay};

@@ -1,7 +1,7 @@
 //! The page of each built-in store begins with an opening: a short run with a caption, buttons for requests, and
 //! sometimes experiments.
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
 use kvs_sim::Input;

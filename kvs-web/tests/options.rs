@@ -1,7 +1,6 @@
 //! When a reader changes an option of the store, the page repeats the run's requests and faults with the new option.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::model::Outcome;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::start::Start;

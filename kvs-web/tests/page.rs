@@ -3,9 +3,8 @@
 
 use std::sync::LazyLock;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_lesson::library::Library;
+use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Span;

@@ -1,7 +1,6 @@
 //! Helpers that drive a player without a page around it.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::message::Traffic;
 use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Recording};

@@ -5,9 +5,8 @@ mod author;
 
 use std::fmt::Write;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
-use kvs_draw::player::statements::parse_command;
+use kvs_player::statements::parse_command;
+use kvs_player::{Command, Player};
 use kvs_process::random::{Stream, StreamPurpose};
 use kvs_process::time::Span;
 use kvs_sim::Operation;

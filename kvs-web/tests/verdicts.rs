@@ -1,8 +1,7 @@
 //! After a long time without requests, the page and its web worker give a run the verdict that its schedule expects.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_lesson::share;
+use kvs_player::{Command, Player};
 use kvs_process::store::Guarantee;
 use kvs_process::time::Time;
 use kvs_sim::Recording;

@@ -1,10 +1,9 @@
 //! The page's web worker searches random runs for one that breaks a guarantee, and reports back.
 
 use kvs_check::Budget;
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_lesson::share;
 use kvs_lesson::work::{FoundRun, JobReport, SearchJob};
+use kvs_player::{Command, Player};
 use kvs_process::store::Guarantee;
 use kvs_process::time::{Span, Time};
 use kvs_sim::Recording;

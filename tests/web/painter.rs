@@ -1,10 +1,9 @@
 //! The `Painter` puts the picture of a cluster into the DOM, and later changes only what differs.
 
 use kvs_core::catalog;
-use kvs_draw::command::Command;
 use kvs_draw::markup;
-use kvs_draw::player::Player;
 use kvs_draw::stage::{Interaction, Stage, StageOptions};
+use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::{Input, Links, Recording};

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use kvs_core::catalog;
-use kvs_draw::command::Speed;
 use kvs_lesson::library::Library;
+use kvs_player::Speed;
 use kvs_web::model::route::PageRoute;
 use kvs_web::model::start::Start;
 use kvs_web::model::zoo::PRESETS;

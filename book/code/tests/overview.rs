@@ -1,7 +1,6 @@
 //! The guarantees that the zoo lists beside the book's stores.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::store::{Claim, Fault, Guarantee};
 use kvs_sim::check::Judge;
 use kvs_web::model::work::CheckResults;

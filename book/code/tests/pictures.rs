@@ -1,8 +1,8 @@
 //! Pictures of the book's stores, which the tests of `kvs-draw` can't run.
 
 use kvs_draw::figure::{Drawing, FigureOptions, draw};
-use kvs_draw::player::Player;
 use kvs_draw::stage::{StageOptions, to_bare_svg};
+use kvs_player::Player;
 use kvs_process::store::Figure;
 use kvs_sim::schedule::Schedule;
 

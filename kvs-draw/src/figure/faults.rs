@@ -3,12 +3,12 @@
 //! A recording only lists individual inputs, without durations. This module pairs each input that begins a fault, such
 //! as a crash, with the input that ends it, such as a restart.
 
+use kvs_player::Stamp;
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
 use kvs_sim::{Input, Links};
 
 use super::{RunView, format_duration};
-use crate::player::Stamp;
 
 /// How many of the latest inputs are searched for faults.
 const INPUTS_MAX: usize = 2_000;

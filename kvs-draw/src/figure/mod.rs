@@ -28,6 +28,7 @@ mod run_view;
 mod versions;
 mod votes;
 
+use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
@@ -41,7 +42,6 @@ use self::look::{BAD, STRONG};
 pub use self::offer::{Offer, WaitingMessage};
 use self::run_view::{OutcomeLabel, RunView, SEARCH_LIMIT, Tone, restarted};
 use crate::markup::Element;
-use crate::player::Player;
 
 /// The style sheet that is embedded in exported figures, with its colors written out as literal values.
 /// `tests/scripts/styles.test.mjs` generates it.

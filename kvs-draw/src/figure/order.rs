@@ -1,17 +1,18 @@
-//! Draws the [ordering game](crate::order). All lengths are in pixels.
+//! Draws the [ordering game](kvs_player::order). All lengths are in pixels.
 //!
 //! Each client has a lane. On it, each operation is a bar from its call to its reply, with a point at which the reader
 //! says it takes effect. Below the lanes, a row for each key shows the values that the key would then hold over time.
+
+use kvs_player::order::{OrderBar, OrderGame, OrderPuzzle};
 
 use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
 use super::look::{
     AHEAD, BAD, DASHED, FAINT, GOOD, Look, MUTED, OUTLINE, PLAIN, RULE, SOLID, STROKE, STRONG, THICK, TINT,
 };
 use super::{Drawing, Figure, WIDTH_MIN};
-use crate::colors::{Hue, MUTED_HUE};
+use crate::colors::{Hue, MUTED_HUE, hue};
 use crate::geometry::{Extent, Point, point};
 use crate::markup::{Element, element};
-use crate::order::{OrderBar, OrderGame, OrderPuzzle};
 
 /// The width of the column with the names of clients and keys.
 const NAMES_WIDTH: f64 = 46.0;
@@ -87,10 +88,14 @@ impl<'a> OrderFigure<'a> {
         }
     }
 
+    fn hue_of_lane(&self, lane: usize) -> Hue {
+        hue(self.puzzle.lanes[lane].client_index.into())
+    }
+
     fn draw(&self, canvas: &mut Canvas) {
         for (index, lane) in self.puzzle.lanes.iter().enumerate() {
             let y = lane_y(index);
-            canvas.text(STRONG + lane.hue, point(0.0, y), START, &lane.name);
+            canvas.text(STRONG + self.hue_of_lane(index), point(0.0, y), START, &lane.name);
             canvas.line(
                 STROKE + RULE,
                 &[point(NAMES_WIDTH, y), point(self.x_of(self.puzzle.width), y)],
@@ -129,7 +134,7 @@ impl<'a> OrderFigure<'a> {
                     canvas,
                     Extent { start, end },
                     top,
-                    self.puzzle.lanes[bar.lane].hue,
+                    self.hue_of_lane(bar.lane),
                     bar.value(),
                 );
                 end = start;
@@ -153,7 +158,7 @@ impl<'a> OrderFigure<'a> {
         let tone = if is_in_proof {
             BAD + THICK
         } else {
-            self.puzzle.lanes[bar.lane].hue.look()
+            self.hue_of_lane(bar.lane).look()
         };
         // Fade the bar if the guarantee ignores real time. The operation may then take effect outside of its bar, so
         // the bar matters less.
@@ -178,7 +183,7 @@ impl<'a> OrderFigure<'a> {
         let is_checked = arrangement.must_explain(bar);
         let is_wrong = arrangement.is_wrong_read(arrangement.position(index), self.puzzle);
         let tone = if bar.is_write {
-            self.puzzle.lanes[bar.lane].hue.look()
+            self.hue_of_lane(bar.lane).look()
         } else if is_wrong {
             BAD
         } else if is_checked {

@@ -1,5 +1,6 @@
 //! The run that a figure draws, with the names, colors and labels that all figures share.
 
+use kvs_player::{Player, Stamp};
 use kvs_process::model::Outcome;
 use kvs_process::process::NodeId;
 use kvs_process::status::LogEntry;
@@ -11,7 +12,6 @@ use kvs_sim::world::World;
 use super::FigureOptions;
 use super::look::{BAD, GOOD, Look, MUTED, PLAIN};
 use crate::colors::{Hue, MUTED_HUE, hue_of_client};
-use crate::player::{Player, Stamp};
 
 /// The most operations or inputs that a figure looks through in one search, so that long runs don't slow it down.
 pub(super) const SEARCH_LIMIT: usize = 200;

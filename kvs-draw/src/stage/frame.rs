@@ -1,5 +1,6 @@
 //! Puts the layers of the stage together.
 
+use kvs_player::statements::Highlight;
 use kvs_process::process::NodeId;
 
 use super::gestures::Preview;
@@ -14,7 +15,6 @@ use super::{Interaction, Stage, anomaly, links, messages, people, quorums, reque
 use crate::Selection;
 use crate::geometry::Point;
 use crate::markup::{Element, element, number};
-use crate::player::statements::Highlight;
 
 /// Everything that one picture is drawn from.
 pub(super) struct Frame<'a> {

@@ -4,6 +4,7 @@
 //! that she currently uses, and servers get links to the peers that they regularly talk to. A link is named by its two
 //! nodes, the lower ID first.
 
+use kvs_player::statements::Highlight;
 use kvs_process::process::NodeId;
 use kvs_process::store::Role;
 use kvs_sim::{Input, TraceEvent};
@@ -17,7 +18,6 @@ use super::view::ClusterView;
 use crate::Selection;
 use crate::geometry::Area;
 use crate::markup::{Element, element};
-use crate::player::statements::Highlight;
 
 /// Where a cut is marked, as a fraction of the link's length. It is off center, because links often cross there.
 pub(super) const CUT_POSITION: f64 = 0.41;

@@ -4,13 +4,12 @@
 
 use std::sync::Arc;
 
+use kvs_player::Player;
 use kvs_process::message::Call;
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Key, Keyless, Value};
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
-
-use crate::player::Player;
 
 /// How many clients get request buttons by default, when no scene specifies the buttons.
 const PEOPLE_WITH_BUTTONS: usize = 2;

@@ -1,5 +1,6 @@
 //! The clickable parts of the stage, and what a click on each of them does to the simulation.
 
+use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Sequence;
 use kvs_sim::{Input, Links};
@@ -7,7 +8,6 @@ use serde::{Deserialize, Serialize};
 
 use super::{Cuts, Intent, StageOptions};
 use crate::Selection;
-use crate::player::Player;
 
 /// How far a click sets a clock back.
 const CLOCK_STEP_US: i64 = 500_000;

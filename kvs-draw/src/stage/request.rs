@@ -3,6 +3,7 @@
 //! The current step is bold, and its arrow grows as its message travels. Earlier steps are thin, and get their numbers
 //! at the end. Later steps aren't drawn, so that a lecturer can ask what will happen.
 
+use kvs_player::{FollowedRequest, Player};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::LossReason;
 use kvs_sim::TraceEvent;
@@ -16,7 +17,6 @@ use super::style::{Class, Styled};
 use super::token::Token;
 use super::view::ClusterView;
 use crate::markup::Element;
-use crate::player::{FollowedRequest, Player};
 
 /// How many of the trace entries since the call are searched for the request's other messages.
 const ENTRIES_MAX: usize = 1_000;

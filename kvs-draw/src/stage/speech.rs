@@ -3,6 +3,7 @@
 //! The bubble normally shows only what the client knows. If the request is the subject of an anomaly, such as a lost
 //! write, the bubble shows that too.
 
+use kvs_player::is_open_traffic;
 use kvs_process::client::ClientNode;
 use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, KVSResponse, OperationKind, Outcome, Value};
@@ -12,7 +13,6 @@ use kvs_sim::{Input, Operation, TraceEvent};
 
 use super::style::Class;
 use super::view::ClusterView;
-use crate::player::is_open_traffic;
 
 /// How many of the latest operations are searched for a person's requests.
 const OPERATIONS_MAX: usize = 5_000;

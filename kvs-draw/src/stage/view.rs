@@ -1,5 +1,6 @@
 //! The run as the stage sees it: the nodes that are shown, and the words and colors of their values.
 
+use kvs_player::{Player, RecentWrites};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, OperationKind, Value, Version, Write};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
@@ -8,7 +9,6 @@ use kvs_sim::world::World;
 use super::StageOptions;
 use super::token::Token;
 use crate::colors::{Hue, MUTED_HUE, hue_of_client};
-use crate::player::{Player, RecentWrites};
 
 /// The current moment of a run, whatever the size of the picture.
 pub(super) struct ClusterView<'a> {

@@ -3,7 +3,7 @@
 use kvs_core::server::ReplicatedLog;
 use kvs_core::stores::raft::Raft;
 use kvs_draw::figure::Drawing;
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_sim::world::World;
 

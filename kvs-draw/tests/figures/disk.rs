@@ -1,6 +1,6 @@
 //! The figure of a disk and its files.
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_process::time::Time;
 
 use super::misfits;

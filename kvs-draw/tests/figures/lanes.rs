@@ -1,6 +1,6 @@
 //! The figure of transactions, with a lane for each client.
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 

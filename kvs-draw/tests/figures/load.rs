@@ -1,7 +1,7 @@
 //! The load chart: rates, latencies and queues.
 
 use kvs_draw::figure::Drawing;
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 

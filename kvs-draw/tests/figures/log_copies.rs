@@ -2,7 +2,7 @@
 
 use kvs_core::stores::raft::Raft;
 use kvs_draw::figure::{FigureOptions, draw};
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 

@@ -3,7 +3,7 @@
 //! In Raft, slot 1 holds the no-op of the first leader, so the first write is in slot 2.
 
 use kvs_draw::figure::{DisplayMode, FigureOptions, draw};
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::store::Figure;
 use kvs_sim::schedule::Schedule;
 

@@ -20,7 +20,7 @@ mod votes;
 
 use kvs_draw::figure::{Drawing, FigureOptions, draw};
 use kvs_draw::markup::Element;
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::store::Figure;
 
 use crate::drawing::{attribute, extent, misfits_in, parts, texts};

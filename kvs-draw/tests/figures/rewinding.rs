@@ -1,7 +1,6 @@
 //! A figure depends on the current time of the run, not on how the player got there.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 

@@ -1,6 +1,6 @@
 //! The figure of the hash ring: how many keys each server holds, and how many move.
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 

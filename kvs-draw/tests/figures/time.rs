@@ -1,8 +1,7 @@
 //! The space-time diagram has a line for each node, a bar for each operation, and an arrow for each message.
 
-use kvs_draw::command::Command;
 use kvs_draw::figure::{Drawing, FigureOptions, to_svg};
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::store::Figure;
 
 use super::{all_texts, coordinate, draw_medium, place_of, with_class};

@@ -1,6 +1,6 @@
 //! The figure of votes: who has answered in each round, and whether that is a quorum.
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::store::Figure;
 
 use super::{all_texts, column, draw_large};

@@ -1,8 +1,7 @@
 //! How much attention messages get on the stage, the animated picture of the cluster.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_draw::stage::StageOptions;
+use kvs_player::{Command, Player};
 use kvs_process::time::Span;
 
 use super::drawn;

@@ -7,8 +7,8 @@ mod servers;
 mod walls;
 
 use kvs_draw::markup::Element;
-use kvs_draw::player::Player;
 use kvs_draw::stage::{Interaction, Stage, StageOptions};
+use kvs_player::Player;
 
 use crate::runs::run;
 

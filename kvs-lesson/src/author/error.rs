@@ -5,7 +5,7 @@
 
 use std::fmt::{self, Display};
 
-use kvs_draw::player::CommandError;
+use kvs_player::CommandError;
 use kvs_sim::schedule::{LineError, ParseError};
 
 use crate::workbench::TaskError;

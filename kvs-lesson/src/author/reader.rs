@@ -6,8 +6,7 @@
 
 use std::rc::Rc;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{CommandError, Player};
+use kvs_player::{Command, CommandError, Player};
 use kvs_sim::Input;
 
 use crate::playthrough::{PassageState, Playthrough, RunDiagram, SceneAction, Success};

@@ -6,12 +6,11 @@
 //! reported as [`Changes::PLAYBACK`].
 //!
 //! Some actions only apply to certain scenes: those with a [puzzle](crate::puzzle), with [ordering
-//! games](kvs_draw::order), or with an [experiment](super::RuleExperiment), in which the reader switches off the
+//! games](kvs_player::order), or with an [experiment](super::RuleExperiment), in which the reader switches off the
 //! store's safety rules.
 
-use kvs_draw::command::Command;
-use kvs_draw::order::OrderMove;
-use kvs_draw::player::{Changes, CommandError, Player};
+use kvs_player::order::OrderMove;
+use kvs_player::{Changes, Command, CommandError, Player};
 use kvs_process::store::ClusterConfig;
 use kvs_sim::schedule::Control;
 

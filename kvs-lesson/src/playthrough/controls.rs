@@ -5,8 +5,7 @@
 
 use std::slice;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError, Player, statements};
+use kvs_player::{Changes, Command, CommandError, Player, statements};
 use kvs_sim::Input;
 use kvs_sim::schedule::{Control, OptionControl, Slider, Statement};
 

@@ -5,8 +5,8 @@
 
 use std::iter;
 
-use kvs_draw::player::Player;
 use kvs_draw::stage::StageOptions;
+use kvs_player::Player;
 use kvs_process::time::Time;
 
 use super::{PassageState, Playthrough, Success};

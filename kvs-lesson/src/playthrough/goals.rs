@@ -5,7 +5,7 @@
 //! expensive checks such as linearizability.
 
 use kvs_check::{Budget, Verdict};
-use kvs_draw::player::{Changes, Player};
+use kvs_player::{Changes, Player};
 use kvs_process::store::Guarantee;
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::Judge;

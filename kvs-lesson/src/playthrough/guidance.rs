@@ -3,7 +3,7 @@
 //! A reader who hasn't started on a task may need a prompt. On the other hand, an explanation that appears too early
 //! would give away the solution to a task or the answer to a question.
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_sim::{Input, Links};
 
 use super::{PassageState, Playthrough, Success};

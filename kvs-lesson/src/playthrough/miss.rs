@@ -3,7 +3,7 @@
 //! Most explanations contrast what happened with what the task asks for, as in "Alice got no answer, but the goal is a
 //! confirmation."
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::model::{DisplayValues, KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::Guarantee;

@@ -2,7 +2,7 @@
 //!
 //! A [`Scene`] has one or two *parts*, each of which is a run by the author. A part is divided into passages that each
 //! begin with a caption, a question or a task. A [`Playthrough`] tracks which passage the reader has reached, and
-//! drives a [`Player`](kvs_draw::player::Player) to match. While the author's statements play, the stage is locked. At
+//! drives a [`Player`](kvs_player::Player) to match. While the author's statements play, the stage is locked. At
 //! a task, or at the end of a part, the reader takes control of the run.
 //!
 //! A scene may show a puzzle in place of the stage, or begin with [*ordering games*](OrderGame), in which the reader
@@ -38,7 +38,7 @@ pub use controls::slider_clock_offset;
 pub use diagram::RunDiagram;
 pub use experiment::{ExperimentAction, RuleExperiment, SearchState};
 pub use goals::GoalChecker;
-use kvs_draw::order::OrderGame;
+use kvs_player::order::OrderGame;
 use kvs_sim::moves::Move;
 pub use panes::Pane;
 pub use texts::{TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};

@@ -4,8 +4,7 @@
 //! reader's answer, and a task plays only if the reader asks for the solution. When a passage ends, the scene enters
 //! the next one, waits for "Next", or hands the run over to the reader.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError, Player};
+use kvs_player::{Changes, Command, CommandError, Player};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 

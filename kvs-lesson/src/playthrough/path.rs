@@ -3,7 +3,7 @@
 //! The player automatically follows each request that the reader sends. The author's requests are already in the
 //! recording, so the scene has to point them out to the player.
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 
 use super::Playthrough;
 

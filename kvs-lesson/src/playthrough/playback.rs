@@ -4,8 +4,7 @@
 //! plays at the player's speed, unless the scene sets a fixed one. For readers who prefer reduced motion, nothing is
 //! animated: the run jumps to the end of the passage, or to the next [quiet](Player::is_quiet) moment.
 
-use kvs_draw::command::{Command, Speed};
-use kvs_draw::player::{Changes, CommandError, Player};
+use kvs_player::{Changes, Command, CommandError, Player, Speed};
 use kvs_process::time::Span;
 
 use super::{PassageState, Playthrough, path};

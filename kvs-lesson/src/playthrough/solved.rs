@@ -1,6 +1,6 @@
 //! Decides whether a scene as a whole is solved, so that the book can track the reader's progress.
 
-use kvs_draw::order::OrderStatus;
+use kvs_player::order::OrderStatus;
 
 use super::{Playthrough, Success};
 use crate::scene::{PassageText, Question};

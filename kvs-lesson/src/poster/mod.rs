@@ -15,8 +15,8 @@ mod story;
 
 use std::rc::Rc;
 
-use kvs_draw::player::Player;
 use kvs_draw::stage::StageOptions;
+use kvs_player::Player;
 
 use self::html::div;
 use crate::scene::{FreezeFrame, Scene, StillKind};

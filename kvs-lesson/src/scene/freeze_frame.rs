@@ -2,8 +2,8 @@
 
 use kvs_draw::board::Board;
 use kvs_draw::figure::{self, DisplayMode, Drawing, FigureNote, FigureOptions};
-use kvs_draw::player::Player;
 use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
+use kvs_player::Player;
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_sim::Recording;

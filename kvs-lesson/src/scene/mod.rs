@@ -14,9 +14,9 @@ use std::rc::Rc;
 
 pub(crate) use freeze_frame::FreezeFrame;
 use kvs_draw::figure::{self, Drawing};
-use kvs_draw::order::{self, OrderGame, OrderMove};
-use kvs_draw::player::Player;
 use kvs_draw::stage::{RequestButton, StageOptions};
+use kvs_player::Player;
+use kvs_player::order::{self, OrderGame, OrderMove};
 use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;

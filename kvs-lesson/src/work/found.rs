@@ -4,7 +4,7 @@
 //! moves, such as delivering a message or firing a timer, it includes those as a [`FoundAttack`], which the reader can
 //! open as a puzzle.
 
-use kvs_draw::player::violations;
+use kvs_player::violations;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, Guarantee};

@@ -8,7 +8,7 @@ use std::iter;
 use kvs_draw::figure::{
     self, Circle, CircleTone, CursorStop, DisplayMode, Drawing, FigureOptions, MoveOptions, StepCursor,
 };
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::store::{Catalog, EncodedConfig, Figure};
 use kvs_process::time::Time;
 use kvs_sim::world::Moment;

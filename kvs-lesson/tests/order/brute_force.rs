@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use kvs_draw::figure::order::draw_with_sliders;
-use kvs_draw::order::{OrderGame, OrderMove, OrderStatus};
+use kvs_player::order::{OrderGame, OrderMove, OrderStatus};
 use kvs_process::store::Guarantee;
 use kvs_sim::History;
 

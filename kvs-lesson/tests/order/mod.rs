@@ -5,8 +5,8 @@ mod brute_force;
 mod oracle;
 mod random;
 
-use kvs_draw::order::{OrderGame, OrderMove, OrderStatus};
 use kvs_lesson::scene::{Moments, Scene, Still, StillKind};
+use kvs_player::order::{OrderGame, OrderMove, OrderStatus};
 use kvs_process::store::Guarantee;
 
 use crate::support::parse_schedule;

@@ -1,8 +1,8 @@
 //! Random histories and moves for the ordering game.
 
-use kvs_draw::order::OrderMove;
-use kvs_draw::player::Player;
 use kvs_lesson::scene::Scene;
+use kvs_player::Player;
+use kvs_player::order::OrderMove;
 use kvs_sim::History;
 use kvs_sim::schedule::OrderTask;
 

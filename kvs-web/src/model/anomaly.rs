@@ -5,9 +5,9 @@
 //! fix, and describes the steps that led to the anomaly. If there are too many steps to list, the worker shrinks the
 //! run instead, and the reader gets a link to the result.
 
-use kvs_draw::player::Player;
 use kvs_draw::stage::AnomalyHighlight;
 use kvs_lesson::share;
+use kvs_player::Player;
 use kvs_process::time::Time;
 use kvs_sim::check::explain::{Explanation, HopRole};
 use kvs_sim::check::{Anomaly, AnomalyKind};

@@ -8,7 +8,7 @@ use kvs_core::stores::versioned::clerk::{
     BEFORE_RESTART, BLIND_OVERWRITE, CONFLICT_ON_ONLY_ATTEMPT, COPIES_POSSIBLE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE,
     NO_KEY_ON_ONLY_ATTEMPT, OVERWRITES, REQUEST_DROPPED, TAKEN_FOR_SUCCESS,
 };
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::client::RETRIED;
 use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Version};

@@ -7,8 +7,8 @@
 use std::fmt::Write;
 
 use kvs_draw::figure::is_redundant_mark;
-use kvs_draw::player::Player;
 use kvs_lesson::playthrough::Playthrough;
+use kvs_player::Player;
 use kvs_process::options::OptionValue;
 use kvs_process::process::{NodeId, SourceLine};
 use kvs_process::store::invariant::Sequence;

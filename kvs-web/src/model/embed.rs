@@ -5,11 +5,11 @@
 //! attributes `options` and `seed` can modify the run, and `versus` puts a second store beside it. All other attributes
 //! say how the run is presented.
 
-use kvs_draw::command::Speed;
 use kvs_lesson::author::{self, Mistake, ReadFile};
 use kvs_lesson::library::Library;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::share::{self, ShareError};
+use kvs_player::Speed;
 use kvs_process::options::parse_span;
 use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, Figure, OptionError, Store};
 use kvs_process::time::Time;

@@ -212,8 +212,7 @@ fn split_words(name: &str) -> String {
 mod tests {
     use std::sync::Arc;
 
-    use kvs_draw::command::Command;
-    use kvs_draw::player::Player;
+    use kvs_player::{Command, Player};
     use kvs_process::data::SortedMap;
     use kvs_process::message::Call;
     use kvs_process::model::{KVSOperation, Key, Value};

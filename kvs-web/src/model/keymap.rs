@@ -1,6 +1,6 @@
 //! The keyboard shortcuts, as one table for both the bindings and the help page.
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_process::time::Time;
 
 /// The action of a key.

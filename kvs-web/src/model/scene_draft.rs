@@ -1,10 +1,10 @@
 //! The scene that an author makes of the current run: its [`Storyboard`], and what the author has chosen and written.
 
 use kvs_draw::figure::why_empty;
-use kvs_draw::player::Player;
 use kvs_lesson::author::{Mistake, Review};
 use kvs_lesson::library::Library;
 use kvs_lesson::scene::{Moments, Still};
+use kvs_player::Player;
 use kvs_process::store::Figure;
 use kvs_sim::schedule::{SceneHeader, Schedule, Statement};
 use kvs_sim::storyboard::{Storyboard, StoryboardStep};

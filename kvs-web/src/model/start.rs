@@ -5,9 +5,9 @@
 
 use std::rc::Rc;
 
-use kvs_draw::command::Speed;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::share::{self, Presentation, ShareError};
+use kvs_player::Speed;
 use kvs_process::store::{Catalog, Figure};
 use kvs_process::time::Time;
 use kvs_sim::Recording;

@@ -3,8 +3,8 @@
 //! The log panel and the text export show all entries that pass a [`Filter`]. The [`Announcer`] gives screen readers
 //! only the latest key events, at a pace that can be spoken.
 
-use kvs_draw::player::Player;
 use kvs_lesson::words::sentence;
+use kvs_player::Player;
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::Time;
 use kvs_sim::{TraceEntry, TraceEvent, describe};
@@ -190,7 +190,7 @@ impl Announcer {
 
 #[cfg(test)]
 mod tests {
-    use kvs_draw::command::Command;
+    use kvs_player::Command;
     use kvs_process::time::Time;
     use kvs_sim::Recording;
     use kvs_sim::schedule::Schedule;

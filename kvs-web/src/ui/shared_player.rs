@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 
 use crate::model::compare::{Runs, Side};
 use crate::model::guide::GuidedPlayer;

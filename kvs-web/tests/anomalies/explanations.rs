@@ -1,9 +1,8 @@
 //! The page explains an anomaly at once in a preliminary way, and a web worker then completes the explanation. Here, C1
 //! writes `x` at R1, which is cut off, and then misses that write at R2.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Player, violations};
 use kvs_lesson::share;
+use kvs_player::{Command, Player, violations};
 use kvs_process::time::Span;
 use kvs_sim::check::Anomaly;
 use kvs_sim::check::explain::HopRole;

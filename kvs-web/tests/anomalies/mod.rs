@@ -5,8 +5,7 @@ mod pauses;
 
 use std::sync::Arc;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;

@@ -1,7 +1,6 @@
 //! The player pauses at an anomaly, such as a stale read or a lost write.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, Player};
+use kvs_player::{Changes, Command, Player};
 use kvs_process::time::Time;
 use kvs_sim::Input;
 use kvs_sim::check::AnomalyKind;

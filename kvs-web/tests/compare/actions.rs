@@ -1,8 +1,8 @@
 //! In a comparison of two stores, an action on one side is mirrored on the other. The link `compare` opens gossip
 //! beside Paxos. A site is the servers in one city, and a wall is a partition.
 
-use kvs_draw::command::Command;
 use kvs_draw::stage::StagePart;
+use kvs_player::Command;
 use kvs_sim::{Fate, Input};
 use kvs_web::model::compare::{Reply, Side};
 

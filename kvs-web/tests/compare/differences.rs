@@ -2,8 +2,8 @@
 
 use std::fmt::Write;
 
-use kvs_draw::command::Command;
 use kvs_draw::stage::StagePart;
+use kvs_player::Command;
 use kvs_process::time::Span;
 use kvs_web::model::compare::openings::OPENINGS;
 use kvs_web::model::compare::{Reply, Side};

@@ -1,8 +1,7 @@
 //! Comparing two stores side by side doesn't disturb them: each makes the run that it would make alone.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_draw::stage::StagePart;
+use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::time::{Span, Time};

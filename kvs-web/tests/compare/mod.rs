@@ -5,9 +5,8 @@ mod differences;
 mod independence;
 mod setup;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_draw::stage::{Intent, StagePart};
+use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};

@@ -1,7 +1,7 @@
 //! A comparison of two stores keeps its runs when it is changed or reopened. In `compare/partition`, Tokyo and Bob are
 //! cut off from the other nodes.
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_web::model::compare::Side;
 use kvs_web::model::start::Start;
 

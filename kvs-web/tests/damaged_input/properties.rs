@@ -2,9 +2,8 @@
 
 use kvs_check::Budget;
 use kvs_check::foreign::{CheckOptions, Error, ForeignHistory, Reader};
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_lesson::share;
+use kvs_player::{Command, Player};
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_sim::schedule::{Line, Schedule, Statement};

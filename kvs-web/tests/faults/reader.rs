@@ -1,7 +1,6 @@
 //! Causes faults on the page, and collects their narration.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Player, statements};
+use kvs_player::{Command, Player, statements};
 use kvs_process::time::Span;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::route::PageRoute;

@@ -1,7 +1,7 @@
 //! The headline above the stage narrates a request or a fault step by step, and ends with a conclusion.
 
-use kvs_draw::command::Command;
 use kvs_draw::stage::StagePart;
+use kvs_player::Command;
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 use kvs_sim::Fate;

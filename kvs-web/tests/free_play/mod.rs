@@ -6,9 +6,9 @@ mod layout;
 mod stage;
 mod time_bar;
 
-use kvs_draw::command::Command;
 use kvs_draw::markup::Element;
 use kvs_draw::stage::{Intent, Interaction, Point, Stage, StagePart};
+use kvs_player::Command;
 use kvs_sim::{Fate, Input};
 
 use crate::drawing::attribute;

@@ -1,8 +1,8 @@
 //! The stage, which is the picture of the cluster, follows a user's changes. Each store opens after Bob has put `eggs`
 //! into the cart, and Alice's button puts `tea`.
 
-use kvs_draw::command::Command;
 use kvs_draw::stage::StagePart;
+use kvs_player::Command;
 use kvs_sim::Fate;
 
 use super::User;

@@ -1,8 +1,8 @@
 //! The time bar, which pauses a run and marks its milestones.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::milestones;
+use kvs_draw::milestones::milestones;
 use kvs_draw::stage::StagePart;
+use kvs_player::Command;
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 

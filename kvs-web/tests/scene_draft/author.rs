@@ -1,9 +1,8 @@
 //! Plays the runs from which scenes are drafted.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
-use kvs_draw::player::statements::parse_command;
 use kvs_draw::stage::{Intent, StagePart};
+use kvs_player::statements::parse_command;
+use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream};
 use kvs_process::time::Span;

@@ -1,7 +1,7 @@
 //! A scene counts as solved after its last exercise: by the reader, or by the author if the solution had to be shown.
 
-use kvs_draw::order::OrderMove;
 use kvs_lesson::playthrough::{SceneAction, Success};
+use kvs_player::order::OrderMove;
 
 use super::{QUORUMS, open};
 

@@ -1,8 +1,8 @@
 //! For each guarantee that a store lacks, the page can play an example run that breaks it. An example is either written
 //! by hand or found by a search.
 
-use kvs_draw::command::Command;
 use kvs_lesson::work::{FoundRun, JobReport};
+use kvs_player::Command;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_sim::Input;
 use kvs_web::model::guide::GuideEvent;

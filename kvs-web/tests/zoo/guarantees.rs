@@ -1,6 +1,6 @@
 //! The zoo pauses a run only at an anomaly that the store's own guarantees forbid.
 
-use kvs_draw::player::Changes;
+use kvs_player::Changes;
 use kvs_process::time::{Span, Time};
 use kvs_web::model::guide::GuideEvent;
 use kvs_web::model::start::Start;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_sim::Input;
 use kvs_web::model::start::Start;
 

@@ -1,9 +1,9 @@
 //! What the zoo's page draws. The link `zoo` opens a gossip store whose replicas have taken different writes during a
 //! partition.
 
-use kvs_draw::command::Command;
 use kvs_draw::figure::{self, FigureOptions};
 use kvs_draw::stage::{Gestures, Intent, Point, Stage, StagePart, to_bare_svg};
+use kvs_player::Command;
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
 

@@ -3,7 +3,7 @@
 
 mod menus;
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_process::store::ClusterConfig;
 use kvs_sim::Input;
 use kvs_sim::search::{Search, SearchVerdict, Shrinking};

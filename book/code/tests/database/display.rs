@@ -1,7 +1,7 @@
 //! What a reader sees of the database's transactions.
 
 use kvs_draw::figure::{FigureOptions, draw};
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::store::Figure;
 use kvs_sim::story::Report;
 use kvs_web::model::guide::GuidedPlayer;

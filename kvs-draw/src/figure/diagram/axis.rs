@@ -8,12 +8,12 @@
 //! time*, which puzzles use, durations don't matter. The caller supplies a knot for each move, called a *column*, and
 //! the axis only scales them.
 
+use kvs_player::Stamp;
 use kvs_process::data::sort_by;
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 
 use crate::geometry::Extent;
-use crate::player::Stamp;
 
 /// The smallest factor to which `AxisOverflow::Crop` scales an axis of logical time. If the axis is still too long, its
 /// beginning is cut off.

@@ -5,6 +5,7 @@
 //! ballot that it has promised. Drawing and labeling are separate steps, so that more important labels can be placed
 //! in between.
 
+use kvs_player::RecordedState;
 use kvs_process::process::NodeId;
 use kvs_process::status::FieldValue;
 use kvs_sim::words::field_words;
@@ -16,7 +17,6 @@ use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width
 use crate::figure::labels::{Spot, spot};
 use crate::figure::look::{BAND, BOLD, INVERSE, Look, PAPER, SOLID};
 use crate::geometry::Extent;
-use crate::player::RecordedState;
 
 /// The gap after each band, in pixels, which keeps two bands of the same color apart.
 const BAND_GAP: f64 = 1.5;

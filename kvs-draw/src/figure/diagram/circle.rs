@@ -4,6 +4,7 @@
 //! the rule would have acted. The circle's label is then the text of that mark, so this module finds those steps by
 //! comparing each mark's text with the label.
 
+use kvs_player::Stamp;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::story::Culprit;
@@ -14,7 +15,6 @@ use super::nearby::NearbyLabel;
 use crate::figure::canvas::{Canvas, MARGIN, text_width};
 use crate::figure::look::{BAD, BOLD, DASHED, GOOD, INVERSE, Look, NOW, SOLID, STROKE, STRONG, THICK};
 use crate::geometry::{Area, Point, point};
-use crate::player::Stamp;
 
 pub(super) const CIRCLE_RADIUS: f64 = 22.0;
 

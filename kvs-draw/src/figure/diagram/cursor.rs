@@ -4,6 +4,7 @@
 //! cursor is faded. A long diagram scrolls, so the nodes' names and the servers' cards are separate drawings that can
 //! stay in view.
 
+use kvs_player::{Player, Stamp};
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::world::World;
@@ -16,7 +17,6 @@ use crate::figure::canvas::{Canvas, MARGIN, MIDDLE};
 use crate::figure::look::{MARKED, STROKE, STRONG, VEIL};
 use crate::figure::{Drawing, FigureOptions, RunView, WIDTH_MIN};
 use crate::geometry::{Area, point};
-use crate::player::{Player, Stamp};
 
 /// The side length of the square that marks a step, in pixels.
 const SQUARE_SIZE: f64 = 10.0;

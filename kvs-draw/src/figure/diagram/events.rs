@@ -5,6 +5,7 @@
 
 use std::ops::Range;
 
+use kvs_player::Stamp;
 use kvs_process::client::{REDIRECTED, RETRIED};
 use kvs_process::message::{Message, Routine};
 use kvs_process::model::RequestId;
@@ -15,7 +16,6 @@ use kvs_process::time::Time;
 use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 
 use crate::figure::RunView;
-use crate::player::Stamp;
 
 /// How many of the latest messages are checked one by one if a binary search by ID fails. The binary search can miss a
 /// message because a few IDs are out of order.

@@ -4,6 +4,7 @@
 //! by the server's protocol, such as the ballot that it has promised. A scene can choose among them by name. A field's
 //! value is either a text or a row of cells, with one cell for each log entry or stored value.
 
+use kvs_player::StoredValue;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, Field, FieldValue, LogEntry, StatusSnapshot, Term};
 use kvs_process::store::Node;
@@ -14,7 +15,6 @@ use crate::colors::{Hue, hue_of_term};
 use crate::figure::RunView;
 use crate::figure::canvas::text_width;
 use crate::figure::look::{BAD, BOLD, LARGE, Look, MUTED, SMALL, STRONG};
-use crate::player::StoredValue;
 
 /// The distance between neighboring cells, in pixels.
 pub(super) const CELL_GAP: f64 = 3.0;

@@ -27,6 +27,7 @@ mod signs;
 mod states;
 mod words;
 
+use kvs_player::Stamp;
 use kvs_process::process::NodeId;
 
 pub use self::axis::Axis;
@@ -41,7 +42,6 @@ use super::{FigureGeometry, RunView};
 use crate::colors::Hue;
 use crate::figure::look::{RULE, STROKE, STRONG};
 use crate::geometry::{Area, Extent, Point, point};
-use crate::player::Stamp;
 
 /// Half the thickness of a strip, which is a request's bar or a server's band.
 const HALF_STRIP: f64 = 9.0;

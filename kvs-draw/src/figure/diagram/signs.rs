@@ -6,6 +6,7 @@
 
 use std::cmp::Reverse;
 
+use kvs_player::{RecordedState, Stamp};
 use kvs_process::data::sort_by_key;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
@@ -21,7 +22,6 @@ use crate::figure::canvas::{Canvas, MARGIN, MIDDLE, fitted, text_width};
 use crate::figure::look::{BAD, BOLD, GOLD, GOOD, INVERSE, Look, OUTLINE, RIMMED, SOLID, STROKE};
 use crate::geometry::{Area, Point, point};
 use crate::markup::number;
-use crate::player::{RecordedState, Stamp};
 
 /// The radius of a round icon on a server's line, and half the height of a pill-shaped label there.
 pub(super) const SIGN_RADIUS: f64 = 10.0;

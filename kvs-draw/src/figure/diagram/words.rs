@@ -2,6 +2,7 @@
 //!
 //! They have to fit on an arrow, in a cell of a server's card, or on a token (a pill on a server's line).
 
+use kvs_player::StoredValue;
 use kvs_process::message::Message;
 use kvs_process::model::KVSOperation;
 use kvs_process::replication::LogCommand;
@@ -11,7 +12,6 @@ use kvs_sim::words::entry_label;
 use crate::figure::RunView;
 use crate::figure::canvas::text_width;
 use crate::figure::look::{BOLD, PLAIN};
-use crate::player::StoredValue;
 
 /// The widest text that fits on an arrow, in pixels.
 const ARROW_TEXT_WIDTH_MAX: f64 = 170.0;

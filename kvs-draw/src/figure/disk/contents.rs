@@ -6,6 +6,7 @@
 
 use std::cmp::Reverse;
 
+use kvs_player::StoredValue;
 use kvs_process::data::sort_by_key;
 use kvs_process::disk::Disk;
 use kvs_process::model::{KVSOperation, RequestId};
@@ -17,7 +18,6 @@ use super::cell::{CellStyle, RecordCell};
 use crate::colors::{BAD_HUE, Hue, MUTED_HUE};
 use crate::disk_view::format_size;
 use crate::figure::{RunView, restarted};
-use crate::player::StoredValue;
 
 /// The most files that get a row of their own.
 const FILES_MAX: usize = 9;

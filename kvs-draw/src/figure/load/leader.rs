@@ -2,6 +2,7 @@
 //!
 //! All lengths are in pixels, and offsets are measured from the top of this part of the load figure.
 
+use kvs_player::LoadSample;
 use kvs_process::process::NodeId;
 use kvs_sim::words::counted;
 
@@ -11,7 +12,6 @@ use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, MARGIN, START, text_width};
 use crate::figure::look::{DASHED, Look, MUTED, PLAIN, STROKE, STRONG, TINT};
 use crate::geometry::point;
-use crate::player::LoadSample;
 
 /// The height of the bar together with its title.
 pub(super) const HEIGHT: f64 = 48.0;

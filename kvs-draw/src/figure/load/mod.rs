@@ -14,6 +14,7 @@ mod phases;
 mod rates;
 mod servers;
 
+use kvs_player::LoadSample;
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 
@@ -25,7 +26,6 @@ use super::faults::recent_faults;
 use super::{RunView, floor_to_usize};
 use crate::figure::look::{Look, STRONG};
 use crate::geometry::{Point, point};
-use crate::player::LoadSample;
 
 /// The number of samples that span one second, counting both ends.
 const SAMPLES_SPANNING_SECOND: usize = 3;

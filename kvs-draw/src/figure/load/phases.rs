@@ -3,6 +3,7 @@
 //! A new phase begins when a server crashes, restarts or changes its speed, or when the *open traffic* changes: the
 //! stream of requests that clients send at a fixed rate, whether or not they get replies. All lengths are in pixels.
 
+use kvs_player::{LoadSample, SAMPLE_INTERVAL_US};
 use kvs_sim::Input;
 
 use super::{LoadFigure, rate, rounded};
@@ -12,7 +13,6 @@ use crate::figure::labels::spot;
 use crate::figure::look::{BAD, GOOD, MUTED, PLAIN, RULE, STROKE, STRONG};
 use crate::figure::{RunView, format_duration};
 use crate::geometry::point;
-use crate::player::{LoadSample, SAMPLE_INTERVAL_US};
 
 /// The percentage of requests that must be answered for a phase of the run to be shown as healthy. It is below 100
 /// because some requests are still in progress when the phase ends.

@@ -3,6 +3,7 @@
 //! New requests form an area, with the retries stacked on top. A green curve shows the requests that were answered in
 //! time, and a dashed line shows how many the servers can handle, if that is known.
 
+use kvs_player::LoadSample;
 use kvs_process::store::ClusterConfig;
 
 use super::{
@@ -13,7 +14,6 @@ use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START};
 use crate::figure::labels::{Spot, spot};
 use crate::figure::look::{AREA, DASHED, GOOD, Look, MUTED, PLAIN, STROKE, THICK};
 use crate::geometry::{Point, point};
-use crate::player::LoadSample;
 
 /// The vertical axis reaches at least this many requests per second.
 const AXIS_RATE_MIN: u64 = 10;

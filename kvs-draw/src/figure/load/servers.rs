@@ -3,6 +3,7 @@
 //! The row plots the length of the server's queue over time. Red bands mark the server's faults, and a thick baseline
 //! marks when it was leader. For each phase of the run, a label says how busy the server was.
 
+use kvs_player::{LoadSample, ServerLoad, queue_length};
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 
@@ -14,7 +15,6 @@ use crate::figure::faults::{FaultSpan, FaultTarget};
 use crate::figure::labels::spot;
 use crate::figure::look::{AREA, BAD, BAND, PLAIN, RULE, STROKE, STRONG, THICK};
 use crate::geometry::{Point, point};
-use crate::player::{LoadSample, ServerLoad, queue_length};
 
 /// Queues up to this length are not worth a label.
 const SHORT_QUEUE_MAX: usize = 2;

@@ -3,6 +3,7 @@
 //! It has up to three lines: the server's name, its current or recent fault, and its role and term. If the row is too
 //! short for all three, the last ones are left out. All lengths are in pixels.
 
+use kvs_player::term_or_activity;
 use kvs_process::process::NodeId;
 use kvs_process::status::StatusSnapshot;
 use kvs_process::time::Span;
@@ -15,7 +16,6 @@ use crate::figure::canvas::{Canvas, LINE, MARGIN, START, fitted, text_width};
 use crate::figure::faults::{FaultTarget, recent_faults};
 use crate::figure::look::{BAD, MUTED, PLAIN, STRONG};
 use crate::geometry::point;
-use crate::player::term_or_activity;
 
 /// A row needs at least this height for two lines.
 const TWO_LINES_HEIGHT: f64 = 34.0;

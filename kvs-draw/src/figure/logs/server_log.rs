@@ -1,12 +1,12 @@
 //! A server's replicated log as the logs figure sees it: its latest entries, and the entries that they replaced.
 
+use kvs_player::RecordedState;
 use kvs_process::process::NodeId;
 use kvs_process::status::{EntryState, LogEntry, ServerRole, StatusSnapshot};
 use kvs_process::store::Role;
 use kvs_sim::world::World;
 
 use crate::figure::{RunView, restarted};
-use crate::player::RecordedState;
 
 /// How many of a log's latest entries are read.
 const ENTRIES_MAX: usize = 40;

@@ -3,6 +3,7 @@
 //! The left part of a card shows the value, and how the replica got it. The right part shows the version's timestamp or
 //! vector clock. A clock is drawn as one stack per replica, with a block for each write that was made there.
 
+use kvs_player::writes_at;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 
@@ -13,7 +14,6 @@ use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, MIDDLE};
 use crate::figure::look::{MUTED, OUTLINE, PLAIN, SOLID, STROKE, STRONG, THICK};
 use crate::figure::{OutcomeLabel, SEARCH_LIMIT, Tone, format_duration};
 use crate::geometry::{Point, point};
-use crate::player::writes_at;
 
 /// Where the upper of two lines of text goes, relative to their middle.
 const UPPER_LINE: Point = point(0.0, -9.0);

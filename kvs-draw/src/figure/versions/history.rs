@@ -3,11 +3,11 @@
 //! Each version on each replica becomes a [`VersionCard`]. A card goes in the first column to the right of the cards
 //! that led to it, so the columns show causality rather than time.
 
+use kvs_player::{RecordedState, Stamp, StoredValue};
 use kvs_process::model::VectorClock;
 use kvs_process::process::NodeId;
 
 use crate::figure::RunView;
-use crate::player::{RecordedState, Stamp, StoredValue};
 
 /// How many of the latest operations are searched for a key to show.
 const OPERATIONS_MAX: usize = 20;

@@ -7,6 +7,7 @@
 mod card;
 mod history;
 
+use kvs_player::{StoredValue, writes_at};
 use kvs_process::process::NodeId;
 
 use self::card::VersionMetadata;
@@ -18,8 +19,6 @@ use super::labels::spot;
 use super::{RunView, floor_to_usize};
 use crate::figure::look::{ASIDE, BAD, BAND, FAULT, MUTED, PLAIN, RULE, STROKE, STRONG};
 use crate::geometry::{Point, point};
-use crate::player::StoredValue;
-use crate::player::writes_at;
 
 const TITLE_Y: f64 = 10.0;
 const TITLE_HEIGHT: f64 = 22.0;

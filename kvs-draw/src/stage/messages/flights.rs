@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use kvs_player::{FollowedRequest, LOSS_SHOWN, LostMessage, MessageClassifier, Player, RoutedMessage, recent_losses};
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{LossReason, Sequence};
@@ -10,9 +11,6 @@ use kvs_sim::TraceEvent;
 use kvs_sim::world::MessageStatus;
 
 use crate::geometry::{Curve, Point};
-use crate::player::{
-    FollowedRequest, LOSS_SHOWN, LostMessage, MessageClassifier, Player, RoutedMessage, recent_losses,
-};
 use crate::stage::frame::Frame;
 
 /// With more messages in flight than this, only a sample of about this size is drawn.

@@ -6,6 +6,8 @@
 mod flights;
 mod wording;
 
+use kvs_player::RoutedMessage;
+use kvs_player::statements::Highlight;
 use kvs_sim::world::MessageStatus;
 
 use self::flights::{DETAILED_MAX, Emphasis, FlightState};
@@ -20,8 +22,6 @@ use crate::Selection;
 use crate::colors::{Hue, MUTED_HUE};
 use crate::geometry::{Point, Segment};
 use crate::markup::Element;
-use crate::player::RoutedMessage;
-use crate::player::statements::Highlight;
 
 const TRAIL_LENGTH: f64 = 70.0;
 const DOT_RADIUS: f64 = 5.5;

@@ -3,12 +3,12 @@
 //! Room on the stage is scarce, so a message offers several wordings, such as `put x=1` and just `x=1`. The caller
 //! draws the first one that fits. A token is solid if it carries a value, and hollow otherwise.
 
+use kvs_player::ClientWrite;
 use kvs_process::message::{Color, Message};
 use kvs_process::model::{KVSOperation, KVSResponse, Key};
 use kvs_process::process::NodeId;
 
 use crate::colors::{ELECTION_HUE, GOOD_HUE, Hue, MUTED_HUE};
-use crate::player::ClientWrite;
 use crate::stage::shapes::text_width;
 use crate::stage::token::Token;
 use crate::stage::view::ClusterView;

@@ -1,5 +1,6 @@
 //! Chooses what a server's card says: the state that its protocol is about, and what it waits for.
 
+use kvs_player::{term_or_activity, writes_at};
 use kvs_process::data::sort_by_key;
 use kvs_process::model::Key;
 use kvs_process::process::{NodeId, Server};
@@ -11,7 +12,6 @@ use kvs_sim::words::{counted, entry_label, field_words, term_words};
 use super::card::{Card, Topic};
 use super::description::describe_activity;
 use crate::colors::{BAD_HUE, GOOD_HUE, Hue, MUTED_HUE, hue_of_term};
-use crate::player::{term_or_activity, writes_at};
 use crate::stage::layout::CardSize;
 use crate::stage::token::Token;
 use crate::stage::view::ClusterView;

@@ -1,5 +1,6 @@
 //! Describes servers in words: briefly for the stage, and fully for screen readers.
 
+use kvs_player::{Player, queue_length, term_or_activity};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, LogEntry, ShardStatus, StatusSnapshot};
 use kvs_process::store::ClusterConfig;
@@ -8,7 +9,6 @@ use kvs_sim::world::World;
 
 use super::QUEUE_LENGTH_MIN;
 use crate::disk_view;
-use crate::player::{Player, queue_length, term_or_activity};
 
 /// If a server has more keys than this, screen readers hear only how many there are.
 const LISTED_MAX: usize = 12;

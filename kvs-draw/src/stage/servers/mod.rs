@@ -8,6 +8,7 @@ mod clock;
 mod contents;
 mod description;
 
+use kvs_player::queue_length;
 use kvs_process::process::NodeId;
 use kvs_process::status::StatusSnapshot;
 
@@ -24,7 +25,6 @@ use crate::colors::{MUTED_HUE, QUEUE_HUE, hue_of_term};
 use crate::figure::floor_to_usize;
 use crate::geometry::{Area, Point, Segment, point};
 use crate::markup::Element;
-use crate::player::queue_length;
 
 const CORNER_RADIUS: f64 = 9.0;
 /// A crown that stands on the origin.

@@ -3,10 +3,9 @@
 //! The simulator only knows whether a link is cut, and not by how many walls. So the walls are read from the run's
 //! inputs, which also keeps them right after a seek, an undo or a reload.
 
+use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_sim::{Input, Links};
-
-use crate::player::Player;
 
 /// The past [`Input::Cut`]s whose links are all still cut, oldest first.
 pub struct Cuts<'a> {

@@ -6,9 +6,8 @@
 
 use std::iter;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Criterion, Player, statements};
 use kvs_draw::stage::{Intent, Interaction, RequestButton, Stage, StageOptions, StagePart};
+use kvs_player::{Command, Criterion, Player, statements};
 use kvs_process::message::Call;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};

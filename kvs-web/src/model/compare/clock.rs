@@ -3,8 +3,7 @@
 //! Each run would slow down for its own messages, and rest while its caption is read. Together, they go at the pace of
 //! the slower one, so that neither story is skipped.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError};
+use kvs_player::{Changes, Command, CommandError};
 use kvs_process::time::Time;
 
 use crate::model::guide::GuidedPlayer;

@@ -5,7 +5,7 @@
 
 use kvs_core::catalog::parts::Composition;
 use kvs_draw::keyspace::servers_of_key;
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::data::sort_by;
 use kvs_process::model::{Key, ObjectType, Value};
 use kvs_process::status::EntryState;

@@ -3,9 +3,8 @@
 //! Every action adds one step to the undo history of both runs, even if it changes only one. So Undo takes back the
 //! same action in both.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError, Player};
 use kvs_draw::stage::Cuts;
+use kvs_player::{Changes, Command, CommandError, Player};
 use kvs_process::store::ClusterConfig;
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Links, Recording};

@@ -16,9 +16,8 @@ pub mod openings;
 mod table;
 mod titles;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError};
 use kvs_lesson::share;
+use kvs_player::{Changes, Command, CommandError};
 use kvs_process::store::ClusterConfig;
 use kvs_sim::words::counted;
 use kvs_sim::{Input, Recording};

@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 
 use kvs_draw::figure::format_duration;
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::model::{KVSOperation, KVSResponse, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};

@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use kvs_draw::player::Changes;
+use kvs_player::Changes;
 
 use super::GuidedPlayer;
 use crate::model::anomaly::AnomalyExplanation;

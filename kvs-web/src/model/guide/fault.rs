@@ -3,8 +3,7 @@
 //! Which fault and which step are shown depends only on the recording and the current moment, so they stay correct
 //! after a seek, an undo, or a switch to another store.
 
-use kvs_draw::command::Speed;
-use kvs_draw::player::{Player, ReadingTime};
+use kvs_player::{Player, ReadingTime, Speed};
 use kvs_process::time::{Span, Time};
 use kvs_sim::fault::FaultStory;
 use kvs_sim::{Input, Recording};

@@ -6,10 +6,9 @@
 
 use std::rc::Rc;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError, Criterion, Player};
 use kvs_draw::stage::StageOptions;
 use kvs_lesson::playthrough::Playthrough;
+use kvs_player::{Changes, Command, CommandError, Criterion, Player};
 use kvs_process::store::Catalog;
 use kvs_process::time::{Span, Time};
 use kvs_sim::path::PathEnd;

@@ -17,10 +17,9 @@ mod zoo;
 
 use std::rc::Rc;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError, Player};
 use kvs_lesson::playthrough::{PassageState, Playthrough, SceneAction};
 use kvs_lesson::work::{FoundRun, JobReport};
+use kvs_player::{Changes, Command, CommandError, Player};
 use kvs_process::store::{Catalog, Figure};
 use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Recording};

@@ -1,8 +1,8 @@
 //! The accessors of [`GuidedPlayer`] that the panels use: captions, stage options, and the run in shareable forms.
 
-use kvs_draw::player::Player;
 use kvs_draw::stage::StageOptions;
 use kvs_lesson::share::{self, Presentation};
+use kvs_player::Player;
 use kvs_process::model::Outcome;
 use kvs_process::store::Figure;
 use kvs_sim::Recording;

@@ -6,10 +6,9 @@
 use std::rc::Rc;
 
 use kvs_core::catalog::parts::Composition;
-use kvs_draw::command::Command;
 use kvs_draw::keyspace::spare_servers;
-use kvs_draw::player::{Changes, CommandError, statements};
 use kvs_lesson::work::FoundRun;
+use kvs_player::{Changes, Command, CommandError, statements};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Figure};
 use kvs_sim::Input;

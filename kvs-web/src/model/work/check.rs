@@ -5,8 +5,8 @@
 //! [`Verdicts`] records which run and moment the results belong to.
 
 use kvs_check::{Budget, Undecided, Verdict};
-use kvs_draw::player::Player;
 use kvs_lesson::share::{self, ShareError};
+use kvs_player::Player;
 use kvs_process::data::SortedSet;
 use kvs_process::store::{Catalog, Claim, Fault, Guarantee};
 use kvs_process::time::Time;

@@ -1,7 +1,7 @@
 //! The job that finds the causes of an anomaly, and a fix. This takes many replays, so it runs in a worker.
 
-use kvs_draw::player::Player;
 use kvs_lesson::share;
+use kvs_player::Player;
 use kvs_process::store::Catalog;
 use kvs_sim::check::Anomaly;
 use serde::{Deserialize, Serialize};

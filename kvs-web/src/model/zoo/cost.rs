@@ -3,8 +3,7 @@
 //! The count comes from simulating the request in a new cluster and tracing its critical path, so no store has to
 //! declare its own cost.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::data::sort_by_key;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};

@@ -17,7 +17,7 @@ pub mod swap;
 pub mod translate;
 
 use kvs_draw::keyspace::{Keyspace, servers_of_key};
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::model::{ObjectType, Value};
 use kvs_sim::Input;
 use kvs_sim::words::{counted, list};

@@ -4,8 +4,8 @@
 //! which typically invites the reader to do something, such as healing a partition. From there on, the reader is in
 //! control. The schedule also defines the buttons for requests and experiments.
 
-use kvs_draw::player::Player;
 use kvs_draw::stage::{RequestButton, StageOptions};
+use kvs_player::Player;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, ObjectType, Value};
 use kvs_process::process::NodeId;

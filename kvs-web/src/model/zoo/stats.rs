@@ -1,6 +1,6 @@
 //! Statistics of a run: how many requests were answered, how fast, and how many reads were stale.
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::time::Time;
 use kvs_sim::Operation;

@@ -3,7 +3,7 @@
 //! The [`PreviousStore`] keeps running out of sight, and gets the same requests and faults as the current store.
 //! Comparing the two runs reveals writes that are now lost, replies that have changed, and the new cost of a put.
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::data::sort_by;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::store::{Catalog, ClusterConfig};

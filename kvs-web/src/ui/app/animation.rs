@@ -4,7 +4,7 @@
 //! simulation gets a time budget, and only some frames render panels. Such a frame renders just one *batch* of them,
 //! and the [batches take turns](super::panel_cache).
 
-use kvs_draw::player::{Changes, CommandError, Player};
+use kvs_player::{Changes, CommandError, Player};
 use yew::Context;
 
 use super::panel_cache::BATCHES;

@@ -5,9 +5,8 @@
 
 use std::rc::Rc;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_draw::stage::AnomalyHighlight;
+use kvs_player::{Command, Player};
 use kvs_sim::check::Anomaly;
 use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;

@@ -7,10 +7,10 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvs_draw::command::Command;
 use kvs_draw::figure::{Axis, FigureOptions, draw};
 use kvs_draw::stage::Point;
 use kvs_draw::{Selection, markup};
+use kvs_player::Command;
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_process::store::invariant::Sequence;

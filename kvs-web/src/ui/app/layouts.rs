@@ -1,7 +1,6 @@
 //! The layouts of a run without a [scene](super::scene): on its own page, and in a chapter.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::time::Time;
 use web_sys::ScrollLogicalPosition;
 use yew::prelude::*;

@@ -1,6 +1,6 @@
 //! Limits the memory of long runs: above a threshold, the player drops half of its past states.
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 
 /// The size of the WebAssembly memory above which past states are first dropped. The browser's own memory for the page
 /// comes on top of this.

@@ -3,10 +3,9 @@
 use std::rc::Rc;
 
 use kvs_draw::Selection;
-use kvs_draw::command::Command;
-use kvs_draw::player::Changes;
-use kvs_draw::player::statements::Highlight;
 use kvs_lesson::playthrough::{Pane, Success};
+use kvs_player::statements::Highlight;
+use kvs_player::{Changes, Command};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use yew::AttrValue;

@@ -4,10 +4,9 @@ use std::rc::Rc;
 
 use kvs_core::storage::smr::KVStoreSMR;
 use kvs_draw::Selection;
-use kvs_draw::command::Command;
 use kvs_draw::keyspace::spare_servers;
-use kvs_draw::player::Player;
 use kvs_lesson::library::AuthorFile;
+use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use yew::prelude::*;
 

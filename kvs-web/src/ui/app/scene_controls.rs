@@ -1,9 +1,8 @@
 //! The controls of a scene: the standard buttons that move through it, and the switches, sliders and buttons that its
 //! author has declared in its header.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{FollowedRequest, Player};
 use kvs_lesson::playthrough::{PassageState, Playthrough, SceneAction, slider_clock_offset};
+use kvs_player::{Command, FollowedRequest, Player};
 use kvs_process::options::OptionKind;
 use kvs_sim::schedule::{Control, OptionControl, Slider};
 use yew::prelude::*;

@@ -1,7 +1,7 @@
 //! The note on the stage that shows the progress of a long seek, or says why the run doesn't go on.
 
 use gloo_timers::callback::Interval;
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use yew::prelude::*;
 
 use super::Msg;

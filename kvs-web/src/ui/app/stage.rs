@@ -5,9 +5,9 @@
 use std::ops::{Index, IndexMut};
 
 use kvs_draw::Selection;
-use kvs_draw::player::Player;
-use kvs_draw::player::statements::Highlight;
 use kvs_draw::stage::{Intent, Interaction, Point, Stage, StagePart};
+use kvs_player::Player;
+use kvs_player::statements::Highlight;
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
 use wasm_bindgen::JsValue;

@@ -7,8 +7,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::{Rc, Weak};
 
 use js_sys::{Function, Object};
-use kvs_draw::command::Command;
-use kvs_draw::player::{Changes, CommandError, Player, statements};
+use kvs_player::{Changes, Command, CommandError, Player, statements};
 use kvs_process::time::Time;
 use wasm_bindgen::prelude::*;
 use web_sys::Element;

@@ -4,7 +4,7 @@
 //! Field names are part of the JavaScript API, so change both files together.
 
 use kvs_check::{Budget, Verdict};
-use kvs_draw::player::{Changes, Player};
+use kvs_player::{Changes, Player};
 use kvs_process::process::NodeId;
 use kvs_process::store::Catalog;
 use kvs_sim::check::{Judge, Judgment};

@@ -6,8 +6,8 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvs_draw::player::Player;
 use kvs_lesson::share;
+use kvs_player::Player;
 use kvs_process::store::ClusterConfig;
 use kvs_sim::check::Judge;
 use yew::prelude::*;

@@ -5,8 +5,8 @@
 
 use std::rc::Rc;
 
-use kvs_draw::player::Player;
 use kvs_lesson::words::sentence;
+use kvs_player::Player;
 use kvs_process::data::SortedSet;
 use kvs_process::store::Fault;
 use yew::prelude::*;

@@ -4,7 +4,7 @@
 //! last line unless the user scrolls up. Copying and saving include the lines that are not rendered.
 
 use gloo_timers::callback::Timeout;
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use web_sys::Element;
 use yew::prelude::*;
 

@@ -1,7 +1,7 @@
 //! The panels that surround the stage, and the widgets that they are built from.
 //!
 //! A panel that shows a run borrows it from a [`SharedPlayer`](crate::ui::shared_player::SharedPlayer) while it
-//! renders. To change the run, the panel emits a [`Command`](kvs_draw::command::Command) through its `send` callback.
+//! renders. To change the run, the panel emits a [`Command`](kvs_player::Command) through its `send` callback.
 //! Panels with their own state are Yew components, and most others are plain functions that return HTML.
 //!
 //! - [`run_controls`], [`operations`], [`popover`], [`options`] and [`store_type`] control a run.

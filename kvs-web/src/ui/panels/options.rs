@@ -3,7 +3,7 @@
 //! Each control is generated from its [`OptionSpec`]. A new value is first tried on a copy of the configuration. If it
 //! is valid, the run is replayed with it. Otherwise, the error appears below the control, and the run stays as it is.
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_process::data::sort_by_key;
 use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::ClusterConfig;

@@ -5,8 +5,8 @@
 //! [`OrderGame`]; this module renders the game and reports the reader's moves.
 
 use kvs_draw::figure::order::{draw_with_sliders, fraction_at};
-use kvs_draw::order::{ClientOrder, OrderGame, OrderMove, OrderStatus};
 use kvs_lesson::playthrough::SceneAction;
+use kvs_player::order::{ClientOrder, OrderGame, OrderMove, OrderStatus};
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;

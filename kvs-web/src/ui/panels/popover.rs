@@ -3,10 +3,9 @@
 //! A server's menu lists its data, and offers faults such as a crash or a slow clock. A client's has its requests. A
 //! link can be cut in either direction, and a message can be dropped, duplicated, delayed or delivered.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::{FollowedRequest, Player};
 use kvs_draw::stage::{Cuts, Point};
 use kvs_draw::{Selection, disk_view};
+use kvs_player::{Command, FollowedRequest, Player};
 use kvs_process::process::NodeId;
 use kvs_process::status::EntryState;
 use kvs_process::store::invariant::Sequence;

@@ -1,7 +1,7 @@
 //! The inspector's summary of a server in the Rabia store.
 
 use kvs_core::storage::smr::{Backlog, KVStoreSMR};
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::SubscriberStatus;
 use kvs_process::store::Names;

@@ -5,10 +5,9 @@
 
 use std::cell::OnceCell;
 
-use kvs_draw::command::Command;
 use kvs_draw::figure::format_duration;
-use kvs_draw::player::{FollowedRequest, Player};
 use kvs_draw::stage::step_labels;
+use kvs_player::{Command, FollowedRequest, Player};
 use kvs_process::store::Names;
 use kvs_process::time::Span;
 use kvs_sim::fault::FaultStory;

@@ -1,7 +1,7 @@
 //! The time controls of the playground's run, with extra buttons to undo, redo and restart.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::milestones;
+use kvs_draw::milestones::milestones;
+use kvs_player::Command;
 use yew::prelude::*;
 
 use super::time_controls::{IconButton, TimeAction, TimeControls};

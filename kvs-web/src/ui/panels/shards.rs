@@ -1,8 +1,7 @@
 //! The buttons above the figure of the hash ring, which fill the store with keys and add shards to it.
 
-use kvs_draw::command::Command;
 use kvs_draw::keyspace::{Keyspace, spare_servers};
-use kvs_draw::player::{Player, statements};
+use kvs_player::{Command, Player, statements};
 use kvs_sim::Input;
 use yew::prelude::*;
 

@@ -3,7 +3,7 @@
 //! A menu has the named stores. Next to it is the store as a Rust type, `KVSServer<V, Storage, Router>`, in which each
 //! type parameter opens a menu of replacements.
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_process::data::sort_by_key;
 use kvs_process::options::OptionValue;
 use kvs_process::random::Probability;

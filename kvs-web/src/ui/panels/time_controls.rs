@@ -2,8 +2,8 @@
 //!
 //! They only report [`TimeAction`]s to their parent.
 
-use kvs_draw::command::Speed;
-use kvs_draw::player::Milestone;
+use kvs_draw::milestones::Milestone;
+use kvs_player::Speed;
 use kvs_process::time::Time;
 use yew::prelude::*;
 

@@ -2,9 +2,9 @@
 
 use std::rc::Rc;
 
-use kvs_draw::player::Player;
 use kvs_draw::stage::has_siblings;
 use kvs_lesson::words::sentence;
+use kvs_player::Player;
 use kvs_process::store::Guarantee;
 use kvs_sim::check::AnomalyKind;
 use yew::prelude::*;

@@ -3,6 +3,7 @@
 //! An arrow has the color of the client that sends or receives the message, or else of the message's term or ballot.
 //! Drawing an arrow returns a [`MoveArrow`], so that its label can be placed later, after more important labels.
 
+use kvs_player::{RecordedState, Stamp};
 use kvs_process::message::RoundId;
 use kvs_process::process::NodeId;
 use kvs_process::status::{FieldValue, Term};
@@ -19,7 +20,6 @@ use crate::figure::diagram::{Diagram, LABEL_OFFSET};
 use crate::figure::labels::Spot;
 use crate::figure::look::{BOLD, DASHED, FIRM, FRESH, MUTED, PLATE, STROKE, THICK};
 use crate::geometry::Segment;
-use crate::player::{RecordedState, Stamp};
 
 /// The places to try for an arrow's label, best first, as fractions of the arrow's length.
 const LABEL_FRACTIONS: [f64; 9] = [0.5, 0.38, 0.62, 0.27, 0.73, 0.18, 0.82, 0.44, 0.56];

@@ -4,6 +4,7 @@
 //! positions are computed at a natural size first. The layout uses that size to divide up the figure, and
 //! [`MoveColumns::to_axis`] then scales the columns to the room that they were given.
 
+use kvs_player::Stamp;
 use kvs_process::data::sort_by;
 use kvs_process::time::Time;
 use kvs_sim::{Fate, Input};
@@ -13,7 +14,6 @@ use crate::figure::diagram::axis::{Axis, AxisOverflow, Knot, LOGICAL_SCALE_MIN};
 use crate::figure::diagram::signs::{SIGN_RADIUS, Sign};
 use crate::figure::{DisplayMode, RunView};
 use crate::geometry::Extent;
-use crate::player::Stamp;
 
 /// The distance between columns if time runs to the right, in pixels, before the axis is scaled to fit.
 pub(super) const HORIZONTAL_SPACING: f64 = 30.0;

@@ -15,6 +15,7 @@ mod layout;
 mod remarks;
 mod ruler;
 
+use kvs_player::{RecordedState, Stamp};
 use kvs_process::data::sort_by_key;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
@@ -32,7 +33,6 @@ use crate::figure::canvas::{Canvas, MARGIN};
 use crate::figure::faults::describe_clock;
 use crate::figure::{FigureGeometry, RunView};
 use crate::geometry::{Area, Point};
-use crate::player::{RecordedState, Stamp};
 
 /// The distance from the latest move to the line that shows the current moment. It keeps the line clear of that move's
 /// icon.

@@ -3,6 +3,8 @@
 //! It numbers the reader's moves, and separates them from the moves that set up the puzzle. It also has a slider that
 //! marks the current moment, and that the reader can drag to go back. All lengths are in pixels.
 
+use kvs_player::Stamp;
+
 use super::MoveOptions;
 use super::layout::FOOTER_HEIGHT;
 use crate::figure::DisplayMode;
@@ -11,7 +13,6 @@ use crate::figure::diagram::Diagram;
 use crate::figure::labels::{Spot, spot};
 use crate::figure::look::{DASHED, Look, MUTED, RULE, SMALL, SOLID, STROKE};
 use crate::geometry::Area;
-use crate::player::Stamp;
 
 pub(super) const HANDLE_RADIUS: f64 = 8.0;
 /// The distance between the slider's handle and the right edge of the figure, if time runs down.

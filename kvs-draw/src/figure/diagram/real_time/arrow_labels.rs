@@ -3,6 +3,7 @@
 //! There is rarely room to label every arrow. So a label is left out if it would repeat what the diagram already says,
 //! and shortened if other arrows would cross it. All lengths are in pixels.
 
+use kvs_player::RecordedState;
 use kvs_process::message::Color;
 
 use super::arrows::FlightArrow;
@@ -14,7 +15,6 @@ use crate::figure::diagram::{Diagram, HALF_STRIP};
 use crate::figure::labels::{Spot, spot};
 use crate::figure::look::{BAD, GOOD, Look, STRONG};
 use crate::geometry::{Point, point};
-use crate::player::RecordedState;
 
 /// The places to try for an arrow's label, best first, as fractions of the arrow's length.
 const LABEL_FRACTIONS: [f64; 9] = [0.5, 0.62, 0.38, 0.72, 0.28, 0.82, 0.18, 0.9, 0.1];

@@ -6,6 +6,7 @@
 //!
 //! Throughout, `changes` are the recorded states in which a server's values or role changed. All lengths are in pixels.
 
+use kvs_player::{RecordedState, Stamp};
 use kvs_process::data::sort_by_key;
 use kvs_process::message::Color;
 use kvs_process::process::NodeId;
@@ -21,7 +22,6 @@ use crate::figure::diagram::{Diagram, HALF_STRIP};
 use crate::figure::faults::FaultTarget;
 use crate::figure::look::{AHEAD, BAD, DASHED, FAINT, MUTED, REACH, STROKE, THICK};
 use crate::geometry::{Point, Segment, point};
-use crate::player::{RecordedState, Stamp};
 
 /// How far the line of a dropped message reaches, as a fraction of the way to its receiver.
 const LOST_FRACTION: f64 = 0.55;

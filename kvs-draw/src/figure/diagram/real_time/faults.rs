@@ -3,6 +3,7 @@
 //! A node's fault, such as a crash, shades that node's line. A partition is a thinner stretch of shading, a *wall*,
 //! between the lines that it separates. All lengths are in pixels.
 
+use kvs_player::Stamp;
 use kvs_process::process::NodeId;
 
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, text_width};
@@ -11,7 +12,6 @@ use crate::figure::faults::{FaultSpan, FaultTarget};
 use crate::figure::labels::{Spot, spot};
 use crate::figure::look::{BAD, BAND, FAULT, PAPER, PLAIN};
 use crate::geometry::{Area, Extent};
-use crate::player::Stamp;
 
 const SHADING_LENGTH_MIN: f64 = 4.0;
 const WALL_HALF_THICKNESS: f64 = 4.0;

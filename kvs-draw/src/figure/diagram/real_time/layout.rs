@@ -3,6 +3,7 @@
 //! The lines are horizontal, and share the available height. A card shows a server's current state. If there is room,
 //! it goes at the right end of the server's line. All lengths are in pixels.
 
+use kvs_player::{RecordedState, Stamp};
 use kvs_process::process::NodeId;
 
 use crate::figure::canvas::MARGIN;
@@ -13,7 +14,6 @@ use crate::figure::diagram::{Axis, CursorStop, cards, names_width};
 use crate::figure::faults::FaultSpan;
 use crate::figure::{DisplayMode, RunView};
 use crate::geometry::Extent;
-use crate::player::{RecordedState, Stamp};
 
 /// The least distance between lines on a screen.
 const SCREEN_PITCH_MIN: f64 = 24.0;

@@ -20,6 +20,7 @@ mod roles;
 mod selection;
 mod values;
 
+use kvs_player::RecordedState;
 use kvs_process::process::NodeId;
 
 use self::layout::{CardPlacement, RealTimeLayout};
@@ -32,7 +33,6 @@ use crate::figure::canvas::Canvas;
 use crate::figure::faults::{FaultSpan, FaultTarget, recent_faults};
 use crate::figure::{FigureGeometry, RunView};
 use crate::geometry::{Area, point};
-use crate::player::RecordedState;
 
 /// The maximum number of lines in the diagram. If there are more nodes, only the most recently active ones get a line.
 const LINES_MAX: usize = 14;

@@ -1,11 +1,11 @@
 //! Extends [`Diagram`] to divide a server's line into periods, in each of which its [role](super::roles) and its
 //! [values](super::values) stay the same.
 
+use kvs_player::{RecordedState, Stamp};
 use kvs_process::process::NodeId;
 
 use crate::figure::diagram::Diagram;
 use crate::geometry::Area;
-use crate::player::{RecordedState, Stamp};
 
 /// A state of a server, with the part of its line during which the state lasts.
 pub(super) struct StatePeriod<'a> {

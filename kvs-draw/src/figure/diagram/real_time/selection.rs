@@ -6,6 +6,7 @@
 
 use std::ops::Range;
 
+use kvs_player::{RecordedState, Stamp};
 use kvs_process::message::{Message, Routine};
 use kvs_process::model::{KVSOperation, RequestId};
 use kvs_process::process::NodeId;
@@ -15,7 +16,6 @@ use kvs_sim::TraceEvent;
 
 use crate::figure::diagram::events::{Events, MarkEvent, TracedFlight};
 use crate::figure::{RunView, floor_to_usize};
-use crate::player::{RecordedState, Stamp};
 
 /// The most trace entries that are read on either side of the current moment.
 const ENTRIES_MAX: usize = 6_000;

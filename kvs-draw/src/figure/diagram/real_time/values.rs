@@ -3,6 +3,7 @@
 //! Whenever the server stores a new value, a band begins in the color of the client that wrote it. All lengths are in
 //! pixels.
 
+use kvs_player::StoredValue;
 use kvs_process::process::{NodeId, Server};
 
 use super::periods::StatePeriod;
@@ -12,7 +13,6 @@ use crate::figure::diagram::{Diagram, HALF_STRIP, LABEL_OFFSET};
 use crate::figure::labels::spot;
 use crate::figure::look::{BAND, MUTED, PAPER, STRONG};
 use crate::geometry::Area;
-use crate::player::StoredValue;
 
 /// The distance between the start of a band and its label.
 const LABEL_INDENT: f64 = 6.0;

@@ -3,11 +3,11 @@
 //! In each schedule, a `say` describes the statements after it, and the last `say` states what is wrong. The run is
 //! translated for the reader's store, whose servers may differ, so the captions must not name any server.
 
-use kvs_draw::player::Player;
 use kvs_lesson::library::Library;
 use kvs_lesson::scene::{PassageText, Scene};
 use kvs_lesson::share;
 use kvs_lesson::work::{FoundRun, FoundStep};
+use kvs_player::Player;
 use kvs_process::model::{Key, Outcome, Value};
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};

@@ -6,7 +6,7 @@
 mod table;
 
 use kvs_draw::Selection;
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::Node;
 use kvs_process::store::invariant::Sequence;

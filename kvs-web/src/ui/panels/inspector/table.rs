@@ -1,7 +1,7 @@
 //! The inspector's table of stored values, with a row for each key and a column for each server.
 
 use kvs_draw::Selection;
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::data::SortedSet;
 use kvs_process::model::{DisplayValues, KVSResponse, Key};
 use kvs_process::process::{NodeId, Server};

@@ -6,8 +6,8 @@
 
 use std::ops::RangeInclusive;
 
-use kvs_draw::player::Player;
 use kvs_lesson::words::sentence;
+use kvs_player::Player;
 use kvs_process::client::ClientNode;
 use kvs_process::data::SortedSet;
 use kvs_process::model::transaction::TransactionOp;

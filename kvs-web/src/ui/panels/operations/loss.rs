@@ -1,6 +1,6 @@
 //! Sliders that change the packet loss at clients and servers in the middle of a run.
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_process::message::PacketLoss;
 use kvs_process::options::OptionValue;
 use kvs_process::random::Probability;

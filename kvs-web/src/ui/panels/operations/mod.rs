@@ -11,9 +11,8 @@ mod replies;
 mod sender;
 
 use form::{RequestForm, use_fields};
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_draw::stage::{Cuts, takes_requests};
+use kvs_player::{Command, Player};
 use kvs_process::message::Traffic;
 use kvs_process::model::OperationKind;
 use kvs_process::process::NodeId;

@@ -5,9 +5,8 @@ use std::sync::Arc;
 
 use kvs_core::storage::smr::KVStoreConfig;
 use kvs_core::storage::smr::subscriptions::{Subscriber, Subscription};
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
 use kvs_lesson::words::sentence;
+use kvs_player::{Command, Player};
 use kvs_process::message::Watch;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::options::parse_span;

@@ -1,6 +1,6 @@
 //! The lists below the request form: the requests that are waiting for a reply, and the latest outcomes.
 
-use kvs_draw::player::Player;
+use kvs_player::Player;
 use kvs_process::model::Outcome;
 use kvs_process::process::NodeId;
 use kvs_sim::Operation;

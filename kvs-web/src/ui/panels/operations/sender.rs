@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_process::message::Call;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;

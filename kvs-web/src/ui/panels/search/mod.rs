@@ -7,10 +7,10 @@ mod handle;
 
 use std::cell::RefCell;
 
-use kvs_draw::command::Command;
 use kvs_lesson::playthrough::RunDiagram;
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::{FoundRun, JobReport};
+use kvs_player::Command;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_sim::explore::RandomRuns;
 use kvs_sim::schedule::SceneHeader;

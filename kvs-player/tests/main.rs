@@ -1,16 +1,19 @@
 //! The player, which moves through a recorded run and changes it on command.
 
+#![allow(clippy::expect_used, clippy::unwrap_used, reason = "tests may panic")]
+
 mod branches;
-mod keyspace;
 mod rejections;
 mod replaced_runs;
 mod replay;
+#[path = "../../tests/support/schedule.rs"]
+#[expect(dead_code, reason = "these tests parse no schedule")]
+mod support;
 mod time;
 
 use std::sync::Arc;
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;

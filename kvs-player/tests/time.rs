@@ -1,6 +1,6 @@
 //! Moving through a run: stepping, seeking and playing.
 
-use kvs_draw::command::{Command, Speed};
+use kvs_player::{Command, Speed};
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
 

@@ -11,21 +11,26 @@ use kvs_sim::{TraceEntry, TraceEvent};
 use super::Player;
 
 /// How long a lost message stays visible, in simulated time.
-pub(crate) const LOSS_SHOWN: Span = Span::from_ms(45);
+pub const LOSS_SHOWN: Span = Span::from_ms(45);
 
 /// A message that is in flight or was just lost, with its sender and receiver.
 #[derive(Clone, Copy)]
-pub(crate) struct RoutedMessage<'a> {
-    pub(crate) id: Sequence,
-    pub(crate) from: NodeId,
-    pub(crate) to: NodeId,
-    pub(crate) message: &'a Message,
+pub struct RoutedMessage<'a> {
+    /// Identifies the message within its run.
+    pub id: Sequence,
+    /// The sender.
+    pub from: NodeId,
+    /// The receiver.
+    pub to: NodeId,
+    /// The contents.
+    pub message: &'a Message,
     /// When the message was sent or, for a lost message, when it was lost.
-    pub(crate) at: Time,
+    pub at: Time,
 }
 
 impl<'a> RoutedMessage<'a> {
-    pub(crate) fn from_envelope(id: Sequence, envelope: &'a Envelope) -> Self {
+    /// Describes a message that is in flight.
+    pub fn from_envelope(id: Sequence, envelope: &'a Envelope) -> Self {
         Self {
             id,
             from: envelope.from,
@@ -38,9 +43,11 @@ impl<'a> RoutedMessage<'a> {
 
 /// A message that will never arrive.
 #[derive(Clone, Copy)]
-pub(crate) struct LostMessage<'a> {
-    pub(crate) routed: RoutedMessage<'a>,
-    pub(crate) reason: LossReason,
+pub struct LostMessage<'a> {
+    /// The message, with the time of its loss.
+    pub routed: RoutedMessage<'a>,
+    /// Why it was lost.
+    pub reason: LossReason,
 }
 
 impl<'a> LostMessage<'a> {
@@ -68,7 +75,7 @@ impl<'a> LostMessage<'a> {
 }
 
 /// Iterates over the messages that were lost less than [`LOSS_SHOWN`] ago, newest first.
-pub(crate) fn recent_losses(player: &Player) -> impl Iterator<Item = LostMessage<'_>> {
+pub fn recent_losses(player: &Player) -> impl Iterator<Item = LostMessage<'_>> {
     let now = player.now();
     player
         .trace()

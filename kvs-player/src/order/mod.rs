@@ -4,21 +4,21 @@
 //! reader moves the points until every read returns the latest write before it, or claims that no such order exists.
 //!
 //! An [`OrderPuzzle`] has the history, and the constraints that a consistency guarantee puts on the order. An
-//! [`OrderGame`] adds the reader's arrangement of the points. [`figure::order`](crate::figure::order) draws the game.
+//! [`OrderGame`] adds the reader's arrangement of the points. `kvs_draw::figure::order` draws the game.
 
 mod arrangement;
 mod puzzle;
 
 use kvs_sim::schedule::OrderTask;
 
-use self::arrangement::Arrangement;
-pub(crate) use self::puzzle::OrderBar;
-pub use self::puzzle::OrderPuzzle;
+pub use self::arrangement::Arrangement;
+pub use self::puzzle::{ClientLane, OrderBar, OrderPuzzle};
 
 /// A puzzle, and the reader's work on it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct OrderGame {
-    pub(crate) puzzle: OrderPuzzle,
+    /// The history to put in order.
+    pub puzzle: OrderPuzzle,
     /// The orders in which the reader has put the operations. Under causal consistency, there is one for each client
     /// that reads. Otherwise, all clients share one.
     arrangements: Vec<Arrangement>,
@@ -162,7 +162,8 @@ impl OrderGame {
         ))
     }
 
-    pub(crate) fn arrangement(&self) -> &Arrangement {
+    /// The arrangement that the reader is working on.
+    pub fn arrangement(&self) -> &Arrangement {
         &self.arrangements[self.selected]
     }
 

@@ -1,10 +1,10 @@
 //! The moments of a run that the time bar marks: requests, faults, repairs and new leaders.
 
+use kvs_player::Player;
 use kvs_process::time::Time;
 use kvs_sim::world::Moment;
 use kvs_sim::{Fate, Input};
 
-use super::Player;
 use crate::colors::{BAD_HUE, GOOD_HUE, Hue, hue_of_client, hue_of_term};
 
 /// How many of the latest inputs, and how many of the latest leaders, are marked. More wouldn't be told apart.
@@ -40,7 +40,7 @@ pub fn milestones(player: &Player) -> Vec<Milestone> {
             });
         }
     }
-    for leader in player.timeline.stats().leaders.iter().rev().take(MILESTONES_MAX) {
+    for leader in player.new_leaders().iter().rev().take(MILESTONES_MAX) {
         milestones.push(Milestone {
             time: leader.time,
             words: format!("{} leads", player.names().name(leader.server)),

@@ -20,13 +20,15 @@ const CARRIED_WRITES_MAX: usize = 8;
 const SERVERS_MAX: usize = 5;
 
 /// A write, and the client that requested it.
-pub(crate) struct ClientWrite {
-    pub(crate) write: Write,
-    pub(crate) client: NodeId,
+pub struct ClientWrite {
+    /// The key and its new value.
+    pub write: Write,
+    /// The writer.
+    pub client: NodeId,
 }
 
 /// The latest writes before a player's current moment.
-pub(crate) struct RecentWrites<'a> {
+pub struct RecentWrites<'a> {
     player: &'a Player,
     /// The writes, newest first. Refused writes and generated background load are left out.
     writes: Vec<ClientWrite>,
@@ -34,7 +36,8 @@ pub(crate) struct RecentWrites<'a> {
 }
 
 impl<'a> RecentWrites<'a> {
-    pub(crate) fn new(player: &'a Player) -> Self {
+    /// Collects the writes from the player's history.
+    pub fn new(player: &'a Player) -> Self {
         let now = player.now();
         let history = player.history();
         let has_open_traffic = history
@@ -84,7 +87,7 @@ impl<'a> RecentWrites<'a> {
     }
 
     /// Returns the client that wrote this value, unless the same client has overwritten it since.
-    pub(crate) fn writer_of(&self, key: &Key, value: &Value) -> Option<NodeId> {
+    pub fn writer_of(&self, key: &Key, value: &Value) -> Option<NodeId> {
         let writes_to_key = || self.writes.iter().filter(|recent| recent.write.key == *key);
         let origin = writes_to_key().find(|recent| recent.write.value.as_ref() == Some(value))?;
         let latest_by_writer = writes_to_key().find(|recent| recent.client == origin.client)?;
@@ -109,7 +112,7 @@ impl<'a> RecentWrites<'a> {
     }
 
     /// Returns the newest write that a message carries, with its client. Prefers writes that the receiver still lacks.
-    pub(crate) fn write_in(&self, message: &Message, receiver: NodeId) -> Option<&ClientWrite> {
+    pub fn write_in(&self, message: &Message, receiver: NodeId) -> Option<&ClientWrite> {
         let label = message.label();
         let carried = || {
             self.writes
@@ -129,6 +132,6 @@ impl<'a> RecentWrites<'a> {
 }
 
 /// Whether a request is *open traffic*: generated load, which a client sends on behalf of anonymous users.
-pub(crate) fn is_open_traffic(id: RequestId) -> bool {
+pub fn is_open_traffic(id: RequestId) -> bool {
     id.client.session >= ClientId::FIRST_OPEN_SESSION
 }

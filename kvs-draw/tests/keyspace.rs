@@ -3,20 +3,29 @@
 
 use std::sync::Arc;
 
-use kvs_draw::command::Command;
 use kvs_draw::keyspace::Keyspace;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::count_moved_keys;
 use kvs_process::routing::view::ShardView;
+use kvs_process::time::Time;
 use kvs_sim::{Input, Recording};
 
-use super::{SEED, apply, seek_ms};
 use crate::support::catalog;
 
+const SEED: u64 = 7;
 /// The server that is in no shard at first.
 const SPARE: NodeId = NodeId(3);
+
+fn seek_ms(ms: u64) -> Command {
+    Command::Seek(Time::from_us(ms * 1_000))
+}
+
+#[track_caller]
+fn apply(player: &mut Player, command: Command) {
+    let _changes = player.apply(command).unwrap();
+}
 
 /// Returns a sharded store with 40 keys, at 2 s.
 fn filled_store() -> Player {

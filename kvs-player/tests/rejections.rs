@@ -1,6 +1,6 @@
 //! A command that the player rejects has no effect.
 
-use kvs_draw::command::Command;
+use kvs_player::Command;
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
 

@@ -13,7 +13,6 @@ use kvs_sim::schedule::OrderTask;
 use kvs_sim::{HistoryEvent, Operation};
 
 use super::{OrderGame, OrderMove};
-use crate::colors::{Hue, hue_of_client};
 use crate::player::Player;
 
 /// The maximum number of operations. More wouldn't fit on a phone, or into [`OrderBar::predecessors`].
@@ -25,48 +24,56 @@ const POINT_WIDTH: i32 = 100;
 #[derive(Clone, Debug, PartialEq)]
 pub struct OrderPuzzle {
     pub(super) task: OrderTask,
-    pub(crate) lanes: Vec<ClientLane>,
-    pub(crate) keys: Vec<String>,
+    /// The clients that have called an operation.
+    pub lanes: Vec<ClientLane>,
+    /// The keys that the operations read or write.
+    pub keys: Vec<String>,
     /// The operations, in the order of their calls.
-    pub(crate) bars: Vec<OrderBar>,
+    pub bars: Vec<OrderBar>,
     /// The x coordinate of the right edge.
-    pub(crate) width: i32,
+    pub width: i32,
     /// The operations that the checker names as proof that no order exists. Empty if one exists.
-    pub(crate) proof: Vec<usize>,
+    pub proof: Vec<usize>,
 }
 
-/// The name and color of a client that takes part in the history.
+/// A client that takes part in the history.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct ClientLane {
-    pub(crate) name: String,
-    pub(crate) hue: Hue,
+pub struct ClientLane {
+    /// The name that the reader sees.
+    pub name: String,
+    /// The index of the client among all clients, including those without a lane.
+    pub client_index: u32,
 }
 
 /// A read or a write.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct OrderBar {
+pub struct OrderBar {
     /// An index into [`OrderPuzzle::lanes`].
-    pub(crate) lane: usize,
+    pub lane: usize,
     /// An index into [`OrderPuzzle::keys`].
-    pub(crate) key: usize,
-    pub(crate) is_write: bool,
+    pub key: usize,
+    /// Whether the operation is a write rather than a read.
+    pub is_write: bool,
     /// The value that was written or read. None if a read found no value.
     value: Option<String>,
     /// The x coordinate of the call.
-    pub(crate) from: i32,
+    pub from: i32,
     /// The x coordinate of the reply, or the right edge if there was no reply.
-    pub(crate) to: i32,
-    pub(crate) is_answered: bool,
+    pub to: i32,
+    /// Whether the client got a reply.
+    pub is_answered: bool,
     /// The operations that must come before this one, as a bit set of indices into `OrderPuzzle::bars`.
     predecessors: u8,
 }
 
 impl OrderBar {
-    pub(crate) fn value(&self) -> &str {
+    /// The value that was written or read, or "nothing".
+    pub fn value(&self) -> &str {
         self.value.as_deref().unwrap_or("nothing")
     }
 
-    pub(crate) fn middle(&self) -> i32 {
+    /// The x coordinate halfway between the call and the reply.
+    pub fn middle(&self) -> i32 {
         self.from.midpoint(self.to)
     }
 }
@@ -217,13 +224,13 @@ impl OrderPuzzle {
 
     /// Whether the guarantee respects real time, so that each operation must take effect between its call and its
     /// reply.
-    pub(crate) fn is_in_real_time(&self) -> bool {
+    pub fn is_in_real_time(&self) -> bool {
         self.task.guarantee == Guarantee::Linearizability
     }
 
     /// Whether the guarantee is causal consistency. Each client then has its own order of all operations, and in every
     /// order a read must come after the write that it saw.
-    pub(crate) fn is_causal(&self) -> bool {
+    pub fn is_causal(&self) -> bool {
         self.task.guarantee == Guarantee::CausalMemory
     }
 
@@ -329,7 +336,7 @@ fn client_lanes(player: &Player, operations: &[Operation]) -> Vec<ClientLane> {
         .filter(|client| operations.iter().any(|operation| operation.client() == *client))
         .map(|client| ClientLane {
             name: player.names().name(client).into(),
-            hue: hue_of_client(config, client),
+            client_index: client.0 - config.servers,
         })
         .collect()
 }

@@ -287,7 +287,7 @@ impl Player {
     }
 
     /// Returns how many calls of a client wait for its current one to end.
-    pub(crate) fn waiting_calls(&self, client: NodeId) -> usize {
+    pub fn waiting_calls(&self, client: NodeId) -> usize {
         self.world()
             .node(client)
             .as_client()

@@ -7,20 +7,21 @@ use kvs_process::time::Time;
 /// Several inputs, such as a crash and a restart, can happen at the same simulated time. Counting the inputs puts them
 /// in order, along with the events that they cause.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Stamp {
-    pub(crate) time: Time,
+pub struct Stamp {
+    /// The simulated time.
+    pub time: Time,
     /// The number of inputs that have been applied since the run began.
-    pub(crate) inputs: usize,
+    pub inputs: usize,
 }
 
 impl Stamp {
     /// Returns the earliest stamp with this time.
-    pub(crate) fn start_of(time: Time) -> Self {
+    pub fn start_of(time: Time) -> Self {
         Self { time, inputs: 0 }
     }
 
     /// Returns the latest stamp with this time.
-    pub(crate) fn end_of(time: Time) -> Self {
+    pub fn end_of(time: Time) -> Self {
         Self {
             time,
             inputs: usize::MAX,

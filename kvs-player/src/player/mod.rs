@@ -1,12 +1,4 @@
-//! Plays, pauses, seeks and edits a simulated run.
-//!
-//! A [`Player`] holds a recording, and a replay of it that stands at the *current moment*. The replay advances in
-//! *steps*, each of which is an event of the simulation or a recorded input. Seeking backward replays from the nearest
-//! keyframe, a saved copy of an earlier state. An input in the past starts a new *branch*, and discards the inputs
-//! after it.
-//!
-//! A run can be long, but a frame must be short. So a command does only a [limited](Player::set_work_limit) amount
-//! of work, and leaves the rest of its seek to later frames.
+//! The [`Player`].
 //!
 //! This file dispatches commands and answers queries. The submodules do the work:
 //!
@@ -22,7 +14,6 @@ mod changes;
 mod editing;
 mod follow;
 mod keyframes;
-mod milestones;
 mod playback;
 mod reading;
 mod recent_writes;
@@ -53,16 +44,15 @@ pub use self::changes::Changes;
 use self::editing::{RecordingTail, ReplacedRun, UndoStacks};
 use self::follow::FollowState;
 pub use self::follow::FollowedRequest;
-pub use self::milestones::{Milestone, milestones};
 pub use self::reading::ReadingTime;
-pub(crate) use self::recent_writes::{ClientWrite, RecentWrites, is_open_traffic};
-pub(crate) use self::routed_message::{LOSS_SHOWN, LostMessage, RoutedMessage, recent_losses};
+pub use self::recent_writes::{ClientWrite, RecentWrites, is_open_traffic};
+pub use self::routed_message::{LOSS_SHOWN, LostMessage, RoutedMessage, recent_losses};
 use self::routine::DeliveryPreviews;
-pub(crate) use self::routine::MessageClassifier;
-pub(crate) use self::server_states::{RecordedState, term_or_activity};
-pub(crate) use self::stamp::Stamp;
-pub(crate) use self::stats::{LoadSample, SAMPLE_INTERVAL_US, ServerLoad, queue_length};
-pub(crate) use self::stored_value::{StoredValue, writes_at};
+pub use self::routine::MessageClassifier;
+pub use self::server_states::{RecordedState, term_or_activity};
+pub use self::stamp::Stamp;
+pub use self::stats::{LoadSample, NewLeader, RequestCounts, SAMPLE_INTERVAL_US, ServerLoad, queue_length};
+pub use self::stored_value::{StoredValue, writes_at};
 use self::timeline::{SeekTarget, Timeline};
 use crate::command::{Command, Speed};
 
@@ -261,19 +251,24 @@ impl Player {
         self.timeline.horizon()
     }
 
+    /// The changes of leader up to the furthest step that was simulated, oldest first.
+    pub fn new_leaders(&self) -> &[NewLeader] {
+        &self.timeline.stats().leaders
+    }
+
     /// Samples of the load on the store so far, two per simulated second, oldest first.
-    pub(super) fn load_samples(&self) -> &[LoadSample] {
+    pub fn load_samples(&self) -> &[LoadSample] {
         self.timeline.stats().load_samples(self.progress())
     }
 
     /// The states that the servers have recently gone through, oldest first. If the run was rewound, this includes
     /// some states after the current moment.
-    pub(super) fn server_states(&self) -> Ref<'_, [RecordedState]> {
+    pub fn server_states(&self) -> Ref<'_, [RecordedState]> {
         self.timeline.server_states(self.is_playing)
     }
 
     /// Like [`server_states`](Self::server_states), but ends at the current moment.
-    pub(super) fn past_server_states(&self) -> Ref<'_, [RecordedState]> {
+    pub fn past_server_states(&self) -> Ref<'_, [RecordedState]> {
         Ref::map(self.server_states(), |states| {
             &states[..states.partition_point(|state| state.step <= self.progress())]
         })
@@ -350,7 +345,7 @@ impl Player {
     }
 
     /// The recorded inputs that have been applied so far.
-    pub(crate) fn past_inputs(&self) -> &[(Moment, Input)] {
+    pub fn past_inputs(&self) -> &[(Moment, Input)] {
         &self.recording().inputs()[..self.inputs_done()]
     }
 
@@ -373,7 +368,7 @@ impl Player {
     }
 
     /// Returns the world right before a node's last crash.
-    pub(crate) fn before_last_crash(&self, node: NodeId) -> Option<World> {
+    pub fn before_last_crash(&self, node: NodeId) -> Option<World> {
         let index = self
             .past_inputs()
             .iter()

@@ -1,8 +1,7 @@
 //! Some commands replace the whole run, such as a change of options. The player keeps the replaced runs, so that the
 //! user can go back.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Span;

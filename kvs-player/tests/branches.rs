@@ -1,7 +1,6 @@
 //! An input in the past starts a new branch of the run, which replaces the old future.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::Input;

@@ -55,19 +55,20 @@ pub(super) struct DeliveryPreview {
 }
 
 /// Classifies the messages that are visible at a player's current moment.
-pub(crate) struct MessageClassifier<'a> {
+pub struct MessageClassifier<'a> {
     player: &'a Player,
     recent_writes: &'a RecentWrites<'a>,
 }
 
 impl<'a> MessageClassifier<'a> {
-    pub(crate) fn new(player: &'a Player, recent_writes: &'a RecentWrites<'a>) -> Self {
+    /// Creates a classifier. `recent_writes` must be those of `player`.
+    pub fn new(player: &'a Player, recent_writes: &'a RecentWrites<'a>) -> Self {
         Self { player, recent_writes }
     }
 
     /// Whether a message only says that its sender is up, repeats what its receiver already has, or is yet another
     /// attempt to contact an unreachable node.
-    pub(crate) fn is_routine(&self, routed: RoutedMessage<'_>) -> bool {
+    pub fn is_routine(&self, routed: RoutedMessage<'_>) -> bool {
         let RoutedMessage {
             from, to, message, at, ..
         } = routed;

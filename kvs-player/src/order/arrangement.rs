@@ -11,14 +11,14 @@ use super::puzzle::{OrderBar, OrderPuzzle, sort_by_x};
 /// An order of all operations. It always respects the ordering that the guarantee requires, but some reads may not
 /// match the latest write before them.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Arrangement {
+pub struct Arrangement {
     /// The client that this order belongs to, as an index into the puzzle's `lanes`. Only that client's reads are
     /// checked against the order. If `None`, all reads are checked.
     pub(super) owner: Option<usize>,
     /// The indices of the operations, in the order in which they take effect.
-    pub(crate) order: Vec<usize>,
+    pub order: Vec<usize>,
     /// The x coordinate at which each operation takes effect, indexed like the puzzle's `bars`.
-    pub(crate) point_xs: Vec<i32>,
+    pub point_xs: Vec<i32>,
 }
 
 impl Arrangement {
@@ -37,19 +37,19 @@ impl Arrangement {
     }
 
     /// Returns the position of the operation `bar` in the order.
-    pub(crate) fn position(&self, bar: usize) -> usize {
+    pub fn position(&self, bar: usize) -> usize {
         self.order.iter().take_while(|other| **other != bar).count()
     }
 
     /// Whether `bar` is a read whose result is checked against this order. If the order belongs to one client, only
     /// that client's reads are checked.
-    pub(crate) fn must_explain(&self, bar: &OrderBar) -> bool {
+    pub fn must_explain(&self, bar: &OrderBar) -> bool {
         !bar.is_write && self.owner.is_none_or(|lane| lane == bar.lane)
     }
 
     /// Whether the operation at `position` is a read that didn't return the latest write before it in this order. Reads
     /// that aren't checked against this order are never wrong.
-    pub(crate) fn is_wrong_read(&self, position: usize, puzzle: &OrderPuzzle) -> bool {
+    pub fn is_wrong_read(&self, position: usize, puzzle: &OrderPuzzle) -> bool {
         let bar = &puzzle.bars[self.order[position]];
         self.must_explain(bar) && !puzzle.explains(&self.order[..position], bar)
     }

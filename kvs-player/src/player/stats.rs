@@ -15,7 +15,7 @@ use kvs_sim::world::{Observer, World};
 /// Only this many servers are tracked, because no figure has room for more.
 pub(super) const TRACKED_SERVERS_MAX: usize = 16;
 /// The simulated time between two samples of the load.
-pub(crate) const SAMPLE_INTERVAL_US: u64 = 500_000;
+pub const SAMPLE_INTERVAL_US: u64 = 500_000;
 /// When the list of samples or of anomalies reaches this length, its older half is dropped.
 const LIST_LENGTH_MAX: usize = 2_000;
 
@@ -28,11 +28,14 @@ pub(super) struct RunStats {
 }
 
 /// A server has begun to lead.
-pub(super) struct NewLeader {
+pub struct NewLeader {
     step: u64,
-    pub(super) time: Time,
-    pub(super) server: NodeId,
-    pub(super) term: Term,
+    /// When it began to lead.
+    pub time: Time,
+    /// The leader.
+    pub server: NodeId,
+    /// The term, view or ballot in which it leads.
+    pub term: Term,
 }
 
 impl RunStats {
@@ -130,21 +133,25 @@ pub(super) struct FoundAnomaly {
 
 /// The load on a store at one moment.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LoadSample {
+pub struct LoadSample {
     step: u64,
-    pub(crate) time: Time,
-    pub(crate) requests: RequestCounts,
+    /// When the sample was taken.
+    pub time: Time,
+    /// The requests up to that time.
+    pub requests: RequestCounts,
     /// The load on each server, indexed by node ID.
-    pub(crate) servers: Vec<ServerLoad>,
+    pub servers: Vec<ServerLoad>,
 }
 
+/// The load on one server.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ServerLoad {
+pub struct ServerLoad {
     /// The number of messages and timers that are waiting for the server.
-    pub(crate) queue: usize,
+    pub queue: usize,
     /// How long the server has been busy since the beginning of the run.
-    pub(crate) busy_time: Span,
-    pub(crate) is_leader: bool,
+    pub busy_time: Span,
+    /// Whether the server is up, and considers itself the leader.
+    pub is_leader: bool,
 }
 
 impl ServerLoad {
@@ -158,7 +165,7 @@ impl ServerLoad {
 }
 
 /// Returns the number of messages and timers that are waiting for a server, not counting the one that it is handling.
-pub(crate) fn queue_length(world: &World, node: NodeId) -> usize {
+pub fn queue_length(world: &World, node: NodeId) -> usize {
     // Besides the simulator's queue, a server can keep requests in a queue of its own.
     let internal = if world.is_up(node) {
         world.node(node).status().waiting
@@ -170,13 +177,15 @@ pub(crate) fn queue_length(world: &World, node: NodeId) -> usize {
 
 /// Counts the clients' requests since the beginning of the run.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct RequestCounts {
-    pub(crate) called: u64,
-    pub(crate) retried: u64,
+pub struct RequestCounts {
+    /// The number of requests, not counting retries.
+    pub called: u64,
+    /// The number of retries.
+    pub retried: u64,
     /// The number of requests that succeeded.
-    pub(crate) answered: u64,
+    pub answered: u64,
     /// The number of requests delivered to each server, including retries.
-    pub(crate) handled: [u64; TRACKED_SERVERS_MAX],
+    pub handled: [u64; TRACKED_SERVERS_MAX],
 }
 
 impl Observer for RequestCounts {

@@ -1,7 +1,6 @@
 //! After any commands, the player is in the same state as a fresh replay of its recording.
 
-use kvs_draw::command::Command;
-use kvs_draw::player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::message::Traffic;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Sequence;

@@ -4,7 +4,7 @@
 //! [`StateRecorder`] runs a second replay, which only catches up when a figure asks for the states.
 
 use kvs_process::process::NodeId;
-use kvs_process::status::{Field, StatusSnapshot};
+use kvs_process::status::{Field, ServerRole, StatusSnapshot, Term};
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use kvs_sim::world::Observer;
@@ -32,21 +32,25 @@ const STATES_MAX: usize = 6_000;
 
 /// The state of a server after a step that changed it.
 #[derive(Debug)]
-pub(crate) struct RecordedState {
-    pub(crate) step: u64,
-    pub(crate) time: Time,
+pub struct RecordedState {
+    /// The number of steps so far, including this one.
+    pub step: u64,
+    /// When the step happened.
+    pub time: Time,
     /// The number of inputs up to this step.
-    pub(crate) inputs: usize,
-    pub(crate) node: NodeId,
+    inputs: usize,
+    /// The server.
+    pub node: NodeId,
     /// The sender of the message that caused the change.
-    pub(crate) from: Option<NodeId>,
-    pub(crate) is_up: bool,
+    pub from: Option<NodeId>,
+    /// Whether the server is running.
+    pub is_up: bool,
     /// The server's keys and values. Empty while the server is down.
-    pub(crate) values: Vec<StoredValue>,
+    pub values: Vec<StoredValue>,
     /// The server's role, term and log. `None` while the server is down, or if it reports no status.
-    pub(crate) status: Option<StatusSnapshot>,
+    pub status: Option<StatusSnapshot>,
     /// The variables that the server reports for display, such as whom it voted for.
-    pub(crate) fields: Vec<Field>,
+    pub fields: Vec<Field>,
 }
 
 impl RecordedState {
@@ -69,11 +73,42 @@ impl RecordedState {
         }
     }
 
-    pub(crate) fn stamp(&self) -> Stamp {
+    /// Returns the moment of the step.
+    pub fn stamp(&self) -> Stamp {
         Stamp {
             time: self.time,
             inputs: self.inputs,
         }
+    }
+
+    /// Returns the server's term, or None if it is down or its protocol has no terms.
+    pub fn term(&self) -> Option<Term> {
+        self.status.as_ref()?.term
+    }
+
+    /// Returns the server's role, or None if it is down or reports no status.
+    pub fn role(&self) -> Option<ServerRole> {
+        self.status.as_ref().map(|status| status.role)
+    }
+
+    /// Whether the server is up, and considers itself the leader.
+    pub fn is_leader(&self) -> bool {
+        self.status.as_ref().is_some_and(|status| status.leads)
+    }
+
+    /// Whether both states have the same role, and either both or neither lead.
+    pub fn has_same_role(&self, other: &Self) -> bool {
+        self.role() == other.role() && self.is_leader() == other.is_leader()
+    }
+
+    /// Whether both states have the same keys and values, whatever their versions.
+    pub fn has_same_values(&self, other: &Self) -> bool {
+        self.values.len() == other.values.len()
+            && self
+                .values
+                .iter()
+                .zip(&other.values)
+                .all(|(a, b)| a.key == b.key && a.value == b.value)
     }
 
     fn has_same_contents(&self, other: &Self) -> bool {
@@ -216,7 +251,7 @@ impl Observer for StepActor {
 }
 
 /// Returns a server's term as text. If the server has no term, returns its current activity instead, such as `slot 3`.
-pub(crate) fn term_or_activity(status: &StatusSnapshot) -> Option<String> {
+pub fn term_or_activity(status: &StatusSnapshot) -> Option<String> {
     match status.term {
         Some(term) => Some(term.to_string()),
         None => status.activity.map(|activity| activity.to_string()),

@@ -11,23 +11,24 @@ const KEYS_MAX: usize = 8;
 
 /// A key and its value on one server, prepared for display.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct StoredValue {
-    pub(crate) key: String,
+pub struct StoredValue {
+    /// The key, as text.
+    pub key: String,
     /// The value that a read returns.
-    pub(crate) value: String,
+    pub value: String,
     /// A newer value that the server has stored, but doesn't return to clients yet.
-    pub(crate) held_back: Option<String>,
+    pub held_back: Option<String>,
     /// The parts of `value`, if it has several: concurrent versions (siblings), or the elements of a set.
-    pub(crate) siblings: Vec<String>,
+    pub siblings: Vec<String>,
     /// The value's vector clock. Empty if the store has no vector clocks.
-    pub(crate) clock: VectorClock,
+    pub clock: VectorClock,
     /// The timestamp of the write, in a store in which the last write wins.
-    pub(crate) timestamp: Option<Time>,
+    pub timestamp: Option<Time>,
 }
 
 impl StoredValue {
     /// Returns one item for each of a server's first [`KEYS_MAX`] keys. Returns nothing if the node is a client.
-    pub(crate) fn per_key(node: &Node) -> Vec<Self> {
+    pub fn per_key(node: &Node) -> Vec<Self> {
         let Some(server) = node.as_server() else {
             return Vec::new();
         };
@@ -42,7 +43,7 @@ impl StoredValue {
 
     /// Like [`Self::per_key`], but if the server lists its concurrent values (siblings) separately, returns one item
     /// for each of them.
-    pub(crate) fn per_sibling(node: &Node) -> Vec<Self> {
+    pub fn per_sibling(node: &Node) -> Vec<Self> {
         let Some(siblings) = node.as_server().and_then(Server::siblings) else {
             return Self::per_key(node);
         };
@@ -78,31 +79,31 @@ impl StoredValue {
     }
 
     /// Whether `others` has an item with the same key and value.
-    pub(crate) fn is_among(&self, others: &[Self]) -> bool {
+    pub fn is_among(&self, others: &[Self]) -> bool {
         others
             .iter()
             .any(|other| other.key == self.key && other.value == self.value)
     }
 
     /// Returns the newest value that the server has, even if it still holds that value back from clients.
-    pub(crate) fn newest(&self) -> &str {
+    pub fn newest(&self) -> &str {
         self.held_back.as_ref().unwrap_or(&self.value)
     }
 
     /// Whether both have the same newest value, clock and timestamp. It doesn't matter whether a server still hides
     /// that value from clients.
-    pub(crate) fn is_same_version(&self, other: &Self) -> bool {
+    pub fn is_same_version(&self, other: &Self) -> bool {
         self.newest() == other.newest() && self.clock == other.clock && self.timestamp == other.timestamp
     }
 
     /// Formats the key and the value, as in `x = 1`.
-    pub(crate) fn line(&self) -> String {
+    pub fn line(&self) -> String {
         format!("{} = {}", self.key, self.value)
     }
 }
 
 /// Returns how many of the writes in a clock were made at this replica.
-pub(crate) fn writes_at(clock: &VectorClock, node: NodeId) -> u64 {
+pub fn writes_at(clock: &VectorClock, node: NodeId) -> u64 {
     clock
         .iter()
         .filter(|(replica, _)| replica.node == node)
