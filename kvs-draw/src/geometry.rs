@@ -2,8 +2,6 @@
 
 use std::ops::{Add, Mul, Neg, Sub};
 
-use kvs_process::data::sort_by;
-
 /// A length that is too small to divide by.
 pub(crate) const EPSILON: f64 = 1e-6;
 
@@ -380,9 +378,7 @@ impl Area {
 
 /// Returns the corners of the convex hull, clockwise, by Andrew's monotone chain.
 pub(crate) fn convex_hull(mut points: Vec<Point>) -> Vec<Point> {
-    sort_by(&mut points, |one, other| {
-        one.x.total_cmp(&other.x).then(one.y.total_cmp(&other.y))
-    });
+    points.sort_by(|one, other| one.x.total_cmp(&other.x).then(one.y.total_cmp(&other.y)));
     if points.len() < 3 {
         return points;
     }

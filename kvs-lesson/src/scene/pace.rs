@@ -6,7 +6,6 @@
 
 use std::ops::Range;
 
-use kvs_process::data::sort_by;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::{LossReason, WorldEvent};
 use kvs_process::time::{Span, Time};
@@ -50,7 +49,7 @@ impl Pace {
             .filter_map(|operation| Some(operation.ended.as_ref()?.at));
         let mut boundaries: Vec<Time> = inputs.chain(answers).flat_map(|at| [at, at + FLIGHT_TIME]).collect();
         boundaries.extend(event_boundaries(outcome));
-        sort_by(&mut boundaries, Ord::cmp);
+        boundaries.sort();
         boundaries.dedup();
         Self { boundaries }
     }

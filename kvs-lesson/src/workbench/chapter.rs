@@ -4,7 +4,6 @@
 //! their holes are in the same file. While the reader works on one rule, the other holes are filled with the reader's
 //! earlier answers, or with the book's answers where there are none.
 
-use kvs_process::data::sort_by_key;
 use kvs_process::store::Catalog;
 use kvs_sim::schedule::{ChapterRole, Schedule, ShownCode};
 use serde::{Deserialize, Serialize};
@@ -62,7 +61,7 @@ impl Chapter {
                 schedule: schedule.to_string(),
             });
         }
-        sort_by_key(&mut rules, |rule| rule.number);
+        rules.sort_by_key(|rule| rule.number);
 
         let own = rules.iter().position(|rule| Some(rule.number) == own_number);
         let is_ending = scene.header.chapter_role == Some(ChapterRole::All) && !rules.is_empty();

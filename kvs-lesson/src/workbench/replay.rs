@@ -11,7 +11,6 @@ use std::ops::RangeInclusive;
 
 use kvs_draw::figure::{CursorStop, format_duration};
 use kvs_interpreter::{Aspect, Difference, Error, LineValues, PANIC};
-use kvs_process::data::sort_by_key;
 use kvs_process::store::{EncodedConfig, Names};
 use kvs_process::time::{Span, Time};
 use kvs_sim::explore::Counterexample;
@@ -151,7 +150,7 @@ impl<'a> RunTracer<'a> {
         let mut steps = self.code_steps(&window);
         let covered: Vec<StepPosition> = steps.iter().map(|placed| placed.position).collect();
         steps.extend(self.story_steps(&window, &covered));
-        sort_by_key(&mut steps, |placed| placed.position.progress);
+        steps.sort_by_key(|placed| placed.position.progress);
         let (positions, steps): (Vec<_>, Vec<_>) =
             steps.into_iter().map(|placed| (placed.position, placed.step)).unzip();
 

@@ -5,7 +5,6 @@
 //! again afterward.
 
 use kvs_interpreter::{LatticeListing, Listing, without_switches};
-use kvs_process::data::sort_by_key;
 use kvs_sim::schedule::{Excerpt, Hole};
 
 use super::ExerciseError;
@@ -101,7 +100,7 @@ impl SourceFile {
         for (index, hole) in holes.iter().enumerate() {
             ranges.push((index, find_excerpt(&hole.lines, original)?));
         }
-        sort_by_key(&mut ranges, |(index, range)| (range.start, range.end, *index));
+        ranges.sort_by_key(|(index, range)| (range.start, range.end, *index));
 
         let mut marked = String::new();
         let mut copied_until = 0;

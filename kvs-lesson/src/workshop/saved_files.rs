@@ -7,8 +7,6 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use kvs_process::data::sort_by_key;
-
 use super::{OpenFileError, Template, WorkshopFile, templates};
 use crate::library::Library;
 use crate::share::{decode_data, encode_data};
@@ -90,7 +88,7 @@ impl SavedFiles {
             .chain(self.unsaved.keys().copied())
             .filter_map(|id| self.get(id))
             .collect();
-        sort_by_key(&mut files, |saved| Reverse(saved.edited_ms));
+        files.sort_by_key(|saved| Reverse(saved.edited_ms));
         files
     }
 

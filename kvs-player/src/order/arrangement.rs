@@ -6,7 +6,7 @@
 //! Dragging changes the x coordinates of the points, and derives the order from them. All other moves change the order,
 //! and adjust the coordinates to match.
 
-use super::puzzle::{OrderBar, OrderPuzzle, sort_by_x};
+use super::puzzle::{OrderBar, OrderPuzzle};
 
 /// An order of all operations. It always respects the ordering that the guarantee requires, but some reads may not
 /// match the latest write before them.
@@ -110,7 +110,7 @@ impl Arrangement {
         self.point_xs[bar] = x.max(puzzle.x_min(bar)).min(puzzle.x_max(bar));
 
         self.push_aside(bar, puzzle);
-        sort_by_x(&mut self.order, &self.point_xs);
+        self.order.sort_by_key(|bar| self.point_xs[*bar]);
     }
 
     /// Restores the required ordering after an operation was dragged. Operations that must follow it are pushed to the

@@ -307,9 +307,8 @@ impl OrderPuzzle {
     /// Extends `order` to all operations by backtracking. If that is impossible, leaves it unchanged and returns false.
     fn complete_order(&self, order: &mut Vec<usize>, must_explain: &dyn Fn(&OrderBar) -> bool) -> bool {
         // Try the bars from left to right, so that the result stays close to the order in real time.
-        let middles: Vec<i32> = self.bars.iter().map(OrderBar::middle).collect();
         let mut remaining: Vec<usize> = (0..self.bars.len()).filter(|bar| !order.contains(bar)).collect();
-        sort_by_x(&mut remaining, &middles);
+        remaining.sort_by_key(|bar| self.bars[*bar].middle());
 
         for &next in &remaining {
             if remaining.iter().any(|other| self.must_precede(*other, next)) {
@@ -339,15 +338,4 @@ fn client_lanes(player: &Player, operations: &[Operation]) -> Vec<ClientLane> {
             client_index: client.0 - config.servers,
         })
         .collect()
-}
-
-/// Sorts the indices of bars by their `xs`. This is a stable insertion sort, because the standard library's sort
-/// would add kilobytes to the WebAssembly download for just a few items.
-pub(super) fn sort_by_x(order: &mut [usize], xs: &[i32]) {
-    for end in 1..order.len() {
-        let start = order[..end].partition_point(|bar| xs[*bar] <= xs[order[end]]);
-        for position in (start..end).rev() {
-            order.swap(position, position + 1);
-        }
-    }
 }

@@ -13,7 +13,6 @@ mod encoded;
 mod erased;
 pub mod quotes;
 mod shared;
-mod sort;
 mod sorted;
 
 use alloc::string::String;
@@ -30,7 +29,6 @@ pub use self::custom_part::CustomPart;
 pub use self::encoded::Encoded;
 pub use self::erased::{AnyData, Erased};
 pub use self::shared::SharedVec;
-pub use self::sort::{sort_by, sort_by_key};
 pub use self::sorted::{MapEntry, MapIter, SortedMap, SortedSet};
 
 /// The prefix of the panic message of [`fail`].

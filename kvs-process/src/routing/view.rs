@@ -9,7 +9,6 @@ use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::data::sort_by;
 use crate::node_id::NodeId;
 
 /// The name of a shard: letters, digits, `-` and `_`.
@@ -103,7 +102,7 @@ impl ShardView {
         }
 
         let mut names: Vec<&str> = self.shards.iter().map(|shard| shard.name.as_str()).collect();
-        sort_by(&mut names, Ord::cmp);
+        names.sort();
         // A deserialized name has not been through `ShardName::new`, so check it here.
         if names.iter().any(|name| ShardName::new(name).is_none()) {
             return Err(ViewError::InvalidName);

@@ -10,7 +10,6 @@ use core::iter;
 
 use kvs_check::linearizable::memo::fingerprint;
 use kvs_check::model::{Access, Id, Modification, Observed, StoreOp};
-use kvs_process::data::sort_by;
 use kvs_process::model::{
     BatchData, BatchOperation, BatchResult, Commands, KVSResponse, KVStoreError, Key, KeyEntry, OperationOf, Value,
     Version,
@@ -168,7 +167,7 @@ fn observed_values(values: &[Value]) -> Observed {
 
 fn list<'a>(keys: impl Iterator<Item = &'a Key>) -> StoreOp {
     let mut keys: Vec<Id> = keys.map(|key| id(key.as_str())).collect();
-    sort_by(&mut keys, Ord::cmp);
+    keys.sort();
     StoreOp::List(Some(Arc::from(keys)))
 }
 

@@ -6,7 +6,6 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::data::sort_by_key;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
@@ -79,7 +78,7 @@ fn failing_variants(attack: &Play, requests: &[SceneRequest], reducer: &mut Redu
         .filter_map(|moves| reducer.attempt(&start, moves))
         .take(VARIANTS_MAX)
         .collect();
-    sort_by_key(&mut variants, |play| play.moves.len());
+    variants.sort_by_key(|play| play.moves.len());
     variants
 }
 
@@ -103,7 +102,7 @@ fn substitute_requests(
                 .iter()
                 .filter(|(_, op)| is_available(op, prefix.iter()))
                 .collect();
-            sort_by_key(&mut available, |(_, op)| !op.is_write());
+            available.sort_by_key(|(_, op)| !op.is_write());
             available
                 .into_iter()
                 .map(|(client, op)| MoveInput::call(*client, op, call.to))

@@ -6,7 +6,6 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::data::sort_by_key;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Fault, Guarantee};
@@ -236,9 +235,7 @@ fn with_direct_requests(moves: &[Move], config: &ClusterConfig, senders: Senders
 /// several servers per call, so a call can't be addressed to a single server.
 fn with_timers_first(moves: &[Move]) -> Vec<Move> {
     let mut sorted = moves.to_vec();
-    sort_by_key(&mut sorted, |made| {
-        !matches!(made.action, MoveInput::Input(Input::Fire { .. }))
-    });
+    sorted.sort_by_key(|made| !matches!(made.action, MoveInput::Input(Input::Fire { .. })));
     sorted
 }
 

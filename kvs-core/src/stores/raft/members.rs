@@ -6,7 +6,6 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::data::sort_by_key;
 use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::replication::{LogCommand, Members};
 use kvs_process::routing::view::ShardView;
@@ -166,7 +165,7 @@ impl Raft {
             return None;
         }
         // The leader goes last, because its removal causes an election.
-        sort_by_key(&mut leaving, |server| *server == self.me);
+        leaving.sort_by_key(|server| *server == self.me);
 
         // A removal that too few servers can commit would stay pending and block all later changes. So the leader first
         // checks that a majority of the remaining members replies.

@@ -9,7 +9,6 @@
 //! the axis only scales them.
 
 use kvs_player::Stamp;
-use kvs_process::data::sort_by;
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 
@@ -66,7 +65,7 @@ impl Axis {
     pub(super) fn real_time(start: Stamp, mut stamps: Vec<Stamp>, extent: Extent) -> Self {
         stamps.retain(|stamp| *stamp > start);
         stamps.push(start);
-        sort_by(&mut stamps, Ord::cmp);
+        stamps.sort();
         stamps.dedup();
 
         let mut knots: Vec<Knot> = Vec::new();

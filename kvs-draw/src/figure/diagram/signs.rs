@@ -7,7 +7,6 @@
 use std::cmp::Reverse;
 
 use kvs_player::{RecordedState, Stamp};
-use kvs_process::data::sort_by_key;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::status::{LogEntry, StatusSnapshot};
@@ -217,7 +216,7 @@ impl Diagram<'_> {
     /// signs may lie inside the circle, but later labels may not.
     pub(super) fn draw_signs(&self, canvas: &mut Canvas, signs: &[Sign], circle_center: Option<Point>) {
         let mut shown: Vec<&Sign> = signs.iter().filter(|sign| self.shows(sign.at)).collect();
-        sort_by_key(&mut shown, |sign| (Reverse(sign.at.time), &sign.kind));
+        shown.sort_by_key(|sign| (Reverse(sign.at.time), &sign.kind));
         let right_edge = if self.axis.runs_down {
             canvas.width
         } else {

@@ -7,7 +7,6 @@
 use std::cmp::Reverse;
 
 use kvs_player::StoredValue;
-use kvs_process::data::sort_by_key;
 use kvs_process::disk::Disk;
 use kvs_process::model::{KVSOperation, RequestId};
 use kvs_process::process::NodeId;
@@ -155,7 +154,7 @@ pub(super) fn disk_rows(run: RunView<'_>, node: NodeId) -> Vec<RecordRow> {
     if names.is_empty() {
         return Vec::new();
     }
-    sort_by_key(&mut names, |name| newest_first(name));
+    names.sort_by_key(|name| newest_first(name));
 
     let Some(decode) = run.config.info().decode_file else {
         let recovered = memory_cells(run, &restarted(run.world, node), node);

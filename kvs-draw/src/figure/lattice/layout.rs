@@ -115,19 +115,14 @@ fn arrange_in_rows(figure: &LatticeFigure) -> Vec<Vec<usize>> {
     let mut rows: Vec<Vec<usize>> = Vec::new();
     let mut remaining: Vec<usize> = (0..figure.states.len()).collect();
     while !remaining.is_empty() {
+        let is_minimal = |&state: &usize| remaining.iter().all(|&other| !is_above[state][other]);
+        let mut row: Vec<usize> = remaining.iter().copied().filter(is_minimal).collect();
+
         // To reduce crossings, sort the states of each row by the average column of the smaller states in the row below
         // (the barycenter heuristic).
         let row_below = rows.last().map(Vec::as_slice).unwrap_or_default();
-        let sort_key = |state: usize| barycenter(row_below, &is_above[state]);
+        row.sort_by_key(|&state| barycenter(row_below, &is_above[state]));
 
-        let mut row: Vec<usize> = Vec::new();
-        for &state in &remaining {
-            let is_minimal = remaining.iter().all(|&other| !is_above[state][other]);
-            if is_minimal {
-                let column = row.partition_point(|&other| sort_key(other) <= sort_key(state));
-                row.insert(column, state);
-            }
-        }
         remaining.retain(|state| !row.contains(state));
         rows.push(row);
     }

@@ -5,8 +5,6 @@
 
 use std::f64::consts::TAU;
 
-use kvs_process::data::sort_by;
-
 use super::{RingFigure, draw_dots};
 use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, MIDDLE, extend_path};
@@ -139,7 +137,7 @@ impl<'a> RingCircle<'a> {
         // Label the longest arcs first, in case two markers are too close for both to get a label. If a long arc had no
         // label, its many keys would seem to belong to the neighboring shard.
         let length = |arc: &RingArc| arc.to - arc.from;
-        sort_by(&mut arcs, |one, other| length(other).total_cmp(&length(one)));
+        arcs.sort_by(|one, other| length(other).total_cmp(&length(one)));
 
         for arc in arcs {
             let shard = &self.figure.view.shards[arc.shard];

@@ -4,7 +4,6 @@
 //! message's label says which round it belongs to, and whether it asks, agrees or refuses. A vote counts as soon as the
 //! voter sends it, even if it never reaches the leader.
 
-use kvs_process::data::sort_by_key;
 use kvs_process::message::{RoundId, RoundStep};
 use kvs_process::process::NodeId;
 use kvs_process::status::Ballot;
@@ -28,7 +27,7 @@ pub(super) fn latest_rounds(trace: &[TraceEntry], limit: usize) -> Vec<VoteRound
 
     // Sort the rounds by their first reply. If voters refuse a round because a newer one reached them first, the newer
     // round then appears first.
-    sort_by_key(&mut rounds, |round| round.entry_index);
+    rounds.sort_by_key(|round| round.entry_index);
 
     // In a quorum read or write, the leader is a replica too, and votes without sending itself a message.
     for round in &mut rounds {

@@ -5,7 +5,6 @@
 
 use std::f64::consts::{FRAC_PI_2, PI, TAU};
 
-use kvs_process::data::sort_by_key;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Role};
 
@@ -189,7 +188,7 @@ fn tiers(config: &ClusterConfig, servers: &[NodeId]) -> Vec<Vec<NodeId>> {
 /// Orders servers by their site. With four sites, the order is 0, 3, 2, 1.
 fn by_site(config: &ClusterConfig, servers: &[NodeId]) -> Vec<NodeId> {
     let mut ordered = servers.to_vec();
-    sort_by_key(&mut ordered, |server| {
+    ordered.sort_by_key(|server| {
         // The nth server of each role runs at the nth site.
         let is_earlier_peer = |other: &&NodeId| *other < server && config.role(**other) == config.role(*server);
         let site = servers.iter().filter(is_earlier_peer).count();

@@ -1,6 +1,5 @@
 //! Fits what a server has to show onto its card.
 
-use kvs_process::data::sort_by_key;
 use strum::IntoStaticStr;
 
 use crate::geometry::point;
@@ -86,7 +85,7 @@ impl Card {
     /// Hands out the rows by importance. Fields and values may take several, as long as one is left for the others.
     fn rows(&self) -> Vec<(Topic, &[Token])> {
         let mut order: Vec<usize> = (0..self.sections.len()).collect();
-        sort_by_key(&mut order, |index| self.sections[*index].topic);
+        order.sort_by_key(|index| self.sections[*index].topic);
 
         let mut rows = vec![Vec::new(); order.len()];
         let mut free = self.size.rows;

@@ -1,7 +1,6 @@
 //! Chooses what a server's card says: the state that its protocol is about, and what it waits for.
 
 use kvs_player::{term_or_activity, writes_at};
-use kvs_process::data::sort_by_key;
 use kvs_process::model::Key;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::replication::LogCommand;
@@ -166,9 +165,7 @@ impl<'a> Contents<'a> {
             return;
         }
         // The keys that the reader cares about are the last to be left out.
-        sort_by_key(&mut keys, |key| {
-            !self.view.options.is_main_key(key) && Some(key) != self.view.latest_key
-        });
+        keys.sort_by_key(|key| !self.view.options.is_main_key(key) && Some(key) != self.view.latest_key);
 
         let mut tokens = Vec::new();
         for key in keys.iter().take(KEYS_MAX) {

@@ -7,7 +7,6 @@ mod cuts;
 mod region;
 mod stroke;
 
-use kvs_process::data::sort_by;
 use kvs_process::process::NodeId;
 use kvs_sim::Links;
 
@@ -176,7 +175,7 @@ impl Walls {
                 places.extend([0.0, 0.25, 0.5, 0.75, 1.0].map(|fraction| edge.at(fraction)));
             }
         }
-        sort_by(&mut places, |one, other| one.y.total_cmp(&other.y));
+        places.sort_by(|one, other| one.y.total_cmp(&other.y));
 
         let area = |at: &Point| Area::around(*at, 2.0 * BUTTON_RADIUS, 2.0 * BUTTON_RADIUS);
         [Reach::Exact, Reach::Near, Reach::Far]

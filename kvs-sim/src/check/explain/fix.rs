@@ -10,7 +10,6 @@
 use alloc::string::ToString;
 use alloc::vec::Vec;
 
-use kvs_process::data::sort_by_key;
 use kvs_process::options::OptionSpec;
 use kvs_process::store::{ClusterConfig, CustomParts, Guarantee, Store};
 
@@ -128,7 +127,7 @@ impl Diagnosis {
                 proposals.push(correction(default));
             }
         }
-        sort_by_key(&mut proposals, |proposal| !self.is_faulty(proposal.change.option));
+        proposals.sort_by_key(|proposal| !self.is_faulty(proposal.change.option));
 
         if self.needs_stronger_store {
             for (option, _) in config.options().filter(|(option, _)| !is_count(option)) {

@@ -16,7 +16,6 @@ use core::cmp::Reverse;
 use kvs_check::linearizable::Linearizability;
 use kvs_check::model::{Access, Modification, Observed, StoreModel, StoreOp};
 use kvs_check::{Budget, Verdict};
-use kvs_process::data::sort_by_key;
 use kvs_process::model::ClientId;
 
 /// The budget for each search for a linearization.
@@ -351,7 +350,7 @@ impl KeyHistory {
     /// Removes duplicates from `writes`, keeping one write per value. Prefers a write that has taken effect, and then
     /// the newest. Returns the positions in ascending order.
     fn without_duplicates(&self, mut writes: Vec<usize>, is_done: &[bool]) -> Vec<usize> {
-        sort_by_key(&mut writes, |position| (!is_done[*position], Reverse(*position)));
+        writes.sort_by_key(|position| (!is_done[*position], Reverse(*position)));
         let mut distinct: Vec<usize> = Vec::new();
         for position in writes {
             if distinct

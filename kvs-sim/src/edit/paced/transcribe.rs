@@ -5,7 +5,6 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::data::sort_by_key;
 use kvs_process::time::{Span, Time};
 
 use super::observe::{execute_and_collect_messages, newer_leader};
@@ -30,7 +29,7 @@ pub(crate) fn transcribe_paced_steps(recording: &Recording, until: Time) -> Vec<
     }
 
     timeline.extend(input_cues(transcribe_run(recording, until), run.operations()));
-    sort_by_key(&mut timeline, |(at, _)| *at);
+    timeline.sort_by_key(|(at, _)| *at);
     to_relative_steps(timeline, &sent)
 }
 

@@ -6,7 +6,6 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::data::sort_by_key;
 use kvs_process::message::{OpenTraffic, PacketLoss, Watch};
 use kvs_process::model::{Key, OperationKind};
 use kvs_process::process::NodeId;
@@ -239,7 +238,7 @@ impl RandomRun<'_> {
         let timers = self.runner.world().timers(server);
         let mut names: Vec<_> = timers.iter().map(|(timer, _)| timer.name()).collect();
         let declared = self.config.protocol.vocabulary().timers;
-        sort_by_key(&mut names, |name| declared.iter().position(|known| known == name));
+        names.sort_by_key(|name| declared.iter().position(|known| known == name));
 
         let name = names.get(self.random.below_len(names.len()))?;
         Some(Input::Fire {

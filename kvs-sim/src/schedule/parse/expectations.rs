@@ -6,7 +6,6 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::data::sort_by;
 use kvs_process::model::{Value, Versioned};
 use kvs_process::process::NodeId;
 use kvs_process::store::Guarantee;
@@ -140,7 +139,7 @@ impl Cursor<'_> {
             self.expect_sign("=")?;
             items.push((key, self.values()?));
         }
-        sort_by(&mut items, Ord::cmp);
+        items.sort();
         Ok(ExpectedOutcome::Items(items))
     }
 
@@ -189,7 +188,7 @@ impl Cursor<'_> {
             }
             values.push(self.value()?);
         }
-        sort_by(&mut values, Ord::cmp);
+        values.sort();
         Ok(values)
     }
 }

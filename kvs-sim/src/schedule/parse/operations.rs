@@ -6,7 +6,6 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::data::sort_by;
 use kvs_process::message::{Call, Watch};
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{BatchOperation, KVSOperation, Key, Keyless, Value, Version};
@@ -284,7 +283,7 @@ impl Cursor<'_> {
             keys.push(self.key()?);
         }
 
-        sort_by(&mut keys, Ord::cmp);
+        keys.sort();
         keys.dedup();
         Ok(KVSOperation::MGet(keys.into()))
     }

@@ -16,7 +16,6 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::client::ClientNode;
-use kvs_process::data::sort_by;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::ShardView;
@@ -259,7 +258,7 @@ impl<'a> Interpreter<'a> {
                     .iter()
                     .map(|(timer, _)| timer.name())
                     .collect();
-                sort_by(&mut set, Ord::cmp);
+                set.sort();
                 set.dedup();
                 let set = if set.is_empty() { "none".into() } else { set.join(", ") };
                 Err(LineProblem::NoSuchTimer {

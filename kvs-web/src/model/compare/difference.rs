@@ -6,7 +6,6 @@
 use kvs_core::catalog::parts::Composition;
 use kvs_draw::keyspace::servers_of_key;
 use kvs_player::Player;
-use kvs_process::data::sort_by;
 use kvs_process::model::{Key, ObjectType, Value};
 use kvs_process::status::EntryState;
 use kvs_process::time::Span;
@@ -252,7 +251,7 @@ impl Stored {
             }
             let last_entry = server.status().log.and_then(|mut log| log.next_back());
             let mut values = server.read(key).values()?.to_vec();
-            sort_by(&mut values, Ord::cmp);
+            values.sort();
             let is_behind = last_entry.is_some_and(|entry| entry.state != EntryState::Applied);
             if is_behind || *agreed.get_or_insert_with(|| values.clone()) != values {
                 return None;

@@ -4,7 +4,6 @@
 //! declare its own cost.
 
 use kvs_player::{Command, Player};
-use kvs_process::data::sort_by_key;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::random::Probability;
@@ -110,7 +109,7 @@ impl RequestCost {
             Some((store.title, Self::measure(kind, &start.recording.config, catalog)?))
         };
         let mut costs: Vec<_> = COMPARED.into_iter().filter_map(measure).collect();
-        sort_by_key(&mut costs, |(_, cost)| cost.messages);
+        costs.sort_by_key(|(_, cost)| cost.messages);
         costs
     }
 }

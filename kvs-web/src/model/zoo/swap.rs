@@ -4,7 +4,6 @@
 //! Comparing the two runs reveals writes that are now lost, replies that have changed, and the new cost of a put.
 
 use kvs_player::Player;
-use kvs_process::data::sort_by;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::store::{Catalog, ClusterConfig};
 use kvs_process::time::Time;
@@ -254,7 +253,7 @@ fn stored_values(world: &World, key: &Key) -> Vec<Value> {
     for server in world.node_ids().filter_map(|node| world.node(node).as_server()) {
         values.extend_from_slice(server.read(key).values().unwrap_or_default());
     }
-    sort_by(&mut values, Ord::cmp);
+    values.sort();
     values.dedup();
     values
 }

@@ -4,7 +4,6 @@
 //! is valid, the run is replayed with it. Otherwise, the error appears below the control, and the run stays as it is.
 
 use kvs_player::Command;
-use kvs_process::data::sort_by_key;
 use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
 use kvs_process::store::ClusterConfig;
 use yew::prelude::*;
@@ -100,7 +99,7 @@ fn grouped_rows(
             }),
         }
     }
-    sort_by_key(&mut groups, |group| COLLAPSIBLE.contains(&group.title));
+    groups.sort_by_key(|group| COLLAPSIBLE.contains(&group.title));
     groups
 }
 

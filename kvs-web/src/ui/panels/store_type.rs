@@ -4,7 +4,6 @@
 //! type parameter opens a menu of replacements.
 
 use kvs_player::Command;
-use kvs_process::data::sort_by_key;
 use kvs_process::options::OptionValue;
 use kvs_process::random::Probability;
 use kvs_process::store::{ClusterConfig, Store};
@@ -100,9 +99,7 @@ pub fn CompareMenu(CompareMenuProps { config, on_choose }: &CompareMenuProps) ->
 /// Returns the built-in stores, with the presets first, and the other stores of the catalog.
 fn stores() -> (Vec<&'static Store>, Vec<&'static Store>) {
     let mut stores: Vec<&Store> = library().catalog().stores().iter().collect();
-    sort_by_key(&mut stores, |store| {
-        PRESETS.iter().take_while(|preset| **preset != store.name).count()
-    });
+    stores.sort_by_key(|store| PRESETS.iter().take_while(|preset| **preset != store.name).count());
     // A store counts as built in if it has an opening, which is the schedule that the playground plays first.
     stores.into_iter().partition(|store| !store.opening.is_empty())
 }

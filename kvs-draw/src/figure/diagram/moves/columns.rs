@@ -5,7 +5,6 @@
 //! [`MoveColumns::to_axis`] then scales the columns to the room that they were given.
 
 use kvs_player::Stamp;
-use kvs_process::data::sort_by;
 use kvs_process::time::Time;
 use kvs_sim::{Fate, Input};
 
@@ -131,7 +130,7 @@ fn column_stamps(run: RunView<'_>, contents: &MoveContents<'_>) -> Vec<Stamp> {
             stamps.push(ended);
         }
     }
-    sort_by(&mut stamps, Ord::cmp);
+    stamps.sort();
     stamps
 }
 

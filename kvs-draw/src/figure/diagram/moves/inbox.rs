@@ -6,7 +6,6 @@
 //!
 //! [`Controls`] lists what can be pressed, and this module extends [`Diagram`] with the methods that draw it.
 
-use kvs_process::data::sort_by_key;
 use kvs_process::process::NodeId;
 use kvs_sim::moves::MoveInput;
 
@@ -108,9 +107,7 @@ impl Controls {
             .rev()
             .filter(|(_, message)| message.name.to == node)
             .collect();
-        sort_by_key(&mut all, |(_, message)| {
-            (!self.is_hinted(message), message.is_ignored, message.is_superseded)
-        });
+        all.sort_by_key(|(_, message)| (!self.is_hinted(message), message.is_ignored, message.is_superseded));
 
         let mut messages = all
             .chunks(page_size)
@@ -118,7 +115,7 @@ impl Controls {
             .nth(self.pages_turned_at(node))
             .unwrap_or_default()
             .to_vec();
-        sort_by_key(&mut messages, |(index, message)| (message.name.from, *index));
+        messages.sort_by_key(|(index, message)| (message.name.from, *index));
         InboxPage {
             others: all.len() - messages.len(),
             messages,

@@ -16,7 +16,6 @@ mod remarks;
 mod ruler;
 
 use kvs_player::{RecordedState, Stamp};
-use kvs_process::data::sort_by_key;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
@@ -312,7 +311,7 @@ impl Diagram<'_> {
         self.quote_marks(canvas, contents);
 
         // Long labels go first, because they say the most and fit in the fewest spots.
-        sort_by_key(&mut arrows, |arrow| arrow.label.len());
+        arrows.sort_by_key(|arrow| arrow.label.len());
         for arrow in arrows.iter().rev() {
             self.label_move_arrow(canvas, arrow);
         }

@@ -7,7 +7,6 @@
 //! Throughout, `changes` are the recorded states in which a server's values or role changed. All lengths are in pixels.
 
 use kvs_player::{RecordedState, Stamp};
-use kvs_process::data::sort_by_key;
 use kvs_process::message::Color;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::LossReason;
@@ -187,9 +186,7 @@ impl Diagram<'_> {
         }
 
         // Duplicates and losses go first, so that their labels get the best spots.
-        sort_by_key(&mut arrows, |arrow| {
-            !arrow.flight.is_duplicate && arrow.flight.loss.is_none()
-        });
+        arrows.sort_by_key(|arrow| !arrow.flight.is_duplicate && arrow.flight.loss.is_none());
         for arrow in &arrows {
             self.draw_arrow(canvas, arrow);
         }

@@ -13,7 +13,6 @@ use std::collections::BTreeMap;
 use js_sys::{Date, Math, Object};
 use kvs_lesson::share::{decode_data, encode_data};
 use kvs_lesson::workbench::Answer;
-use kvs_process::data::sort_by;
 use kvs_sim::moves::Move;
 
 use crate::ui::saved::local_storage;
@@ -75,7 +74,7 @@ impl SavedWork {
     /// Returns the saved versions without duplicates, starting with the most recently edited.
     pub(super) fn latest_first(&self) -> Vec<&Answer> {
         let mut versions: Vec<&CodeVersion> = self.versions.values().collect();
-        sort_by(&mut versions, |one, other| other.edited_ms.total_cmp(&one.edited_ms));
+        versions.sort_by(|one, other| other.edited_ms.total_cmp(&one.edited_ms));
 
         let mut distinct = Vec::new();
         for CodeVersion { answer, .. } in versions {
