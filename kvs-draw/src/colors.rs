@@ -2,15 +2,14 @@
 //!
 //! A color ("hue") is only a name here, such as `hue0`. The style sheets define it, as the CSS class `f-hue0`.
 
-use std::fmt;
-
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
 use kvs_process::store::ClusterConfig;
-use strum::VariantNames;
+use strum::{Display, IntoStaticStr};
 
 /// A color. It is displayed as its name in the style sheets.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, VariantNames)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Display, IntoStaticStr)]
+#[cfg_attr(test, derive(strum::VariantArray))]
 #[strum(serialize_all = "lowercase")]
 #[expect(missing_docs, reason = "the style sheets define the colors")]
 pub enum Hue {
@@ -34,13 +33,6 @@ pub enum Hue {
     Bad,
     Muted,
     Rule,
-}
-
-impl fmt::Display for Hue {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // A derived implementation would add a second table of the names to the download.
-        formatter.write_str(Self::VARIANTS[*self as usize])
-    }
 }
 
 /// The color of requests that wait at a server.

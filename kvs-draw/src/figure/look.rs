@@ -4,82 +4,113 @@
 
 use std::ops::Add;
 
-use strum::VariantNames;
+use crate::colors::Hue;
 
-use crate::colors::{BAD_HUE, GOOD_HUE, Hue, MUTED_HUE};
+const CLASSES_MAX: usize = 8;
 
-/// A list of up to eight CSS classes.
-///
-/// It is one integer, because hundreds of calls pass a look, and each adds to the download. Each class takes a byte,
-/// with the last in the lowest. The byte's value, its *code*, counts through the [`Hue`]s and then the [`Class`]es.
+/// A list of CSS classes. Unlike a `Vec`, it can be copied, and built in a constant.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Look(u64);
+pub(super) struct Look {
+    /// The names without their prefix `f-`. Those from `count` on are empty.
+    names: [&'static str; CLASSES_MAX],
+    count: usize,
+}
 
 /// The look without any class.
-pub(super) const PLAIN: Look = Hue::None.look();
-pub(super) const GOOD: Look = GOOD_HUE.look();
-pub(super) const BAD: Look = BAD_HUE.look();
-pub(super) const MUTED: Look = MUTED_HUE.look();
-pub(super) const RULE: Look = Hue::Rule.look();
+pub(super) const PLAIN: Look = Look {
+    names: [""; CLASSES_MAX],
+    count: 0,
+};
 
-/// Defines a [`Look`] for each class, so that one class and a sum of several have the same type.
-macro_rules! classes {
-    ($($name:ident,)*) => {
-        #[derive(VariantNames)]
-        #[strum(serialize_all = "lowercase")]
-        #[expect(clippy::upper_case_acronyms, reason = "the variants share the names of the constants")]
-        enum Class {
-            $($name,)*
-        }
+// Colors that are also hues.
+pub(super) const GOOD: Look = PLAIN.with("good");
+pub(super) const BAD: Look = PLAIN.with("bad");
+pub(super) const MUTED: Look = PLAIN.with("muted");
+pub(super) const RULE: Look = PLAIN.with("rule");
 
-        $(pub(super) const $name: Look = Look(Hue::VARIANTS.len() as u64 + Class::$name as u64);)*
-    };
-}
+// Texts.
+pub(super) const STRONG: Look = PLAIN.with("strong");
+pub(super) const BOLD: Look = PLAIN.with("bold");
+pub(super) const SMALL: Look = PLAIN.with("small");
+pub(super) const LARGE: Look = PLAIN.with("large");
+pub(super) const ASIDE: Look = PLAIN.with("aside");
+pub(super) const STRUCK: Look = PLAIN.with("struck");
+pub(super) const BARE: Look = PLAIN.with("bare");
+pub(super) const INVERSE: Look = PLAIN.with("inverse");
 
-classes! {
-    // Texts.
-    STRONG, BOLD, SMALL, LARGE, ASIDE, STRUCK, BARE, INVERSE,
-    // Forms.
-    PAPER, PLATE, SOLID, STROKE, OUTLINE, TINT, BAND, AREA, DOTS, ARROW,
-    // Variations of forms.
-    FAULT, FIRM, THICK, WIDE, ARC, DASHED, DOTTED, RIMMED, AHEAD, FAINT,
-    // Controls.
-    REACH, REQUEST, GRIP, TRAY, BUTTON, HINTED, TARGET, MARKED, VEIL,
-    // Colors that only figures use.
-    NOW, GOLD,
-    // Hooks for the playground's animations and tests. The figures' style sheet has no rules for them.
-    FRESH, ARRIVING, MOVED,
-}
+// Forms.
+pub(super) const PAPER: Look = PLAIN.with("paper");
+pub(super) const PLATE: Look = PLAIN.with("plate");
+pub(super) const SOLID: Look = PLAIN.with("solid");
+pub(super) const STROKE: Look = PLAIN.with("stroke");
+pub(super) const OUTLINE: Look = PLAIN.with("outline");
+pub(super) const TINT: Look = PLAIN.with("tint");
+pub(super) const BAND: Look = PLAIN.with("band");
+pub(super) const AREA: Look = PLAIN.with("area");
+pub(super) const DOTS: Look = PLAIN.with("dots");
+pub(super) const ARROW: Look = PLAIN.with("arrow");
+
+// Variations of forms.
+pub(super) const FAULT: Look = PLAIN.with("fault");
+pub(super) const FIRM: Look = PLAIN.with("firm");
+pub(super) const THICK: Look = PLAIN.with("thick");
+pub(super) const WIDE: Look = PLAIN.with("wide");
+pub(super) const ARC: Look = PLAIN.with("arc");
+pub(super) const DASHED: Look = PLAIN.with("dashed");
+pub(super) const DOTTED: Look = PLAIN.with("dotted");
+pub(super) const RIMMED: Look = PLAIN.with("rimmed");
+pub(super) const AHEAD: Look = PLAIN.with("ahead");
+pub(super) const FAINT: Look = PLAIN.with("faint");
+
+// Controls.
+pub(super) const REACH: Look = PLAIN.with("reach");
+pub(super) const REQUEST: Look = PLAIN.with("request");
+pub(super) const GRIP: Look = PLAIN.with("grip");
+pub(super) const TRAY: Look = PLAIN.with("tray");
+pub(super) const BUTTON: Look = PLAIN.with("button");
+pub(super) const HINTED: Look = PLAIN.with("hinted");
+pub(super) const TARGET: Look = PLAIN.with("target");
+pub(super) const MARKED: Look = PLAIN.with("marked");
+pub(super) const VEIL: Look = PLAIN.with("veil");
+
+// Colors that only figures use.
+pub(super) const NOW: Look = PLAIN.with("now");
+pub(super) const GOLD: Look = PLAIN.with("gold");
+
+// Hooks for the playground's animations and tests. The figures' style sheet has no rules for them.
+pub(super) const FRESH: Look = PLAIN.with("fresh");
+pub(super) const ARRIVING: Look = PLAIN.with("arriving");
+pub(super) const MOVED: Look = PLAIN.with("moved");
 
 impl Look {
-    /// Appends the classes of `other`. Unlike `+`, this works in a constant.
-    pub(super) const fn and(self, other: Self) -> Self {
-        let other_bits = u64::BITS - other.0.leading_zeros() / u8::BITS * u8::BITS;
-        debug_assert!(other_bits <= self.0.leading_zeros(), "a look has at most eight classes");
-        Self(self.0.wrapping_shl(other_bits) | other.0)
+    const fn with(mut self, name: &'static str) -> Self {
+        self.names[self.count] = name;
+        self.count += 1;
+        self
     }
 
-    /// Whether the look includes this single class.
-    pub(super) fn contains(self, class: Self) -> bool {
-        self.without(class) != self
+    /// Appends a single class. Unlike `+`, this works in a constant.
+    pub(super) const fn and(self, class: Self) -> Self {
+        assert!(class.count == 1, "`and` takes a single class");
+        self.with(class.names[0])
     }
 
-    /// Removes a single class.
-    pub(super) fn without(self, class: Self) -> Self {
-        self.codes()
-            .map(|code| Self(code.into()))
-            .filter(|other| *other != class)
-            .fold(PLAIN, Self::and)
+    /// Whether the look includes all classes of `other`.
+    pub(super) fn contains(self, other: Self) -> bool {
+        other.names().all(|name| self.names.contains(&name))
+    }
+
+    /// Removes the classes of `other`.
+    pub(super) fn without(self, other: Self) -> Self {
+        self.names()
+            .filter(|name| !other.names.contains(name))
+            .fold(PLAIN, Self::with)
     }
 
     /// Returns the value of an element's `class` attribute.
     pub(super) fn class_attribute(self) -> String {
         let mut attribute = String::new();
-        for code in self.codes().map(usize::from) {
-            let name = match code.checked_sub(Hue::VARIANTS.len()) {
-                Some(index) => Class::VARIANTS[index],
-                None => Hue::VARIANTS[code],
-            };
+        for name in self.names() {
             let prefix = if attribute.is_empty() { "f-" } else { " f-" };
             attribute.push_str(prefix);
             attribute.push_str(name);
@@ -87,15 +118,18 @@ impl Look {
         attribute
     }
 
-    fn codes(self) -> impl Iterator<Item = u8> {
-        self.0.to_be_bytes().into_iter().filter(|code| *code != 0)
+    fn names(&self) -> impl Iterator<Item = &'static str> {
+        self.names[..self.count].iter().copied()
     }
 }
 
 impl Hue {
     /// Returns the look that sets only this color.
-    pub(super) const fn look(self) -> Look {
-        Look(self as u64)
+    pub(super) fn look(self) -> Look {
+        match self {
+            Self::None => PLAIN,
+            _ => PLAIN.with(self.into()),
+        }
     }
 }
 
@@ -103,7 +137,7 @@ impl Add for Look {
     type Output = Self;
 
     fn add(self, other: Self) -> Self {
-        self.and(other)
+        other.names().fold(self, Self::with)
     }
 }
 
@@ -111,22 +145,32 @@ impl Add<Hue> for Look {
     type Output = Self;
 
     fn add(self, hue: Hue) -> Self {
-        self.and(hue.look())
+        self + hue.look()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use strum::VariantArray;
+
     use super::*;
+
+    /// Reads the constants from this file, so that no list of them can go stale.
+    fn declared_classes() -> Vec<Look> {
+        let rests = include_str!("look.rs").split("PLAIN.with(\"").skip(1);
+        rests.map(|rest| PLAIN.with(rest.split_once('"').unwrap().0)).collect()
+    }
 
     #[test]
     fn every_class_is_in_the_style_sheet() {
         let sheet = include_str!("../../styles/figures.css");
         let words: Vec<&str> = sheet.split([' ', ',', '\n']).collect();
         let unstyled = [PLAIN, FRESH, ARRIVING, MOVED];
-        let count = Hue::VARIANTS.len() + Class::VARIANTS.len();
+        let mut looks = declared_classes();
+        assert!(looks.contains(&STRONG), "the constants weren't found");
+        looks.extend(Hue::VARIANTS.iter().map(|hue| hue.look()));
 
-        for look in (0..count as u64).map(Look).filter(|look| !unstyled.contains(look)) {
+        for look in looks.iter().filter(|look| !unstyled.contains(look)) {
             let selector = format!(".{}", look.class_attribute());
             assert!(words.contains(&selector.as_str()), "{selector} has no rule");
         }
