@@ -369,12 +369,12 @@ fn without_repetitions(mut steps: Vec<Dependency>) -> Vec<Dependency> {
 
 /// If the cycle visits a transaction twice, returns the range of `steps` between the two visits.
 fn find_detour(steps: &[Dependency]) -> Option<Range<usize>> {
-    let mut visits: Vec<(u64, u32)> = steps.iter().map(|step| u64::from(step.from)).zip(0..).collect();
+    let mut visits: Vec<_> = steps.iter().map(|step| step.from).zip(0..).collect();
     visits.sort_unstable();
     visits.windows(2).find_map(|pair| {
         let (transaction, start) = pair[0];
         let (next_transaction, end) = pair[1];
-        (transaction == next_transaction).then_some(start as usize..end as usize)
+        (transaction == next_transaction).then_some(start..end)
     })
 }
 

@@ -348,8 +348,8 @@ impl Canvas {
     /// Writes a label at the best spot, if there is one, and returns its area.
     fn place(&mut self, look: Look, text: &str, spots: &[Spot], clearance: Clearance) -> Option<Area> {
         let width = text_width(look, text).min(self.width - 2.0 * MARGIN);
-        let mut candidates = spots.iter().map(|&spot| (spot, self.area_at(spot, width)));
-        let best = self.placer.choose(&mut candidates, clearance)?;
+        let candidates = spots.iter().map(|&spot| (spot, self.area_at(spot, width)));
+        let best = self.placer.choose(candidates, clearance)?;
         self.text(look, best.at, best.anchor, text);
         Some(self.area_at(best, width))
     }

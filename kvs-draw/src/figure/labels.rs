@@ -66,11 +66,7 @@ impl Placer {
 
     /// Returns the free spot that the fewest lines cross, preferring earlier spots. Each candidate is a spot, and the
     /// area that the label would cover there.
-    pub(super) fn choose(
-        &self,
-        candidates: &mut dyn Iterator<Item = (Spot, Area)>,
-        clearance: Clearance,
-    ) -> Option<Spot> {
+    pub(super) fn choose(&self, candidates: impl Iterator<Item = (Spot, Area)>, clearance: Clearance) -> Option<Spot> {
         let extra_width = match clearance {
             Clearance::FewestCrossings => 0.0,
             Clearance::NoCrossing { extra_width } => extra_width,

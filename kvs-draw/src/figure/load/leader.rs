@@ -29,7 +29,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, leader: NodeId, sample
     // The samples only say how long the leader was busy in total. Each request takes a known time, which gives the
     // clients' share. The rest is attributed to messages from the other servers.
     let busy = busy_percent(samples, leader);
-    let requests_per_second = rate(samples, &|sample| sample.requests.handled[leader.index()]);
+    let requests_per_second = rate(samples, |sample| sample.requests.handled[leader.index()]);
     let request_us = run.config.load.request_time.as_us() as f64;
     let for_clients = percent_of_second(requests_per_second * request_us).min(busy);
     let peers = run

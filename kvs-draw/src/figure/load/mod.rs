@@ -202,7 +202,7 @@ fn visible_samples(samples: &[LoadSample]) -> &[LoadSample] {
 }
 
 /// Returns how much a counter grows per second, on average, between the first and the last of these samples.
-fn rate(samples: &[LoadSample], counter: &dyn Fn(&LoadSample) -> u64) -> f64 {
+fn rate(samples: &[LoadSample], counter: impl Fn(&LoadSample) -> u64) -> f64 {
     let [first, .., last] = samples else { return 0.0 };
     let growth = counter(last).saturating_sub(counter(first));
     let elapsed_us = last.time.since(first.time).as_us().max(1);
@@ -211,7 +211,7 @@ fn rate(samples: &[LoadSample], counter: &dyn Fn(&LoadSample) -> u64) -> f64 {
 
 /// Returns the percentage of the time for which a server was busy during these samples.
 fn busy_percent(samples: &[LoadSample], server: NodeId) -> usize {
-    let busy_us_per_second = rate(samples, &|sample| sample.servers[server.index()].busy_time.as_us());
+    let busy_us_per_second = rate(samples, |sample| sample.servers[server.index()].busy_time.as_us());
     percent_of_second(busy_us_per_second).min(100)
 }
 

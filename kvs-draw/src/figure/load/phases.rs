@@ -182,8 +182,8 @@ impl LoadPhase<'_> {
     }
 
     fn answered_percent(&self) -> u64 {
-        let answered = rate(self.samples, &|sample| sample.requests.answered);
-        let called = rate(self.samples, &|sample| sample.requests.called);
+        let answered = rate(self.samples, |sample| sample.requests.answered);
+        let called = rate(self.samples, |sample| sample.requests.called);
         rounded(100.0 * answered / called.max(RATE_MIN)).min(100) as u64
     }
 }

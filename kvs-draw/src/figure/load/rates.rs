@@ -55,11 +55,11 @@ struct LegendEntry {
 
 impl<'a> RateChart<'a> {
     pub(super) fn new(figure: &'a LoadFigure<'a>) -> Self {
-        let called = smoothed_rates(figure.samples, &|sample| sample.requests.called);
-        let sent = smoothed_rates(figure.samples, &|sample| {
+        let called = smoothed_rates(figure.samples, |sample| sample.requests.called);
+        let sent = smoothed_rates(figure.samples, |sample| {
             sample.requests.called + sample.requests.retried
         });
-        let answered = smoothed_rates(figure.samples, &|sample| sample.requests.answered);
+        let answered = smoothed_rates(figure.samples, |sample| sample.requests.answered);
 
         let capacity = capacity(figure.run.config);
         let top_rate_min = capacity.unwrap_or(0).max(AXIS_RATE_MIN) as f64;
@@ -207,11 +207,11 @@ impl<'a> RateChart<'a> {
 }
 
 /// Returns a counter's rate at each sample, averaged over the second around it so that noise doesn't hide the trend.
-fn smoothed_rates(samples: &[LoadSample], counter: &dyn Fn(&LoadSample) -> u64) -> Vec<f64> {
+fn smoothed_rates(samples: &[LoadSample], counter: impl Fn(&LoadSample) -> u64) -> Vec<f64> {
     let last_start = samples.len() - SAMPLES_SPANNING_SECOND;
     (0..samples.len())
         .map(|index| index.saturating_sub(SAMPLES_SPANNING_SECOND / 2).min(last_start))
-        .map(|start| rate(&samples[start..start + SAMPLES_SPANNING_SECOND], counter))
+        .map(|start| rate(&samples[start..start + SAMPLES_SPANNING_SECOND], &counter))
         .collect()
 }
 

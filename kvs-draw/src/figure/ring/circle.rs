@@ -116,14 +116,14 @@ impl<'a> RingCircle<'a> {
             } else {
                 PLAIN
             };
-            let mut centers = self
+            let centers = self
                 .keyspace
                 .keys
                 .iter()
                 .zip(insets.iter().cycle())
                 .filter(|(key, _)| key.shard == shard && key.has_moved == has_moved)
                 .map(|(key, inset)| self.inside_ring(key.at, *inset));
-            draw_dots(canvas, hue.look() + fade, diameter, &mut centers);
+            draw_dots(canvas, hue.look() + fade, diameter, centers);
         }
     }
 

@@ -202,7 +202,7 @@ impl<'a> RingFigure<'a> {
 }
 
 /// Draws many dots as a single path, in which each dot is a line of length 0 with round ends.
-fn draw_dots(canvas: &mut Canvas, look: Look, diameter: u64, centers: &mut dyn Iterator<Item = Point>) {
+fn draw_dots(canvas: &mut Canvas, look: Look, diameter: u64, centers: impl Iterator<Item = Point>) {
     let mut path = String::new();
     for center in centers {
         extend_path(&mut path, 'M', center);

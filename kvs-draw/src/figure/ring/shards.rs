@@ -154,7 +154,7 @@ impl<'a> ShardRows<'a> {
     /// Draws a dot in each of these cells of the grid, which is vertically centered on `y`.
     fn fill_grid(&self, canvas: &mut Canvas, look: Look, cells: Range<usize>, y: f64) {
         let middle_line = (self.dots_per_column as f64 - 1.0) / 2.0;
-        let mut centers = cells.map(|cell| {
+        let centers = cells.map(|cell| {
             let column = (cell / self.dots_per_column) as f64;
             let line = (cell % self.dots_per_column) as f64;
             point(
@@ -163,7 +163,7 @@ impl<'a> ShardRows<'a> {
             )
         });
         let diameter = floor_to_usize(self.dot_spacing * DOT_SCALE).max(1);
-        draw_dots(canvas, look, diameter as u64, &mut centers);
+        draw_dots(canvas, look, diameter as u64, centers);
     }
 
     fn draw_counts(&self, canvas: &mut Canvas, share: &ShardShare, at: Point) {
