@@ -27,7 +27,7 @@ pub struct StoredValue {
 }
 
 impl StoredValue {
-    /// Returns one item for each of a server's first [`KEYS_MAX`] keys. Returns nothing if the node is a client.
+    /// Returns one item for each of a server's first `KEYS_MAX` keys. Returns nothing if the node is a client.
     pub fn per_key(node: &Node) -> Vec<Self> {
         let Some(server) = node.as_server() else {
             return Vec::new();
