@@ -8,7 +8,7 @@ use kvs_player::Player;
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
-use kvs_process::routing::hash::{HashInput, position_of};
+use kvs_process::routing::hash::position_of;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::ring::{RingRouter, VirtualNode};
 use kvs_process::routing::view::{ShardName, ShardView};
@@ -77,7 +77,7 @@ impl RingKey {
         // Compare shards by name, because the same shard can have different indices in the two maps.
         let name = &map.view().shards[shard].name;
         Self {
-            at: ring_position(position_of(&key, HashInput::Bytes)),
+            at: ring_position(position_of(&key)),
             shard,
             has_moved: previous_map.is_some_and(|previous| previous.shard_of(&key).name != *name),
             owner_before: previous_map.map(|previous| previous.owner(&key)),

@@ -82,9 +82,9 @@ fn anomaly_names_the_weakest_broken_guarantee_if_the_store_claims_none_of_them()
 #[test]
 fn anomaly_names_the_guarantee_that_the_store_claims() {
     // This store claims linearizability, which implies read-your-writes.
-    let text = "zoo local pipeline=split latency-min=1ms latency-max=2ms
-                C1: put x=1 expect ok
-                C1: get x expect none";
+    let text = "zoo sharded routing=sticky shards=2 fencing=off
+                C1: put x=1 -> S1 expect ok
+                C1: get x -> S2 expect none";
 
     let anomaly = first_anomaly(text).expect("an anomaly");
 

@@ -6,7 +6,8 @@
 mod tampering;
 
 use self::tampering::{
-    undistorted, violation_after_swap, violations, with_each_reply_twice, without_commits, without_puts,
+    undistorted, violation_after_swap, violations, with_each_reply_twice, without_commits, without_handoff_acks,
+    without_puts,
 };
 
 const ORDERINGS: [&str; 3] = ["raft", "primary-backup", "chain"];
@@ -67,6 +68,36 @@ fn a_snapshot_with_a_member_that_was_never_added_is_caught() {
         violations(text, "zoo raft replicas=3 spares=1", undistorted).first(),
         Some(&"snapshot members")
     );
+}
+
+#[test]
+fn a_key_that_is_deleted_before_its_handoff_is_acknowledged_is_caught() {
+    let text = "zoo sharded
+                put k2=moves expect ok
+                join S4
+                run 1s";
+
+    let real = violations(text, "zoo sharded", undistorted);
+    let distorted = violations(text, "zoo sharded", without_handoff_acks);
+
+    assert_eq!(real.first(), None);
+    assert_eq!(distorted.first(), Some(&"handoff before deletion"));
+}
+
+#[test]
+fn nodes_that_do_not_place_keys_by_the_ring_are_caught() {
+    let store = "zoo sharded routing=sticky";
+    let statements = "run 1s
+        mget a b c d e f g h
+        run 1s
+        join S4
+        run 1s";
+
+    let by_ring = violations(&format!("{store} router=ring\n{statements}"), store, undistorted);
+    let by_modulo = violations(&format!("{store} router=modulo\n{statements}"), store, undistorted);
+
+    assert_eq!(by_ring.first(), None);
+    assert_eq!(by_modulo, ["shard map agreement", "minimal movement"]);
 }
 
 #[test]

@@ -11,7 +11,6 @@ fn invalid_options_and_statements_do_not_parse() {
         "zoo sharded router=modulo virtual-nodes=8",
         "zoo sharded-replicated fanout=3",
         "zoo sharded-replicated shards=12 replicas=9",
-        "zoo sharded-replicated values=mv-register read-context=nearest",
         "zoo sharded routing=sticky\nview S1 = S9",
         "zoo sharded\nview S1",
         "zoo sharded\njoin C1",

@@ -7,7 +7,7 @@ use kvs_process::data::SortedSet;
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::routing::map::{Placement, ShardMap, count_moved_keys};
-use kvs_process::routing::ring::{PlacedBy, RingOptions};
+use kvs_process::routing::ring::RingOptions;
 use kvs_process::routing::view::{Shard, ShardName, ShardView};
 use proptest::prelude::*;
 
@@ -34,10 +34,7 @@ fn map(placement: Placement, names: &[&str]) -> ShardMap {
 const MANY_VIRTUAL_NODES: u32 = 100;
 
 fn ring(virtual_nodes: u32) -> Placement {
-    Placement::Ring(RingOptions {
-        virtual_nodes,
-        ..RingOptions::default()
-    })
+    Placement::Ring(RingOptions { virtual_nodes })
 }
 
 const THREE: [&str; 3] = ["Shard1", "Shard2", "Shard3"];
@@ -100,33 +97,14 @@ fn with_modulo_placement_a_joining_shard_moves_most_keys() {
     assert!((7_300..=7_700).contains(&by_modulo), "{by_modulo} of 10000 moved");
 }
 
-/// Counts the keys that move from other shards when the second one leaves.
-fn moved_from_others(placed_by: PlacedBy) -> usize {
-    let without_second = ["Shard1", "Shard3", "Shard4"];
-    let placement = Placement::Ring(RingOptions {
-        placed_by,
-        ..RingOptions::default()
-    });
-    let before = map(placement, &FOUR);
-    let after = map(placement, &without_second);
-    let moves = |key: &&Key| before.shard_of(key).name != after.shard_of(key).name;
-    let all = keys(10_000);
-    all.iter()
-        .filter(moves)
-        .filter(|key| before.shard_of(key).name.as_str() != "Shard2")
-        .count()
-}
-
 #[test]
 fn leaving_shard_moves_only_its_own_keys() {
-    assert_eq!(moved_from_others(PlacedBy::Name), 0);
-}
+    let before = map(ring(MANY_VIRTUAL_NODES), &FOUR);
+    let after = map(ring(MANY_VIRTUAL_NODES), &["Shard1", "Shard3", "Shard4"]);
+    let mut of_others = keys(10_000);
+    of_others.retain(|key| before.shard_of(key).name.as_str() != "Shard2");
 
-#[test]
-fn with_placement_by_index_a_leaving_shard_moves_other_keys() {
-    let moved = moved_from_others(PlacedBy::Ordinal);
-
-    assert!(moved > 1_000, "only {moved} of 10000 moved");
+    assert_eq!(count_moved_keys(&before, &after, &of_others), 0);
 }
 
 const UNUSUAL_KEYS: [&str; 5] = ["", "🦓", "Größe", " ", "a\nb"];

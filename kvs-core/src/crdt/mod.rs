@@ -29,7 +29,7 @@ use kvs_process::store::{
 };
 
 pub use self::registers::{Causal, DeathCertificate, LastWriteWins, LwwContent, Siblings, certificate_of};
-use crate::lattice::{DomPair, JoinedClock, LwwWrapper, SetUnion, UpDownCounter};
+use crate::lattice::{DomPair, LwwWrapper, SetUnion, UpDownCounter};
 
 /// The built-in CRDTs, in the order in which the option `values` and the playground's menu list them.
 pub const CRDTS: &[CrdtType] = &[
@@ -107,22 +107,6 @@ pub const CRDTS: &[CrdtType] = &[
         merging: Merging {
             resolution: Some(ConflictResolution::LogicalOrder),
             causality: Some(CausalityTracking::Dependencies),
-        },
-        workload: Workload::Map,
-    },
-    CrdtType {
-        name: "joined-clock",
-        label: "Broken merge: joined clocks",
-        menu: MenuEntry {
-            type_name: "JoinedClock",
-            description: "Keeps one value, and joins the clocks.",
-        },
-        module: "lattice",
-        is_lattice: false,
-        initial: || StoredCrdt::new(JoinedClock::<Option<Value>>::default()),
-        merging: Merging {
-            resolution: Some(ConflictResolution::LogicalOrder),
-            causality: None,
         },
         workload: Workload::Map,
     },

@@ -1,7 +1,7 @@
 //! Registers: the CRDTs that keep a string under each key, and take puts and deletes.
 //!
 //! The merges are defined in [`lattice`](crate::lattice). This module adds how a write changes each register, and what
-//! a read returns. [`Siblings`], [`LastWriteWins`] and [`Causal`] converge. The other three break the lattice laws on
+//! a read returns. [`Siblings`], [`LastWriteWins`] and [`Causal`] converge. The other two break the lattice laws on
 //! purpose, to show how replicas then diverge.
 
 use alloc::sync::Arc;
@@ -17,7 +17,7 @@ use kvs_process::random::Random;
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
-use crate::lattice::{CausalWrapper, DomPair, JoinedClock, Lww, LwwWrapper, MvRegister, SetUnion};
+use crate::lattice::{CausalWrapper, DomPair, Lww, LwwWrapper, MvRegister, SetUnion};
 
 /// Implements the part of [`Crdt`] that all registers share: an update is a put (`Some`) or a delete (`None`).
 macro_rules! puts_and_deletes {
@@ -192,24 +192,6 @@ impl Crdt for DomPair<VectorClock, SetUnion<Value>> {
 
     fn strings(&self) -> Option<Vec<Value>> {
         Crdt::strings(&self.value)
-    }
-
-    fn context(&self) -> VectorClock {
-        self.clock.clone()
-    }
-}
-
-impl Crdt for JoinedClock<Option<Value>> {
-    puts_and_deletes!();
-
-    fn update(&mut self, value: &Option<Value>, replica: Replica<'_>) {
-        self.clock.merge(replica.context);
-        self.clock.bump(replica.id);
-        self.value.clone_from(value);
-    }
-
-    fn strings(&self) -> Option<Vec<Value>> {
-        Some(self.value.iter().cloned().collect())
     }
 
     fn context(&self) -> VectorClock {

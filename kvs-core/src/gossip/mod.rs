@@ -37,7 +37,7 @@ pub use self::causal::Updates;
 pub use self::certificates::{AWAKENED, Certificates, DROPPED, Dormant};
 pub(crate) use self::message::KINDS;
 pub use self::message::{Digest, Heard, Item, Message, RumorId, Timer, Want};
-pub use self::options::{Contacts, Cooling, Delivery, GossipConfig, Rule, RumorIdentity, Ticks};
+pub use self::options::{Contacts, Cooling, Delivery, GossipConfig, Rule, Ticks};
 use self::peers::Peers;
 use self::rumor::Subject;
 pub use self::rumor::{Rumor, Rumors};
@@ -260,7 +260,7 @@ impl EpidemicGossip {
         }
         match (&mut self.updates, id.dot) {
             (Some(updates), Some(dot)) => updates.start_rumor(dot),
-            _ => self.rumors.start_rumor(&id.key, self.config.rumor_identity),
+            _ => self.rumors.start_rumor(&id.key),
         }
     }
 }

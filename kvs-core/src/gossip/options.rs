@@ -1,7 +1,7 @@
 //! The options of gossip. Most of them select among the variants in Demers et al., *Epidemic Algorithms for Replicated
 //! Database Maintenance*, PODC 1987. The doc comments of options and rules are also their help texts.
 
-use kvs_process::options::{Condition, GOSSIP, RuleSet, SAFETY, choices, options, rules};
+use kvs_process::options::{Condition, GOSSIP, RuleSet, choices, options, rules};
 use kvs_process::random::Probability;
 use kvs_process::time::Span;
 
@@ -11,7 +11,6 @@ use super::certificates::Certificates;
 const RUMORS: &[Condition] = &[Condition::Is("rumors", "on")];
 const COUNTER: &[Condition] = &[Condition::Is("rumors", "on"), Condition::Is("cooling", "counter")];
 const COIN: &[Condition] = &[Condition::Is("rumors", "on"), Condition::Is("cooling", "coin")];
-const RUMORS_OF_KEYS: &[Condition] = &[Condition::Is("rumors", "on"), Condition::Is("delivery", "eventual")];
 const ANTI_ENTROPY: &[Condition] = &[Condition::Is("anti-entropy", "on")];
 const CAUSAL: &[Condition] = &[Condition::Is("delivery", "causal")];
 
@@ -66,10 +65,6 @@ options! {
         /// The safety rules.
         #[options(RuleSet<Rule>)]
         pub rules: RuleSet<Rule> = RuleSet::default(),
-        /// Which changes start a rumor. Key and version: every new version of a key does. Key only: just the first
-        /// version does, and later versions wait for anti-entropy.
-        #[option(SAFETY.named("rumor-identity", "Rumor identity").only_with(RUMORS_OF_KEYS))]
-        pub rumor_identity: RumorIdentity = RumorIdentity::KeyAndVersion,
         /// How long the death certificates (tombstones) of deleted keys are kept.
         #[options(Certificates)]
         pub certificates: Certificates = Certificates::default(),
@@ -115,16 +110,6 @@ choices! {
         Counter = ("counter", "Counter"),
         /// With some probability after each such contact.
         Coin = ("coin", "Coin"),
-    }
-}
-
-choices! {
-    /// When a change starts a new rumor.
-    pub enum RumorIdentity {
-        /// For each new version of a key.
-        KeyAndVersion = ("version", "Key and version"),
-        /// Only for a new key. Once a replica has stopped spreading a key, it never starts again.
-        KeyOnly = ("key", "Key only"),
     }
 }
 

@@ -16,7 +16,7 @@ use kvs_process::process::{NodeId, StoreContext};
 use serde::Serialize;
 
 use super::message::{Heard, Item, Message, RumorId, Timer};
-use super::options::{Contacts, Cooling, GossipConfig, RumorIdentity, Ticks};
+use super::options::{Contacts, Cooling, GossipConfig, Ticks};
 use super::{COOLED, Cx, EpidemicGossip};
 use crate::lattice::{LwwWrapper, MapUnionWithTombstones};
 use crate::storage::LatticeKVSCore;
@@ -85,11 +85,9 @@ impl Rumors {
     }
 
     /// Starts a rumor about a key that has changed. It replaces the previous one.
-    pub(super) fn start_rumor(&mut self, key: &Key, identity: RumorIdentity) {
+    pub(super) fn start_rumor(&mut self, key: &Key) {
         let version = match self.get(key) {
             None => 1,
-            // A deliberate flaw: the new change is mistaken for the rumor that has gone cold, so it isn't spread.
-            Some(Rumor { is_removed: true, .. }) if identity == RumorIdentity::KeyOnly => return,
             Some(Rumor { version, .. }) => {
                 self.0.forget(&(key.clone(), version));
                 version.wrapping_add(1)

@@ -1,4 +1,4 @@
-//! Values that can be merged: lattices, and three types that look like lattices but are not.
+//! Values that can be merged: lattices, and two types that look like lattices but are not.
 //!
 //! | type | `merge` keeps | a lattice? |
 //! |---|---|---|
@@ -12,7 +12,6 @@
 //! | [`CausalWrapper`] | the value with the greater version, with its dependencies | yes, if versions are unique |
 //! | [`LwwWrapper`] | the value that arrives last | **no**: not commutative |
 //! | [`DomPair`] | the value with the greater clock | **no**: not associative |
-//! | [`JoinedClock`] | one of the values, with the join of both clocks | **no**: not associative |
 //!
 //! If `merge` is commutative, associative and idempotent, replicas that have received the same writes have the same
 //! value, regardless of the order and number of deliveries. [`check_laws`](kvs_process::model::check_laws) tests a type
@@ -23,7 +22,6 @@
 mod causal_wrapper;
 mod counter;
 mod dom_pair;
-mod joined_clock;
 mod lww;
 mod map_union;
 mod mv_register;
@@ -34,7 +32,6 @@ mod set_union;
 pub use causal_wrapper::CausalWrapper;
 pub use counter::{GrowOnlyCounter, UpDownCounter};
 pub use dom_pair::DomPair;
-pub use joined_clock::JoinedClock;
 use kvs_process::model::{CausalVersion, Dependencies, Dot, HybridTimestamp, Merge, ReplicaId, VectorClock};
 pub use lww::{Lww, LwwWrapper};
 pub use map_union::{MapUnion, MapUnionWithTombstones};

@@ -14,7 +14,6 @@ use kvs_process::data::SortedMap;
 use kvs_process::message::{Message, sharding};
 use kvs_process::model::{ClientId, Request, RequestId};
 use kvs_process::process::{Context, Inspect, NodeId, Process, StoreContext};
-use kvs_process::routing::hash::HashInput;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::view::ShardView;
 use kvs_process::status::{ServerRole, ServerStatus};
@@ -24,9 +23,6 @@ use serde::Serialize;
 /// A server that stores nothing, and routes the requests of all clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct ShardProxy {
-    /// What is hashed to find the shard of a key.
-    #[serde(skip)]
-    hashed: HashInput,
     /// The number of sites (data centers). Each shard starts with one replica at each site.
     #[serde(skip)]
     sites: u32,
@@ -95,7 +91,6 @@ impl Process for ShardProxy {
 impl ShardProxy {
     pub(super) fn new(shards: &Shards, first: Arc<ShardMap>) -> Self {
         Self {
-            hashed: shards.hashed,
             sites: shards.replicas,
             maps: vec![first],
             forwarded: SortedMap::new(),
@@ -121,7 +116,7 @@ impl ShardProxy {
         let site = request.id.client.node.0.wrapping_sub(first_client);
 
         let mut parts = Vec::new();
-        for (shard, part) in request.split(&|key| map.owner_by(key, self.hashed)) {
+        for (shard, part) in request.split(&|key| map.owner(key)) {
             let server = map.view().shards.get(shard)?.server_at(site, self.sites)?;
             parts.push((server, part));
         }

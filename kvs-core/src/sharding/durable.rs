@@ -23,7 +23,7 @@ pub struct Durable {
     /// All versions of the shard map that the server knows.
     known: Vec<Arc<ShardView>>,
     waiting_for: SortedSet<ShardName>,
-    unacknowledged: Vec<NodeId>,
+    unacknowledged: SortedSet<NodeId>,
     leaving: Vec<(Key, Parcel)>,
     lost: SortedMap<ShardName, u32>,
     forwarded: SortedMap<ClientId, Forwarded>,
@@ -44,7 +44,7 @@ impl Sharding {
             epoch: self.epoch(),
             known: self.known_maps.iter().map(|map| map.view().clone()).collect(),
             waiting_for: self.waiting_for.clone(),
-            unacknowledged: self.unacknowledged.keys().copied().collect(),
+            unacknowledged: self.unacknowledged.clone(),
             leaving: if has_journal {
                 self.parcels(|_| true)
             } else {
@@ -73,8 +73,7 @@ impl Sharding {
         } else {
             self.sources()
         };
-        // The count of attempts to send each handoff starts again at 0.
-        self.unacknowledged = durable.unacknowledged.into_iter().map(|node| (node, 0)).collect();
+        self.unacknowledged = durable.unacknowledged;
         for (key, parcel) in &durable.leaving {
             self.leaving.unpack(key, parcel);
         }

@@ -15,16 +15,12 @@ use kvs_process::message::sharding::{Message, Parcel, RESEND_INTERVAL, Timer};
 use kvs_process::model::Key;
 use kvs_process::process::{NodeId, StoreContext};
 use kvs_process::routing::view::ShardName;
-use kvs_process::store::component::sharding::HandoffEnds;
 use kvs_process::time::Span;
 use xxhash_rust::xxh64::xxh64;
 
-use super::{Cx, GAVE_AWAY, HANDED_OVER, HostState, Ownership, STRAY, Sharding};
+use super::{Cx, HANDED_OVER, HostState, Ownership, STRAY, Sharding};
 use crate::gossip;
 use crate::storage::Entries;
-
-/// How many times a server sends a handoff before it gives up. Only applies with [`HandoffEnds::AfterRetries`].
-const TRIES_MAX: u32 = 3;
 
 /// What a server does about handoffs that it has not received yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,50 +33,20 @@ pub(super) enum MissingHandoffs {
 
 impl Sharding {
     /// Sends the unacknowledged handoffs, and sets the retry timer if any handoff to or from this server is unfinished.
-    pub(super) fn send_handoffs(&mut self, missing: MissingHandoffs, host: &mut HostState<'_>, cx: &mut Cx<'_>) {
-        let has_given_up = self.send_unacknowledged(cx);
+    pub(super) fn send_handoffs(&self, missing: MissingHandoffs, cx: &mut Cx<'_>) {
+        for node in self.unacknowledged.iter().filter(|node| !self.is_in_lost_shard(**node)) {
+            // Wait for the disk: after a crash, this server must not serve the keys that it has handed over.
+            cx.durably().send_common(*node, self.handoff_to(*node));
+        }
         if missing == MissingHandoffs::Request {
             self.request_missing_handoffs(cx);
         }
 
         let is_done =
-            self.waiting_for.is_empty() && self.unacknowledged.keys().all(|node| self.is_in_lost_shard(*node));
+            self.waiting_for.is_empty() && self.unacknowledged.iter().all(|node| self.is_in_lost_shard(*node));
         if !is_done {
             cx.set_timer(Timer::Handoff, RESEND_INTERVAL);
         }
-        if has_given_up {
-            let has_dropped = self.drop_handed_over();
-            if has_dropped {
-                cx.mark(GAVE_AWAY, u64::from(self.epoch()));
-            }
-            self.enter_next_views(host, cx);
-        }
-    }
-
-    /// Sends a handoff to each server that hasn't acknowledged one. Returns true if it gave up on any of them instead.
-    ///
-    /// A server only gives up with [`HandoffEnds::AfterRetries`], which is unsafe on purpose: the server then assumes
-    /// that the receiver has the keys, so they can get lost.
-    fn send_unacknowledged(&mut self, cx: &mut Cx<'_>) -> bool {
-        let mut has_given_up = false;
-        let receivers: Vec<NodeId> = self
-            .unacknowledged
-            .keys()
-            .copied()
-            .filter(|node| !self.is_in_lost_shard(*node))
-            .collect();
-        for node in receivers {
-            let tries = self.unacknowledged.entry(node).or_insert(0);
-            *tries += 1;
-            if self.options.handoff == HandoffEnds::AfterRetries && *tries > TRIES_MAX {
-                self.unacknowledged.remove(&node);
-                has_given_up = true;
-                continue;
-            }
-            // Wait for the disk: after a crash, this server must not serve the keys that it has handed over.
-            cx.durably().send_common(node, self.handoff_to(node));
-        }
-        has_given_up
     }
 
     fn request_missing_handoffs(&self, cx: &mut Cx<'_>) {
@@ -164,7 +130,7 @@ impl Sharding {
         host: &mut HostState<'_>,
         cx: &mut Cx<'_>,
     ) {
-        let is_expected = self.unacknowledged.contains_key(&from) && !self.is_in_lost_shard(from);
+        let is_expected = self.unacknowledged.contains(&from) && !self.is_in_lost_shard(from);
         if epoch != self.epoch() || !is_expected {
             return;
         }
@@ -255,7 +221,7 @@ impl Sharding {
     /// Records that each owner of `key`, which is another shard's, needs a handoff from this server.
     pub(super) fn queue_handoff(&mut self, key: &Key) {
         for node in self.map.shard_of(key).nodes.iter() {
-            self.unacknowledged.entry(*node).or_insert(0);
+            self.unacknowledged.insert(*node);
         }
     }
 
@@ -289,7 +255,7 @@ impl Sharding {
         let mut has_dropped = false;
         for key in self.leaving().keys() {
             let owners = &self.map.shard_of(&key).nodes;
-            if owners.iter().all(|node| !self.unacknowledged.contains_key(node)) {
+            if owners.iter().all(|node| !self.unacknowledged.contains(node)) {
                 self.leaving.forget(&key);
                 has_dropped = true;
             }

@@ -64,8 +64,6 @@ pub const AWAITS_HANDOFF: Mark = Mark("holds the request, because the data has n
 pub const INSTALLED: Mark = Mark("installs a new shard map");
 /// A server has deleted keys after handing them over.
 pub const HANDED_OVER: Mark = Mark("deletes its copy of the keys, because the new owner has them");
-/// A server has deleted keys that it could not hand over.
-pub const GAVE_AWAY: Mark = Mark("deletes its copy of the keys without an acknowledgment");
 /// Gossip contained another shard's key.
 pub const STRAY: Mark = Mark("passes a write on, because another shard owns its key");
 
@@ -128,8 +126,8 @@ pub struct Sharding {
     known_maps: Vec<Arc<ShardMap>>,
     /// The shards whose handoffs have not arrived yet.
     waiting_for: SortedSet<ShardName>,
-    /// The servers that have not acknowledged their handoff, and how often it was sent to each.
-    unacknowledged: SortedMap<NodeId, u32>,
+    /// The servers that have not acknowledged their handoff.
+    unacknowledged: SortedSet<NodeId>,
     /// The keys that this server doesn't own, but keeps until they have been handed over to their owners.
     leaving: Entries,
     /// The shards that an administrator has declared gone for good, each with the last epoch in which it counts as
@@ -160,7 +158,7 @@ impl Sharding {
             map,
             known_maps,
             waiting_for: SortedSet::new(),
-            unacknowledged: SortedMap::new(),
+            unacknowledged: SortedSet::new(),
             can_merge: matches!(empty, Entries::Lattice(_)),
             leaving: empty,
             lost: SortedMap::new(),
@@ -179,11 +177,11 @@ impl Sharding {
         match event {
             Event::Boot => {
                 self.limit_gossip(host);
-                self.send_handoffs(MissingHandoffs::Request, host, cx);
+                self.send_handoffs(MissingHandoffs::Request, cx);
                 None
             }
             Event::Timer(Timer::Handoff) => {
-                self.send_handoffs(MissingHandoffs::Request, host, cx);
+                self.send_handoffs(MissingHandoffs::Request, cx);
                 None
             }
             // The server handles dependency checks itself.
@@ -322,7 +320,7 @@ impl Sharding {
             return true;
         }
         let mut others = shard.nodes.iter().filter(|node| **node != self.me).peekable();
-        others.peek().is_none() || others.any(|node| !self.unacknowledged.contains_key(node))
+        others.peek().is_none() || others.any(|node| !self.unacknowledged.contains(node))
     }
 
     /// Whether the servers that formed `shard` in `epoch` were declared lost.

@@ -80,7 +80,7 @@ impl Sharding {
             self.limit_gossip(host);
             host.needs_checkpoint = true;
             // Don't ask for handoffs yet: the old owners send them by themselves.
-            self.send_handoffs(MissingHandoffs::Await, host, cx);
+            self.send_handoffs(MissingHandoffs::Await, cx);
         }
     }
 
@@ -90,12 +90,12 @@ impl Sharding {
         self.waiting_for = self.sources();
 
         // Each server that takes over a part of this server's old shard waits for a handoff, even if that turns out to
-        // hold no keys. The count of attempts to send it starts at 0.
+        // hold no keys.
         self.unacknowledged.clear();
         if let Some(old_shard) = before.view().shard_of(self.me) {
             for node in self.map.view().nodes() {
                 if node != self.me && self.map.handoff_sources(&before, node).contains(&old_shard.name) {
-                    self.unacknowledged.insert(node, 0);
+                    self.unacknowledged.insert(node);
                 }
             }
         }

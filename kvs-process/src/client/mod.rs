@@ -25,7 +25,7 @@ pub use self::connection::{Connection, GAVE_UP, PendingOperation, REDIRECTED, RE
 pub use self::library::ClientLibrary;
 use self::library::{AnyLibrary, Plain};
 use self::open_requests::OpenRequests;
-pub use self::options::{ClientOptions, ReadContext};
+pub use self::options::ClientOptions;
 pub(crate) use self::server_transactions::ServerTransactions;
 use crate::message::{Call, Fill, Label, Message, Timer, Traffic, sharding};
 use crate::model::{KVSOperation, Request, Value, Workload, numbered_key};

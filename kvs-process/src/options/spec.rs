@@ -82,8 +82,6 @@ pub enum Needs {
     NoGroups,
     /// The store has shards that can hand keys over to each other.
     MovingKeys,
-    /// The store keeps one copy of each key, on a server that executes requests as they arrive.
-    SingleCopy,
     /// The store keeps several copies of each key.
     SeveralCopies,
     /// The store's servers have an optional journal.

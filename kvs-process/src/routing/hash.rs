@@ -2,31 +2,13 @@
 //! must agree on it.
 
 use crate::model::Key;
-use crate::options::choices;
 
 const FNV_OFFSET_BASIS: u64 = 0xcbf2_9ce4_8422_2325;
 const FNV_PRIME: u64 = 0x0000_0100_0000_01b3;
 
-/// The byte that [`HashInput::Text`] appends to a key. It never occurs in UTF-8.
-const END_MARKER: u8 = 0xff;
-
-choices! {
-    /// What the hash function gets as its input for a key.
-    pub enum HashInput {
-        /// The bytes of the key.
-        Bytes = ("bytes", "Bytes"),
-        /// The bytes and an end marker, as some libraries hash strings. Not compatible with [`Bytes`](Self::Bytes).
-        Text = ("text", "Text with an end mark"),
-    }
-}
-
 /// Returns the hash by which a key is assigned to a shard.
-pub fn position_of(key: &Key, input: HashInput) -> u64 {
-    let mut hash = fnv1a64(key.as_str().as_bytes());
-    if input == HashInput::Text {
-        hash = fnv1a64_extend(hash, &[END_MARKER]);
-    }
-    mix64(hash)
+pub fn position_of(key: &Key) -> u64 {
+    mix64(fnv1a64(key.as_str().as_bytes()))
 }
 
 /// Computes the 64-bit FNV-1a hash. Fowler, Noll, Vo: <http://www.isthe.com/chongo/tech/comp/fnv/>.

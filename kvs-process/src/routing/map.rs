@@ -8,7 +8,7 @@ use alloc::sync::Arc;
 
 use serde::Serialize;
 
-use super::hash::{HashInput, position_of};
+use super::hash::position_of;
 use super::ring::{RingOptions, RingRouter};
 use super::view::{Shard, ShardName, ShardView};
 use crate::data::SortedSet;
@@ -75,12 +75,7 @@ impl ShardMap {
 
     /// Returns the index of the shard that owns a key.
     pub fn owner(&self, key: &Key) -> usize {
-        self.owner_by(key, HashInput::Bytes)
-    }
-
-    /// Like [`owner`](Self::owner), for clients that may hash keys differently.
-    pub fn owner_by(&self, key: &Key, input: HashInput) -> usize {
-        let position = position_of(key, input);
+        let position = position_of(key);
         let owner = match &self.ring {
             Some(ring) => ring.owner(position).map(u64::from),
             None => position.checked_rem(self.view.shards.len() as u64),

@@ -14,7 +14,6 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use self::hash::HashInput;
 use self::map::ShardMap;
 use self::view::{Shard, ShardName, ShardView};
 use crate::data::{CustomPart, SortedMap};
@@ -63,8 +62,6 @@ pub trait CustomRouter: Send + Sync {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ClientRouter {
     options: RoutingOptions,
-    /// How this client hashes keys.
-    hashed: HashInput,
     map: Arc<ShardMap>,
     /// Selects the server for the next request. Normally, this is an index into the shard's servers, modulo their
     /// number. If `site_count` is set, it is the number of the client's site (data center) instead.
@@ -90,16 +87,9 @@ pub struct ClientRouter {
 impl ClientRouter {
     /// Creates a router. Its first request goes to the server with index `first` in the shard, modulo the number of
     /// servers.
-    pub fn new(
-        options: RoutingOptions,
-        hashed: HashInput,
-        map: Arc<ShardMap>,
-        first: u32,
-        retry_policy: RetryPolicy,
-    ) -> Self {
+    pub fn new(options: RoutingOptions, map: Arc<ShardMap>, first: u32, retry_policy: RetryPolicy) -> Self {
         Self {
             options,
-            hashed,
             map,
             next: first,
             preferred: SortedMap::new(),
@@ -190,7 +180,7 @@ impl ClientRouter {
 
     /// Returns the index of the shard that owns a key, according to this router.
     pub fn shard(&self, key: &Key) -> usize {
-        self.map.owner_by(key, self.hashed)
+        self.map.owner(key)
     }
 
     /// Returns the server for the first attempt of a request to a shard; None if there is none.

@@ -14,7 +14,7 @@ use alloc::vec::Vec;
 use core::fmt::Write;
 
 use super::hash::{fnv1a64, fnv1a64_extend, mix64};
-use crate::options::{CLUSTER, SAFETY, choices, options};
+use crate::options::{CLUSTER, options};
 
 options! {
     /// Options of a hash ring.
@@ -23,20 +23,6 @@ options! {
         /// How many places each shard has on the ring. More places spread the keys more evenly.
         #[option(CLUSTER.named("virtual-nodes", "Virtual nodes").between(1, 1_000))]
         pub virtual_nodes: u32 = 100,
-        /// What determines a shard's place on the ring: its name, which never changes, or its number, which changes
-        /// when another shard leaves.
-        #[option(SAFETY.named("placed-by", "Place on the ring by"))]
-        pub placed_by: PlacedBy = PlacedBy::Name,
-    }
-}
-
-choices! {
-    /// What is hashed to find the positions of a member's virtual nodes.
-    pub enum PlacedBy {
-        /// The member's name, which never changes.
-        Name = ("name", "Shard name"),
-        /// The member's index in the list. Removing a member shifts all that follow, so their keys move, too.
-        Ordinal = ("ordinal", "Shard number"),
     }
 }
 
@@ -64,11 +50,7 @@ impl RingRouter {
         let mut digits = String::new();
         for (member, name) in (0..).zip(members) {
             // A virtual node is placed at the hash of a text such as `name#7`. The common prefix is hashed only once.
-            let prefix = match options.placed_by {
-                PlacedBy::Name => format!("{name}#"),
-                PlacedBy::Ordinal => format!("{member}#"),
-            };
-            let prefix_hash = fnv1a64(prefix.as_bytes());
+            let prefix_hash = fnv1a64(format!("{name}#").as_bytes());
 
             points.reserve(options.virtual_nodes as usize);
             for index in 0..options.virtual_nodes {

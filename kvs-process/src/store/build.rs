@@ -6,7 +6,6 @@ use alloc::vec::Vec;
 use super::{ClusterConfig, Node};
 use crate::client::{ClientNode, ServerTransactions};
 use crate::process::{NodeId, Server};
-use crate::routing::hash::HashInput;
 use crate::routing::map::{Placement, ShardMap};
 use crate::routing::view::{Shard, ShardName, ShardView};
 use crate::routing::{ClientRouter, RoutingOptions};
@@ -70,8 +69,7 @@ impl ClusterConfig {
             map.clone()
         };
 
-        let hashed = self.sharding.as_ref().map_or(HashInput::Bytes, |shards| shards.hashed);
-        let router = ClientRouter::new(self.routing, hashed, map, client_index, self.protocol.retries())
+        let router = ClientRouter::new(self.routing, map, client_index, self.protocol.retries())
             .with_custom(self.custom.router.clone())
             .with_proxy(self.proxy());
 

@@ -105,7 +105,6 @@ impl ClusterConfig {
             Needs::Groups => self.has_groups(),
             Needs::NoGroups => !self.has_groups() && !self.has_fixed_shards(),
             Needs::MovingKeys => !self.has_fixed_shards(),
-            Needs::SingleCopy => has_shared_server && self.replication() == Replication::None,
             Needs::SeveralCopies => self.replication() != Replication::None,
             Needs::Journal => has_shared_server && !self.acts_as_one_copy(),
             Needs::SharedServer => has_shared_server,

@@ -2,8 +2,7 @@
 
 use alloc::string::String;
 
-use crate::options::{CLUSTER, Needs, SAFETY, options};
-use crate::routing::hash::HashInput;
+use crate::options::{CLUSTER, Needs, options};
 use crate::store::component::group::MoveRules;
 use crate::store::component::sharding::ShardingOptions;
 
@@ -23,10 +22,6 @@ options! {
         // Each spare is a whole shard, which is not in the initial shard map.
         #[option(CLUSTER.named("spares", "Spares").between(0, 4).needs(Needs::MovingKeys))]
         pub spares: u32 = 1,
-        /// How clients hash a key. Bytes: they hash only the key's bytes, as the servers do. Text: they add an end
-        /// mark, as some libraries do, so they can contact the wrong shard.
-        #[option(SAFETY.named("client-hash", "Clients hash"))]
-        pub hashed: HashInput = HashInput::Bytes,
         /// The options of sharded servers.
         pub options: ShardingOptions = ShardingOptions::default(),
         /// The rules for moving keys, if the servers of each shard agree on an order.

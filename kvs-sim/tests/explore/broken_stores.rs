@@ -13,12 +13,7 @@ pub(super) struct BrokenStore {
     runs_max: u64,
 }
 
-pub(super) const BROKEN_STORES: [BrokenStore; 9] = [
-    BrokenStore {
-        name: "local",
-        options: &[("pipeline", "split")],
-        runs_max: 200,
-    },
+pub(super) const BROKEN_STORES: [BrokenStore; 7] = [
     BrokenStore {
         name: "local",
         options: &[("dedupe", "off"), ("duplication", "25%")],
@@ -50,13 +45,8 @@ pub(super) const BROKEN_STORES: [BrokenStore; 9] = [
         runs_max: 200,
     },
     BrokenStore {
-        name: "replicated",
-        options: &[("replicated-into", "second-store")],
-        runs_max: 200,
-    },
-    BrokenStore {
         name: "sharded",
-        options: &[("routing", "sticky"), ("handoff", "a-few-tries")],
+        options: &[("routing", "sticky"), ("fencing", "off")],
         runs_max: 2_000,
     },
 ];

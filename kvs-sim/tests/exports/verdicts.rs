@@ -16,7 +16,7 @@ const RUNS_PER_STORE: u64 = 30;
 
 /// The stores for random runs, with their options. Several aren't linearizable.
 const STORES: &[(&str, &[(&str, &str)])] = &[
-    ("local", &[("pipeline", "split")]),
+    ("local", &[("dedupe", "off")]),
     ("replicated", &[]),
     ("sharded-causal", &[]),
     ("raft", &[("reads", "local")]),

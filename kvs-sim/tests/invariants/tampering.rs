@@ -1,6 +1,6 @@
 //! Checks invariants against a distorted view of a run.
 
-use kvs_process::message::Message;
+use kvs_process::message::{Message, sharding};
 use kvs_process::model::KVSOperation;
 use kvs_process::model::transaction::{ShardAction, TransactionOp};
 use kvs_process::store::invariant::WorldEvent;
@@ -69,6 +69,16 @@ pub(super) fn without_puts(event: &WorldEvent<'_>) -> usize {
             message: Message::Called(request),
             ..
         } if request.op.is_write() => 0,
+        _ => 1,
+    }
+}
+
+pub(super) fn without_handoff_acks(event: &WorldEvent<'_>) -> usize {
+    match event {
+        WorldEvent::Sent {
+            message: Message::Sharding(sharding::Message::HandoffAck { .. }),
+            ..
+        } => 0,
         _ => 1,
     }
 }

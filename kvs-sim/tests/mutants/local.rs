@@ -5,16 +5,6 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
-        id: "local: reads from a snapshot",
-        kind: "local",
-        under: &[("journal", "off")],
-        mix: Mix::Usual,
-        off: ("pipeline", "split"),
-        seen_by: &["reference map"],
-        budget: 20,
-        seeds: &[2],
-    },
-    Mutant {
         id: "local: requests are not deduplicated",
         kind: "local",
         under: &[("duplication", "25%"), ("journal", "off")],

@@ -30,16 +30,6 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         seeds: &[3],
     },
     Mutant {
-        id: "replicated: new rumors about a cold key are not spread",
-        kind: "replicated",
-        under: QUIET_RUMORS,
-        mix: Mix::Usual,
-        off: ("rumor-identity", "key"),
-        seen_by: &["replica convergence", "Eventually consistent", "Durable"],
-        budget: 50,
-        seeds: &[1],
-    },
-    Mutant {
         id: "replicated: no anti-entropy",
         kind: "replicated",
         under: &[("rumors", "on"), ("counter-limit", "1"), ("direct-mail", "off")],
@@ -111,27 +101,4 @@ pub(crate) const MUTANTS: &[Mutant] = &[
         budget: 50,
         seeds: &[13],
     },
-    Mutant {
-        id: "replicated: gossip goes into a second store",
-        kind: "replicated",
-        under: &[],
-        mix: Mix::Usual,
-        off: ("replicated-into", "second-store"),
-        seen_by: &["replica convergence", "Eventually consistent", "Durable"],
-        budget: 20,
-        seeds: &[1],
-    },
-];
-
-/// Rumors that reach every replica, so that the run is safe without anti-entropy as long as the tested option is on.
-const QUIET_RUMORS: &[(&str, &str)] = &[
-    ("anti-entropy", "off"),
-    ("rumors", "on"),
-    ("direct-mail", "off"),
-    ("replicas", "2"),
-    ("contacts", "feedback"),
-    ("cooling", "counter"),
-    ("counter-limit", "1"),
-    ("latency-max", "5ms"),
-    ("values", "mv-register"),
 ];

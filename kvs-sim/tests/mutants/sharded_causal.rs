@@ -5,37 +5,6 @@ use crate::rig::Mix;
 
 pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant {
-        id: "causal: a joined clock over one of the values",
-        kind: "sharded-causal",
-        under: &[("replicas", "3"), ("values", "causal")],
-        mix: Mix::Usual,
-        off: ("values", "joined-clock"),
-        seen_by: &[
-            "lattice laws",
-            "monotonic state",
-            "replica convergence",
-            "replaced versions stay gone",
-            "Eventually consistent",
-        ],
-        budget: 200,
-        seeds: &[39],
-    },
-    Mutant {
-        id: "causal: the nearest dependencies are not enough",
-        kind: "sharded-causal",
-        under: &[
-            ("replicas", "3"),
-            ("rumors", "off"),
-            ("direct-mail", "off"),
-            ("journal", "off"),
-        ],
-        mix: Mix::Usual,
-        off: ("read-context", "nearest"),
-        seen_by: CAUSAL,
-        budget: 200,
-        seeds: &[77],
-    },
-    Mutant {
         id: "reads don't wait for their client's dependencies",
         kind: "sharded-causal",
         under: &[

@@ -17,8 +17,7 @@ use crate::rig::declared::is_safe;
 use crate::support::catalog;
 
 /// The marks that occur only if a safety option is off.
-const UNSAFE_MARKS: [Mark; 6] = [
-    Mark("deletes its copy of the keys without an acknowledgment"),
+const UNSAFE_MARKS: [Mark; 5] = [
     Mark("gave up an operation that a backup had not acknowledged"),
     Mark("found that the key exists, and went on to overwrite it"),
     Mark("checks the version now, but stores the value later"),

@@ -7,12 +7,10 @@ use kvs_process::time::Span;
 use super::Luck;
 
 /// The values that break a guarantee or prevent progress on purpose, although their options are no safety options.
-const UNSAFE: [(&str, &str); 7] = [
+const UNSAFE: [(&str, &str); 5] = [
     ("values", "lww-wrapper"),
     ("values", "dom-pair"),
-    ("values", "joined-clock"),
     ("anti-entropy", "off"),
-    ("read-context", "nearest"),
     ("disk", "lying"),
     ("backoff", "off"),
 ];

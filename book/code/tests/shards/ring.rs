@@ -1,7 +1,7 @@
 //! The book's ring for consistent hashing, on which each server has several places, also known as virtual nodes.
 
 use kvs_book::shards::Ring;
-use kvs_process::routing::hash::{HashInput, position_of};
+use kvs_process::routing::hash::position_of;
 use kvs_process::routing::ring::{RingOptions, RingRouter};
 use kvs_zoo::prelude::*;
 
@@ -15,12 +15,12 @@ fn keys() -> impl Iterator<Item = String> {
 #[test]
 fn the_ring_places_keys_as_the_built_in_store_does() {
     for places in [1, 3, 10, 100] {
-        let options = RingOptions { virtual_nodes: places, ..RingOptions::default() };
+        let options = RingOptions { virtual_nodes: places };
         let own = Ring::new(&SERVERS, places);
         let built_in = RingRouter::new(options, ["S1", "S2", "S3", "S4"]);
 
         for key in keys().take(500) {
-            let position = position_of(&Key::new(&key).unwrap(), HashInput::Bytes);
+            let position = position_of(&Key::new(&key).unwrap());
             assert_eq!(Some(own.server_of(&key)), built_in.owner(position).map(NodeId), "{key} with {places} places");
         }
     }

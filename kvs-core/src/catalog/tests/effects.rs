@@ -58,8 +58,8 @@ fn options_that_the_rest_of_the_store_ignores_are_refused() {
         "sharded-raft heed-leader=off",
         "versioned disk=lying",
         "raft one-change-at-a-time=off",
-        "replicated rumor-identity=key rumors=off",
-        "replicated rumors=off rumor-identity=key",
+        "replicated cooling=coin rumors=off",
+        "replicated rumors=off cooling=coin",
     ] {
         let error = store(text).expect_err(text).to_string();
         assert!(error.contains("has no effect"), "{text}: {error}");

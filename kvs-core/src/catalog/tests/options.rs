@@ -97,8 +97,7 @@ fn invalid_setting_is_refused_with_an_explanation() {
         (
             "values",
             "crdt",
-            "`values` must be mv-register, lww, lww-wrapper, dom-pair, causal, joined-clock, set or counter, not \
-             `crdt`",
+            "`values` must be mv-register, lww, lww-wrapper, dom-pair, causal, set or counter, not `crdt`",
         ),
         ("heartbeat", "1s", "the store `gossip` has no option `heartbeat`"),
         ("colour", "red", "the store `gossip` has no option `colour`"),

@@ -25,8 +25,7 @@ use kvs_process::message::{Label, Message, sharding};
 use kvs_process::model::{ClientId, Request};
 use kvs_process::process::{Context, Event, Inspect, NodeId, Process, StoreContext, SyncContext};
 use kvs_process::status::{ServerStatus, ServerValues, Wait};
-use kvs_process::store::component::server::{KEPT_APART, Pipeline, ReplicatedInto, ServerOptions};
-use kvs_process::time::Span;
+use kvs_process::store::component::server::ServerOptions;
 use serde::Serialize;
 
 use self::durable::{Checkpoint, Record};
@@ -39,9 +38,6 @@ use crate::gossip::EpidemicGossip;
 use crate::server::STARTS_EMPTY;
 use crate::sharding::{Forwarded, HostState, RequestSource, Sharding};
 use crate::storage::{Entries, LatticeKVSCore, Sessions};
-
-/// How often to refresh the snapshot from which reads are answered under [`Pipeline::Split`].
-const SNAPSHOT_INTERVAL: Span = Span::from_ms(100);
 
 /// A server that executes requests as they arrive. A crash loses everything but what is in the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -58,11 +54,6 @@ pub struct DirectServer {
     /// seen, or because their keys are still arriving from another shard.
     parked: SortedMap<ClientId, ParkedRequest>,
     journal: Journal<Checkpoint, Record>,
-    /// With [`Pipeline::Split`]: the snapshot that answers reads.
-    snapshot: Option<Box<Entries>>,
-    /// A separate store that receives gossiped updates but is never read by clients. This is a deliberate bug, enabled
-    /// by [`ReplicatedInto::SecondStore`].
-    second_store: Option<Box<LatticeKVSCore>>,
     /// Hides writes from readers until their dependencies have arrived. None if the server doesn't check dependencies.
     #[serde(skip_serializing_if = "Option::is_none")]
     visibility: Option<Box<Visibility>>,
@@ -71,8 +62,6 @@ pub struct DirectServer {
 /// The timers of a [`DirectServer`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DirectTimer {
-    /// With [`Pipeline::Split`]: the next snapshot is due.
-    Snapshot,
     /// A timer of gossip.
     Gossip(gossip::Timer),
     /// A timer of sharding.
@@ -122,7 +111,6 @@ impl Process for DirectServer {
 
     fn on_timer(&mut self, timer: DirectTimer, cx: &mut Context<'_, Self>) {
         match timer {
-            DirectTimer::Snapshot => self.take_snapshot(cx),
             DirectTimer::Gossip(timer) => self.step_gossip(Event::Timer(timer), cx),
             DirectTimer::Sharding(sharding::Timer::DepCheck) => self.request_inventories(cx),
             DirectTimer::Sharding(timer) => self.step_sharding(Event::Timer(timer), cx),
@@ -149,7 +137,6 @@ impl Process for DirectServer {
             waiting: self.parked.len(),
             trade_off: Some(self.trade_off()),
             shards: self.sharding.as_deref().map(Sharding::status),
-            read_copy: self.snapshot.as_deref().map(Entries::as_storage),
             ..ServerStatus::default()
         };
         if let Some(visibility) = &self.visibility {
@@ -186,7 +173,6 @@ impl Process for DirectServer {
 
     fn describe_timer(timer: &DirectTimer) -> Label<'_> {
         match timer {
-            DirectTimer::Snapshot => Label::action(Self::SNAPSHOT_TIMER, "takes a snapshot for reads"),
             DirectTimer::Gossip(timer) => timer.label(),
             DirectTimer::Sharding(timer) => timer.label(),
         }
@@ -194,9 +180,6 @@ impl Process for DirectServer {
 }
 
 impl DirectServer {
-    /// The name of [`DirectTimer::Snapshot`] in schedules.
-    pub(crate) const SNAPSHOT_TIMER: &str = "Batch";
-
     /// Creates a server that hasn't booted yet. With `gossip`, it replicates its data to other servers. With
     /// `sharding`, it stores only the keys of its shard.
     pub fn new(
@@ -209,12 +192,7 @@ impl DirectServer {
             Entries::Lattice(store) if options.journal => Entries::Lattice(store.with_change_tracking()),
             other => other,
         };
-        let second_store = match (options.replicated_into, &entries) {
-            (ReplicatedInto::SecondStore, Entries::Lattice(store)) => Some(Box::new(store.clone())),
-            _ => None,
-        };
         Self {
-            snapshot: (options.pipeline == Pipeline::Split).then(|| Box::new(entries.clone())),
             options,
             entries,
             served: Sessions::default(),
@@ -222,7 +200,6 @@ impl DirectServer {
             sharding: sharding.map(Box::new),
             parked: SortedMap::new(),
             journal: Journal::default(),
-            second_store,
             visibility: None,
         }
     }
@@ -274,16 +251,7 @@ impl DirectServer {
         if self.options.journal {
             self.checkpoint(cx);
         }
-        if self.snapshot.is_some() {
-            self.take_snapshot(cx);
-        }
         self.step_gossip(Event::Boot, cx);
-    }
-
-    /// With [`Pipeline::Split`]: takes the snapshot that answers reads from now on.
-    fn take_snapshot(&mut self, cx: &mut Context<'_, Self>) {
-        self.snapshot = Some(self.entries.clone().into());
-        cx.set_timer(DirectTimer::Snapshot, SNAPSHOT_INTERVAL);
     }
 
     /// Passes an event to the gossip component, and then serves any requests that were waiting for the updates that it
@@ -305,13 +273,6 @@ impl DirectServer {
         // Sync before gossiping. Otherwise a crash could undo a write that others have received, and the client's
         // retry would become a second write, newer than any write made since.
         let mut outgoing = cx.durably_if(self.options.syncs_first());
-
-        // With the deliberate bug of a second store, incoming values end up where no read looks for them.
-        let brings_values = matches!(&event, Event::Receive { message, .. } if !message.items().is_empty());
-        if self.second_store.is_some() && brings_values {
-            outgoing.mark(KEPT_APART, 0);
-        }
-        let store = self.second_store.as_deref_mut().unwrap_or(store);
         gossip.step(event, store, &mut outgoing.part());
 
         // There is no journal record for dormant tombstones, so only a checkpoint can save them.

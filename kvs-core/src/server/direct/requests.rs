@@ -15,7 +15,7 @@ use kvs_process::model::{
     VectorClock,
 };
 use kvs_process::process::{Context, Mark, NodeId, StoreContext, SyncContext};
-use kvs_process::store::component::server::{CONFIRMED_EARLY, READ_SNAPSHOT, ServerRule};
+use kvs_process::store::component::server::{CONFIRMED_EARLY, ServerRule};
 use serde::Serialize;
 
 use super::DirectServer;
@@ -159,15 +159,7 @@ impl DirectServer {
     fn execute(&mut self, request: &Request, cx: &mut Context<'_, Self>) -> KVSResponse {
         let entries = self.entries_for(request);
         match &request.op {
-            KVSOperation::Get(key) => {
-                // A server may answer reads from a periodic snapshot. If that gives a stale answer, say so in the event
-                // log.
-                let response = self.snapshot.as_deref().unwrap_or(&entries).as_storage().read(key);
-                if self.snapshot.is_some() && response != self.entries.as_storage().read(key) {
-                    cx.mark(READ_SNAPSHOT, u64::from(request.id.sequence));
-                }
-                response
-            }
+            KVSOperation::Get(key) => entries.as_storage().read(key),
             KVSOperation::Keyless(Keyless::Read) => self.read_object(),
             KVSOperation::Custom(op)
                 if !op.is_write
@@ -208,7 +200,7 @@ impl DirectServer {
 
     /// Reads the single object of a store without keys, such as a set or a counter.
     fn read_object(&self) -> KVSResponse {
-        let values = match self.snapshot.as_deref().unwrap_or(&self.entries) {
+        let values = match &self.entries {
             Entries::Lattice(store) => store.object_values(),
             Entries::Core(_) => None,
         };
@@ -271,14 +263,6 @@ impl DirectServer {
         let Entries::Lattice(store) = &self.entries else { return };
         let Some(gossip) = &mut self.gossip else { return };
         let Some(key) = store.key_of(op) else { return };
-
-        // With the deliberate bug `ReplicatedInto::SecondStore`, gossip works on a separate store. Copy local writes
-        // there too, because gossip reads the values that it spreads from that store.
-        if let Some(second) = &mut self.second_store
-            && let Some(stored) = store.get(&key)
-        {
-            second.merge(&key, stored);
-        }
         gossip.on_local_change(me, &key, store, &mut cx.durably_if(self.options.syncs_first()).part());
     }
 

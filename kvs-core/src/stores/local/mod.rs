@@ -1,5 +1,5 @@
-//! The simplest store: a single [`DirectServer`] that executes requests as they arrive. Its protocol, [`Unreplicated`],
-//! also runs each shard of the [sharded store](super::sharded).
+//! The simplest store: a single server that executes requests as they arrive. Its protocol, [`Unreplicated`], also
+//! runs each shard of the [sharded store](super::sharded).
 
 mod invariants;
 
@@ -11,12 +11,12 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
     Claim, ClusterConfig, Fault, Figure, Guarantee, Membership, PartNames, Replication, Resharding, Store, StoreInfo,
-    StoreProtocol, Survives, Vocabulary,
+    StoreProtocol, Survives,
 };
 
 use self::invariants::LocalInvariants;
 use super::shared_invariants::{ClientTableInvariants, ShardingInvariants};
-use crate::server::{DirectServer, direct_servers};
+use crate::server::direct_servers;
 
 const INFO: StoreInfo = StoreInfo {
     title: "Local",
@@ -82,13 +82,6 @@ impl StoreProtocol for Unreplicated {
         Membership {
             resharding: Resharding::Handoff,
             ..Membership::default()
-        }
-    }
-
-    fn vocabulary(&self) -> Vocabulary {
-        Vocabulary {
-            timers: &[DirectServer::SNAPSHOT_TIMER],
-            ..Vocabulary::default()
         }
     }
 

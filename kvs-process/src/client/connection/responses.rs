@@ -7,7 +7,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::{Connection, PendingOperation, SentRequest};
-use crate::client::{ClientNode, ReadContext};
+use crate::client::ClientNode;
 use crate::message::Message;
 use crate::model::{KVSOperation, KVSResponse, KVStoreError, Key, KeyEntry, Merge, Request, Response};
 use crate::process::{Context, Mark, NodeId, StoreContext};
@@ -73,11 +73,6 @@ impl Connection {
     /// Reads a key again if its value is older than a version that another value in the result depends on. The second
     /// read waits for that version. This is the second round of `get_trans` in Lloyd et al. 2011, section 5.
     fn read_dependencies(&self, pending: &mut PendingOperation, cx: &mut Context<'_, ClientNode>) {
-        // Finding stale values needs the dependencies from all shards' responses. With `ReadContext::Nearest`, `seen`
-        // only has those from the latest response, so skip the second round.
-        if self.options.read_context != ReadContext::Carried {
-            return;
-        }
         let Some(seen) = &self.seen.versions else { return };
         let is_stale = |entry: &&KeyEntry| {
             seen.0
@@ -126,15 +121,9 @@ impl Connection {
         self.seen.updates.merge(&response.seen.updates);
         self.seen.time = self.seen.time.max(response.seen.time);
 
-        let Some(new) = &response.seen.versions else { return };
-        self.seen.versions = match self.options.read_context {
-            ReadContext::Nearest => Some(new.clone()),
-            ReadContext::Carried => {
-                let mut all = self.seen.versions.take().unwrap_or_default();
-                Arc::make_mut(&mut all).merge(new);
-                Some(all)
-            }
-        };
+        if let Some(new) = &response.seen.versions {
+            Arc::make_mut(self.seen.versions.get_or_insert_default()).merge(new);
+        }
     }
 }
 

@@ -8,7 +8,7 @@ use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::data::{SortedMap, SortedSet};
+use crate::data::SortedMap;
 use crate::model::Merge;
 use crate::node_id::NodeId;
 
@@ -118,16 +118,6 @@ impl VectorClock {
     /// Whether each clock includes a write that the other lacks.
     pub fn is_concurrent(&self, other: &Self) -> bool {
         self.partial_cmp(other).is_none()
-    }
-
-    /// Compares the counts of the first replica in which the clocks differ.
-    pub fn lexicographic_cmp(&self, other: &Self) -> Ordering {
-        let replicas = self.0.keys().chain(other.0.keys()).collect::<SortedSet<_>>();
-        replicas
-            .into_iter()
-            .map(|replica| self.get(*replica).cmp(&other.get(*replica)))
-            .find(|ordering| ordering.is_ne())
-            .unwrap_or(Ordering::Equal)
     }
 
     /// Returns a copy of the clock with only the replicas for which `keep` returns true.

@@ -11,10 +11,6 @@ const JOURNAL: &[Condition] = &[Condition::Is("journal", "on")];
 
 /// Recorded when a server replies too early because of `sync-before-reply=off`.
 pub const CONFIRMED_EARLY: Mark = Mark("confirmed a write before its disk had it");
-/// Recorded when a replica hides an update from reads because of `replicated-into=second-store`.
-pub const KEPT_APART: Mark = Mark("put what another replica sent into a second store, which reads never use");
-/// Recorded when a read is stale because of `pipeline=split`.
-pub const READ_SNAPSHOT: Mark = Mark("answered a read from an outdated snapshot");
 
 options! {
     /// How a server handles retries, crashes and replicated values.
@@ -34,10 +30,6 @@ options! {
             .needs(Needs::Journal)
             .only_with(JOURNAL))]
         pub sync_before_reply: bool = true,
-        /// How a server executes reads and writes. Sequential: both run in order of arrival. Split: reads come from a
-        /// snapshot, which can be stale.
-        #[option(SAFETY.named("pipeline", "Pipeline").marked(READ_SNAPSHOT).needs(Needs::SingleCopy))]
-        pub pipeline: Pipeline = Pipeline::Sequential,
         /// Which clock gives a write its timestamp. Hybrid logical clock: the timestamp is always later than any that
         /// the client has seen. Wall clock: a replica with a slow clock can lose acknowledged writes.
         #[option(CLUSTER.named("timestamps", "Timestamps").needs(Needs::Timestamps))]
@@ -45,10 +37,6 @@ options! {
         /// The safety rules.
         #[options(RuleSet<ServerRule>)]
         pub rules: RuleSet<ServerRule> = RuleSet::default(),
-        /// Where a replica puts updates from other replicas: in the store that answers reads, or in a second store that
-        /// is never read.
-        #[option(SAFETY.named("replicated-into", "Store updates in").needs(Needs::MergedValues).marked(KEPT_APART))]
-        pub replicated_into: ReplicatedInto = ReplicatedInto::Store,
     }
 }
 
@@ -84,27 +72,6 @@ impl ServerOptions {
     /// Whether messages wait until the writes they depend on are durable.
     pub fn syncs_first(&self) -> bool {
         self.journal && self.sync_before_reply
-    }
-}
-
-choices! {
-    /// How a server executes reads and writes.
-    pub enum Pipeline {
-        /// In the order of arrival.
-        Sequential = ("sequential", "Sequential"),
-        /// Writes in the order of arrival. Reads are answered from a snapshot that is taken every 100 ms, so they can
-        /// be stale.
-        Split = ("split", "Split"),
-    }
-}
-
-choices! {
-    /// The store into which values from other replicas are merged.
-    pub enum ReplicatedInto {
-        /// The store that answers reads.
-        Store = ("store", "The store"),
-        /// A second store that is never read. Not safe: reads don't see replicated values.
-        SecondStore = ("second-store", "A second store"),
     }
 }
 

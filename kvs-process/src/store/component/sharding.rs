@@ -25,10 +25,6 @@ options! {
         /// it.
         #[option(SAFETY.named("misrouted", "Request at the wrong server").needs(Needs::NoGroups))]
         pub misrouted: Misrouted = Misrouted::Refused,
-        /// How long the old owner keeps keys that are moving: until the new owner acknowledges them, or only for a few
-        /// tries, which can lose data.
-        #[option(SAFETY.named("handoff", "Keys that move").needs(Needs::NoGroups))]
-        pub handoff: HandoffEnds = HandoffEnds::WhenAcknowledged,
     }
 }
 
@@ -39,15 +35,5 @@ choices! {
         Refused = ("refused", "Name the owner"),
         /// Forward the request to an owner and pass the response back. A read of several keys is still refused.
         Forwarded = ("forwarded", "Forward it"),
-    }
-}
-
-choices! {
-    /// How long a server keeps keys that it hands over.
-    pub enum HandoffEnds {
-        /// Until the new owners have acknowledged them.
-        WhenAcknowledged = ("until-acknowledged", "Keep until acknowledged"),
-        /// For a limited number of attempts. Not safe: keys can be lost.
-        AfterRetries = ("a-few-tries", "Drop after a few tries"),
     }
 }

@@ -50,21 +50,6 @@ fn client_ignores_the_refusal_of_a_server_with_an_older_shard_map() {
     assert_eq!(run.sent("Request"), 1, "C1 must not resend the put");
 }
 
-/// This client hashes keys differently than the servers, so it would pick the wrong shard again. The run ends before
-/// its retry timer fires at 300 ms.
-#[test]
-fn client_does_not_resend_at_once_to_the_server_that_has_refused() {
-    let run = Run::play(&format!(
-        "{SHARDS} client-hash=text
-         mget a b c d x
-         run 290ms
-         expect invariant \"shard map agreement\" broken"
-    ));
-
-    assert_ne!(run.sent("WrongShard"), 0, "a server must refuse its part");
-    assert_eq!(run.sent("Request"), 2, "one for each shard");
-}
-
 #[test]
 fn client_follows_a_moving_key_at_most_ten_times_in_one_attempt() {
     const REROUTES_MAX: usize = 10;

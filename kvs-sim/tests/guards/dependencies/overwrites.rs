@@ -18,7 +18,7 @@ fn write_does_not_replace_an_unseen_sibling_because_of_another_key() {
 
 #[test]
 fn write_replaces_a_value_that_was_read_at_another_replica() {
-    for values in ["mv-register", "dom-pair", "joined-clock"] {
+    for values in ["mv-register", "dom-pair"] {
         Run::play(&format!(
             "zoo replicated replicas=2 values={values}
              cut R1 | R2

@@ -8,7 +8,6 @@ mod views;
 use std::sync::Arc;
 
 use kvs_process::process::NodeId;
-use kvs_process::routing::hash::HashInput;
 use kvs_process::routing::map::{Placement, ShardMap};
 use kvs_process::routing::view::{Shard, ShardName, ShardView};
 use kvs_process::routing::{ClientRouter, RetryPolicy, RoutingOptions};
@@ -34,5 +33,5 @@ fn view(epoch: u32, shards: &[Shard]) -> Arc<ShardView> {
 fn router(options: RoutingOptions, policy: RetryPolicy) -> ClientRouter {
     let view = view(EPOCH, &[shard("A", &[0, 1, 2]), shard("B", &[3, 4, 5])]);
     let map = ShardMap::new(Placement::Modulo, view);
-    ClientRouter::new(options, HashInput::Bytes, map.into(), 0, policy)
+    ClientRouter::new(options, map.into(), 0, policy)
 }

@@ -9,10 +9,7 @@ use super::{shard, view};
 
 /// Returns a hash ring on which each of two shards has one position (a virtual node).
 fn ring_of_two() -> RingRouter {
-    let options = RingOptions {
-        virtual_nodes: 1,
-        ..RingOptions::default()
-    };
+    let options = RingOptions { virtual_nodes: 1 };
     RingRouter::new(options, ["A", "B"])
 }
 

@@ -2,7 +2,7 @@
 
 use hashring::HashRing;
 use kvs_process::model::Key;
-use kvs_process::routing::hash::{HashInput, position_of};
+use kvs_process::routing::hash::position_of;
 use kvs_process::routing::ring::{RingOptions, RingRouter};
 
 use crate::table::Row;
@@ -16,7 +16,6 @@ pub fn rows() -> Vec<Row> {
     let names: Vec<String> = (1..=SHARDS).map(|number| format!("Shard{number}")).collect();
     let options = RingOptions {
         virtual_nodes: VIRTUAL_NODES,
-        ..RingOptions::default()
     };
     let ours = RingRouter::new(options, names.iter().map(String::as_str));
     let mut theirs = HashRing::new();
@@ -32,7 +31,7 @@ pub fn rows() -> Vec<Row> {
         .collect();
     let figures = compare(
         KEYS,
-        || processor_time(|| look_up(&keys, |key| ours.owner(position_of(key, HashInput::Bytes)))),
+        || processor_time(|| look_up(&keys, |key| ours.owner(position_of(key)))),
         || processor_time(|| look_up(&keys, |key| theirs.get(&key.as_str()).map(|(shard, _)| *shard))),
     );
     vec![Row::new(

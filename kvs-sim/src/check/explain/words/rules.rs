@@ -98,7 +98,7 @@ impl Explanation {
                         .map_or_else(|| rule.into(), |clock| format!("{clock} {rule}")),
                 );
             }
-            (ConflictResolution::LogicalOrder, ..) if self.config().causality_tracking().is_some() => {
+            (ConflictResolution::LogicalOrder, ..) => {
                 "Given two writes, a server keeps the one with the higher version."
             }
             _ => return None,
