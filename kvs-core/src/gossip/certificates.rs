@@ -100,6 +100,14 @@ impl Dormant {
 }
 
 impl EpidemicGossip {
+    pub(crate) fn dormant(&self) -> &Dormant {
+        &self.dormant
+    }
+
+    pub(crate) fn restore_dormant(&mut self, dormant: Dormant) {
+        self.dormant = dormant;
+    }
+
     /// Chooses the replicas that will keep a dormant copy of a new death certificate after it expires. These are this
     /// replica, which is sure to have the certificate, and randomly chosen others. Returns None if certificates never
     /// expire.

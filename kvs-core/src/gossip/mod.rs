@@ -20,27 +20,25 @@ mod message;
 mod options;
 mod peers;
 mod rumor;
+mod show;
 
 use alloc::boxed::Box;
-use alloc::string::ToString;
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
 use kvs_process::model::{Key, ReplicaId, StoredCrdt};
 use kvs_process::process::{Context, Event, Mark, NodeId, Protocol, StoreContext};
-use kvs_process::status::Field;
 use kvs_process::time::Span;
 use serde::Serialize;
 
 pub use self::causal::Updates;
 pub use self::certificates::{AWAKENED, Certificates, DROPPED, Dormant};
-pub(crate) use self::message::KINDS;
 pub use self::message::{Digest, Heard, Item, Message, RumorId, Timer, Want};
 pub use self::options::{Contacts, Cooling, Delivery, GossipConfig, Rule, Ticks};
 use self::peers::Peers;
 use self::rumor::Subject;
 pub use self::rumor::{Rumor, Rumors};
+pub(crate) use self::show::KINDS;
 use crate::crdt::conflicts::merge_conflict;
 use crate::storage::LatticeKVSCore;
 
@@ -113,34 +111,6 @@ impl EpidemicGossip {
     /// Returns the applied and the waiting updates. None unless delivery is [causal](Delivery::Causal).
     pub fn updates(&self) -> Option<&Updates> {
         self.updates.as_deref()
-    }
-
-    /// Returns the fields for the server's status display. With [`Delivery::Causal`], the only field is the vector
-    /// clock: how many updates from each replica have been applied, added up across that replica's restarts. Otherwise,
-    /// there are no fields.
-    pub(crate) fn fields(&self) -> Vec<Field> {
-        let Some(updates) = self.updates() else {
-            return Vec::new();
-        };
-        let mut counts = Vec::new();
-        for node in self.peers.replicas() {
-            let incarnations = updates.applied().iter().filter(|(origin, _)| origin.node == *node);
-            counts.push(incarnations.map(|(_, count)| count).sum::<u64>().to_string());
-        }
-        [Field::text("clock", Some(format_args!("[{}]", counts.join(","))))].into()
-    }
-
-    /// Returns how many rumors or updates the replica currently spreads.
-    pub fn hot_count(&self) -> usize {
-        self.updates().map_or(self.rumors.hot_count(), Updates::hot_count)
-    }
-
-    pub(crate) fn restore_dormant(&mut self, dormant: Dormant) {
-        self.dormant = dormant;
-    }
-
-    pub(crate) fn dormant(&self) -> &Dormant {
-        &self.dormant
     }
 
     /// Handles an event of this component.

@@ -27,11 +27,11 @@
 //! from the old one. So the next view should give such keys back to their old owners. If the lost shard's servers come
 //! back after all, they serve nothing until a later view includes them.
 
-mod durable;
+mod disk;
 mod handoff;
 mod requests;
+mod show;
 mod views;
-mod waits;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -42,15 +42,15 @@ use kvs_process::model::{ClientId, Key, Request};
 use kvs_process::process::{Context, Event, Mark, NodeId, Protocol};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::view::{Shard, ShardName};
-use kvs_process::status::{ShardStatus, StorageRef};
+use kvs_process::status::StorageRef;
 use kvs_process::store::component::sharding::ShardingOptions;
 use serde::{Deserialize, Serialize};
 
-pub use self::durable::Durable;
+pub use self::disk::Durable;
 use self::handoff::MissingHandoffs;
 pub use self::handoff::digest;
 pub use self::requests::{RequestSource, ShardAdmission};
-pub(crate) use self::waits::{incoming_keys_wait, outgoing_keys_wait};
+pub(crate) use self::show::{incoming_keys_wait, outgoing_keys_wait};
 use crate::gossip::{self, EpidemicGossip};
 use crate::storage::Entries;
 
@@ -244,26 +244,9 @@ impl Sharding {
         self.map.view().epoch
     }
 
-    /// Returns the shards whose handoffs have not arrived yet.
-    pub(crate) fn waiting_for(&self) -> impl Iterator<Item = &ShardName> {
-        self.waiting_for.iter()
-    }
-
     /// Returns the keys that this server doesn't own, but keeps until they have been handed over.
     pub fn leaving(&self) -> StorageRef<'_> {
         self.leaving.as_storage()
-    }
-
-    /// Returns the shard map and the state of the handoffs.
-    pub fn status(&self) -> ShardStatus<'_> {
-        ShardStatus {
-            map: &self.map,
-            group: None,
-            waits_for: self.waiting_for.first(),
-            is_handing_over: !self.leaving().keys().is_empty(),
-            leaving: Some(self.leaving()),
-            is_settled: self.is_settled(),
-        }
     }
 
     /// Returns where a key belongs. A server whose shard was declared lost must not serve its keys, so it treats them

@@ -6,20 +6,20 @@
 //! Most stores are maps. Some hold a single *object*, such as a counter or a set, whose requests name no key. The
 //! object is then stored under a fixed key.
 
-use alloc::boxed::Box;
+mod digest;
+mod disk;
+mod show;
+
 use alloc::vec::Vec;
-use core::sync::atomic::AtomicU64;
-use core::sync::atomic::Ordering::Relaxed;
 
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::{
     Clocks, HybridTimestamp, KVSOperation, KVStoreError, Key, Merge, ObjectType, Replica, StoredCrdt, Value, Workload,
 };
-use kvs_process::status::MergedValues;
 use kvs_process::store::component::server::Timestamps;
 use serde::Serialize;
 
-use crate::crdt;
+use self::digest::Digested;
 
 /// A store for operations that arrive in any order: states are merged.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -51,23 +51,6 @@ impl LatticeKVSCore {
             timestamps,
             clocks: Clocks::default(),
             changed: None,
-        }
-    }
-
-    /// Makes the store record which keys change, for [`take_changes`](Self::take_changes).
-    pub(crate) fn with_change_tracking(mut self) -> Self {
-        self.changed = Some(SortedSet::new());
-        self
-    }
-
-    /// Returns the keys that have changed since the last call.
-    pub(crate) fn take_changes(&mut self) -> SortedSet<Key> {
-        self.changed.as_mut().map(core::mem::take).unwrap_or_default()
-    }
-
-    fn record_change(&mut self, key: &Key) {
-        if let Some(changed) = &mut self.changed {
-            changed.insert(key.clone());
         }
     }
 
@@ -107,11 +90,6 @@ impl LatticeKVSCore {
         if let Some(timestamp) = other.timestamp() {
             self.advance_clock(timestamp);
         }
-    }
-
-    /// Returns the clock: the latest timestamp assigned or seen here.
-    pub(crate) fn clock(&self) -> HybridTimestamp {
-        self.clocks.latest
     }
 
     /// Advances the clock to at least `to`, so that new writes get later timestamps. Recovery uses this to restore the
@@ -191,70 +169,3 @@ impl LatticeKVSCore {
         self.entries.iter().map(|(key, entry)| (key, &entry.stored))
     }
 }
-
-impl MergedValues for LatticeKVSCore {
-    fn get(&self, key: &Key) -> Option<&StoredCrdt> {
-        self.get(key)
-    }
-
-    fn iter(&self) -> Box<dyn Iterator<Item = (&Key, &StoredCrdt)> + '_> {
-        Box::new(self.iter())
-    }
-
-    fn visible(&self) -> Box<dyn Iterator<Item = (&Key, &StoredCrdt)> + '_> {
-        let expires = |stored| crdt::certificate_of(stored).is_some_and(|deleted| deleted.retained_by.is_some());
-        Box::new(self.iter().filter(move |(_, stored)| !expires(stored)))
-    }
-}
-
-/// The state of a key, with a cache for its digest.
-///
-/// The digest is cached because idle replicas compare the same digests again and again. It is computed lazily because
-/// under load, a state often changes before its digest is needed.
-#[derive(Debug, Serialize)]
-#[serde(transparent)]
-struct Digested {
-    stored: StoredCrdt,
-    /// The cached digest of `stored`, or [`Self::NOT_COMPUTED`] if it hasn't been needed yet.
-    #[serde(skip)]
-    digest: AtomicU64,
-}
-
-impl Digested {
-    const NOT_COMPUTED: u64 = 0;
-
-    fn new(stored: StoredCrdt) -> Self {
-        Self {
-            stored,
-            digest: AtomicU64::new(Self::NOT_COMPUTED),
-        }
-    }
-
-    fn digest(&self) -> u64 {
-        match self.digest.load(Relaxed) {
-            Self::NOT_COMPUTED => {
-                let digest = self.stored.digest();
-                self.digest.store(digest, Relaxed);
-                digest
-            }
-            cached => cached,
-        }
-    }
-}
-
-impl Clone for Digested {
-    fn clone(&self) -> Self {
-        Self {
-            stored: self.stored.clone(),
-            digest: AtomicU64::new(self.digest.load(Relaxed)),
-        }
-    }
-}
-
-impl PartialEq for Digested {
-    fn eq(&self, other: &Self) -> bool {
-        self.stored == other.stored
-    }
-}
-
-impl Eq for Digested {}

@@ -7,13 +7,15 @@
 //! - `requests` takes a client's request from its arrival to the reply.
 //! - `seen` makes a request wait until the server has the updates that its client has already seen.
 //! - `visibility` hides a write from readers until its dependencies have arrived.
-//! - `durable` writes the journal, and recovers from it.
+//! - `disk` writes the journal, and recovers from it.
+//! - `show` has the status that people see, and `inspect` the getters for invariants.
 
-mod durable;
+mod disk;
+mod inspect;
 mod requests;
 mod seen;
+mod show;
 mod visibility;
-mod waits;
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -28,7 +30,7 @@ use kvs_process::status::{ServerStatus, ServerValues, Wait};
 use kvs_process::store::component::server::ServerOptions;
 use serde::Serialize;
 
-use self::durable::{Checkpoint, Record};
+use self::disk::{Checkpoint, Record};
 pub use self::requests::PARKED;
 use self::requests::ParkedRequest;
 pub use self::visibility::HELD_BACK;
@@ -133,30 +135,11 @@ impl Process for DirectServer {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        let mut status = ServerStatus {
-            waiting: self.parked.len(),
-            trade_off: Some(self.trade_off()),
-            shards: self.sharding.as_deref().map(Sharding::status),
-            ..ServerStatus::default()
-        };
-        if let Some(visibility) = &self.visibility {
-            status.waiting += visibility.held().len();
-            status.read_copy = Some(visibility.as_storage());
-        }
-        if let Some(gossip) = &self.gossip {
-            status.waiting += gossip.updates().map_or(0, gossip::Updates::waiting);
-            status.spreading = gossip.hot_count();
-            status.tombstones = gossip.dormant().keys().collect();
-            status = status.with_fields(|| gossip.fields());
-        }
-        status
+        self.show_status()
     }
 
     fn waits(&self, me: NodeId, _servers: &[NodeId], _options: &Self) -> Vec<Wait> {
-        let peers: Vec<NodeId> = self.gossip.iter().flat_map(EpidemicGossip::peers).collect();
-        let mut waits = self.held_write_waits(me, &peers);
-        waits.extend(self.request_waits(&peers));
-        waits
+        self.show_waits(me)
     }
 
     fn values(&self) -> ServerValues<'_> {
@@ -172,10 +155,7 @@ impl Process for DirectServer {
     }
 
     fn describe_timer(timer: &DirectTimer) -> Label<'_> {
-        match timer {
-            DirectTimer::Gossip(timer) => timer.label(),
-            DirectTimer::Sharding(timer) => timer.label(),
-        }
+        timer.label()
     }
 }
 
@@ -210,31 +190,6 @@ impl DirectServer {
         Self {
             visibility: Some(Visibility::new(empty).into()),
             ..self
-        }
-    }
-
-    pub(crate) fn visibility(&self) -> Option<&Visibility> {
-        self.visibility.as_deref()
-    }
-
-    pub(crate) fn gossip(&self) -> Option<&EpidemicGossip> {
-        self.gossip.as_ref()
-    }
-
-    /// Returns the shard map and the state of handoffs, if the store is sharded.
-    pub(crate) fn sharding(&self) -> Option<&Sharding> {
-        self.sharding.as_deref()
-    }
-
-    /// Returns the last response to each client.
-    pub(crate) fn sessions(&self) -> &Sessions {
-        &self.served
-    }
-
-    /// Journals the keys that this step has changed and not yet logged, such as those that gossip has merged.
-    fn end_step(&mut self, cx: &mut Context<'_, Self>) {
-        if self.options.journal {
-            self.log_changes(None, cx);
         }
     }
 

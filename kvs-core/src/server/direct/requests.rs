@@ -19,7 +19,7 @@ use kvs_process::store::component::server::{CONFIRMED_EARLY, ServerRule};
 use serde::Serialize;
 
 use super::DirectServer;
-use super::durable::Record;
+use super::disk::Record;
 use crate::crdt::conflicts::write_conflict;
 use crate::server::{OUTDATED, REPEATED};
 use crate::sharding::{RequestSource, ShardAdmission};

@@ -18,6 +18,8 @@
 //! If a crash erases the only copy of a version, the writes that depend on it are held back until that version's key
 //! gets a greater version.
 
+mod show;
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -124,22 +126,6 @@ impl Visibility {
             }
         }
         new
-    }
-
-    /// Returns a key that a held version depends on, and whose needed version is not known to be visible at this site.
-    pub(super) fn missing_dependency<'a>(&self, own_key: &Key, held: &'a StoredCrdt) -> Option<&'a Key> {
-        for (key, version) in &held.dependencies()?.0 {
-            let is_here = self.visible.get(key).and_then(StoredCrdt::version) >= Some(*version);
-            let is_reported = self
-                .inventories
-                .values()
-                .any(|other| other.visible.0.get(key) >= Some(version));
-            // The held version stands in for the earlier versions of its own key.
-            if key != own_key && !is_here && !is_reported {
-                return Some(key);
-            }
-        }
-        None
     }
 
     fn is_held(&self, key: &Key, stored: &StoredCrdt) -> bool {

@@ -325,7 +325,7 @@ impl ShardingInvariants {
                     sharding.map().view().epoch
                 ));
             }
-            if let Some(shard) = sharding.waiting_for().next() {
+            if let Some(shard) = sharding.status().waits_for {
                 return fail(format!("it waits for shard {shard}, but no message is in flight"));
             }
             if let Some(key) = sharding.leaving().keys().first() {

@@ -8,21 +8,20 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
+use kvs_process::disk::StorageFault;
 use kvs_process::disk::journal::Journal;
-use kvs_process::disk::{Disk, StorageFault};
 use kvs_process::model::{
     HybridTimestamp, KVSOperation, Key, Request, RequestId, Response, Seen, StateMachine, StoredCrdt,
 };
-use kvs_process::process::{Context, NodeId, StoreContext};
+use kvs_process::process::{Context, StoreContext};
 use serde::{Deserialize, Serialize};
 
 use super::DirectServer;
-use crate::crdt::certificate_of;
 use crate::gossip::Dormant;
 use crate::server::RECOVERED;
 use crate::sharding;
 use crate::sharding::Forwarded;
-use crate::storage::{Entries, KVSCore, LatticeKVSCore, Sessions};
+use crate::storage::{Entries, KVSCore, Sessions};
 
 /// How many records the journal collects before a checkpoint may replace them.
 const CHECKPOINT_AFTER_RECORDS: u32 = 64;
@@ -51,11 +50,11 @@ pub(super) enum Record {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     /// Empty in a lattice store.
-    plain_values: KVSCore,
+    pub(super) plain_values: KVSCore,
     /// Empty in a plain store.
-    lattice_values: SortedMap<Key, StoredCrdt>,
+    pub(super) lattice_values: SortedMap<Key, StoredCrdt>,
     /// The expired tombstones of which this replica keeps a copy.
-    dormant: Dormant,
+    pub(super) dormant: Dormant,
     clock: HybridTimestamp,
     /// The last response to each client.
     served: Sessions,
@@ -136,6 +135,13 @@ impl DirectServer {
         self.journal.checkpoint(cx.disk(), &checkpoint);
     }
 
+    /// Journals the keys that this step has changed and not yet logged, such as those that gossip has merged.
+    pub(super) fn end_step(&mut self, cx: &mut Context<'_, Self>) {
+        if self.options.journal {
+            self.log_changes(None, cx);
+        }
+    }
+
     /// Appends a client's write to the journal. `response` is the saved answer for retries, if the server keeps one.
     pub(super) fn log_write(
         &mut self,
@@ -154,7 +160,7 @@ impl DirectServer {
 
     /// Appends the keys that have changed since the last call to the journal, together with `response`. Does nothing
     /// unless this is a lattice store.
-    pub(super) fn log_changes(&mut self, response: Option<&Arc<Response>>, cx: &mut Context<'_, Self>) {
+    fn log_changes(&mut self, response: Option<&Arc<Response>>, cx: &mut Context<'_, Self>) {
         let Entries::Lattice(store) = &mut self.entries else {
             return;
         };
@@ -179,33 +185,10 @@ impl DirectServer {
             self.checkpoint(cx);
         }
     }
-
-    /// Returns the values that a recovery from this disk would restore. Always empty for lattice stores.
-    pub fn replay(&self, disk: &Disk) -> KVSCore {
-        apply_records(Journal::<_, _>::peek(disk)).plain_values
-    }
-
-    /// Whether the server `me` would be one of the long-term keepers of `key`'s tombstone after recovering from `disk`.
-    ///
-    /// That is the case if it already has a [`Dormant`] copy, or if the tombstone hasn't expired yet and names this
-    /// server among the replicas that must keep such a copy. `store` is only used to decode the values.
-    pub(crate) fn retains_tombstone_on_disk(store: &LatticeKVSCore, disk: &Disk, key: &Key, me: NodeId) -> bool {
-        let recovered = apply_records(Journal::<_, _>::peek(disk));
-        if recovered.dormant.keys().any(|deleted| deleted == key) {
-            return true;
-        }
-        let value = recovered
-            .lattice_values
-            .get(key)
-            .and_then(|stored| store.decoded(stored));
-        let tombstone = value.as_ref().and_then(certificate_of);
-        let keepers = tombstone.and_then(|tombstone| tombstone.retained_by.as_deref());
-        keepers.is_some_and(|keepers| keepers.contains(&me))
-    }
 }
 
 /// Applies the records of a recovered journal to its checkpoint.
-fn apply_records(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
+pub(super) fn apply_records(recovered: Option<(Checkpoint, Vec<Record>)>) -> Checkpoint {
     let (mut checkpoint, records) = recovered.unwrap_or_default();
     for record in records {
         match record {

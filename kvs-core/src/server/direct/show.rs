@@ -1,14 +1,17 @@
-//! What a server without a log waits for, and why: causal dependencies, and keys that move between shards.
+//! The status of a [`DirectServer`], and its waits: for causal dependencies, and for keys that move between shards.
 
 use alloc::vec::Vec;
 
+use kvs_process::message::Label;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
-use kvs_process::status::Wait;
+use kvs_process::status::{ServerStatus, Wait};
 use kvs_process::store::component::server::ServerRule;
 
-use super::DirectServer;
+use super::{DirectServer, DirectTimer};
+use crate::gossip::{self, EpidemicGossip};
 use crate::server::{ANSWERS_ALONE, ONE_COPY};
+use crate::sharding::Sharding;
 
 const WHY_CAUSES: &str = "Otherwise, a reader could see an effect before its cause.";
 const WHY_SESSION: &str = "A client must not go back to a state that is older than what it has already seen.";
@@ -17,8 +20,35 @@ const SHOWS_LATER: &str = "A replica confirms a write before the others have it,
                            that each site hides the write until its dependencies have arrived.";
 
 impl DirectServer {
+    pub(super) fn show_status(&self) -> ServerStatus<'_> {
+        let mut status = ServerStatus {
+            waiting: self.parked.len(),
+            trade_off: Some(self.trade_off()),
+            shards: self.sharding.as_deref().map(Sharding::status),
+            ..ServerStatus::default()
+        };
+        if let Some(visibility) = &self.visibility {
+            status.waiting += visibility.held().len();
+            status.read_copy = Some(visibility.as_storage());
+        }
+        if let Some(gossip) = &self.gossip {
+            status.waiting += gossip.updates().map_or(0, gossip::Updates::waiting);
+            status.spreading = gossip.hot_count();
+            status.tombstones = gossip.dormant().keys().collect();
+            status = status.with_fields(|| gossip.fields());
+        }
+        status
+    }
+
+    pub(super) fn show_waits(&self, me: NodeId) -> Vec<Wait> {
+        let peers: Vec<NodeId> = self.gossip.iter().flat_map(EpidemicGossip::peers).collect();
+        let mut waits = self.held_write_waits(me, &peers);
+        waits.extend(self.request_waits(&peers));
+        waits
+    }
+
     /// Returns what the store gains and loses because this server confirms writes by itself.
-    pub(super) fn trade_off(&self) -> &'static str {
+    fn trade_off(&self) -> &'static str {
         let has_peers = self
             .gossip
             .as_ref()
@@ -33,7 +63,7 @@ impl DirectServer {
     }
 
     /// Returns one wait for each key with a write that has arrived before its dependencies.
-    pub(super) fn held_write_waits(&self, me: NodeId, peers: &[NodeId]) -> Vec<Wait> {
+    fn held_write_waits(&self, me: NodeId, peers: &[NodeId]) -> Vec<Wait> {
         let mut waits: Vec<Wait> = Vec::new();
         let mut add = |wait: Wait| {
             if waits.iter().all(|known| known.goal != wait.goal) {
@@ -69,7 +99,7 @@ impl DirectServer {
     }
 
     /// Returns the waits of the parked requests, and of the handoffs that some of them may depend on.
-    pub(super) fn request_waits(&self, peers: &[NodeId]) -> Vec<Wait> {
+    fn request_waits(&self, peers: &[NodeId]) -> Vec<Wait> {
         let mut waits = Vec::new();
         let mut awaiting_keys = Vec::new();
         for parked in self.parked.values() {
@@ -92,5 +122,14 @@ impl DirectServer {
             waits.extend(sharding.waits(&awaiting_keys));
         }
         waits
+    }
+}
+
+impl DirectTimer {
+    pub(super) fn label(&self) -> Label<'_> {
+        match self {
+            Self::Gossip(timer) => timer.label(),
+            Self::Sharding(timer) => timer.label(),
+        }
     }
 }

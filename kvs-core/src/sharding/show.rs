@@ -1,11 +1,11 @@
-//! What a server waits for while keys move between shards, and why.
+//! The status of a shard's server, and its waits while keys move between shards.
 
 use alloc::vec::Vec;
 
 use kvs_process::model::{KVSOperation, Request};
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::ShardName;
-use kvs_process::status::Wait;
+use kvs_process::status::{ShardStatus, Wait};
 
 use super::Sharding;
 
@@ -26,6 +26,18 @@ pub(crate) fn outgoing_keys_wait(shard: &ShardName, servers: &[NodeId]) -> Wait 
 }
 
 impl Sharding {
+    /// Returns the shard map and the state of the handoffs.
+    pub fn status(&self) -> ShardStatus<'_> {
+        ShardStatus {
+            map: &self.map,
+            group: None,
+            waits_for: self.waiting_for.first(),
+            is_handing_over: !self.leaving().keys().is_empty(),
+            leaving: Some(self.leaving()),
+            is_settled: self.is_settled(),
+        }
+    }
+
     /// Returns a wait for each unfinished handoff. `parked` are the requests that wait for keys to arrive.
     pub(crate) fn waits(&self, parked: &[&Request]) -> Vec<Wait> {
         let mut waits = Vec::new();
