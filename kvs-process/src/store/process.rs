@@ -277,7 +277,6 @@ impl ClusterConfig {
         let client = ClientOptions {
             retries: 0,
             retry_after: Span::from_secs(1),
-            ..ClientOptions::default()
         };
         Self {
             servers: 3,

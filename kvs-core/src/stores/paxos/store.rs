@@ -44,7 +44,6 @@ pub fn store() -> Store {
     let client = ClientOptions {
         retry_after: Span::from_ms(500),
         retries: 20,
-        ..ClientOptions::default()
     };
     Store::new(
         INFO,

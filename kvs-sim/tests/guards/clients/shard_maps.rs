@@ -50,6 +50,23 @@ fn client_ignores_the_refusal_of_a_server_with_an_older_shard_map() {
     assert_eq!(run.sent("Request"), 1, "C1 must not resend the put");
 }
 
+/// B owns the key, but refuses it until the value has arrived. The run ends before the client's retry timer fires.
+#[test]
+fn client_does_not_resend_at_once_to_the_server_that_has_refused() {
+    let run = Run::play(
+        "zoo sharded-raft shards=1 spares=1 retry-after=1s
+         run 3s
+         cut A1 A2 A3 | B1 B2 B3
+         view B = B1 B2 B3
+         run 1s
+         put x=1
+         run 900ms",
+    );
+
+    assert_eq!(run.sent("WrongShard *->C1"), 2, "each shard must refuse the put once");
+    assert_eq!(run.marks("C1", REROUTED), 1, "C1 must only follow the refusal of A");
+}
+
 #[test]
 fn client_follows_a_moving_key_at_most_ten_times_in_one_attempt() {
     const REROUTES_MAX: usize = 10;
