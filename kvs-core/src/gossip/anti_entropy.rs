@@ -2,17 +2,13 @@
 //!
 //! An exchange takes up to three messages. A replica sends a `Digest` of its store to a random peer. If the stores
 //! differ, the peer's `DigestReply` carries its own values and asks for the replica's, which follow as `MissingData`.
-//!
-//! This file adds these steps to [`EpidemicGossip`]. With [causal delivery](super::causal), replicas compare which
-//! updates they have applied, instead of the values of their keys.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
 
-use kvs_process::model::{Key, VectorClock};
+use kvs_process::model::Key;
 use kvs_process::process::{NodeId, StoreContext};
 
-use super::causal::Updates;
 use super::message::{Digest, Item, Message, Timer, Want};
 use super::{Cx, DIFFERENCE_FOUND, EpidemicGossip};
 use crate::storage::LatticeKVSCore;
@@ -27,23 +23,15 @@ impl EpidemicGossip {
         }
 
         let peer = self.peers.at(cx.random_below(peers));
-        let digest = match &self.updates {
-            Some(updates) => Digest::Updates(updates.applied().clone()),
-            None => Digest::Keys(store.digests().map(|(key, digest)| (key.clone(), digest)).collect()),
-        };
+        let digest = self.changes.digest(store);
         cx.send(peer, Message::Digest { digest });
     }
 
     /// Compares a digest with this store. Replies with this store's values that differ or are missing at the sender,
     /// and asks for the sender's values that differ or are missing here.
     pub(super) fn on_digest(&mut self, from: NodeId, theirs: &Digest, store: &LatticeKVSCore, cx: &mut Cx<'_>) {
-        let difference = match theirs {
-            Digest::Keys(fingerprints) => compare_keys(store, fingerprints),
-            Digest::Updates(applied) => {
-                // Digests of updates are only meant for replicas with causal delivery.
-                let Some(updates) = &self.updates else { return };
-                compare_updates(updates, applied)
-            }
+        let Some(difference) = self.changes.compare(theirs, store) else {
+            return;
         };
         let StoreDifference {
             items,
@@ -70,11 +58,7 @@ impl EpidemicGossip {
     ) {
         // Read the requested values before merging. If the value type is not a lattice, the merge could overwrite them,
         // and the peer would just get its own values back.
-        let wanted: Arc<[Item]> = match (want, &self.updates) {
-            (Want::Keys(keys), _) => keys.iter().filter_map(|key| Item::from_store(key, store)).collect(),
-            (Want::Beyond(applied), Some(updates)) => updates.not_covered_by(applied),
-            (Want::Beyond(_), None) => Arc::default(),
-        };
+        let wanted = self.changes.wanted(want, store);
         self.merge(items, store, cx);
         if !wanted.is_empty() {
             cx.send(from, Message::MissingData { items: wanted });
@@ -83,19 +67,23 @@ impl EpidemicGossip {
 }
 
 /// How this replica's store differs from a peer's digest.
-struct StoreDifference {
+pub(super) struct StoreDifference {
     /// The values to send to the peer.
-    items: Arc<[Item]>,
+    pub(super) items: Arc<[Item]>,
     /// The values to request from the peer.
-    want: Want,
-    /// How much `want` asks for. For `Want::Keys`, this is the number of keys. For `Want::Beyond`, it is 1 if this
-    /// replica lacks any of the peer's updates, and 0 otherwise.
-    wanted_count: usize,
+    pub(super) want: Want,
+    /// A lower bound on the number of values that `want` asks for. It is 0 only if there are none.
+    pub(super) wanted_count: usize,
+}
+
+/// Returns a fingerprint of each value in the store.
+pub(super) fn digest_keys(store: &LatticeKVSCore) -> Digest {
+    Digest::Keys(store.digests().map(|(key, digest)| (key.clone(), digest)).collect())
 }
 
 /// Compares the store with a peer's fingerprints, which are sorted by key. Fingerprints don't show which value is
 /// newer, so a key with two different values is both sent and requested.
-fn compare_keys(store: &LatticeKVSCore, theirs: &[(Key, u64)]) -> StoreDifference {
+pub(super) fn compare_keys(store: &LatticeKVSCore, theirs: &[(Key, u64)]) -> StoreDifference {
     let their_digest = |key: &Key| {
         let index = theirs.binary_search_by(|(other, _)| other.cmp(key)).ok()?;
         Some(theirs[index].1)
@@ -117,12 +105,7 @@ fn compare_keys(store: &LatticeKVSCore, theirs: &[(Key, u64)]) -> StoreDifferenc
     }
 }
 
-/// Compares the updates that are applied here with the ones that a peer has applied.
-fn compare_updates(updates: &Updates, theirs: &VectorClock) -> StoreDifference {
-    let applied = updates.applied();
-    StoreDifference {
-        items: updates.not_covered_by(theirs),
-        want: Want::Beyond(applied.clone()),
-        wanted_count: if applied.has_seen(theirs) { 0 } else { 1 },
-    }
+/// Returns the values of the keys that a peer has asked for.
+pub(super) fn read_keys(store: &LatticeKVSCore, keys: &[Key]) -> Arc<[Item]> {
+    keys.iter().filter_map(|key| Item::from_store(key, store)).collect()
 }

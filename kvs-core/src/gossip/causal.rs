@@ -13,16 +13,19 @@
 //! on it then wait forever.
 
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
 use kvs_process::model::{Dot, Key, Merge, ReplicaId, StoredCrdt, VectorClock};
-use kvs_process::process::{Context, Protocol};
+use kvs_process::process::{Context, Mark, Protocol, StoreContext};
 use serde::Serialize;
 
-use super::message::{Item, RumorId};
-use super::options::Rule;
+use super::anti_entropy::StoreDifference;
+use super::message::{Item, RumorId, Want};
+use super::options::{GossipConfig, Rule};
 use crate::storage::LatticeKVSCore;
+
+/// An update has arrived before its dependencies.
+pub const WAITING: Mark = Mark("holds the write back, because an earlier write is missing");
 
 /// The updates that a replica has applied, and the ones that still wait for their dependencies.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -60,7 +63,7 @@ impl Updates {
     }
 
     /// Returns how many updates this replica spreads as rumors.
-    pub(crate) fn hot_count(&self) -> usize {
+    pub(super) fn hot_count(&self) -> usize {
         self.hot.len()
     }
 
@@ -94,31 +97,38 @@ impl Updates {
         item
     }
 
-    pub(super) fn start_rumor(&mut self, dot: Dot) {
-        self.hot.insert(dot, 0);
-    }
-
-    pub(super) fn hot_items(&self) -> Vec<Item> {
-        self.hot.keys().filter_map(|dot| self.log.get(dot)).cloned().collect()
-    }
-
-    /// Updates a rumor's miss count (how often it was sent needlessly) by applying `next` to it. If `next` returns
-    /// None, stops spreading the rumor and returns true.
-    pub(super) fn update_misses(&mut self, dot: Dot, next: impl FnOnce(u32) -> Option<u32>) -> bool {
-        let Some(misses) = self.hot.get_mut(&dot) else {
+    /// Handles an update from another replica, and applies and spreads all updates that are now ready. Returns true if
+    /// the update was new.
+    pub(super) fn receive<R: Protocol>(
+        &mut self,
+        item: &Item,
+        config: &GossipConfig,
+        store: &mut LatticeKVSCore,
+        cx: &mut Context<'_, R>,
+    ) -> bool {
+        let is_new = cx.changed(self.enqueue(item));
+        if !is_new {
             return false;
-        };
-        match next(*misses) {
-            Some(count) => {
-                *misses = count;
-                false
-            }
-            None => self.hot.remove(&dot).is_some(),
         }
+
+        let waiting = self.waiting();
+        while let Some((dot, ready)) = self.take_ready(cx) {
+            self.applied.bump(dot.replica);
+            store.observe(&ready.value);
+            super::merge_item(&ready, store, cx);
+            if config.rumor_mongering {
+                self.start_rumor(&ready.id);
+            }
+            self.log.insert(dot, ready);
+        }
+        if self.waiting() == waiting {
+            cx.mark(WAITING, waiting as u64);
+        }
+        true
     }
 
-    /// Queues an update until it can be [delivered](Self::deliver). Returns true if it is new to this replica.
-    pub(super) fn enqueue(&mut self, item: &Item) -> bool {
+    /// Queues an update until it is ready. Returns true if it is new to this replica.
+    fn enqueue(&mut self, item: &Item) -> bool {
         let Some(dot) = item.id.dot else { return false };
         let is_known = self.applied.covers(dot) || self.waiting.contains_key(&dot);
         if !is_known {
@@ -144,17 +154,39 @@ impl Updates {
         None
     }
 
-    /// Applies waiting updates to the store until none is ready. Returns their IDs in the order of application.
-    pub(super) fn deliver<R: Protocol>(&mut self, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> Vec<Dot> {
-        let mut delivered = Vec::new();
-        while let Some((dot, item)) = self.take_ready(cx) {
-            self.applied.bump(dot.replica);
-            store.observe(&item.value);
-            super::merge_item(&item, store, cx);
-            self.log.insert(dot, item);
-            delivered.push(dot);
+    pub(super) fn start_rumor(&mut self, id: &RumorId) {
+        if let Some(dot) = id.dot {
+            self.hot.insert(dot, 0);
         }
-        delivered
+    }
+
+    pub(super) fn stop_rumor(&mut self, id: &RumorId) {
+        if let Some(dot) = id.dot {
+            self.hot.remove(&dot);
+        }
+    }
+
+    pub(super) fn hot_rumors(&self) -> Arc<[Item]> {
+        self.hot.keys().filter_map(|dot| self.log.get(dot)).cloned().collect()
+    }
+
+    pub(super) fn misses(&self, id: &RumorId) -> Option<u32> {
+        self.hot.get(&id.dot?).copied()
+    }
+
+    pub(super) fn set_misses(&mut self, id: &RumorId, misses: u32) {
+        if let Some(count) = id.dot.and_then(|dot| self.hot.get_mut(&dot)) {
+            *count = misses;
+        }
+    }
+
+    /// Compares the updates that are applied here with the ones that a peer has applied, for anti-entropy.
+    pub(super) fn compare(&self, theirs: &VectorClock) -> StoreDifference {
+        StoreDifference {
+            items: self.not_covered_by(theirs),
+            want: Want::Beyond(self.applied.clone()),
+            wanted_count: if self.applied.has_seen(theirs) { 0 } else { 1 },
+        }
     }
 
     /// Returns the updates that a replica with the clock `applied` lacks.

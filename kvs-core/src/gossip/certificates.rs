@@ -19,7 +19,7 @@ use kvs_process::process::{Context, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
-use super::message::{Item, Timer};
+use super::message::{Item, RumorId, Timer};
 use super::{Cx, EpidemicGossip};
 use crate::crdt::{DeathCertificate, LastWriteWins, LwwContent, certificate_of};
 use crate::storage::LatticeKVSCore;
@@ -232,7 +232,7 @@ impl EpidemicGossip {
             .map(|(key, _)| key.clone())
             .collect();
         for key in expired {
-            self.rumors.stop_rumor(&key);
+            self.changes.stop_rumor(&RumorId::of_key(&key));
             let Some(stored) = store.forget(&key) else { continue };
             if let Some(lww) = stored.get::<LastWriteWins>()
                 && let Some(certificate) = lww.certificate()

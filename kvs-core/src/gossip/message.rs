@@ -5,6 +5,7 @@
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 
 use kvs_process::model::{Dot, Key, StoredCrdt, VectorClock};
 use serde::{Deserialize, Serialize};
@@ -32,7 +33,7 @@ pub enum Message {
         /// The round in which the rumors were sent.
         round: u32,
         /// The feedback on each rumor.
-        heard: Box<[Heard]>,
+        heard: Vec<Heard>,
     },
     /// Starts anti-entropy: fingerprints of the sender's store.
     Digest {
@@ -94,11 +95,7 @@ impl Item {
     /// Creates an item that isn't part of a rumor.
     pub fn new(key: &Key, value: &StoredCrdt) -> Self {
         Self {
-            id: RumorId {
-                key: key.clone(),
-                dot: None,
-                version: 0,
-            },
+            id: RumorId::of_key(key),
             value: value.clone(),
             deps: None,
         }
@@ -120,6 +117,24 @@ pub struct RumorId {
     /// Tells successive rumors about the same key apart: the sender numbers them from 1. It is 0 if `dot` identifies
     /// the rumor instead, or if the item travels by direct mail or anti-entropy.
     pub version: u32,
+}
+
+/// The change that a rumor is about. Unlike a [`RumorId`], it is the same at all replicas that spread the rumor.
+pub(super) type Subject = (Key, Option<Dot>);
+
+impl RumorId {
+    pub(super) fn subject(&self) -> Subject {
+        (self.key.clone(), self.dot)
+    }
+
+    /// Creates an ID that names only a key.
+    pub(super) fn of_key(key: &Key) -> Self {
+        Self {
+            key: key.clone(),
+            dot: None,
+            version: 0,
+        }
+    }
 }
 
 /// A receiver's feedback on a rumor.

@@ -5,8 +5,8 @@
 //!
 //! A server owns an [`EpidemicGossip`], reports its local writes to it, and passes it messages and timers. *Direct
 //! mail* sends each write to all replicas once. *Rumor mongering* (`rumor`) repeats recent writes to random peers.
-//! *Anti-entropy* (`anti_entropy`) compares whole stores to repair what those two have missed. In addition, `causal`
-//! can order the writes, and `certificates` lets the tombstones of deleted keys expire.
+//! *Anti-entropy* (`anti_entropy`) compares whole stores to repair what those two have missed. `certificates` lets the
+//! tombstones of deleted keys expire. Causal delivery is not in the paper: it is in `causal`, behind `delivery`.
 //!
 //! **Guarantee**: eventual consistency. Replicas become equal after the last write, if anti-entropy is on, every
 //! partition heals, and the values form a lattice. Rumor mongering alone is fast and needs few messages, but can miss a
@@ -16,27 +16,28 @@
 mod anti_entropy;
 mod causal;
 mod certificates;
+mod delivery;
 mod message;
 mod options;
 mod peers;
 mod rumor;
 mod show;
 
-use alloc::boxed::Box;
 use alloc::sync::Arc;
 
 use kvs_process::data::SortedSet;
-use kvs_process::model::{Key, ReplicaId, StoredCrdt};
+use kvs_process::model::{Key, ReplicaId};
 use kvs_process::process::{Context, Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::time::Span;
 use serde::Serialize;
 
-pub use self::causal::Updates;
+pub use self::causal::{Updates, WAITING};
 pub use self::certificates::{AWAKENED, Certificates, DROPPED, Dormant};
+use self::delivery::Changes;
+use self::message::Subject;
 pub use self::message::{Digest, Heard, Item, Message, RumorId, Timer, Want};
 pub use self::options::{Contacts, Cooling, Delivery, GossipConfig, Rule, Ticks};
 use self::peers::Peers;
-use self::rumor::Subject;
 pub use self::rumor::{Rumor, Rumors};
 pub(crate) use self::show::KINDS;
 use crate::crdt::conflicts::merge_conflict;
@@ -44,8 +45,6 @@ use crate::storage::LatticeKVSCore;
 
 /// The replica stops spreading a rumor.
 pub const COOLED: Mark = Mark("stops spreading a rumor");
-/// An update has arrived before its dependencies.
-pub const WAITING: Mark = Mark("holds the write back, because an earlier write is missing");
 /// Anti-entropy found a difference.
 pub const DIFFERENCE_FOUND: Mark = Mark("finds that the sender's data differs from its own");
 
@@ -60,11 +59,9 @@ pub struct EpidemicGossip {
     peers: Peers,
     /// How many rounds of rumor mongering this replica has started.
     round: u32,
-    rumors: Rumors,
+    changes: Changes,
     /// The expired tombstones of which this replica keeps a copy.
     dormant: Dormant,
-    /// The applied and the waiting updates. None unless delivery is [causal](Delivery::Causal).
-    updates: Option<Box<Updates>>,
     /// With [`Ticks::Together`]: the changes that first reached this replica in the current round.
     new_this_round: SortedSet<Subject>,
 }
@@ -78,14 +75,12 @@ impl EpidemicGossip {
     /// Creates the component for the replica `me`, which gossips with the other `replicas`.
     pub fn new(config: Arc<GossipConfig>, replicas: Arc<[NodeId]>, me: NodeId) -> Self {
         let peers = Peers::new(replicas, me);
-        let updates = (config.delivery == Delivery::Causal).then(Box::default);
         Self {
+            changes: Changes::new(config.delivery),
             config,
             peers,
             round: 0,
-            rumors: Rumors::default(),
             dormant: Dormant::default(),
-            updates,
             new_this_round: SortedSet::new(),
         }
     }
@@ -104,15 +99,6 @@ impl EpidemicGossip {
         self.peers.iter()
     }
 
-    pub(crate) fn rumors(&self) -> &Rumors {
-        &self.rumors
-    }
-
-    /// Returns the applied and the waiting updates. None unless delivery is [causal](Delivery::Causal).
-    pub fn updates(&self) -> Option<&Updates> {
-        self.updates.as_deref()
-    }
-
     /// Handles an event of this component.
     pub fn step(&mut self, event: Event<Message, Timer>, store: &mut LatticeKVSCore, cx: &mut Cx<'_>) {
         match event {
@@ -122,6 +108,9 @@ impl EpidemicGossip {
             Event::Timer(Timer::DcSweep) => self.on_certificate_sweep(store, cx),
             Event::Receive { from, message } => match message {
                 Message::Mail { items } | Message::MissingData { items } => self.merge(&items, store, cx),
+                Message::Rumor { items, .. } if self.config.contacts == Contacts::Blind => {
+                    self.merge(&items, store, cx);
+                }
                 Message::Rumor { round, items } => self.on_rumor(from, round, &items, store, cx),
                 Message::RumorAck { heard, .. } => self.on_rumor_ack(&heard, cx),
                 Message::Digest { digest } => self.on_digest(from, &digest, store, cx),
@@ -153,10 +142,7 @@ impl EpidemicGossip {
     /// Starts to spread a client's write to `key`, which is already in the store.
     pub(crate) fn on_local_change(&mut self, me: ReplicaId, key: &Key, store: &LatticeKVSCore, cx: &mut Cx<'_>) {
         let Some(value) = store.get(key) else { return };
-        let change = match &mut self.updates {
-            Some(updates) => updates.record(me, key, value.clone()),
-            None => Item::new(key, value),
-        };
+        let change = self.changes.record(me, key, value);
 
         self.start_rumor(&change.id);
         if self.config.direct_mail {
@@ -167,26 +153,18 @@ impl EpidemicGossip {
         }
     }
 
-    /// Applies an item. If it changes the store, this replica spreads it as a rumor too. Returns true if the item was
-    /// new.
+    /// Merges values into the store. Those that are new are spread as rumors in the next round.
+    ///
+    /// This sends no messages and sets no timers, so other protocols can call it with their own context, as sharding
+    /// does during a handoff.
+    pub fn merge<R: Protocol>(&mut self, items: &[Item], store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) {
+        for item in items {
+            self.deliver(item, store, cx);
+        }
+    }
+
+    /// Merges a delivered value into the store. If it was new, this replica spreads it too, and returns true.
     fn apply_item<R: Protocol>(&mut self, item: &Item, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) -> bool {
-        // A value from a real network arrives as bytes, and only the store knows its type.
-        if let StoredCrdt::Encoded(_) = item.value {
-            let Some(value) = store.decoded(&item.value) else {
-                return false;
-            };
-            return self.apply_item(&Item { value, ..item.clone() }, store, cx);
-        }
-
-        // With causal delivery, the item may have to wait for its dependencies.
-        if let Some(updates) = &mut self.updates {
-            let is_new = cx.changed(updates.enqueue(item));
-            if is_new {
-                self.deliver(store, cx);
-            }
-            return is_new;
-        }
-
         if self.config.certificates.is_limited() {
             let has_awakened = self.awaken_against(item, store, cx);
             if has_awakened || self.is_obsolete_certificate(item, store, cx) {
@@ -200,37 +178,9 @@ impl EpidemicGossip {
         is_new
     }
 
-    /// Applies the causal updates that are ready, and spreads them as rumors.
-    fn deliver<R: Protocol>(&mut self, store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) {
-        let Some(updates) = &mut self.updates else { return };
-        let delivered = updates.deliver(store, cx);
-        if self.config.rumor_mongering {
-            for dot in &delivered {
-                updates.start_rumor(*dot);
-            }
-        }
-        if delivered.is_empty() && updates.waiting() > 0 {
-            cx.mark(WAITING, updates.waiting() as u64);
-        }
-    }
-
-    /// Merges values into the store. Those that are new are spread as rumors in the next round.
-    ///
-    /// This sends no messages and sets no timers, so other protocols can call it with their own context, as sharding
-    /// does during a handoff.
-    pub fn merge<R: Protocol>(&mut self, items: &[Item], store: &mut LatticeKVSCore, cx: &mut Context<'_, R>) {
-        for item in items {
-            self.apply_item(item, store, cx);
-        }
-    }
-
     fn start_rumor(&mut self, id: &RumorId) {
-        if !self.config.rumor_mongering {
-            return;
-        }
-        match (&mut self.updates, id.dot) {
-            (Some(updates), Some(dot)) => updates.start_rumor(dot),
-            _ => self.rumors.start_rumor(&id.key),
+        if self.config.rumor_mongering {
+            self.changes.start_rumor(id);
         }
     }
 }

@@ -1,8 +1,11 @@
 //! The replicas with which a replica gossips, indexed so that it can pick one at random.
 
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
+
+use super::Cx;
 
 /// All replicas except this one.
 ///
@@ -49,6 +52,21 @@ impl Peers {
         self.replicas[position as usize]
     }
 
+    /// Returns `size` different random peers. `size` must not exceed [`count`](Self::count).
+    ///
+    /// This is Floyd's sampling, which makes all sets of peers equally likely. Each draw is from a range that is one
+    /// larger than the previous one. If it hits a peer that is already chosen, the peer that has just joined the range
+    /// is taken instead.
+    pub(super) fn sample(&self, size: u32, cx: &mut Cx<'_>) -> Vec<NodeId> {
+        let mut chosen = Vec::new();
+        for last in self.count() - size..self.count() {
+            let drawn = self.at(cx.random_below(last + 1));
+            let peer = if chosen.contains(&drawn) { self.at(last) } else { drawn };
+            chosen.push(peer);
+        }
+        chosen
+    }
+
     pub(super) fn iter(&self) -> impl Iterator<Item = NodeId> {
         (0..self.count()).map(|index| self.at(index))
     }
@@ -56,8 +74,6 @@ impl Peers {
 
 #[cfg(test)]
 mod tests {
-    use alloc::vec::Vec;
-
     use super::*;
 
     #[test]

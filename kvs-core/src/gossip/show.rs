@@ -8,7 +8,7 @@ use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
 use kvs_process::model::{DisplayValues, Key, Value, Write};
 use kvs_process::status::Field;
 
-use super::{Digest, EpidemicGossip, Item, Message, Timer, Updates, Want};
+use super::{Digest, EpidemicGossip, Item, Message, Timer, Want};
 
 impl EpidemicGossip {
     /// Returns the fields for the server's status display. With causal delivery, the only field is the vector
@@ -28,7 +28,7 @@ impl EpidemicGossip {
 
     /// Returns how many rumors or updates the replica currently spreads.
     pub fn hot_count(&self) -> usize {
-        self.updates().map_or(self.rumors.hot_count(), Updates::hot_count)
+        self.changes.hot_count()
     }
 }
 

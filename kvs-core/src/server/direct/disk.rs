@@ -9,7 +9,6 @@ use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
 use kvs_process::disk::StorageFault;
-use kvs_process::disk::journal::Journal;
 use kvs_process::model::{
     HybridTimestamp, KVSOperation, Key, Request, RequestId, Response, Seen, StateMachine, StoredCrdt,
 };

@@ -330,7 +330,7 @@ fn check_rumors(before: Option<&ReplicaState>, server: &Server) -> InvariantResu
     let Some(old) = before.and_then(|before| before.rumors.as_ref()) else {
         return Ok(());
     };
-    let Some(new) = gossip(server).map(EpidemicGossip::rumors) else {
+    let Some(new) = gossip(server).and_then(EpidemicGossip::rumors) else {
         return Ok(());
     };
     if old == new {

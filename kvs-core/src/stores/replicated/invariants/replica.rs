@@ -27,7 +27,7 @@ impl ReplicaState {
         let gossip = gossip(server);
         Self {
             store: store.clone(),
-            rumors: gossip.map(|gossip| gossip.rumors().clone()),
+            rumors: gossip.and_then(EpidemicGossip::rumors).cloned(),
             dormant: gossip.map(|gossip| gossip.dormant().clone()).unwrap_or_default(),
             applied: gossip
                 .and_then(EpidemicGossip::updates)
