@@ -34,7 +34,7 @@ pub fn direct_servers(config: &ClusterConfig, gossip: Option<&GossipConfig>) -> 
         if let Some(shards) = &config.sharding
             && config.proxy() == Some(me)
         {
-            let proxy = ShardProxy::new(shards, map.clone());
+            let proxy = ShardProxy::new(shards, map.clone(), me);
             return Server::new::<ShardProxy, _>(Arc::new(proxy), servers.clone()).without_values();
         }
 

@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
 use kvs_process::message::{Message, sharding};
-use kvs_process::model::{ClientId, Request, RequestId};
+use kvs_process::model::{ClientId, Request, RequestId, Response};
 use kvs_process::process::{Context, Inspect, NodeId, Process, StoreContext};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::view::ShardView;
@@ -23,6 +23,8 @@ use serde::Serialize;
 /// A server that stores nothing, and routes the requests of all clients.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct ShardProxy {
+    #[serde(skip)]
+    me: NodeId,
     /// The number of sites (data centers). Each shard starts with one replica at each site.
     #[serde(skip)]
     sites: u32,
@@ -31,6 +33,48 @@ pub(super) struct ShardProxy {
     /// The request of each client that was forwarded last.
     forwarded: SortedMap<ClientId, Arc<Request>>,
 }
+
+// ANCHOR: routing
+impl ShardProxy {
+    /// Forwards a client's request to the shards that own its keys.
+    fn forward(&mut self, request: Arc<Request>, cx: &mut Context<'_, Self>) {
+        let Some(parts) = self.route(&request) else {
+            // Drop the request. The client will retry, and the map should be here by then.
+            self.ask_for_map(request.epoch, cx);
+            return;
+        };
+        for (server, part) in parts {
+            cx.send_common(server, sharding::Message::Proxy(part));
+        }
+        // A shard refuses a key that has moved away. The proxy then has to know what it had asked.
+        self.forwarded.insert(request.id.client, request);
+    }
+
+    /// Splits a request by shard, and picks a server for each part. Returns None if the proxy
+    /// lacks the version of the shard map that the request names, its epoch.
+    fn route(&self, request: &Arc<Request>) -> Option<Vec<(NodeId, Arc<Request>)>> {
+        // Don't use the newest map. A retry must reach the same server as the first attempt,
+        // because only that server knows whether it has executed the request.
+        let map = self.map_of(request.epoch)?;
+        // If a shard has several replicas, use the one at the client's site (data center).
+        let site = self.site_of(request.id.client);
+
+        let mut parts = Vec::new();
+        for (owner, part) in request.split(&|key| map.owner(key)) {
+            let shard = map.view().shards.get(owner)?;
+            let server = shard.server_at(site, self.sites)?;
+            parts.push((server, part));
+        }
+        Some(parts)
+    }
+
+    /// Passes a shard's response on to the client, which puts the parts together.
+    fn on_response(response: Arc<Response>, cx: &mut Context<'_, Self>) {
+        let client = response.id.client.node;
+        cx.send_common(client, Message::Response(response));
+    }
+}
+// ANCHOR_END: routing
 
 impl Process for ShardProxy {
     type Message = ();
@@ -43,29 +87,14 @@ impl Process for ShardProxy {
     }
 
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
-        let request = Arc::new(request);
-        let me = cx.me();
-        let Some(parts) = self.route(&request, me) else {
-            // The request's shard map is unknown. Drop the request and fetch the map, so that a retry can be routed.
-            // Servers reply with the maps that come after the given epoch.
-            let epoch = request.epoch.saturating_sub(1);
-            for server in cx.servers().iter().filter(|server| **server != me) {
-                cx.send_common(*server, sharding::Message::ViewRequest { epoch });
-            }
-            return;
-        };
-
-        for (server, part) in parts {
-            cx.send_common(server, sharding::Message::Proxy(part));
-        }
-        self.forwarded.insert(request.id.client, request);
+        self.forward(Arc::new(request), cx);
     }
 
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
 
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         match message {
-            Message::Response(response) => cx.send_common(response.id.client.node, Message::Response(response)),
+            Message::Response(response) => Self::on_response(response, cx),
             Message::Sharding(sharding::Message::WrongShard { id, epoch, hint }) => {
                 self.on_wrong_shard(from, id, epoch, hint, cx);
             }
@@ -89,8 +118,9 @@ impl Process for ShardProxy {
 }
 
 impl ShardProxy {
-    pub(super) fn new(shards: &Shards, first: Arc<ShardMap>) -> Self {
+    pub(super) fn new(shards: &Shards, first: Arc<ShardMap>, me: NodeId) -> Self {
         Self {
+            me,
             sites: shards.replicas,
             maps: vec![first],
             forwarded: SortedMap::new(),
@@ -101,26 +131,25 @@ impl ShardProxy {
         self.maps.iter().find(|map| map.view().epoch == epoch)
     }
 
+    /// Returns a client's site, modulo the number of sites. Clients are numbered right after the proxy, and are
+    /// assigned to the sites round-robin.
+    fn site_of(&self, client: ClientId) -> u32 {
+        let first_client = self.me.0 + 1;
+        client.node.0.wrapping_sub(first_client)
+    }
+
+    fn ask_for_map(&self, epoch: u32, cx: &mut Context<'_, Self>) {
+        // Servers reply with the maps that come after the given epoch.
+        let epoch = epoch.saturating_sub(1);
+        for server in cx.servers().iter().filter(|server| **server != self.me) {
+            cx.send_common(*server, sharding::Message::ViewRequest { epoch });
+        }
+    }
+
     fn learn_view(&mut self, view: &Arc<ShardView>) {
         if self.map_of(view.epoch).is_none() {
             self.maps.push(self.maps[0].with_view(view.clone()).into());
         }
-    }
-
-    /// Splits a request by shard, and pairs each piece with the server to send it to. Returns None if the proxy doesn't
-    /// have the shard map for the request's epoch.
-    fn route(&self, request: &Arc<Request>, me: NodeId) -> Option<Vec<(NodeId, Arc<Request>)>> {
-        let map = self.map_of(request.epoch)?;
-        // Clients are numbered right after the proxy, and are assigned to the sites round-robin.
-        let first_client = me.0 + 1;
-        let site = request.id.client.node.0.wrapping_sub(first_client);
-
-        let mut parts = Vec::new();
-        for (shard, part) in request.split(&|key| map.owner(key)) {
-            let server = map.view().shards.get(shard)?.server_at(site, self.sites)?;
-            parts.push((server, part));
-        }
-        Some(parts)
     }
 
     /// Handles a `WrongShard` message, in which the server `from` refuses every attempt of the request `id` up to
@@ -137,11 +166,7 @@ impl ShardProxy {
         let Some(request) = self.forwarded.get(&id.client) else {
             return;
         };
-        let was_asked = self
-            .route(request, cx.me())
-            .iter()
-            .flatten()
-            .any(|(server, _)| *server == from);
+        let was_asked = self.route(request).iter().flatten().any(|(server, _)| *server == from);
         if request.id == id && request.epoch <= epoch && was_asked {
             // Limit the refusal to the request's epoch. An attempt in a later epoch may be routed to another server,
             // which could execute it.

@@ -40,6 +40,50 @@ pub struct LatticeKVSCore {
     changed: Option<SortedSet<Key>>,
 }
 
+// ANCHOR: merge
+impl LatticeKVSCore {
+    /// Executes a client's write. It overwrites nothing: it computes a new state, which is merged
+    /// like one from another replica. Returns whether the stored state changed.
+    pub fn write(&mut self, op: &KVSOperation, replica: Replica<'_>) -> Result<bool, KVStoreError> {
+        let key = self.key_of(op).ok_or(KVStoreError::Unsupported)?;
+        let old = self.get(&key).unwrap_or(&self.initial);
+        let clocks = self.clocks;
+        let new = old.updated(op, Replica { clocks, ..replica })?;
+        // The next write must get a later timestamp, even if the wall clock stands still.
+        self.observe(&new);
+        Ok(self.merge(&key, &new))
+    }
+
+    /// Merges a state into that of `key`. If states form a lattice, it doesn't matter in which
+    /// order they arrive, or how often. Returns whether the stored state changed.
+    pub fn merge(&mut self, key: &Key, theirs: &StoredCrdt) -> bool {
+        // A state from the network or a disk arrives as bytes.
+        let Some(theirs) = self.decoded(theirs) else {
+            return false;
+        };
+        self.advance_clocks_past(&theirs);
+
+        let is_duplicate = self.deduplicate(key, &theirs);
+        if is_duplicate {
+            return false;
+        }
+        let Some(mut mine) = self.get(key).cloned() else {
+            self.insert(key, theirs);
+            return true;
+        };
+
+        // The type of the values settles any conflict. The store has no rule of its own.
+        let has_changed = mine.merge(&theirs);
+        if has_changed {
+            // Let equal states share their memory.
+            let merged = if mine == theirs { theirs } else { mine };
+            self.insert(key, merged);
+        }
+        has_changed
+    }
+}
+// ANCHOR_END: merge
+
 impl LatticeKVSCore {
     /// Creates an empty store, in which each key has the `initial` value before its first write.
     pub fn new(initial: StoredCrdt, workload: Workload, timestamps: Timestamps) -> Self {
@@ -52,16 +96,6 @@ impl LatticeKVSCore {
             clocks: Clocks::default(),
             changed: None,
         }
-    }
-
-    /// Executes a client's write. Returns whether the stored state changed.
-    pub(super) fn write(&mut self, op: &KVSOperation, replica: Replica<'_>) -> Result<bool, KVStoreError> {
-        let key = self.key_of(op).ok_or(KVStoreError::Unsupported)?;
-        let old = self.get(&key).unwrap_or(&self.initial);
-        let clocks = self.clocks;
-        let new = old.updated(op, Replica { clocks, ..replica })?;
-        self.observe(&new);
-        Ok(self.merge(&key, &new))
     }
 
     /// Returns the key that an operation writes, or else the key of the store's single object.
@@ -83,6 +117,16 @@ impl LatticeKVSCore {
     /// decoded here. Returns None if the state has a different type.
     pub(crate) fn decoded(&self, stored: &StoredCrdt) -> Option<StoredCrdt> {
         self.initial.decoded(stored)
+    }
+
+    /// Advances the logical clocks past a state. Timestamps from wall clocks don't depend on other replicas.
+    fn advance_clocks_past(&mut self, state: &StoredCrdt) {
+        if let Some(version) = state.version() {
+            self.clocks.lamport = self.clocks.lamport.max(version.lamport);
+        }
+        if self.timestamps == Timestamps::Hybrid {
+            self.observe(state);
+        }
     }
 
     /// Advances the clock, so that later writes get a later timestamp than this value.
@@ -107,41 +151,23 @@ impl LatticeKVSCore {
         }
     }
 
-    /// Merges a state from another replica. Returns whether the stored state changed.
-    pub fn merge(&mut self, key: &Key, other: &StoredCrdt) -> bool {
-        let mine = self.get(key);
-        if mine.is_some_and(|mine| mine.is_same(other)) {
-            return false;
+    /// Returns true if `key` already has this state. If so, keeps `state` in place of its own copy. Both replicas then
+    /// share one allocation, so the next comparison is only one of pointers.
+    fn deduplicate(&mut self, key: &Key, state: &StoredCrdt) -> bool {
+        let Some(mine) = self.get(key) else { return false };
+        if mine.is_same(state) {
+            return true;
         }
-        let Some(other) = self.decoded(other) else { return false };
-        let mine = mine.cloned();
+        let is_equal = mine == state;
+        if is_equal {
+            self.entries.insert(key.clone(), Digested::new(state.clone()));
+        }
+        is_equal
+    }
 
-        if let Some(version) = other.version() {
-            self.clocks.lamport = self.clocks.lamport.max(version.lamport);
-        }
-        if self.timestamps == Timestamps::Hybrid {
-            self.observe(&other);
-        }
-
-        // If the merged state equals `other`, store `other` itself. Both replicas then share one allocation, so merging
-        // this state again only takes the pointer comparison in `is_same`.
-        let merged = match mine {
-            None => other,
-            Some(mine) if mine == other => {
-                self.entries.insert(key.clone(), Digested::new(other));
-                return false;
-            }
-            Some(mut mine) => {
-                let has_changed = mine.merge(&other);
-                if !has_changed {
-                    return false;
-                }
-                if mine == other { other } else { mine }
-            }
-        };
-        self.entries.insert(key.clone(), Digested::new(merged));
+    fn insert(&mut self, key: &Key, state: StoredCrdt) {
+        self.entries.insert(key.clone(), Digested::new(state));
         self.record_change(key);
-        true
     }
 
     /// Removes a key without leaving a tombstone.
