@@ -1,5 +1,12 @@
 //! The simplest store: a single server that executes requests as they arrive. Its protocol, [`Unreplicated`], also
 //! runs each shard of the [sharded store](super::sharded).
+//!
+//! This module describes the store to the simulator. Read the protocol in this order:
+//!
+//! 1. `model/machine/key_value.rs` in `kvs-process`: [`KVSCore`](crate::storage::KVSCore), the map of keys to values.
+//! 2. `server/direct/requests.rs`: a [`DirectServer`](crate::server::DirectServer) executes a request once, and
+//!    replies. Start at `serve`.
+//! 3. `server/direct/disk.rs`: the optional journal, and recovery from it.
 
 mod invariants;
 

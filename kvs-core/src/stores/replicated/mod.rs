@@ -1,5 +1,12 @@
 //! The replicated store: every replica answers requests on its own, and [`gossip`](crate::gossip) spreads the writes.
 //!
+//! Each replica is the server of the [local store](super::local). Read the rest of the protocol in this order:
+//!
+//! 1. `storage/lattice_core.rs`: a write is a merge. `lattice/mv_register.rs` has the merge of the default values.
+//! 2. `gossip/mod.rs`: a write starts to spread, and other replicas merge it.
+//! 3. `gossip/rumor.rs`: rumors spread recent writes quickly.
+//! 4. `gossip/anti_entropy.rs`: replicas compare their stores, and repair what the rumors have missed.
+//!
 //! This module describes the store to the simulator. Most of it works out which guarantees hold, which depends on the
 //! type of the values, the order of delivery, and how clients choose their replica.
 

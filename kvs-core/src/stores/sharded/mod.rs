@@ -1,6 +1,11 @@
 //! The sharded store: each key lives on exactly one of several servers, and a proxy forwards requests to it.
 //!
-//! Each shard is a [single server](super::local). [`sharding`](crate::sharding) moves keys when servers join or leave.
+//! Each shard is a [single server](super::local). Read the rest of the protocol in this order:
+//!
+//! 1. `routing/ring.rs` in `kvs-process`: consistent hashing assigns each key to a shard.
+//! 2. `server/proxy.rs`: the proxy forwards a request to that shard.
+//! 3. `sharding/mod.rs` and `sharding/requests.rs`: a server only serves the keys that it owns.
+//! 4. `sharding/views.rs` and `sharding/handoff.rs`: keys move when shards join or leave.
 
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Shards, Store, StoreInfo};

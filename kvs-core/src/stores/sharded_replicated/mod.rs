@@ -1,5 +1,12 @@
 //! A sharded store in which each shard is a [replicated store](super::replicated). Replicas gossip only with the other
 //! replicas of their shard, so each value carries its dependencies to keep the store causal across shards.
+//!
+//! Keys are placed and moved as in the [sharded store](super::sharded), but clients find the shard without a proxy.
+//! Read the rest of the protocol in this order:
+//!
+//! 1. `lattice/causal_wrapper.rs`: a value with its version and its dependencies.
+//! 2. `server/direct/seen.rs`: a read waits for the versions that its client has already seen.
+//! 3. `server/direct/visibility.rs`: a replica hides a write until its dependencies have arrived.
 
 use kvs_process::store::{Shards, Store, StoreInfo};
 
