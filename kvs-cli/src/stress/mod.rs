@@ -313,7 +313,6 @@ fn cluster_for(stress: &StressConfig, engine: &str) -> Result<ClusterConfig, Opt
     let client_options = |client: &StressClient| ClientOptions {
         retry_after: REPLY_TIMEOUT + client.error_sleep,
         retries: stress.max_retries,
-        ..defaults.client.clone()
     };
     let protocol = ConditionalPuts {
         server: VersionedOptions {
