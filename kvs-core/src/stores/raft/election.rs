@@ -70,13 +70,8 @@ impl Raft {
     }
 
     /// Whether this server has replied to a leader so recently that the leader may rely on a lease.
-    fn has_granted_lease(&self, now: Instant) -> bool {
+    pub(super) fn has_granted_lease(&self, now: Instant) -> bool {
         self.options.reads == ReadMode::Lease && self.hears_leader(now)
-    }
-
-    /// Whether a lease keeps this server from voting for anyone else. `now` is its monotonic clock.
-    pub(super) fn is_bound_by_lease(&self, now: Instant) -> bool {
-        self.options.rules.is_on(Rule::HeedLeader) && self.has_granted_lease(now)
     }
 
     /// Whether to ignore a vote request. That happens only while this server hears from a leader, in two cases:

@@ -33,9 +33,10 @@ use kvs_process::store::invariant::{
     ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, WorldEvent, check, violated,
     violated_at,
 };
+use kvs_process::time::Instant;
 
 use super::log::Entry;
-use super::{Log, Message, Raft, RaftOptions};
+use super::{Log, Message, Raft, RaftOptions, RaftRole, Rule};
 use crate::consensus::AgreementProgress;
 use crate::server::{ReplicatedLog, initial_group};
 use crate::stores::shared_invariants::{LogProtocol, ReferenceMachine, agreement};
@@ -574,5 +575,35 @@ impl LogProtocol for RaftOptions {
     /// A server must catch up only if the leader counts it as a voting member.
     fn must_catch_up(&self, node: NodeId, servers: &Range<u32>, cluster: &dyn ClusterView) -> bool {
         leader(cluster, servers).is_none_or(|(_, raft)| raft.members().contains(node))
+    }
+}
+
+impl Raft {
+    fn term(&self) -> u64 {
+        self.term
+    }
+
+    /// Whether the server collects votes to become leader.
+    fn is_candidate(&self) -> bool {
+        matches!(self.role, RaftRole::Candidate(_))
+    }
+
+    /// Returns, if this server leads, the index up to which each follower is known to store the log.
+    fn matched(&self) -> impl Iterator<Item = (NodeId, u64)> + '_ {
+        let leadership = match &self.role {
+            RaftRole::Leader(leadership) => Some(leadership),
+            RaftRole::Follower | RaftRole::PreCandidate(_) | RaftRole::Candidate(_) => None,
+        };
+        leadership.into_iter().flat_map(|leadership| leadership.matched())
+    }
+
+    /// Returns the members that an administrator requested last, as far as this server knows.
+    fn requested_members(&self) -> Option<&Members> {
+        self.requested.as_ref()
+    }
+
+    /// Whether a lease keeps this server from voting for anyone else. `now` is its monotonic clock.
+    fn is_bound_by_lease(&self, now: Instant) -> bool {
+        self.options.rules.is_on(Rule::HeedLeader) && self.has_granted_lease(now)
     }
 }

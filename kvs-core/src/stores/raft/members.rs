@@ -20,11 +20,6 @@ impl Raft {
         self.log.members()
     }
 
-    /// Returns the members that an administrator requested last, as far as this server knows.
-    pub(super) fn requested_members(&self) -> Option<&Members> {
-        self.requested.as_ref()
-    }
-
     /// Whether this server is a voting member.
     pub(super) fn is_member(&self) -> bool {
         self.members().contains(self.me)

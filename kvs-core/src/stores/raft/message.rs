@@ -1,13 +1,9 @@
-//! The messages and timers of Raft, and how they are labeled in pictures and in the event log.
+//! The messages and timers of Raft.
 //!
 //! Sections and figures are those of the Raft paper, unless Ongaro's thesis is named.
 
-use alloc::string::String;
 use alloc::sync::Arc;
-use core::fmt;
 
-use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
-use kvs_process::model::Write;
 use kvs_process::replication::Members;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
@@ -119,85 +115,6 @@ impl Message {
     }
 }
 
-/// The color and the explanation of each kind of message.
-pub(super) const KINDS: &[MessageKind] = &[
-    MessageKind::new("PreVote", Color::Election, "pre-vote: would you vote for me?").routine(Routine::Always),
-    MessageKind::new("PreVoteReply", Color::Ack, "pre-vote: yes or no").routine(Routine::Always),
-    MessageKind::new("RequestVote", Color::Election, "a candidate asks for a vote"),
-    MessageKind::new("VoteReply", Color::Ack, "a vote, or a refusal"),
-    MessageKind::new("AppendEntries", Color::Data, "the leader's new log entries"),
-    MessageKind::new("AppendReply", Color::Ack, "how far the follower's log matches").routine(Routine::AsReply),
-    MessageKind::new(
-        "InstallSnapshot",
-        Color::Transfer,
-        "a snapshot for a follower too far behind to catch up from the log",
-    ),
-];
-
-impl Payload for Message {
-    fn carries(&self, write: &Write) -> bool {
-        match self {
-            Self::AppendEntries { entries, .. } => entries.iter().any(|entry| entry.command.carries(write)),
-            Self::InstallSnapshot { machine, .. } => machine.carries(write),
-            _ => false,
-        }
-    }
-
-    fn brief(&self) -> Option<String> {
-        Some(match self {
-            Self::PreVoteReply { granted, .. } | Self::VoteReply { granted, .. } => yes_or_no(*granted).into(),
-            Self::AppendEntries { entries, .. } if let [only] = &entries[..] => only.command.brief(),
-            Self::AppendReply { result, .. } => yes_or_no(matches!(result, AppendResult::UpTo(_))).into(),
-            _ => String::new(),
-        })
-    }
-}
-
-fn yes_or_no(agrees: bool) -> &'static str {
-    if agrees { "yes" } else { "no" }
-}
-
-impl fmt::Display for Message {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::PreVote { term, .. } | Self::RequestVote { term, .. } => write!(f, "term {term}"),
-            Self::PreVoteReply { term, granted } | Self::VoteReply { term, granted } => {
-                write!(f, "{}, term {term}", yes_or_no(*granted))
-            }
-            Self::AppendEntries {
-                term,
-                prev,
-                entries,
-                commit,
-                ..
-            } => match &entries[..] {
-                [] => write!(f, "term {term}, no entries, committed up to entry {commit}"),
-                [one] => write!(f, "term {term}, {} as entry {}", one.command, prev.index + 1),
-                several => {
-                    let last = prev.index + several.len() as u64;
-                    write!(f, "term {term}, entries {} to {last}", prev.index + 1)
-                }
-            },
-            Self::AppendReply {
-                result: AppendResult::UpTo(index),
-                ..
-            } => write!(f, "yes, up to entry {index}"),
-            Self::AppendReply {
-                result: AppendResult::Refused { index, .. },
-                ..
-            } => {
-                write!(f, "no, resend from entry {index}")
-            }
-            Self::AppendReply {
-                term,
-                result: AppendResult::TermIsOver,
-                ..
-            } => write!(f, "no, the term is {term}"),
-            Self::InstallSnapshot { last, .. } => write!(f, "up to entry {}", last.index),
-        }
-    }
-}
-
 /// A server's timers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantNames)]
 pub enum Timer {
@@ -205,14 +122,4 @@ pub enum Timer {
     Election,
     /// Time to send heartbeats.
     Heartbeat,
-}
-
-impl Timer {
-    pub(super) fn label(&self) -> Label<'_> {
-        let words = match self {
-            Self::Election => "reaches its election timeout",
-            Self::Heartbeat => "starts a round of heartbeats",
-        };
-        Label::action(self.into(), words)
-    }
 }

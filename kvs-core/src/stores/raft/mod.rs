@@ -17,6 +17,14 @@
 //!
 //! Not implemented: leadership transfer (thesis, 3.10). A leader that leaves the cluster therefore causes an election.
 //!
+//! # Reading order
+//!
+//! 1. `message.rs` has the messages, and this file has a server's state.
+//! 2. `election.rs` and `replication.rs` are the protocol. They keep their data in `log.rs` and `leadership.rs`.
+//! 3. `reads.rs` takes the requests of clients, and `members.rs` adds and removes servers.
+//!
+//! Recovery is in `disk.rs`, display in `show.rs`, and the simulator's checks in `invariants.rs`.
+//!
 //! # State
 //!
 //! | | on disk | in memory |
@@ -182,7 +190,7 @@
 //! For membership changes, they show a server that joins, one that votes before it has caught up, a leader that leaves,
 //! a server that never learns of its removal, and two disjoint majorities along with the rule that prevents them.
 
-mod durable;
+mod disk;
 mod election;
 mod invariants;
 mod leadership;
@@ -192,10 +200,10 @@ mod message;
 mod options;
 mod reads;
 mod replication;
+mod show;
 mod store;
 #[cfg(test)]
 mod tests;
-mod waits;
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -206,14 +214,14 @@ use kvs_process::model::Request;
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::{Members, Votes};
 use kvs_process::routing::view::ShardView;
-use kvs_process::status::{EntryState, Field, LogEntry, ServerRole, ServerStatus, Term, Wait};
+use kvs_process::status::{ServerStatus, Wait};
 use kvs_process::time::Instant;
 pub use log::{Entry, Log, Position};
 pub use message::{AppendResult, Message, Timer};
 pub use options::{RaftOptions, Rule};
 use serde::Serialize;
 
-use self::durable::RaftJournal;
+use self::disk::RaftJournal;
 use self::leadership::Leadership;
 pub use self::store::store;
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
@@ -349,12 +357,7 @@ impl Agreement for Raft {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        let label = Label::lazy(message.into(), message).among(message::KINDS);
-        if matches!(message, Message::AppendEntries { entries, .. } if entries.is_empty()) {
-            label.idle()
-        } else {
-            label
-        }
+        message.label()
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {
@@ -364,33 +367,7 @@ impl Agreement for Raft {
 
 impl AgreementProgress for Raft {
     fn status(&self) -> ServerStatus<'_> {
-        let role = match &self.role {
-            RaftRole::Follower if !self.may_start_election() && self.leader.is_none() => ServerRole::NotAMember,
-            RaftRole::Follower if !self.may_start_election() => ServerRole::Learner,
-            RaftRole::Follower => ServerRole::Follower,
-            RaftRole::PreCandidate(_) => ServerRole::PreCandidate,
-            RaftRole::Candidate(_) => ServerRole::Candidate,
-            RaftRole::Leader(_) => ServerRole::Leader,
-        };
-        let votes = match &self.role {
-            RaftRole::PreCandidate(votes) | RaftRole::Candidate(votes) => {
-                Some((votes.count(), self.members().majority()))
-            }
-            RaftRole::Follower | RaftRole::Leader(_) => None,
-        };
-        let awaits_leader = !self.leads() && self.may_start_election();
-
-        ServerStatus {
-            leads: self.leads(),
-            term: Some(Term::Election(self.term)),
-            log: Some(Box::new(
-                self.log.iter().map(|(index, entry)| self.entry_status(index, entry)),
-            )),
-            next_to_apply: self.applied + 1,
-            votes,
-            timer: awaits_leader.then(|| (Timer::Election.into(), self.options.longest_election_timeout())),
-            ..ServerStatus::new(role).with_fields(|| [Field::server("voted for", self.voted_for)].into())
-        }
+        self.server_status()
     }
 
     fn applied(&self) -> Option<u64> {
@@ -467,45 +444,6 @@ impl Raft {
         }
     }
 
-    /// Recovers the state from disk. State that was only in memory starts empty and is learned again.
-    fn on_boot(&mut self, cx: &mut Cx<'_>) {
-        let durable = match self.recover(cx) {
-            Ok(durable) => durable,
-            Err(fault) => return cx.refuse_to_start(fault),
-        };
-        if let Some(durable) = durable {
-            self.term = durable.term;
-            self.voted_for = durable.voted_for;
-            self.log = durable.log;
-            self.snapshot = durable.snapshot;
-            self.last_before_damage = durable.last_before_damage;
-            let is_restored = cx.restore(&self.snapshot);
-            if !is_restored {
-                return;
-            }
-            // The server may have granted a lease before the crash, so it acts as if it had just heard from a leader.
-            self.heard_at = Some(cx.now());
-        }
-
-        self.commit = self.log.base().index;
-        self.applied = self.commit;
-        self.checkpoint(cx);
-        if self.may_start_election() {
-            self.reset_election_timer(cx);
-        }
-    }
-
-    fn entry_status(&self, index: u64, entry: &Entry) -> LogEntry {
-        let state = if index <= self.applied {
-            EntryState::Applied
-        } else if index <= self.commit {
-            EntryState::Chosen
-        } else {
-            EntryState::Accepted
-        };
-        LogEntry::new(index, &entry.command, Some(Term::Election(entry.term)), state)
-    }
-
     /// Returns the other members. The iterator doesn't borrow `self`.
     fn peers(&self) -> impl Iterator<Item = NodeId> + use<> {
         let servers = self.members().servers.clone();
@@ -519,10 +457,6 @@ impl Raft {
         self.members().majority()
     }
 
-    fn term(&self) -> u64 {
-        self.term
-    }
-
     /// Returns the log.
     pub fn log(&self) -> &Log {
         &self.log
@@ -531,20 +465,6 @@ impl Raft {
     /// Whether the server leads, as far as it knows.
     fn leads(&self) -> bool {
         matches!(self.role, RaftRole::Leader(_))
-    }
-
-    /// Whether the server collects votes to become leader.
-    fn is_candidate(&self) -> bool {
-        matches!(self.role, RaftRole::Candidate(_))
-    }
-
-    /// Returns, if this server leads, the index up to which each follower is known to store the log.
-    fn matched(&self) -> impl Iterator<Item = (NodeId, u64)> + '_ {
-        let leadership = match &self.role {
-            RaftRole::Leader(leadership) => Some(leadership),
-            RaftRole::Follower | RaftRole::PreCandidate(_) | RaftRole::Candidate(_) => None,
-        };
-        leadership.into_iter().flat_map(|leadership| leadership.matched())
     }
 
     /// Returns the commit index: the last index that this server knows to be committed.

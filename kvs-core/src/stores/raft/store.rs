@@ -97,7 +97,7 @@ impl StoreProtocol for RaftOptions {
 
     fn vocabulary(&self) -> Vocabulary {
         Vocabulary {
-            messages: super::message::KINDS,
+            messages: super::show::KINDS,
             timers: Timer::VARIANTS,
             damage_marks: &[super::LOST_ENTRIES],
             figure: Figure::Logs,

@@ -30,12 +30,12 @@ const COVERED_MAX: u32 = 10_000;
 /// A checkpoint of all the state on disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Durable {
-    pub(super) term: u64,
-    pub(super) voted_for: Option<NodeId>,
-    pub(super) log: Log,
-    pub(super) snapshot: Arc<MachineSnapshot>,
+    term: u64,
+    voted_for: Option<NodeId>,
+    log: Log,
+    snapshot: Arc<MachineSnapshot>,
     /// Where the log ended before disk damage destroyed entries. Zero if the disk was never damaged.
-    pub(super) last_before_damage: Position,
+    last_before_damage: Position,
 }
 
 impl Durable {
@@ -71,6 +71,34 @@ type HardState = [u64; 4];
 pub(super) type RaftJournal = Journal<Durable, Record, 4>;
 
 impl Raft {
+    /// Recovers the state from disk. State that was only in memory starts empty and is learned again.
+    pub(super) fn on_boot(&mut self, cx: &mut Cx<'_>) {
+        let durable = match self.recover(cx) {
+            Ok(durable) => durable,
+            Err(fault) => return cx.refuse_to_start(fault),
+        };
+        if let Some(durable) = durable {
+            self.term = durable.term;
+            self.voted_for = durable.voted_for;
+            self.log = durable.log;
+            self.snapshot = durable.snapshot;
+            self.last_before_damage = durable.last_before_damage;
+            let is_restored = cx.restore(&self.snapshot);
+            if !is_restored {
+                return;
+            }
+            // The server may have granted a lease before the crash, so it acts as if it had just heard from a leader.
+            self.heard_at = Some(cx.now());
+        }
+
+        self.commit = self.log.base().index;
+        self.applied = self.commit;
+        self.checkpoint(cx);
+        if self.may_start_election() {
+            self.reset_election_timer(cx);
+        }
+    }
+
     /// Reads the state from the journal. Returns None if the disk is empty.
     ///
     /// If log entries are damaged, the server falls back on its [`HardState`]. It keeps its term and its vote, and
@@ -80,7 +108,7 @@ impl Raft {
     /// section 3.4.
     ///
     /// Fails if the hard state is damaged, too.
-    pub(super) fn recover(&mut self, cx: &mut Cx<'_>) -> Result<Option<Durable>, StorageFault> {
+    fn recover(&mut self, cx: &mut Cx<'_>) -> Result<Option<Durable>, StorageFault> {
         let damaged = match self.journal.recover(cx.disk()) {
             Ok(found) => return Ok(found.map(|(durable, records)| durable.replay(records))),
             Err(damaged) => *damaged,
