@@ -19,7 +19,7 @@ const VARIANTS: [&str; 22] = [
     "sharded-replicated values=mv-register routing=proxy",
     "sharded-causal routing=proxy",
     "primary-backup form=chain backups=2",
-    "primary-backup primary-reads=lease journal=on",
+    "primary-backup journal=on",
     "raft reads=lease",
     "raft reads=read-index spares=2",
     "sharded-raft ordering=multi-paxos",

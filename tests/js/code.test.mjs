@@ -78,7 +78,7 @@ test("a rule points to the line that checks it", () => {
 });
 
 test("rules of the same name point into their own stores", () => {
-  const checks = rules.filter(({ name }) => name === "leases-bind").map(firstCheckOf);
+  const checks = rules.filter(({ name }) => name === "vote-once").map(firstCheckOf);
 
-  assert.match(checks.join("\n"), /paxos\/.*Rule::LeasesBind.*\n.*primary_backup\/.*Rule::LeasesBind/);
+  assert.match(checks.join("\n"), /kvs-core\/.*Rule::VoteOnce.*\n.*book\/code\/.*VoteOnce/);
 });

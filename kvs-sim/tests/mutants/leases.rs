@@ -1,10 +1,8 @@
 //! Which faults break reads under a lease, during which a leader answers without asking the other servers.
 
 use kvs_process::store::{Fault, Faults};
-use kvs_sim::check::play;
 use kvs_sim::explore::{RandomRuns, Style};
 
-use super::schedules::{known_schedule, violation};
 use crate::support::parse_schedule;
 
 const RUNS: u64 = 60;
@@ -43,29 +41,4 @@ fn lease_from_the_request_passes_under_overload() {
     let seed = failing_seed(LEASE_FROM_REQUEST, &[Fault::Roaming, Fault::Overload]);
 
     assert_eq!(seed, None);
-}
-
-#[test]
-fn lease_of_a_primary_keeps_reads_linearizable_in_a_partition() {
-    let schedule = known_schedule("primary_lease_is_kept");
-    assert!(schedule.to_string().contains("expect linearizable holds"), "{schedule}");
-
-    let run = play(&schedule, &mut ());
-
-    assert_eq!(run.failure, None);
-    assert_eq!(violation(&run), None);
-}
-
-#[test]
-fn clock_drift_lets_a_primary_with_a_lease_return_a_stale_value() {
-    let schedule = known_schedule("primary_lease_and_clocks");
-    assert!(
-        schedule.to_string().contains("expect linearizable broken"),
-        "{schedule}"
-    );
-
-    let run = play(&schedule, &mut ());
-
-    assert_eq!(run.failure, None);
-    assert_eq!(violation(&run), None, "clock drift voids the guarantee of the store");
 }

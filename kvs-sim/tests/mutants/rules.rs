@@ -16,7 +16,6 @@ const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/rules");
 pub(super) const OPTIONAL_RULES: &[(&str, &str)] = &[
     ("abd_write_keeps_its_tag", "dedupe=off"),
     ("answer_of_an_older_term", "replies-by-term=off"),
-    ("former_tail_still_has_its_lease", "leases-bind=off"),
     ("raft_lease_binds_its_followers", "heed-leader=off"),
     ("read_joins_no_round", "reads-start-round=off"),
     ("responses_move_with_keys", "move-responses=off"),
@@ -35,7 +34,6 @@ const FIXED_RULES: &[&str] = &[
     "handoff_acknowledgment_covers_what_was_sent",
     "key_that_moves_outlives_a_torn_write",
     "message_of_another_incarnation",
-    "primary_lease_counts_from_the_ping",
     "promise_for_an_older_ballot",
     "receipt_for_an_earlier_move",
     "refusal_by_an_older_shard_map",

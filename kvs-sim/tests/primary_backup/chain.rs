@@ -84,19 +84,3 @@ fn head_acknowledges_no_retry_before_the_tail_has_the_write() {
          run 1s
          expect C1 ok");
 }
-
-/// The tail answers reads alone only while it has a lease. Without one, it redirects clients to the head.
-#[test]
-fn tail_answers_reads_alone_only_during_its_lease() {
-    for (lease, expected) in [("5s", "old"), ("1s", "unavailable")] {
-        run(&format!(
-            "zoo primary-backup form=chain backups=2 primary-reads=lease lease={lease}
-             run 1s
-             C1: put k=old expect ok
-             cut S3 C1 | S1 S2 VS C2
-             run 2s
-             C1: get k -> S3 expect {expected}
-             expect linearizable holds"
-        ));
-    }
-}

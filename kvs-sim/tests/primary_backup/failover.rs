@@ -74,23 +74,6 @@ fn no_server_leads_until_the_new_primary_has_the_state() {
          C1: get k expect v");
 }
 
-/// One message to one backup is lost.
-#[test]
-fn without_resends_a_lost_message_blocks_later_writes() {
-    run("zoo primary-backup backups=2 resend=once
-         drop next Replicate S1->S3
-         C1: put a=1 expect unknown
-         C2: put b=1 expect unknown");
-}
-
-#[test]
-fn with_resends_a_lost_message_blocks_no_write() {
-    run("zoo primary-backup backups=2 resend=until-acknowledged
-         drop next Replicate S1->S3
-         C1: put a=1 expect ok
-         C2: put b=1 expect ok");
-}
-
 /// A server that learns of a view only from another server must still follow it.
 #[test]
 fn servers_learn_of_new_views_from_each_other() {

@@ -3,23 +3,6 @@
 use crate::helpers::config;
 
 #[test]
-fn leases_are_accepted_with_a_view_service() {
-    let config = config("primary-backup", &[("primary-reads", "lease")]);
-
-    assert_eq!(config.validate(), Ok(()));
-}
-
-#[test]
-fn leases_are_refused_with_external_views() {
-    let config = config("primary-backup", &[("primary-reads", "lease"), ("views", "external")]);
-
-    assert_eq!(
-        config.validate().unwrap_err().to_string(),
-        "primary-reads=lease needs views=service: only the view service grants leases"
-    );
-}
-
-#[test]
 fn two_to_five_replicas_get_one_more_server_as_their_view_service() {
     for (replicas, servers) in [("2", 3), ("5", 6)] {
         let config = config("primary-backup", &[("replicas", replicas)]);

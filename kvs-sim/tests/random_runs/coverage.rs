@@ -18,7 +18,6 @@ use crate::support::catalog;
 
 /// The marks that occur only if a safety option is off.
 const UNSAFE_MARKS: [Mark; 5] = [
-    Mark("gave up an operation that a backup had not acknowledged"),
     Mark("found that the key exists, and went on to overwrite it"),
     Mark("checks the version now, but stores the value later"),
     Mark("took a refused retry for the success of its write"),

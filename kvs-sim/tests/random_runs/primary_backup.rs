@@ -40,24 +40,13 @@ pub(super) const RUNS: &[Run] = &[
     },
     Run {
         options: &[
-            ("views", &["service"]),
-            ("form", &["primary-backup", "chain"]),
-            ("primary-reads", &["lease"]),
-        ],
-        marks: &[primary_backup::LEASED, primary_backup::NO_LEASE],
-        ..Run::of("Primary-backup and chain with leases", "primary-backup")
-    },
-    Run {
-        options: &[
             ("form", &["chain"]),
             ("views", &["service"]),
-            ("primary-reads", &["lease"]),
             ("replicas", &["3", "4"]),
             ("backups", &["2"]),
             ("clients", &["3"]),
         ],
-        marks: &[primary_backup::LEASED, primary_backup::NO_LEASE],
-        ..Run::rare("Chain of three, lease reads", "primary-backup")
+        ..Run::rare("Chain of three", "primary-backup")
     },
     Run {
         options: &[

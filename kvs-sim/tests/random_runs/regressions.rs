@@ -69,7 +69,7 @@ fn crash_of_the_only_server_of_a_chain_is_no_violation() {
 #[test]
 fn view_change_while_a_reply_waits_for_the_disk_is_harmless() {
     let store = "primary-backup replicas=5 clients=3 routing=round-robin journal=on retries=40 latency-min=5ms \
-                 latency-max=5ms crash-fate=torn sync-latency=30ms backups=3 primary-reads=lease";
+                 latency-max=5ms crash-fate=torn sync-latency=30ms backups=3";
 
     assert_seed_passes(&random_runs(store), 25_717);
 }

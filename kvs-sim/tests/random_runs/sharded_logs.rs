@@ -12,7 +12,6 @@ const WITH_PRIMARIES: &[(&str, &[&str])] = &[
     ("ordering", &["chain", "primary-backup"]),
     ("journal", &["on", "off"]),
     ("backups", &["2", "1"]),
-    ("primary-reads", &["in-order", "lease"]),
     ("latency-max", &["5ms", "60ms"]),
     ("replicas", &["3", "2"]),
 ];

@@ -192,10 +192,7 @@ fn races(kind: &'static str) -> &'static [Draw] {
             ),
             (&["backoff"], &[&["on"], &["off"]]),
         ],
-        "primary-backup" => &[(
-            &["latency-max", "lease"],
-            &[&["300ms", "1s"], &["750ms", "750ms"], &["20ms", "200ms"]],
-        )],
+        "primary-backup" => &[(&["latency-max"], &[&["300ms"], &["750ms"], &["20ms"]])],
         _ => &[],
     }
 }

@@ -3,9 +3,9 @@
 use kvs_process::process::NodeId;
 use kvs_sim::{Input, Links, Runner};
 
-use super::{PATIENCE, Waiting, has_leader, is_answered, play, play_until_wait, stated_waits};
+use super::{PATIENCE, is_answered, play, stated_waits};
 
-const STORES: [&str; 24] = [
+const STORES: [&str; 23] = [
     "local",
     "versioned",
     "replicated",
@@ -18,7 +18,6 @@ const STORES: [&str; 24] = [
     "primary-backup backups=0",
     "primary-backup form=chain",
     "primary-backup form=chain answered-by=head",
-    "primary-backup primary-reads=lease",
     "abd",
     "abd ask-majority=off",
     "abd read-quorum=1 write-quorum=1",
@@ -71,19 +70,4 @@ fn isolated_servers_confirm_a_write_exactly_if_they_state_a_trade_off() {
 
         assert_eq!(is_answered(&run), has_trade_off, "{store}");
     }
-}
-
-#[test]
-fn view_service_needs_only_time_for_a_lease() {
-    let text = "zoo primary-backup primary-reads=lease lease=2s
-                run 1s
-                crash S1";
-
-    let Waiting { mut run, wait, .. } = play_until_wait(text, "announce view");
-    assert_eq!(wait.among, []);
-    assert!(!has_leader(&run));
-
-    run.advance_to(run.now() + PATIENCE, &mut ());
-
-    assert!(has_leader(&run));
 }

@@ -21,8 +21,8 @@ fn cluster_of_each_read_mode() -> Vec<(String, Cluster<KVStoreSMR>)> {
         case(Raft, "reads", "local"),
         case(MultiPaxos, "reads", "local"),
         case(Rabia, "reads", "local"),
-        case(PrimaryBackup, "primary-reads", "lease"),
-        case(Chain, "primary-reads", "lease"),
+        case(PrimaryBackup, "primary-reads", "local"),
+        case(Chain, "primary-reads", "local"),
     ]
 }
 

@@ -16,27 +16,22 @@ fn store_with(name: &str, option: &str, value: &str) -> ClusterConfig {
 fn promise_of_a_store_with_leases_depends_on_the_speed_of_clocks() {
     let mut with_leases = 0;
     for store in catalog::built_in().stores() {
-        for option in ["reads", "primary-reads"] {
-            let mut config = store.config();
-            if config.set(option, "lease").is_err() || config.validate().is_err() {
-                continue;
-            }
-
-            let promise = config.promise();
-            assert!(promise.contains("as long as"), "{}: {promise}", store.name);
-            assert!(
-                promise.contains("clocks run at the same speed"),
-                "{}: {promise}",
-                store.name
-            );
-            with_leases += 1;
+        let mut config = store.config();
+        if config.set("reads", "lease").is_err() || config.validate().is_err() {
+            continue;
         }
+
+        let promise = config.promise();
+        assert!(promise.contains("as long as"), "{}: {promise}", store.name);
+        assert!(
+            promise.contains("clocks run at the same speed"),
+            "{}: {promise}",
+            store.name
+        );
+        with_leases += 1;
     }
 
-    assert_eq!(
-        with_leases, 5,
-        "Raft, its sharded stores, Multi-Paxos and primary-backup have leases"
-    );
+    assert_eq!(with_leases, 4, "Raft, its sharded stores and Multi-Paxos have leases");
 }
 
 #[test]

@@ -22,9 +22,8 @@ fn store(text: &str) -> Result<ClusterConfig, OptionError> {
 }
 
 /// A store, one of its options, and the option that this one needs.
-const DEPENDENCIES: [(&str, &str, &str); 7] = [
+const DEPENDENCIES: [(&str, &str, &str); 6] = [
     ("primary-backup", "answered-by=head", "form=chain"),
-    ("primary-backup", "leases-bind=off", "primary-reads=lease"),
     ("local", "sync-before-reply=off", "journal=on"),
     ("sharded", "disk=lying", "journal=on"),
     ("raft", "heed-leader=off", "reads=lease"),

@@ -9,8 +9,6 @@
 //! - **equal backups**: servers that have applied a view up to the same operation have equal states.
 //! - **primary completeness**: a primary that takes over knows every request that an earlier view has answered.
 //! - **operations in order**: a server applies the operations of a view in order and without gaps.
-//! - **primary lease** (with leases): while a server holds a lease, every new view includes that server, and no newer
-//!   view becomes active. This assumes that clock drift is bounded.
 //! - **state transfer**: a view becomes active only when all its members have the state with which it starts.
 //! - **complete tail** (in a chain): the tail has every operation that another server treats as complete.
 //! - **acknowledged views**: the view service counts a view as acknowledged only if its primary was active.
@@ -71,8 +69,6 @@ pub(super) struct PrimaryBackupInvariants {
     is_chain: bool,
     /// Whether a server can answer reads without asking the others.
     has_local_reads: bool,
-    /// Whether reads use leases, and clock drift has been bounded so far.
-    trusts_clocks: bool,
     /// The server that completed operations in each view.
     primaries: SortedMap<u32, NodeId>,
     /// The views that have been active.
@@ -140,11 +136,7 @@ impl Invariant for PrimaryBackupInvariants {
     }
 
     fn after_step(&mut self, cluster: &dyn ClusterView, _facts: &RunFacts) -> InvariantResult {
-        // Leases guarantee nothing once clocks have drifted too far.
-        self.trusts_clocks = self.trusts_clocks && cluster.has_bounded_drift();
-
         self.check_answers(cluster)?;
-        self.check_leases(cluster)?;
         self.check_tail(cluster)?;
         self.check_service(cluster)
     }
@@ -161,9 +153,7 @@ impl PrimaryBackupInvariants {
             is_shard: config.has_groups(),
             dedupe: config.server.dedupe,
             is_chain: options.form == Form::Chain,
-            has_local_reads: options.reads == Reads::Lease
-                || (options.form == Form::Chain && options.reads != Reads::InOrder),
-            trusts_clocks: options.reads == Reads::Lease,
+            has_local_reads: options.form == Form::Chain && options.reads == Reads::Local,
             // The first view is active from the start, because it needs no state transfer.
             active_views: [FIRST_VIEW].into(),
             service: config.view_service(NodeId(servers.start)),
@@ -279,47 +269,6 @@ impl PrimaryBackupInvariants {
             if self.dedupe && *completing_view <= view && machine.served.last_sequence(*client) < *sequence {
                 let what = format!("it leads view {view} without request {sequence} of {}", client.node);
                 return violated("primary completeness", what);
-            }
-        }
-        Ok(())
-    }
-
-    /// Checks that as long as a server has a lease, no newer view is active, and the view service announces no view
-    /// without the server.
-    fn check_leases(&self, cluster: &dyn ClusterView) -> InvariantResult {
-        if !self.trusts_clocks {
-            return Ok(());
-        }
-        let newest = self.active_views.last().copied().unwrap_or(FIRST_VIEW);
-        let service = self
-            .service
-            .filter(|node| cluster.is_up(*node))
-            .and_then(|node| cluster.node(node).get::<ViewService>());
-
-        for LiveReplica { node, replica, .. } in live_replicas(cluster, &self.servers) {
-            if !replica.has_lease(cluster.monotonic_clock(node)) {
-                continue;
-            }
-            let view = replica.view.number;
-            if view < newest {
-                return violated_at(
-                    "primary lease",
-                    node,
-                    format!("it has a lease in view {view}, but view {newest} is active"),
-                );
-            }
-            let holder = Member {
-                node,
-                incarnation: cluster.incarnation(node),
-            };
-            if let Some(next) = service.map(ViewService::view)
-                && !next.members().any(|member| member == holder)
-            {
-                return violated_at(
-                    "primary lease",
-                    node,
-                    format!("it has a lease, but view {} leaves it out", next.number),
-                );
             }
         }
         Ok(())

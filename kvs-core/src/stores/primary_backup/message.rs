@@ -9,7 +9,6 @@ use core::fmt;
 
 use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
 use kvs_process::model::{Request, Write};
-use kvs_process::time::Instant;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
@@ -26,8 +25,6 @@ pub enum Message {
         view: u32,
         /// How often the server has crashed.
         incarnation: u32,
-        /// The server's monotonic clock. The service returns the value unchanged.
-        at: Instant,
     },
     /// The reply to `Ping`, with the current view, or to `GetView`, with all views that are newer than the requester's.
     ViewReply {
@@ -35,8 +32,6 @@ pub enum Message {
         views: Arc<[Arc<PrimaryView>]>,
         /// Whether all members of the last view have its state, as its primary has reported.
         acked: bool,
-        /// If this answers a ping: the clock value in the ping.
-        asked_at: Option<Instant>,
     },
     /// Server to server: asks for the views that an administrator has announced after `view`.
     GetView {

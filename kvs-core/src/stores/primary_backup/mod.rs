@@ -34,7 +34,6 @@ mod backup;
 mod chain;
 mod durable;
 mod invariants;
-mod lease;
 mod message;
 mod options;
 mod primary;
@@ -56,10 +55,8 @@ use kvs_process::model::{KVStoreError, Request, Response};
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::routing::view::ShardView;
 use kvs_process::status::{StatusSnapshot, Wait};
-use kvs_process::time::Instant;
-pub use lease::{LEASED, NO_LEASE};
 pub use message::{Message, Timer};
-pub use options::{AnsweredBy, Form, Options, Reads, Resends, Rule, Views};
+pub use options::{AnsweredBy, Form, Options, Reads, Rule, Views};
 use serde::Serialize;
 pub use view::{Member, PrimaryView};
 pub use view_service::{
@@ -92,8 +89,6 @@ pub const DEPOSED: Mark = Mark("redirects clients from now on, because it has be
 pub const REPEATED: Mark = Mark("sends the saved reply, because the request was already executed");
 /// The journal is damaged.
 pub const LOST_STATE: Mark = Mark("starts with no data, because its disk is damaged");
-/// The primary gave up an operation. Its number stays unused.
-pub const ABANDONED: Mark = Mark("gave up an operation that a backup had not acknowledged");
 
 type Cx<'a> = ReplicaContext<'a, PrimaryBackup>;
 
@@ -168,8 +163,6 @@ struct ForwardingState {
 struct PerViewState {
     /// The last operation that each peer has acknowledged to this server.
     acks: Acks,
-    /// With leases: when this server sent the ping that last renewed its lease. None without a lease in this view.
-    leased_at: Option<Instant>,
     /// The last operation that this backup had applied when it asked for missing ones, so that it asks once per gap.
     gap_reported_at: Option<u64>,
 }
@@ -252,7 +245,7 @@ impl PrimaryBackup {
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) {
         match message {
-            Message::ViewReply { views, asked_at, .. } => self.on_view_reply(&views, asked_at, cx),
+            Message::ViewReply { views, .. } => self.on_views(&views, cx),
             Message::GetView { view } => self.on_get_view(from, view, cx),
             Message::Replicate { view, opn, request } => self.on_replicate(from, view, opn, &request, cx),
             Message::ReplicateAck { view, opn } if self.follows() => self.on_completed(from, view, opn),

@@ -11,10 +11,15 @@ pub(super) const PING_CHECK_INTERVAL: Span = Span::from_ms(300);
 /// The view service considers a server dead after this many checks in a row without a ping from it.
 pub(super) const DEAD_AFTER_CHECKS: u32 = 2;
 
+/// Returns the longest time from a server's last message until the view service announces a view without it.
+pub(super) fn failover_time() -> Span {
+    // Add one check, because the first check after the server's last ping still counts the server as alive.
+    PING_CHECK_INTERVAL.saturating_mul((DEAD_AFTER_CHECKS + 1).into()) + PING_INTERVAL
+}
+
 // Some options have an effect only under one of these conditions.
 const VIEW_SERVICE: &[Condition] = &[Condition::Is("views", "service")];
 const JOURNAL: &[Condition] = &[Condition::Is("journal", "on")];
-const LEASES: &[Condition] = &[Condition::Is("primary-reads", "lease")];
 const CHAIN: &[Condition] = &[Condition::Is("form", "chain")];
 
 // A server leaves these marks in the trace when it takes a shortcut that an option allows.
@@ -49,17 +54,9 @@ options! {
         #[option(SAFETY.named("state-transfer", "Transfer state").marked(JOINED_WITHOUT_STATE))]
         pub transfers_state: bool = true,
         /// How reads are answered. They can go through the backups, as writes do. Reads from the primary's memory can
-        /// be stale after a view change; a lease prevents that if clocks run at nearly the same speed. Reads from any
-        /// server's memory can be stale at any time.
+        /// be stale after a view change.
         #[option(SAFETY.named("primary-reads", "Reads").marked(READ_FROM_MEMORY))]
         pub reads: Reads = Reads::InOrder,
-        /// Whether the primary resends an operation until all backups acknowledge it, or sends it only once. Without
-        /// resending, a lost or late message leaves a gap in a backup's sequence of operations.
-        #[option(SAFETY.named("resend", "Send operations").marked(super::ABANDONED))]
-        pub resends: Resends = Resends::UntilAcknowledged,
-        /// How long a lease lasts after each ping. Until it expires, the server that answers reads can't be replaced.
-        #[option(SAFETY.named("lease", "Lease duration").between(10, 60_000).only_with(LEASES))]
-        pub lease: Span = Span::from_secs(1),
         /// Which server in a chain replies to writes: the tail, which gets each write last, or the head, which replies
         /// before the others have the write.
         #[option(SAFETY.named("answered-by", "Chain replies").only_with(CHAIN))]
@@ -73,10 +70,6 @@ rules! {
         /// On: a backup rejects messages from a primary of another view. Off: a primary that was replaced can still
         /// change the backups' data.
         ViewFencing = ("view-fencing", "Check views", "accepted a message from another view"),
-        /// On: the view service waits until a lease has ended before it names a new primary. Off: lease reads can be
-        /// stale.
-        LeasesBind = ("leases-bind", "Honor leases", "did not wait for the lease of a silent server to end")
-            .only_with(LEASES),
     }
 }
 
@@ -118,43 +111,12 @@ choices! {
         /// From the memory of a server that believes it is the primary or, in a chain, the tail. It may have been
         /// replaced.
         Local = ("local", "Primary's memory"),
-        /// Like `Local`, but only while the server holds a lease; otherwise in order. Depends on clocks that run at
-        /// nearly the same speed.
-        Lease = ("lease", "Primary's memory, with a lease"),
-        /// From the memory of any server that has the state.
-        Anywhere = ("anywhere", "Any server's memory"),
-    }
-}
-
-choices! {
-    /// How long a primary resends an operation to its backups.
-    pub enum Resends {
-        /// Until all have acknowledged it, or the view changes.
-        UntilAcknowledged = ("until-acknowledged", "Until acknowledged"),
-        /// Not at all. After one attempt the primary gives up the operation, and its number stays unused.
-        Never = ("once", "Once"),
     }
 }
 
 impl Options {
-    /// Returns the longest time from a server's last message until the view service announces a view without it.
-    pub fn failover_time(&self) -> Span {
-        // Add one check, because the first check after the server's last ping still counts the server as alive.
-        let detection = PING_CHECK_INTERVAL.saturating_mul((DEAD_AFTER_CHECKS + 1).into()) + PING_INTERVAL;
-        match self.reads {
-            Reads::Lease => detection + self.lease,
-            Reads::InOrder | Reads::Local | Reads::Anywhere => detection,
-        }
-    }
-
     /// Whether all requests, reads included, go to the head of a chain and are answered by the tail.
     pub fn reads_through_chain(&self) -> bool {
         self.form == Form::Chain && self.reads == Reads::InOrder
-    }
-
-    /// Returns how long a server trusts its lease. It is 10 % shorter than the lease at the view service, because
-    /// clocks may run at different speeds.
-    pub fn trusted_lease(&self) -> Span {
-        Span::from_us(self.lease.as_us() / 10 * 9)
     }
 }

@@ -13,8 +13,8 @@ use kvs_process::process::{NodeId, StoreContext};
 
 use super::options::{PING_INTERVAL, READ_FROM_MEMORY};
 use super::{
-    ABANDONED, Cx, DEPOSED, Form, IN_PLACE, Message, PrimaryBackup, PrimaryView, REFUSED, REPEATED, Resends, Timer,
-    Views, WITHOUT_STATE,
+    Cx, DEPOSED, Form, IN_PLACE, Message, PrimaryBackup, PrimaryView, REFUSED, REPEATED, Reads, Timer, Views,
+    WITHOUT_STATE,
 };
 use crate::storage::RequestStatus;
 
@@ -25,7 +25,7 @@ impl PrimaryBackup {
     /// Only an active primary answers retries from its client table. A backup must not, because its table may include
     /// operations that other members haven't applied.
     pub(super) fn on_request(&mut self, request: &Arc<Request>, cx: &mut Cx<'_>) {
-        if !cx.machine.needs_slot(request) && self.may_read(cx) {
+        if !cx.machine.needs_slot(request) && self.options.reads == Reads::Local && self.applies_last() {
             cx.mark(READ_FROM_MEMORY, u64::from(request.id.sequence));
             cx.read(request);
             return;
@@ -227,7 +227,7 @@ impl PrimaryBackup {
         self.ping(cx);
     }
 
-    /// Resends what has not been acknowledged. With [`Resends::Never`], gives up the pending operations instead.
+    /// Resends what has not been acknowledged.
     pub(super) fn on_resend(&mut self, cx: &mut Cx<'_>) {
         // In a chain, every server that has the state resends to its successor.
         let forwards_in_chain = self.options.form == Form::Chain && self.state_view >= self.view.number;
@@ -239,10 +239,6 @@ impl PrimaryBackup {
             self.ask_for_state(cx);
         } else if !self.replication.is_in_place {
             self.transfer_state(cx);
-        } else if self.options.resends == Resends::Never {
-            for opn in core::mem::take(&mut self.replication.pending).into_keys() {
-                cx.mark(ABANDONED, opn);
-            }
         } else {
             for (backup, acked_op) in self.per_view.acks.iter() {
                 self.forward(backup, acked_op, cx);

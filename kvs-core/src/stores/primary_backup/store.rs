@@ -17,7 +17,8 @@ use kvs_process::store::{
 use strum::VariantNames;
 
 use super::invariants::{PrimaryBackupInvariants, is_stuck};
-use super::{Form, Options, PrimaryBackup, Reads, Timer, ViewService, Views};
+use super::options::failover_time;
+use super::{Form, Options, PrimaryBackup, Timer, ViewService, Views};
 use crate::server::replicated_log;
 use crate::stores::shared_invariants::add_log_invariants;
 
@@ -91,14 +92,8 @@ impl StoreProtocol for Options {
         } else {
             &[Fault::LostMemory, Fault::Wipe]
         };
-        let has_leases = self.reads == Reads::Lease;
-        let ended_by: &[Fault] = if has_leases {
-            &[Fault::Wipe, Fault::Drift]
-        } else {
-            &[Fault::Wipe]
-        };
         vec![
-            Claim::new(Guarantee::Linearizability, ended_by),
+            Claim::new(Guarantee::Linearizability, &[Fault::Wipe]),
             Claim::new(Guarantee::Durability, lost_by),
         ]
     }
@@ -122,7 +117,7 @@ impl StoreProtocol for Options {
 
     fn replication(&self) -> Replication {
         Replication::Log {
-            reacts_within: self.failover_time(),
+            reacts_within: failover_time(),
             commit: Commit::All,
             reads: None,
         }
@@ -172,10 +167,6 @@ impl StoreProtocol for Options {
     }
 
     fn validate(&self, config: &ClusterConfig) -> Result<(), OptionError> {
-        let has_service = self.views == Views::Service;
-        check(self.reads != Reads::Lease || has_service, || {
-            "primary-reads=lease needs views=service: only the view service grants leases".into()
-        })?;
         let servers = config.group_size() - self.membership().nodes_without_copies;
         check((REPLICAS_MIN..=REPLICAS_MAX).contains(&servers), || {
             format!(

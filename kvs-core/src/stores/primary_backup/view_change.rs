@@ -32,13 +32,11 @@ impl PrimaryBackup {
             self.state_view
         };
         if let Some(service) = self.cluster.view_service {
-            let at = cx.now();
             cx.durably().send(
                 service,
                 Message::Ping {
                     view,
                     incarnation: self.incarnation,
-                    at,
                 },
             );
         }
@@ -177,7 +175,6 @@ impl PrimaryBackup {
             Message::ViewReply {
                 views: self.views_after(view),
                 acked: self.is_active_primary(),
-                asked_at: None,
             },
         );
     }

@@ -13,12 +13,11 @@ use kvs_process::message::Label;
 use kvs_process::model::Request;
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext};
 use kvs_process::status::{Activity, ServerRole, ServerStatus, Wait};
-use kvs_process::time::Instant;
 use serde::{Deserialize, Serialize};
 
-use super::options::{DEAD_AFTER_CHECKS, PING_CHECK_INTERVAL, Rule};
-use super::waits::{WHY_CONFIRMED, WHY_LATEST_DATA, WHY_LEASE};
-use super::{Form, Member, Message, Options, PrimaryView, Reads, Timer};
+use super::options::{DEAD_AFTER_CHECKS, PING_CHECK_INTERVAL};
+use super::waits::{WHY_CONFIRMED, WHY_LATEST_DATA};
+use super::{Form, Member, Message, Options, PrimaryView, Timer};
 
 /// The view service has announced a new view.
 pub const VIEW_CHANGED: Mark = Mark("announces a new view");
@@ -46,8 +45,6 @@ struct LastPing {
     missed_checks: u32,
     /// Whether the server has pinged since the last check.
     has_pinged: bool,
-    /// When the last ping arrived.
-    received_at: Instant,
 }
 
 /// The state on disk.
@@ -107,8 +104,8 @@ impl Process for ViewService {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
-        if let Message::Ping { view, incarnation, at } = message {
-            self.on_ping(from, view, incarnation, at, cx);
+        if let Message::Ping { view, incarnation } = message {
+            self.on_ping(from, view, incarnation, cx);
         }
     }
 
@@ -130,26 +127,13 @@ impl Process for ViewService {
     }
 
     fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &Options) -> Vec<Wait> {
-        let goal = format!("announce view {}", self.view.number + 1);
-        // There is no clock outside a step. Running servers ping often, so the latest ping is close to the present.
-        let now = self
-            .last_pings
-            .values()
-            .map(|ping| ping.received_at)
-            .max()
-            .unwrap_or(Instant::START);
-
-        let wait = match self.next_view() {
-            ViewDecision::Stuck => {
-                let candidates: Vec<NodeId> = self.members_with_state().map(|member| member.node).collect();
-                Wait::needing(goal, "a server that is known to have the latest data", &candidates)
-                    .because(if self.acked { WHY_LATEST_DATA } else { WHY_CONFIRMED })
-            }
-            ViewDecision::Change(_) if self.options.rules.is_on(Rule::LeasesBind) && self.waits_for_lease(now) => {
-                Wait::needing(goal, "the silent server's lease to end", &[]).because(WHY_LEASE)
-            }
-            ViewDecision::Change(_) | ViewDecision::Keep => return Vec::new(),
+        let ViewDecision::Stuck = self.next_view() else {
+            return Vec::new();
         };
+        let goal = format!("announce view {}", self.view.number + 1);
+        let candidates: Vec<NodeId> = self.members_with_state().map(|member| member.node).collect();
+        let reason = if self.acked { WHY_LATEST_DATA } else { WHY_CONFIRMED };
+        let wait = Wait::needing(goal, "a server that is known to have the latest data", &candidates).because(reason);
         vec![wait.blocking_all()]
     }
 
@@ -204,13 +188,11 @@ impl ViewService {
         }
         self.persist(cx);
 
-        let received_at = cx.now();
         let assumed_ping = |incarnation| LastPing {
             incarnation,
             state_view: 0,
             missed_checks: 0,
             has_pinged: true,
-            received_at,
         };
         self.last_pings = self
             .view
@@ -231,13 +213,12 @@ impl ViewService {
     }
 
     /// Handles a server's ping. Information from earlier incarnations of the server is dropped.
-    fn on_ping(&mut self, from: NodeId, view: u32, incarnation: u32, at: Instant, cx: &mut Context<'_, Self>) {
+    fn on_ping(&mut self, from: NodeId, view: u32, incarnation: u32, cx: &mut Context<'_, Self>) {
         let new = LastPing {
             incarnation,
             state_view: view,
             missed_checks: 0,
             has_pinged: true,
-            received_at: cx.now(),
         };
         if !self.servers.contains(&from) {
             return;
@@ -270,7 +251,6 @@ impl ViewService {
         let reply = Message::ViewReply {
             views: Arc::new([self.view.clone()]),
             acked: self.acked,
-            asked_at: Some(at),
         };
         cx.durably().send(from, reply);
     }
@@ -287,13 +267,6 @@ impl ViewService {
             ping.has_pinged = false;
         }
         self.mark_silent_members(cx);
-
-        let now = cx.now();
-        if cx.rule(Rule::LeasesBind, self.waits_for_lease(now)) {
-            cx.mark(super::LEASED, u64::from(self.view.number));
-            cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
-            return;
-        }
 
         match self.next_view() {
             ViewDecision::Change(view) => {
@@ -325,31 +298,6 @@ impl ViewService {
                 cx.mark(mark, u64::from(self.view.number));
             }
         }
-    }
-
-    /// Whether a member that no longer pings may still hold a lease to answer reads. There is no new view until the
-    /// lease ends. A restarted server holds no lease from before the crash.
-    fn waits_for_lease(&self, now: Instant) -> bool {
-        if self.options.reads != Reads::Lease {
-            return false;
-        }
-        // Normally only the primary holds a lease. In a chain, any member may still hold one from an earlier view in
-        // which it was the tail.
-        let holders_max = match self.options.form {
-            Form::PrimaryBackup => 1,
-            Form::Chain => usize::MAX,
-        };
-        self.view
-            .members()
-            .take(holders_max)
-            .filter(|holder| !self.is_alive(*holder))
-            .any(|holder| {
-                let ping = self
-                    .last_pings
-                    .get(&holder.node)
-                    .filter(|ping| ping.incarnation == holder.incarnation);
-                ping.is_some_and(|ping| now < ping.received_at + self.options.lease)
-            })
     }
 
     /// Decides on the next view: drops dead members, and, if the current view is confirmed, fills up the backups with

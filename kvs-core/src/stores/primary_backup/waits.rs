@@ -14,7 +14,6 @@ const WHY_TRANSFER: &str = "All servers of a view must start with the same data,
 pub(super) const WHY_LATEST_DATA: &str = "A server with older data would lose confirmed writes.";
 pub(super) const WHY_CONFIRMED: &str =
     "The view service hasn't heard that the backups of this view have the data, so it can't promote one.";
-pub(super) const WHY_LEASE: &str = "Until then, that server may still answer reads from its own memory.";
 
 const NO_BACKUP: &str = "This view has only one server, so there is no backup to wait for. The price is that no other \
                          server can take over if it fails.";

@@ -170,9 +170,9 @@ fn primary_stops_waiting_for_the_state_of_a_view_that_is_over() {
 }
 
 #[test]
-fn new_primary_does_not_use_its_lease_before_its_backups_have_the_state() {
+fn new_primary_answers_no_local_read_before_its_backups_have_the_state() {
     Run::play(
-        "zoo primary-backup backups=2 primary-reads=lease
+        "zoo primary-backup backups=2 primary-reads=local
          hold Replicate S1->S3
          hold StateTransfer
          C1: put x=1
