@@ -1,6 +1,6 @@
-//! A batch in which one command fails. By default, the whole batch is rolled back.
+//! A batch in which one command fails. The whole batch is rolled back.
 
-use kvs_core::storage::smr::{Batches, KVStoreConfig, KVStoreSMR, entry_size};
+use kvs_core::storage::smr::{KVStoreConfig, KVStoreSMR, entry_size};
 use kvs_process::model::{BatchOperation, BatchResult, KVStoreError};
 
 use super::{at_ms, begin_slot, key, set, set_with_ttl, store, stored_keys, subscribe, take_notifications, value};
@@ -85,20 +85,4 @@ fn restored_entry_still_expires() {
 
     assert_eq!(stored_keys(&store), ["a"]);
     assert_eq!(take_notifications(&mut store, subscriber).len(), 1);
-}
-
-#[test]
-fn stopping_at_an_error_keeps_earlier_commands() {
-    let mut store = store(KVStoreConfig {
-        batches: Batches::StopAtError,
-        ..KVStoreConfig::default()
-    });
-    begin_slot(&mut store, 1, at_ms(1));
-
-    let results = store.apply_commands(&[set("a", "1"), set("", "1"), set("b", "1")]);
-
-    let invalid = BatchResult::Error(KVStoreError::InvalidKey);
-    let not_run = BatchResult::Error(KVStoreError::NotRun);
-    assert_eq!(results, [BatchResult::DONE, invalid, not_run]);
-    assert_eq!(stored_keys(&store), ["a"]);
 }

@@ -1,7 +1,7 @@
 //! Replicas that execute the same random log stay equal, whatever else happens to them.
 
 use kvs_core::storage::smr::KVStoreSMR;
-use kvs_process::model::BatchResult;
+use kvs_process::model::{BatchResult, KVSOperation, StateMachine};
 use kvs_process::time::Time;
 use proptest::prelude::*;
 
@@ -28,7 +28,7 @@ proptest! {
             one.begin_slot(number, slot.time, Time::ZERO);
             other.begin_slot(number, slot.time, at_ms(1_000_000));
             for batch in &slot.batches {
-                other.read_here(&key("k0"));
+                other.read_locally(&KVSOperation::Get(key("k0")));
                 prop_assert_eq!(one.apply_commands(batch), other.apply_commands(batch));
             }
 

@@ -1,7 +1,7 @@
 //! Which entries a full store evicts. All replicas must choose the same ones, so only the log may decide.
 
-use kvs_core::storage::smr::{Eviction, KVStoreConfig, KVStoreSMR, Touch, entry_size};
-use kvs_process::model::{BatchOperation, BatchResult, Cause, KVStoreError};
+use kvs_core::storage::smr::{Eviction, KVStoreConfig, KVStoreSMR, entry_size};
+use kvs_process::model::{BatchOperation, BatchResult, Cause, KVSOperation, KVStoreError, StateMachine};
 
 use super::{at_ms, begin_slot, changes, key, set, store, stored_keys, subscribe, take_notifications, value};
 
@@ -51,7 +51,7 @@ fn lru_eviction_counts_only_reads_in_the_log() {
         execute(&mut store, &[set("b", "1")]);
 
         execute(&mut store, std::slice::from_ref(&logged_read));
-        store.read_here(&key("b"));
+        store.read_locally(&KVSOperation::Get(key("b")));
         execute(&mut store, &[set("c", "1")]);
 
         assert_eq!(stored_keys(&store), ["a", "c"], "{logged_read:?}");
@@ -94,12 +94,9 @@ fn value_that_can_never_fit_evicts_nothing() {
     assert_eq!(stored_keys(&store), ["a", "b", "c"]);
 }
 
-/// Executes the same log on two replicas. The second also serves reads outside the log.
-fn idle_and_reading_replica(touch: Touch) -> [KVStoreSMR; 2] {
-    let config = KVStoreConfig {
-        touch,
-        ..two_entries(Eviction::LruLogged)
-    };
+#[test]
+fn replicas_agree_although_only_one_serves_local_reads() {
+    let config = two_entries(Eviction::LruLogged);
     let mut idle = store(config);
     let mut reading = store(config);
     for batch in [
@@ -110,23 +107,8 @@ fn idle_and_reading_replica(touch: Touch) -> [KVStoreSMR; 2] {
     ] {
         execute(&mut idle, &batch);
         execute(&mut reading, &batch);
-        reading.read_here(&key("a"));
+        reading.read_locally(&KVSOperation::Get(key("a")));
     }
-    [idle, reading]
-}
-
-#[test]
-fn replicas_agree_if_lru_ignores_local_reads() {
-    let [idle, reading] = idle_and_reading_replica(Touch::Logged);
 
     assert_eq!(idle.state(), reading.state());
-    assert!(idle.is_deterministic());
-}
-
-#[test]
-fn replicas_diverge_if_lru_counts_local_reads() {
-    let [idle, reading] = idle_and_reading_replica(Touch::Local);
-
-    assert_ne!(stored_keys(&idle), stored_keys(&reading));
-    assert!(!idle.is_deterministic());
 }

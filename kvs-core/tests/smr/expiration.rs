@@ -1,6 +1,6 @@
 //! Entries with a time to live (TTL). They expire by the timestamps of the log's slots, not by a replica's own clock.
 
-use kvs_core::storage::smr::{Expiry, KVStoreConfig, KVStoreSMR};
+use kvs_core::storage::smr::{KVStoreConfig, KVStoreSMR};
 use kvs_process::model::{BatchOperation, Cause, ChangeNotification, ChangePosition, PublishedChange};
 use kvs_process::time::Time;
 
@@ -101,11 +101,8 @@ fn ttl_is_ignored_if_expiration_is_disabled() {
 }
 
 /// Returns a replica that has just stored an entry with a TTL of 2 s, and whose clock is ahead of the log's.
-fn replica_with_clock_ahead(expiry: Expiry, ahead_ms: u64) -> KVStoreSMR {
-    let mut replica = store(KVStoreConfig {
-        expiry,
-        ..KVStoreConfig::default()
-    });
+fn replica_with_clock_ahead(ahead_ms: u64) -> KVStoreSMR {
+    let mut replica = store(KVStoreConfig::default());
     for (slot, command) in [(1, set_with_ttl("k", "x", 2_000)), (2, BatchOperation::Size)] {
         replica.begin_slot(slot, at_ms(slot), at_ms(slot + ahead_ms));
         replica.apply(&command);
@@ -114,19 +111,10 @@ fn replica_with_clock_ahead(expiry: Expiry, ahead_ms: u64) -> KVStoreSMR {
 }
 
 #[test]
-fn replicas_agree_if_entries_expire_by_log_time() {
-    let on_time = replica_with_clock_ahead(Expiry::Log, 0);
-    let ahead = replica_with_clock_ahead(Expiry::Log, 5_000);
+fn replicas_agree_although_their_clocks_differ() {
+    let on_time = replica_with_clock_ahead(0);
+    let ahead = replica_with_clock_ahead(5_000);
 
     assert_eq!(on_time.state(), ahead.state());
     assert!(on_time.is_deterministic());
-}
-
-#[test]
-fn replicas_diverge_if_entries_expire_by_local_time() {
-    let on_time = replica_with_clock_ahead(Expiry::Local, 0);
-    let ahead = replica_with_clock_ahead(Expiry::Local, 5_000);
-
-    assert_ne!(on_time.state(), ahead.state());
-    assert!(!on_time.is_deterministic());
 }

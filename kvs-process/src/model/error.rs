@@ -19,9 +19,6 @@ pub enum KVStoreError {
     /// Another command of the batch was refused, so this one was rolled back or never executed.
     #[error("the batch was rolled back")]
     RolledBack,
-    /// An earlier command of the batch was refused, and the batch stopped there.
-    #[error("not executed")]
-    NotRun,
     /// The store does not support the command.
     #[error("this store doesn't support that")]
     Unsupported,
@@ -64,11 +61,4 @@ pub enum KVStoreError {
     /// A replica's count of additions or of subtractions would exceed 64 bits.
     #[error("the counter can't count that far")]
     CounterFull,
-}
-
-impl KVStoreError {
-    /// Whether the command failed only because another command of the batch was refused.
-    pub fn is_caused_by_batch(self) -> bool {
-        matches!(self, Self::RolledBack | Self::NotRun)
-    }
 }

@@ -122,7 +122,7 @@ impl KVSResponse {
             Self::Batch(results) => results
                 .iter()
                 .filter_map(BatchResult::error)
-                .find(|error| !error.is_caused_by_batch()),
+                .find(|error| *error != KVStoreError::RolledBack),
             _ => None,
         }
     }

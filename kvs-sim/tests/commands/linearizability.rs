@@ -1,7 +1,7 @@
 //! The linearizability checker on hand-written histories with commands beyond put, get and delete.
 
 use kvs_check::Verdict;
-use kvs_core::storage::smr::{Batches, Eviction, KVStoreConfig, KVStoreSMR};
+use kvs_core::storage::smr::{Eviction, KVStoreConfig, KVStoreSMR};
 use kvs_process::model::{BatchResult, KVSOperation, KVSResponse, KVStoreError, Key, StateMachine};
 use kvs_process::time::Span;
 
@@ -51,22 +51,18 @@ fn refused_put_must_have_no_effect() {
     assert_eq!(verdict(&reading("2")), BROKEN);
 }
 
-/// Executes a batch whose second command fails because of its empty key, and reads what it has left.
-fn steps_around_a_failed_batch(batches: Batches) -> [Step; 4] {
-    let config = KVStoreConfig {
-        batches,
-        ..KVStoreConfig::default()
-    };
-    let mut store = KVStoreSMR::new(config.into());
-    let failing = batch(&[set("a", "2"), set("", "2"), set("b", "2")]);
-    let ops = [put("a", "1"), failing, get("a"), KVSOperation::Size];
-    ops.map(|op| (op.clone(), store.apply_command(&op)))
-}
-
 #[test]
 fn failed_batch_must_be_rolled_back() {
-    assert_eq!(verdict(&steps_around_a_failed_batch(Batches::Atomic)), Verdict::Holds);
-    assert_eq!(verdict(&steps_around_a_failed_batch(Batches::StopAtError)), BROKEN);
+    let mut store = KVStoreSMR::default();
+    // The second command fails because of its empty key.
+    let failing = batch(&[set("a", "2"), set("", "2"), set("b", "2")]);
+    let ops = [put("a", "1"), failing, get("a"), KVSOperation::Size];
+    let rolled_back = ops.map(|op| (op.clone(), store.apply_command(&op)));
+    let mut torn = rolled_back.clone();
+    torn[2] = (get("a"), found("2"));
+
+    assert_eq!(verdict(&rolled_back), Verdict::Holds);
+    assert_eq!(verdict(&torn), BROKEN);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use kvs_core::consensus::Agreement;
 use kvs_core::server::ReplicatedLog;
-use kvs_core::stores::rabia::{Message, Rabia, RabiaOptions, TOO_FAR, WithoutMajority};
+use kvs_core::stores::rabia::{Message, Rabia, RabiaOptions, TOO_FAR};
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::message::PeerMessage;
 use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId, Server};
@@ -163,18 +163,4 @@ fn without_frozen_votes_a_later_state_causes_a_second_vote() {
     };
 
     assert_eq!(votes_after_conflicting_states(unfrozen), [ABSTAIN, YES]);
-}
-
-#[test]
-fn without_frozen_votes_a_tossed_vote_does_not_become_an_abstention() {
-    let tossing = RabiaOptions {
-        votes_are_frozen: false,
-        without_majority: WithoutMajority::Random,
-        ..RabiaOptions::default()
-    };
-
-    let votes = votes_after_conflicting_states(tossing);
-
-    assert!(!votes.contains(&ABSTAIN), "{votes:?}");
-    assert_eq!(votes.last(), Some(&YES));
 }

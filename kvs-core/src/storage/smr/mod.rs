@@ -39,7 +39,7 @@ mod value_type;
 
 pub use self::limits::{ENTRY_OVERHEAD, entry_size};
 pub use self::notifications::{Backlog, NotificationBus};
-pub use self::options::{Batches, Dates, Eviction, Expiry, KVStoreConfig, Touch};
+pub use self::options::{Dates, Eviction, KVStoreConfig};
 pub use self::snapshot::SnapshotError;
 pub use self::state::{KVStoreState, ValueEntry};
 pub use self::store::{KVStoreSMR, Metrics};

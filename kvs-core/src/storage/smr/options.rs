@@ -1,14 +1,11 @@
 //! The options of the key-value store for state machine replication.
 //!
-//! Options in the group `STORE` set limits and enable features. Those in `SAFETY` default to the correct behavior, and
-//! can switch on a typical mistake to show its consequences. The doc comments of the options are shown to users.
+//! Options in the group `STORE` set limits and enable features. The one in `SAFETY` can switch on a typical mistake
+//! to show its consequences. The doc comments of the options are shown to users.
 
 use kvs_process::options::{Condition, SAFETY, STORE, choices, options};
 
-// Conditions for options that only have an effect when other options have certain values.
 const NOTIFICATIONS: &[Condition] = &[Condition::Is("notifications", "on")];
-const EXPIRATION: &[Condition] = &[Condition::Is("expiration", "on")];
-const LOCAL_USES: &[Condition] = &[Condition::Is("eviction", "lru"), Condition::Is("reads", "local")];
 
 options! {
     /// The configuration of a replicated store. All replicas must have the same.
@@ -44,22 +41,10 @@ options! {
         /// On: each replica counts its operations. The inspector shows the counts.
         #[option(STORE.named("metrics", "Metrics"))]
         pub metrics_enabled: bool = true,
-        /// Which clock decides when a value expires: the time in the log, which all replicas share, or each replica's
-        /// own clock, which makes replicas diverge.
-        #[option(SAFETY.named("expiry", "Values expire by").only_with(EXPIRATION))]
-        pub expiry: Expiry = Expiry::Log,
-        /// Which reads mark a key as recently used: only those in the log, or local reads too. Counting local reads
-        /// makes replicas diverge.
-        #[option(SAFETY.named("touches", "Reads that count as use").only_with(LOCAL_USES))]
-        pub touch: Touch = Touch::Logged,
         /// Which clock gives a value its timestamps: the time in the log, which all replicas share, or each replica's
         /// own clock, which makes replicas diverge.
         #[option(SAFETY.named("dates", "Values are dated by"))]
         pub dates: Dates = Dates::Log,
-        /// What happens when a command in a batch fails. Roll back: the whole batch is undone. Stop: the batch ends
-        /// there, and its earlier changes remain.
-        #[option(SAFETY.named("batches", "A failed batch"))]
-        pub batches: Batches = Batches::Atomic,
     }
 }
 
@@ -77,41 +62,11 @@ choices! {
 }
 
 choices! {
-    /// The clock that decides whether a value has expired.
-    pub enum Expiry {
-        /// The log time, which is the same at all replicas.
-        Log = ("log", "Time in the log"),
-        /// The replica's own clock. Makes replicas diverge.
-        Local = ("local", "Each replica's clock"),
-    }
-}
-
-choices! {
-    /// Which reads count as a use.
-    pub enum Touch {
-        /// Only reads in the log.
-        Logged = ("logged", "Reads in the log"),
-        /// Local reads too. Makes replicas diverge.
-        Local = ("local", "All"),
-    }
-}
-
-choices! {
     /// The clock for the state's creation and modification times.
     pub enum Dates {
         /// The log time, which is the same at all replicas.
         Log = ("log", "Time in the log"),
         /// The replica's own clock. Makes replicas diverge.
         Local = ("local", "Each replica's clock"),
-    }
-}
-
-choices! {
-    /// What happens to a batch when one of its commands is refused.
-    pub enum Batches {
-        /// The whole batch is rolled back.
-        Atomic = ("atomic", "Roll back"),
-        /// The batch stops there. Earlier commands keep their effect.
-        StopAtError = ("stop-at-error", "Stop"),
     }
 }

@@ -13,9 +13,9 @@ use kvs_process::model::{
 use kvs_process::random::Random;
 use kvs_process::time::Time;
 
+use super::Dates;
 use super::snapshot::{self, Snapshot, SnapshotError};
 use super::store::KVStoreSMR;
-use super::{Dates, Expiry, Touch};
 
 impl StateMachine for KVStoreSMR {
     type Command = KVSOperation;
@@ -56,8 +56,8 @@ impl StateMachine for KVStoreSMR {
 
     fn read_locally(&mut self, op: &KVSOperation) -> KVSResponse {
         match op {
-            KVSOperation::Get(key) => KVSResponse::found(self.read_here(key).cloned()),
-            KVSOperation::Exists(key) => KVSResponse::Exists(self.read_here(key).is_some()),
+            KVSOperation::Get(key) => KVSResponse::found(self.get(key).cloned()),
+            KVSOperation::Exists(key) => KVSResponse::Exists(self.get(key).is_some()),
             // Even a read updates the operation count, which must not change outside the log. So run it on a copy.
             _ => self.clone().apply_command(op),
         }
@@ -98,10 +98,9 @@ impl StateMachine for KVStoreSMR {
 }
 
 impl KVStoreSMR {
-    /// Executes a batch in the current slot, and returns the result of each command. It is atomic, unless
-    /// [`Batches`](super::Batches) says otherwise.
+    /// Executes a batch atomically in the current slot, and returns the result of each command.
     pub fn apply_commands(&mut self, commands: &[BatchOperation]) -> Vec<BatchResult> {
-        self.apply_all(commands, self.config.batches)
+        self.apply_all(commands)
     }
 
     /// Encodes the replicated state. Equal states have equal bytes.
@@ -123,10 +122,9 @@ impl KVStoreSMR {
         Ok(())
     }
 
-    /// Whether replicas that execute equal commands have equal states. Options that use local clocks or count local
-    /// reads break this.
+    /// Whether replicas that execute equal commands have equal states. [`Dates::Local`] breaks this.
     pub fn is_deterministic(&self) -> bool {
-        self.config.expiry == Expiry::Log && self.config.touch == Touch::Logged && self.config.dates == Dates::Log
+        self.config.dates == Dates::Log
     }
 
     fn read_all(&mut self, keys: &[Key]) -> Arc<[KeyEntry]> {

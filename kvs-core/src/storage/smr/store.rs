@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::limits::{self, Index, entry_size};
 use super::notifications::NotificationBus;
 use super::state::{KVStoreState, ValueEntry};
-use super::{Batches, Dates, Eviction, Expiry, KVStoreConfig, Touch};
+use super::{Dates, Eviction, KVStoreConfig};
 
 /// Counters of one replica. They are not part of the replicated state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -131,16 +131,12 @@ impl KVStoreSMR {
             self.state.created_at = self.timestamp();
         }
 
-        let now = match self.config.expiry {
-            Expiry::Log => self.state.log_time,
-            Expiry::Local => local,
-        };
-        self.remove_expired(now);
+        self.remove_expired();
         true
     }
 
-    fn remove_expired(&mut self, now: Time) {
-        while let Some(key) = self.index.first_expired(now).cloned() {
+    fn remove_expired(&mut self) {
+        while let Some(key) = self.index.first_expired(self.state.log_time).cloned() {
             let old = self.swap_entry(&key, None);
             debug_assert!(old.is_some(), "the index has only stored keys");
             if let Some(old) = old {
@@ -157,14 +153,14 @@ impl KVStoreSMR {
 
     /// Executes a command in the current slot.
     pub fn apply<B: Commands>(&mut self, command: &OperationOf<B>) -> BatchResult {
-        let mut results = self.apply_all(core::slice::from_ref(command), Batches::Atomic);
+        let mut results = self.apply_all(core::slice::from_ref(command));
         debug_assert_eq!(results.len(), 1, "each command has a result");
         results.pop().unwrap_or(BatchResult::NotFound)
     }
 
-    /// Executes a batch in the current slot and returns one result per command. The batch stops at the first refused
-    /// command. If `mode` is `Atomic`, the earlier commands are then rolled back.
-    pub(super) fn apply_all<B: Commands>(&mut self, commands: &[OperationOf<B>], mode: Batches) -> Vec<BatchResult> {
+    /// Executes a batch in the current slot and returns one result per command. If a command is refused, the whole
+    /// batch is rolled back.
+    pub(super) fn apply_all<B: Commands>(&mut self, commands: &[OperationOf<B>]) -> Vec<BatchResult> {
         let mut undo = UndoLog {
             old_entries: Vec::new(),
             operation_count: self.state.operation_count,
@@ -178,9 +174,8 @@ impl KVStoreSMR {
             match self.execute(command, &mut undo) {
                 Ok(result) => results.push(result),
                 Err(error) => {
-                    self.abort_batch(commands.len(), mode, &mut undo);
-                    results = aborted_results(results, error, commands.len(), mode);
-                    break;
+                    self.abort_batch(commands.len(), undo);
+                    return aborted_results(commands.len(), results.len(), error);
                 }
             }
         }
@@ -191,27 +186,19 @@ impl KVStoreSMR {
         results
     }
 
-    /// Ends a batch in which a command was refused, and rolls it back if it is atomic.
-    fn abort_batch(&mut self, batch_len: usize, mode: Batches, undo: &mut UndoLog) {
-        if mode == Batches::Atomic {
-            self.roll_back(undo);
-            if batch_len > 1 {
-                self.update_metrics(|metrics| metrics.rolled_back += 1);
-            }
-        }
-
-        // Count the refusal after the rollback, because the rollback also restores the metrics.
-        self.update_metrics(|metrics| metrics.refused += 1);
-    }
-
-    fn roll_back(&mut self, undo: &mut UndoLog) {
-        for (key, entry) in undo.old_entries.drain(..).rev() {
+    /// Rolls back a batch in which a command was refused.
+    fn abort_batch(&mut self, batch_len: usize, undo: UndoLog) {
+        for (key, entry) in undo.old_entries.into_iter().rev() {
             self.swap_entry(&key, entry);
         }
-        undo.notifications.clear();
         self.state.operation_count = undo.operation_count;
         self.state.last_modified = undo.last_modified;
         self.metrics = undo.metrics;
+
+        self.update_metrics(|metrics| metrics.refused += 1);
+        if batch_len > 1 {
+            self.update_metrics(|metrics| metrics.rolled_back += 1);
+        }
     }
 
     fn execute<B: Commands>(
@@ -229,13 +216,13 @@ impl KVStoreSMR {
                 BatchResult::DONE
             }
             OperationOf::Get(key) => {
-                self.touch(key, Some(undo));
+                self.touch(key, undo);
                 let found = self.get(key).cloned();
                 self.count_read(found.is_some());
                 found.map_or(BatchResult::NotFound, BatchResult::success)
             }
             OperationOf::Exists(key) => {
-                self.touch(key, Some(undo));
+                self.touch(key, undo);
                 let exists = self.get(key).is_some();
                 self.count_read(exists);
                 BatchResult::success(exists)
@@ -334,9 +321,8 @@ impl KVStoreSMR {
         new_count <= self.config.max_entries && new_bytes <= self.config.max_memory_bytes
     }
 
-    /// Marks a key as recently used, so that [`Eviction::LruLogged`] evicts it later. `undo` is None for a local read,
-    /// which isn't part of a batch.
-    fn touch(&mut self, key: &Key, undo: Option<&mut UndoLog>) {
+    /// Marks a key as recently used, so that [`Eviction::LruLogged`] evicts it later.
+    fn touch(&mut self, key: &Key, undo: &mut UndoLog) {
         if self.config.eviction != Eviction::LruLogged {
             return;
         }
@@ -349,9 +335,7 @@ impl KVStoreSMR {
             ..entry.clone()
         });
         let before = self.swap_entry(key, used);
-        if let Some(undo) = undo {
-            undo.old_entries.push((key.clone(), before));
-        }
+        undo.old_entries.push((key.clone(), before));
     }
 
     /// Replaces the entry of a key so that the change can be rolled back. Returns the old entry.
@@ -461,15 +445,6 @@ impl KVStoreSMR {
         self.state.data.get(key).map(|entry| &entry.value)
     }
 
-    /// Reads a key for a client without going through the log. With [`Touch::Local`], this marks the key as recently
-    /// used, but only on this replica.
-    pub fn read_here(&mut self, key: &Key) -> Option<&Value> {
-        if self.config.touch == Touch::Local {
-            self.touch(key, None);
-        }
-        self.get(key)
-    }
-
     /// Returns the number of keys.
     pub fn size(&self) -> u64 {
         self.state.data.len() as u64
@@ -512,22 +487,10 @@ impl KVStoreSMR {
     }
 }
 
-/// Returns a result for each command of an aborted batch. `results` holds the results of the commands before the
-/// refused one. The refused command gets `error`, so that the client can see what went wrong.
-fn aborted_results(
-    mut results: Vec<BatchResult>,
-    error: KVStoreError,
-    batch_len: usize,
-    mode: Batches,
-) -> Vec<BatchResult> {
-    let later_error = match mode {
-        Batches::Atomic => {
-            results.fill(BatchResult::Error(KVStoreError::RolledBack));
-            KVStoreError::RolledBack
-        }
-        Batches::StopAtError => KVStoreError::NotRun,
-    };
-    results.push(BatchResult::Error(error));
-    results.resize(batch_len, BatchResult::Error(later_error));
+/// Returns a result for each command of an aborted batch. The refused command gets `error`, so that the client can see
+/// what went wrong.
+fn aborted_results(batch_len: usize, refused_index: usize, error: KVStoreError) -> Vec<BatchResult> {
+    let mut results = vec![BatchResult::Error(KVStoreError::RolledBack); batch_len];
+    results[refused_index] = BatchResult::Error(error);
     results
 }

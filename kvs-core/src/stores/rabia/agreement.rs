@@ -17,7 +17,7 @@ use kvs_process::process::NodeId;
 use kvs_process::replication::{LogCommand, majority};
 use serde::{Deserialize, Serialize};
 
-use super::{AgreeOn, Coin, RabiaOptions, WithoutMajority, common_coin};
+use super::{AgreeOn, Coin, RabiaOptions, common_coin};
 
 /// The number from which all replicas compute the common coin.
 const COIN_SEED: u32 = 1;
@@ -212,7 +212,7 @@ impl SlotAgreement {
                     by_coin: false,
                 })
             }
-            AgreementStage::States(phase) => Some(self.vote(phase, parameters, toss)),
+            AgreementStage::States(phase) => Some(self.vote(phase, parameters)),
             AgreementStage::Votes(phase) => self.end_phase(phase, parameters, toss),
             AgreementStage::Decided(_) => None,
         }
@@ -279,13 +279,9 @@ impl SlotAgreement {
 
     /// Computes this replica's vote from the `State` messages received so far. Messages that arrive later do not change
     /// the vote.
-    fn vote(&mut self, phase: u32, parameters: Parameters<'_>, toss: &mut dyn FnMut() -> bool) -> AgreementStep {
+    fn vote(&mut self, phase: u32, parameters: Parameters<'_>) -> AgreementStep {
         self.stage = AgreementStage::Votes(phase);
-        let majority_state = self.majority_state(phase, parameters);
-        let vote = match parameters.options.without_majority {
-            WithoutMajority::Question => majority_state,
-            WithoutMajority::Random => majority_state.or_else(|| Some(toss())),
-        };
+        let vote = self.majority_state(phase, parameters);
         AgreementStep::Broadcast {
             message: SlotMessage::Vote { phase, vote },
             by_coin: false,

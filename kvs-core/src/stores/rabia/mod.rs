@@ -55,7 +55,7 @@ use self::agreement::{AgreementStage, AgreementStep, Parameters, SlotAgreement, 
 pub use self::coin::{Coin, common_coin};
 use self::durable::{Checkpoint, Record};
 pub use self::message::{Message, MissedSlots, Timer};
-pub use self::options::{AgreeOn, RabiaOptions, Rule, WithoutMajority};
+pub use self::options::{AgreeOn, RabiaOptions, Rule};
 use self::pending::Pending;
 pub use self::store::store;
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};

@@ -30,10 +30,6 @@ options! {
         /// each replica tosses its own coin, which can delay a decision.
         #[option(SAFETY.named("coin", "Coin"))]
         pub coin: Coin = Coin::Common,
-        /// How a replica votes when it sees no majority for either value. The safe vote is “?”. If it tosses a coin
-        /// instead, replicas can reach different decisions.
-        #[option(SAFETY.named("without-majority", "Without a majority"))]
-        pub without_majority: WithoutMajority = WithoutMajority::Question,
         /// On: a replica never changes its vote. Off: later messages can change it, and replicas can decide
         /// differently.
         #[option(SAFETY.named("frozen-votes", "Votes are final"))]
@@ -55,16 +51,6 @@ rules! {
         PersistVotes = ("persist-votes", "Votes on disk", "sent a message about a slot without writing it to disk"),
         /// On: a replica that is behind gets the decisions that it missed. Off: it stays behind.
         AnswerStragglers = ("answer-stragglers", "Help slow replicas", "did not tell another replica the decisions"),
-    }
-}
-
-choices! {
-    /// The vote of a replica that has received no majority of equal states.
-    pub enum WithoutMajority {
-        /// `?`: no majority.
-        Question = ("question", "Vote ?"),
-        /// 0 or 1, by the replica's own coin.
-        Random = ("random", "Vote by coin"),
     }
 }
 

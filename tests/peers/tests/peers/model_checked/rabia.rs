@@ -3,7 +3,7 @@
 //! Three replicas vote in phases on whether the slot gets a request. A replica that learns nothing from the votes of a
 //! phase tosses a coin at its end, so the coin of the last phase has no effect.
 
-use kvs_core::stores::rabia::{AgreeOn, Coin, RabiaOptions, Rule, WithoutMajority};
+use kvs_core::stores::rabia::{AgreeOn, Coin, RabiaOptions, Rule};
 use kvs_process::options::RuleSet;
 
 use super::{MinStates, assert_safe, first_violation};
@@ -71,26 +71,6 @@ fn private_coins_are_safe() {
     });
 
     assert_safe(&model, MinStates(100));
-}
-
-#[test]
-fn private_coins_with_random_votes_break_agreement() {
-    let options = RabiaOptions {
-        coin: Coin::Private,
-        without_majority: WithoutMajority::Random,
-        ..RabiaOptions::default()
-    };
-    let model = Slot::new(Scenario {
-        options,
-        ..split_proposals()
-    });
-
-    let violation = first_violation(&model);
-
-    assert!(
-        matches!(violation, "votes for both in one phase" | "two decisions"),
-        "{violation}"
-    );
 }
 
 #[test]

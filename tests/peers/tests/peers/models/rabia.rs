@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kvs_core::stores::rabia::agreement::{AgreementStage, AgreementStep, Parameters, SlotAgreement, SlotMessage};
-use kvs_core::stores::rabia::{Coin, RabiaOptions, Rule, WithoutMajority};
+use kvs_core::stores::rabia::{Coin, RabiaOptions, Rule};
 use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
 use kvs_process::process::NodeId;
 use kvs_process::replication::LogCommand;
@@ -333,7 +333,7 @@ impl StateSpace for Slot {
     }
 
     fn add_choices(&self, choices: &mut Vec<Choice>) {
-        let is_tossed = self.options.coin == Coin::Private || self.options.without_majority == WithoutMajority::Random;
+        let is_tossed = self.options.coin == Coin::Private;
         let coin: &[bool] = if is_tossed { &[false, true] } else { &[false] };
         let is_bounded = |envelope: &Envelope| order_of(&envelope.message) <= 2 * self.phases_max;
         let is_due = |envelope: &Envelope| {
