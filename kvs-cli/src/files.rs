@@ -6,8 +6,7 @@
 
 use std::path::Path;
 
-use kvs_core::storage::engine::{self, Directory, EngineOptions, Files};
-use kvs_core::stores::versioned::ConditionalPuts;
+use kvs_core::storage::engine::{self, Directory, Files};
 use kvs_process::disk::frame::records;
 use kvs_process::disk::{Disk, DiskWrite, Honesty, StorageFault};
 use kvs_process::store::ClusterConfig;
@@ -61,7 +60,7 @@ pub(crate) fn open(
         let content = directory.read(&file)?.unwrap_or_default();
         let has_unsynced_tail = content.len() as u64 > directory.synced_length(&file);
         let torn = if has_unsynced_tail {
-            unreadable_bytes(&file, &content, config)
+            unreadable_bytes(&file, &content)
         } else {
             0
         };
@@ -83,12 +82,9 @@ pub(crate) fn open(
 }
 
 /// Returns how many bytes at the end of a file aren't part of an intact record, or 0 if its format is unknown.
-fn unreadable_bytes(file: &str, content: &[u8], config: &ClusterConfig) -> u64 {
-    if let Some(protocol) = config.protocol.downcast_ref::<ConditionalPuts>()
-        && let EngineOptions::FlatFile(options) = &protocol.server.engine
-        && file == engine::STORE_FILE
-    {
-        engine::unreadable_bytes(options.format, content)
+fn unreadable_bytes(file: &str, content: &[u8]) -> u64 {
+    if file == engine::STORE_FILE {
+        engine::unreadable_bytes(content)
     } else if file.starts_with("journal-") || file.starts_with("wal-") {
         let (_, tail) = records(content);
         tail.len() as u64

@@ -1,11 +1,9 @@
-//! A flat file must escape the separators in its keys and values. The JSON format does, and the naive comma-separated
-//! format shows what happens otherwise.
+//! A flat file must escape the separators in its keys and values.
 
-use kvs_core::storage::engine::{EngineOptions, FlatFileMode, FlatFileOptions, KeyRange, LineFormat, Storage};
-use kvs_process::disk::{CrashFate, Disk, Honesty};
+use kvs_core::storage::engine::{EngineOptions, FlatFileOptions, KeyRange, Storage};
+use kvs_process::disk::{Disk, Honesty};
 use proptest::prelude::*;
 
-use super::crashes::Run;
 use super::{open, write};
 
 /// Matches printable text, or a few separators.
@@ -28,38 +26,4 @@ proptest! {
 
         prop_assert_eq!(reopened.scan(&disk, &KeyRange::all()), engine.scan(&disk, &KeyRange::all()));
     }
-}
-
-#[test]
-fn comma_format_silently_loses_entries_with_separators() {
-    let mut disk = Disk::new(Honesty::Honest);
-    let options = EngineOptions::FlatFile(FlatFileOptions {
-        format: LineFormat::Commas,
-        ..FlatFileOptions::default()
-    });
-    let mut engine = open(options, &mut disk).expect("the disk is empty");
-    for text in ["plain", "a,b", "two\nlines"] {
-        write(&mut engine, &mut disk, text, text);
-    }
-
-    let reopened = open(options, &mut disk).unwrap();
-
-    assert_eq!(reopened.print_all(&disk).as_deref(), Ok("plain = plain v1\n"));
-}
-
-#[test]
-fn comma_format_reads_the_second_line_of_a_value_as_a_key() {
-    let options = EngineOptions::FlatFile(FlatFileOptions {
-        mode: FlatFileMode::AtomicReplace,
-        format: LineFormat::Commas,
-        spare_changes: 3,
-    });
-    let run = Run::new(options, Honesty::Honest);
-
-    // The second change of the run puts the value "several\nlines, and commas".
-    let error = run.recover(&run.crash_after(2, CrashFate::Kept)).unwrap_err();
-
-    // The error lists the entries that were recovered.
-    assert!(!error.contains("several"), "{error}");
-    assert!(error.contains(r#"("lines","#), "{error}");
 }

@@ -20,7 +20,7 @@ mod strategies;
 
 use kvs_core::storage::engine::{
     AnyEngine, EmbeddedDbOptions, EngineOptions, ExpectedVersion, Files, FlatFileMode, FlatFileOptions, Incarnation,
-    LineFormat, Storage,
+    Storage,
 };
 use kvs_process::disk::StorageFault;
 use kvs_process::model::{Key, Value};
@@ -41,11 +41,7 @@ const MEDIUM: EmbeddedDbOptions = EmbeddedDbOptions {
 };
 
 fn flat(mode: FlatFileMode) -> EngineOptions {
-    EngineOptions::FlatFile(FlatFileOptions {
-        mode,
-        format: LineFormat::Json,
-        spare_changes: 3,
-    })
+    EngineOptions::FlatFile(FlatFileOptions { mode, spare_changes: 3 })
 }
 
 fn open(options: EngineOptions, files: &mut dyn Files) -> Result<AnyEngine, StorageFault> {

@@ -148,7 +148,7 @@ impl ClientNode {
     /// Returns the request in progress and the server it was sent to, or the first server if there are several.
     pub fn pending(&self) -> Option<(&Request, NodeId)> {
         let pending = self.connection.pending.as_ref()?;
-        let (_, server) = pending.sent()?;
+        let server = pending.server()?;
         Some((&pending.request, server))
     }
 

@@ -24,8 +24,6 @@ const WEAKENED: &[&str] = &[
     "primary-backup primary-reads=local",
     "primary-backup view-fencing=off loss=25%",
     "versioned recovery=false-recovery reply-loss=25%",
-    "versioned create=overwrites",
-    "versioned retry=blind",
     "primary-backup state-transfer=off",
     "abd ask-majority=off",
     "abd read-writes-back=off",

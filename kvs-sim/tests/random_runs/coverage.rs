@@ -17,11 +17,8 @@ use crate::rig::declared::is_safe;
 use crate::support::catalog;
 
 /// The marks that occur only if a safety option is off.
-const UNSAFE_MARKS: [Mark; 5] = [
-    Mark("found that the key exists, and went on to overwrite it"),
-    Mark("checks the version now, but stores the value later"),
+const UNSAFE_MARKS: [Mark; 2] = [
     Mark("took a refused retry for the success of its write"),
-    Mark("got a version conflict, and overwrote the new version unread"),
 ];
 
 /// The runs take long, so one test makes them for all three checks.

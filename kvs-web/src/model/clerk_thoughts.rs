@@ -5,8 +5,8 @@
 
 use kvs_core::stores::versioned::ConditionalPuts;
 use kvs_core::stores::versioned::clerk::{
-    BEFORE_RESTART, BLIND_OVERWRITE, CONFLICT_ON_ONLY_ATTEMPT, COPIES_POSSIBLE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE,
-    NO_KEY_ON_ONLY_ATTEMPT, OVERWRITES, REQUEST_DROPPED, TAKEN_FOR_SUCCESS,
+    BEFORE_RESTART, CONFLICT_ON_ONLY_ATTEMPT, COPIES_POSSIBLE, MAY_HAVE_ARRIVED, MAY_STILL_ARRIVE,
+    NO_KEY_ON_ONLY_ATTEMPT, REQUEST_DROPPED, TAKEN_FOR_SUCCESS,
 };
 use kvs_player::Player;
 use kvs_process::client::RETRIED;
@@ -113,8 +113,8 @@ fn explain_waiting(op: &KVSOperation, Attempts { tried, sent }: Attempts) -> Opt
     })
 }
 
-/// Turns a mark (a note that the client left in the trace) into a sentence about why the client ended the operation, or
-/// went on to overwrite the key. Returns `None` for marks about anything else.
+/// Turns a mark (a note that the client left in the trace) into a sentence about why the client ended the operation.
+/// Returns `None` for marks about anything else.
 fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
     let cause = match op {
         KVSOperation::PutIf(_, _, Version::ABSENT) => String::from("the key exists now"),
@@ -150,13 +150,6 @@ fn explain_mark(op: &KVSOperation, mark: Mark) -> Option<String> {
             format!(
                 "This was a retry, and {cause}. I assume that was my own write and report success, but I can't know."
             )
-        }
-        OVERWRITES => {
-            "I wanted to create the key, but it already existed. I asked for its version and overwrote the value."
-                .into()
-        }
-        BLIND_OVERWRITE => {
-            "There was another version. I overwrote it with the same value, without reading what I replaced.".into()
         }
         _ => return None,
     })

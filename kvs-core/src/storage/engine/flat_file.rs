@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 
 use super::plan::{BatchEffect, Plan};
 use super::{
-    Batch, Files, FlatFileMode, FlatFileOptions, InMemoryStorage, Incarnation, KeyRange, LineFormat, Storage,
-    StorageError, StorageFault, Version, Versioned, lines,
+    Batch, Files, FlatFileMode, FlatFileOptions, InMemoryStorage, Incarnation, KeyRange, Storage, StorageError,
+    StorageFault, Version, Versioned, lines,
 };
 
 /// The file of a flat file store.
@@ -27,8 +27,8 @@ pub const STORE_FILE: &str = "store.jsonl";
 const REPLACEMENT: &str = "store.jsonl.new";
 
 /// Returns how many bytes at the end of a flat file belong to no intact block.
-pub fn unreadable_bytes(format: LineFormat, content: &[u8]) -> u64 {
-    lines::parse(format, content)
+pub fn unreadable_bytes(content: &[u8]) -> u64 {
+    lines::parse(content)
         .broken_at
         .map_or(0, |position| content.len() as u64 - position)
 }
@@ -85,7 +85,7 @@ impl FlatFileStorage {
         };
         self.has_file = true;
 
-        let content = lines::parse(self.options.format, &bytes);
+        let content = lines::parse(&bytes);
         if let Some(position) = content.broken_at
             && !self.may_be_torn(&content)
         {
@@ -128,7 +128,7 @@ impl FlatFileStorage {
                 files.append(STORE_FILE, &self.encode_entries())?;
             }
             FlatFileMode::Append if !needs_compaction => {
-                files.append(STORE_FILE, &lines::encode(self.options.format, &effect))?;
+                files.append(STORE_FILE, &lines::encode(&effect))?;
                 files.sync(STORE_FILE)?;
                 if !self.has_file {
                     files.sync_directory()?;
@@ -157,7 +157,7 @@ impl FlatFileStorage {
     }
 
     fn encode_entries(&self) -> Vec<u8> {
-        lines::encode(self.options.format, &self.entries.to_effect())
+        lines::encode(&self.entries.to_effect())
     }
 
     fn check_usable(&self) -> Result<(), StorageFault> {

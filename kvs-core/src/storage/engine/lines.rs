@@ -1,6 +1,6 @@
-//! The line formats of a flat file.
+//! The format of a flat file.
 //!
-//! The default format is JSON lines, grouped into blocks. A block holds one batch, and only counts if it ends with a
+//! The file consists of JSON lines, grouped into blocks. A block holds one batch, and only counts if it ends with a
 //! `commit` line that has the right checksum:
 //!
 //! ```text
@@ -9,11 +9,7 @@
 //! {"generation":{"incarnation":0,"deletions":1}}
 //! {"commit":5577426943311104137}
 //! ```
-//!
-//! The other format is deliberately naive: lines of `key,value,version`, where version 0 marks a deletion. It has no
-//! checksums and no escaping, so a comma in a key or a value breaks it.
 
-use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::model::{Key, Value};
@@ -21,9 +17,9 @@ use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
 use super::plan::BatchEffect;
-use super::{Generation, LineFormat, Version, Versioned};
+use super::{Generation, Version, Versioned};
 
-/// A line of the JSON format.
+/// A line of the file.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum FileLine {
@@ -57,26 +53,7 @@ pub(super) struct ParsedFile {
 }
 
 /// Encodes the effect of a batch as one block of lines.
-pub(super) fn encode(format: LineFormat, effect: &BatchEffect) -> Vec<u8> {
-    match format {
-        LineFormat::Json => encode_json(effect),
-        LineFormat::Commas => encode_commas(effect),
-    }
-}
-
-fn encode_commas(effect: &BatchEffect) -> Vec<u8> {
-    let mut block = String::new();
-    for (key, entry) in &effect.entries {
-        let line = match entry {
-            Some(Versioned { value, version }) => format!("{},{},{}\n", key.as_str(), value.as_str(), version.number),
-            None => format!("{},,0\n", key.as_str()),
-        };
-        block.push_str(&line);
-    }
-    block.into_bytes()
-}
-
-fn encode_json(effect: &BatchEffect) -> Vec<u8> {
+pub(super) fn encode(effect: &BatchEffect) -> Vec<u8> {
     let mut block = Vec::new();
     for (key, entry) in &effect.entries {
         let line = match entry {
@@ -107,14 +84,7 @@ fn push_line(block: &mut Vec<u8>, line: &FileLine) {
     block.push(b'\n');
 }
 
-pub(super) fn parse(format: LineFormat, bytes: &[u8]) -> ParsedFile {
-    match format {
-        LineFormat::Json => parse_json(bytes),
-        LineFormat::Commas => parse_commas(bytes),
-    }
-}
-
-fn parse_json(bytes: &[u8]) -> ParsedFile {
+pub(super) fn parse(bytes: &[u8]) -> ParsedFile {
     let mut content = ParsedFile::default();
     let mut position = 0;
     while position < bytes.len() {
@@ -205,34 +175,4 @@ fn parse_block(bytes: &[u8]) -> Result<(BatchEffect, usize), BrokenBlock> {
         }
         position += length;
     }
-}
-
-/// Parses the whole file as one batch, and silently skips invalid lines.
-fn parse_commas(bytes: &[u8]) -> ParsedFile {
-    let mut effect = BatchEffect {
-        entries: [].into(),
-        generation: Generation::default(),
-    };
-    for line in String::from_utf8_lossy(bytes).lines() {
-        if let Some((key, entry)) = parse_comma_line(line) {
-            effect.entries.insert(key, entry);
-        }
-    }
-    ParsedFile {
-        effects: [effect].into(),
-        broken_at: None,
-        is_damaged: false,
-    }
-}
-
-fn parse_comma_line(line: &str) -> Option<(Key, Option<Versioned>)> {
-    let mut fields = line.splitn(3, ',');
-    let key = Key::new(fields.next()?).ok()?;
-    let value = Value::new(fields.next()?).ok()?;
-    let number = fields.next()?.parse().ok()?;
-    let entry = (number > 0).then_some(Versioned {
-        value,
-        version: Version::new(number),
-    });
-    Some((key, entry))
 }

@@ -60,7 +60,7 @@ pub use flat_file::{FlatFileStorage, STORE_FILE, unreadable_bytes};
 use kvs_process::disk::StorageFault;
 use kvs_process::model::{Key, Value};
 pub use memory::InMemoryStorage;
-pub use options::{EmbeddedDbOptions, EngineOptions, FlatFileMode, FlatFileOptions, LineFormat};
+pub use options::{EmbeddedDbOptions, EngineOptions, FlatFileMode, FlatFileOptions};
 pub use plan::{BatchEffect, Plan};
 pub use range::KeyRange;
 use serde::{Deserialize, Serialize};

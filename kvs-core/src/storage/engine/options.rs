@@ -57,10 +57,6 @@ options! {
         /// everything.
         #[option(SAFETY.named("flat-file", "File updates"))]
         pub mode: FlatFileMode = FlatFileMode::AtomicReplace,
-        /// The format of the flat file: JSON with a checksum per block, or comma-separated lines that hold a key, a
-        /// value and a version. The comma-separated format can't store a value that contains a comma.
-        #[option(SAFETY.named("file-lines", "File format"))]
-        pub format: LineFormat = LineFormat::Json,
         /// Delays the compaction of small files in [`FlatFileMode::Append`]: the file is rewritten once it holds more
         /// than `2 * entries + spare_changes` changes.
         pub spare_changes: u32 = 64,
@@ -76,16 +72,6 @@ choices! {
         Append = ("append", "Append"),
         /// The file is emptied and written again.
         RewriteInPlace = ("rewrite-in-place", "Overwrite in place"),
-    }
-}
-
-choices! {
-    /// The format of a flat file's lines.
-    pub enum LineFormat {
-        /// JSON, with a checksum at the end of each block.
-        Json = ("json", "JSON"),
-        /// `key,value,version`. Lines that do not parse are skipped.
-        Commas = ("commas", "Comma-separated"),
     }
 }
 

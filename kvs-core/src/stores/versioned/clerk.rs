@@ -50,14 +50,6 @@ options! {
         /// write for its own.
         #[option(SAFETY.named("recovery", "Refused after a retry").marked(TAKEN_FOR_SUCCESS))]
         pub recovery: Recovery = Recovery::Unknown,
-        /// What a client does when it tries to create a key that already exists. Fail: it reports an error, as it
-        /// should. Overwrite: it asks for the key's version and replaces the value.
-        #[option(SAFETY.named("create", "Create an existing key").marked(OVERWRITES))]
-        pub create: Create = Create::Fails,
-        /// What a client does after a version conflict: report an error, or retry with the new version. Retrying
-        /// overwrites a value that the client hasn't read.
-        #[option(SAFETY.named("retry", "Version conflict").marked(BLIND_OVERWRITE))]
-        pub on_mismatch: OnMismatch = OnMismatch::Told,
     }
 }
 
@@ -68,26 +60,6 @@ choices! {
         Unknown = ("unknown", "Unknown"),
         /// As success: the clerk assumes that the new version is its own write. Not safe.
         TakenForSuccess = ("false-recovery", "Taken for success"),
-    }
-}
-
-choices! {
-    /// How a clerk handles a put that should create a key but finds that it exists.
-    pub enum Create {
-        /// Report the error.
-        Fails = ("fails", "Fail"),
-        /// Read the key's version and overwrite the value. Not safe.
-        Overwrites = ("overwrites", "Overwrite"),
-    }
-}
-
-choices! {
-    /// How a clerk handles a version conflict.
-    pub enum OnMismatch {
-        /// Report the conflict, so that the application can read the new value and decide.
-        Told = ("told", "Return an error"),
-        /// Overwrite the new version with the same value. Not safe.
-        Blind = ("blind", "Overwrite"),
     }
 }
 
@@ -109,10 +81,6 @@ pub const MAY_STILL_ARRIVE: Mark = Mark("can't tell the outcome, because another
 /// The clerk has reported a refused retry as a success. This is unsafe, because the conflict may come from another
 /// client's write.
 pub const TAKEN_FOR_SUCCESS: Mark = Mark("took a refused retry for the success of its write");
-/// The clerk was asked to create a key, found that it exists, and overwrites it anyway. This is unsafe.
-pub const OVERWRITES: Mark = Mark("found that the key exists, and went on to overwrite it");
-/// After a version conflict, the clerk overwrites the newer version without reading it. This is unsafe.
-pub const BLIND_OVERWRITE: Mark = Mark("got a version conflict, and overwrote the new version unread");
 
 /// The client library of the versioned store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -129,16 +97,6 @@ pub(super) struct Clerk {
     copies_sent: u32,
     /// The value of `incarnation` when the current operation began.
     incarnation_at_start: u32,
-}
-
-/// The clerk's next step after a response to the operation in progress.
-enum Conclusion {
-    /// The operation has ended.
-    Finished(Outcome),
-    /// The clerk must send this request before the operation can end.
-    FollowUp(KVSOperation),
-    /// The response doesn't settle the outcome, so the clerk waits for another one or for its timeout.
-    KeepWaiting,
 }
 
 impl ClientLibrary for Clerk {
@@ -229,40 +187,36 @@ impl Clerk {
         let Some(pending) = connection.pending_for(response.id) else {
             return;
         };
-        let Some((sent, _)) = pending.sent() else { return };
 
         let sequence = u64::from(response.id.sequence);
-        match self.conclude(&pending.request.op, &sent.op, &response.result, sequence, cx) {
-            Conclusion::KeepWaiting => {}
-            Conclusion::FollowUp(op) => connection.follow_up(from, op, self, cx),
-            Conclusion::Finished(outcome) => {
-                connection.take_pending(cx);
-                // A put with an unknown outcome may still take effect after later operations. Operations within a
-                // session must take effect in order, so the client starts a new session.
-                if outcome == Outcome::Maybe {
-                    connection.start_session();
-                }
-                connection.report(response.id, outcome, cx);
-            }
+        let Some(outcome) = self.conclude(&pending.request.op, &response.result, sequence, cx) else {
+            return;
+        };
+
+        connection.take_pending(cx);
+        // A put with an unknown outcome may still take effect after later operations. Operations within a
+        // session must take effect in order, so the client starts a new session.
+        if outcome == Outcome::Maybe {
+            connection.start_session();
         }
+        connection.report(response.id, outcome, cx);
     }
 
-    /// Decides what follows from a response. `op` is the user's operation, and `sent` is the last request sent on its
-    /// behalf. `sequence` is the request's number, for the [`Mark`]s that explain the decision.
+    /// Returns the outcome of `op` that follows from a response, or `None` if the clerk must wait for another response
+    /// or for its timeout. `sequence` is the request's number, for the [`Mark`]s that explain the decision.
     fn conclude(
         &mut self,
         op: &KVSOperation,
-        sent: &KVSOperation,
         result: &KVSResponse,
         sequence: u64,
         cx: &mut Context<'_, ClientNode>,
-    ) -> Conclusion {
-        match (op, sent, result) {
-            (KVSOperation::PutIf(key, ..), KVSOperation::PutIf(..), KVSResponse::PutAt(version)) => {
+    ) -> Option<Outcome> {
+        match (op, result) {
+            (KVSOperation::PutIf(key, ..), KVSResponse::PutAt(version)) => {
                 self.known_versions.insert(key.clone(), *version);
-                Conclusion::Finished(Outcome::Ok(result.clone()))
+                Some(Outcome::Ok(result.clone()))
             }
-            (KVSOperation::Get(key), ..) => {
+            (KVSOperation::Get(key), _) => {
                 match result {
                     KVSResponse::GetAt(Versioned { version, .. }) => {
                         self.known_versions.insert(key.clone(), *version);
@@ -272,31 +226,24 @@ impl Clerk {
                     }
                     _ => {}
                 }
-                Conclusion::Finished(Outcome::Ok(result.clone()))
+                Some(Outcome::Ok(result.clone()))
             }
-            // With `Create::Overwrites`, the clerk has read the current version, and now overwrites it.
-            (
-                KVSOperation::PutIf(key, value, _),
-                KVSOperation::Get(_),
-                KVSResponse::GetAt(Versioned { version, .. }),
-            ) => Conclusion::FollowUp(KVSOperation::PutIf(key.clone(), value.clone(), *version)),
-            (KVSOperation::PutIf(..), KVSOperation::PutIf(..), KVSResponse::Refused(KVStoreError::KeyNotFound)) => {
-                self.on_missing_key(sequence, cx)
+            (KVSOperation::PutIf(..), KVSResponse::Refused(KVStoreError::KeyNotFound)) => {
+                Some(self.on_missing_key(sequence, cx))
             }
             (
                 KVSOperation::PutIf(_, _, version),
-                KVSOperation::PutIf(..),
                 KVSResponse::Refused(error @ (KVStoreError::KeyAlreadyExists | KVStoreError::VersionMismatch { .. })),
-            ) => self.on_version_conflict(op, *version, *error, sequence, cx),
+            ) => Some(self.on_version_conflict(*version, *error, sequence, cx)),
             // A retry or a duplicate of the put may have succeeded, or may still succeed. So this error proves nothing.
-            (KVSOperation::PutIf(..), _, KVSResponse::Refused(KVStoreError::StorageError))
+            (KVSOperation::PutIf(..), KVSResponse::Refused(KVStoreError::StorageError))
                 if !self.is_only_copy() || self.has_server_restarted() =>
             {
-                Conclusion::KeepWaiting
+                None
             }
-            (.., KVSResponse::Refused(_)) => Conclusion::Finished(Outcome::Ok(result.clone())),
-            // A late response to an earlier request.
-            _ => Conclusion::KeepWaiting,
+            (_, KVSResponse::Refused(_)) => Some(Outcome::Ok(result.clone())),
+            // The response doesn't fit the operation.
+            _ => None,
         }
     }
 
@@ -311,7 +258,7 @@ impl Clerk {
     }
 
     /// Decides what follows when a put is refused because its key doesn't exist.
-    fn on_missing_key(&self, sequence: u64, cx: &mut Context<'_, ClientNode>) -> Conclusion {
+    fn on_missing_key(&self, sequence: u64, cx: &mut Context<'_, ClientNode>) -> Outcome {
         let (mark, outcome) = if !self.is_only_copy() {
             // The key may be created and reach the expected version before another copy arrives.
             (MAY_STILL_ARRIVE, Outcome::Maybe)
@@ -324,20 +271,20 @@ impl Clerk {
             )
         };
         cx.mark(mark, sequence);
-        Conclusion::Finished(outcome)
+        outcome
     }
 
     /// Decides what follows from a version conflict.
     fn on_version_conflict(
         &self,
-        op: &KVSOperation,
         expected: Version,
         error: KVStoreError,
         sequence: u64,
         cx: &mut Context<'_, ClientNode>,
-    ) -> Conclusion {
-        if let Some(conclusion) = self.conclude_unsafely(op, expected, error, sequence, cx) {
-            return conclusion;
+    ) -> Outcome {
+        if self.options.recovery == Recovery::TakenForSuccess && self.attempt > 1 {
+            cx.mark(TAKEN_FOR_SUCCESS, sequence);
+            return Outcome::Ok(KVSResponse::PutAt(expected.next()));
         }
 
         // The put names a version that the key hasn't reached yet. Other puts may still bring the key to that version,
@@ -345,7 +292,7 @@ impl Clerk {
         let is_yet_to_come = matches!(error, KVStoreError::VersionMismatch { actual, .. } if actual < expected);
         if is_yet_to_come && !self.is_only_copy() {
             cx.mark(MAY_STILL_ARRIVE, sequence);
-            return Conclusion::Finished(Outcome::Maybe);
+            return Outcome::Maybe;
         }
 
         // No copy of the put can succeed from now on. The only question is whether an earlier copy already did.
@@ -359,40 +306,6 @@ impl Clerk {
             (CONFLICT_ON_ONLY_ATTEMPT, Outcome::Ok(KVSResponse::Refused(error)))
         };
         cx.mark(mark, sequence);
-        Conclusion::Finished(outcome)
-    }
-
-    /// Handles a version conflict with one of the deliberate mistakes that options can switch on, if any applies.
-    fn conclude_unsafely(
-        &self,
-        op: &KVSOperation,
-        expected: Version,
-        error: KVStoreError,
-        sequence: u64,
-        cx: &mut Context<'_, ClientNode>,
-    ) -> Option<Conclusion> {
-        if self.options.on_mismatch == OnMismatch::Blind
-            && let KVSOperation::PutIf(key, value, _) = op
-            && let KVStoreError::VersionMismatch { actual, .. } = error
-        {
-            cx.mark(BLIND_OVERWRITE, sequence);
-            return Some(Conclusion::FollowUp(KVSOperation::PutIf(
-                key.clone(),
-                value.clone(),
-                actual,
-            )));
-        }
-        if self.options.create == Create::Overwrites
-            && error == KVStoreError::KeyAlreadyExists
-            && let KVSOperation::PutIf(key, ..) = op
-        {
-            cx.mark(OVERWRITES, sequence);
-            return Some(Conclusion::FollowUp(KVSOperation::Get(key.clone())));
-        }
-        if self.options.recovery == Recovery::TakenForSuccess && self.attempt > 1 {
-            cx.mark(TAKEN_FOR_SUCCESS, sequence);
-            return Some(Conclusion::Finished(Outcome::Ok(KVSResponse::PutAt(expected.next()))));
-        }
-        None
+        outcome
     }
 }

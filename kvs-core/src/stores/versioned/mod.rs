@@ -26,15 +26,14 @@ use kvs_process::random::Probability;
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
     Claim, ClusterConfig, Fault, Guarantee, PartNames, Replication, Store, StoreInfo, StoreProtocol, Survives,
-    Vocabulary,
 };
 
 use self::clerk::{Clerk, ClerkOptions};
 use self::invariants::VersionedInvariants;
 pub use self::message::ClerkMessage;
-pub use self::options::{Insert, Rule, VersionedOptions};
+pub use self::options::{Rule, VersionedOptions};
 pub use self::packet_loss::PacketLossWrapper;
-pub use self::server::{CHECKED, COPY_DROPPED, NEW_GENERATION, REPLY_DROPPED, VERSION_CONFLICT, VersionedServer};
+pub use self::server::{COPY_DROPPED, NEW_GENERATION, REPLY_DROPPED, VERSION_CONFLICT, VersionedServer};
 pub use self::storage::KeyValueServer;
 use crate::storage::engine::CustomEngine;
 
@@ -140,13 +139,6 @@ impl StoreProtocol for ConditionalPuts {
 
     fn operations(&self) -> OperationKinds {
         OperationKinds::PUT_AND_GET.with(OperationKind::ConditionalPut)
-    }
-
-    fn vocabulary(&self) -> Vocabulary {
-        Vocabulary {
-            timers: &["Insert"],
-            ..Vocabulary::default()
-        }
     }
 
     fn recovers_values(&self, _config: &ClusterConfig) -> bool {

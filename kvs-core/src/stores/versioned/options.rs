@@ -1,6 +1,6 @@
 //! The options of the server of versioned values.
 
-use kvs_process::options::{CLUSTER, RuleSet, SAFETY, choices, options, rules};
+use kvs_process::options::{CLUSTER, RuleSet, SAFETY, options, rules};
 use kvs_process::random::Probability;
 
 use crate::storage::engine::EngineOptions;
@@ -20,10 +20,6 @@ options! {
         /// one version can mean two values.
         #[option(SAFETY.named("generations", "Versions count restarts"))]
         pub counts_generations: bool = true,
-        /// Whether a put checks the version and writes the value atomically. In one step: no other put can run in
-        /// between. Checked first, inserted later: two puts can replace the same version.
-        #[option(SAFETY.named("insert", "Check and insert"))]
-        pub insert: Insert = Insert::AtOnce,
         /// The safety rules.
         #[options(RuleSet<Rule>)]
         pub rules: RuleSet<Rule> = RuleSet::default(),
@@ -43,15 +39,5 @@ impl VersionedOptions {
     /// Whether the engine stores its data on disk, so that acknowledged writes are expected to survive a crash.
     pub fn is_persistent(&self) -> bool {
         self.engine != EngineOptions::Memory
-    }
-}
-
-choices! {
-    /// When a put is inserted, relative to its version check.
-    pub enum Insert {
-        /// In the same step as the check.
-        AtOnce = ("at-once", "In one step"),
-        /// In a later step. Not safe: another put can pass its check in between.
-        AfterCheck = ("after-check", "Checked first, inserted later"),
     }
 }

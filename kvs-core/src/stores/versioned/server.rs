@@ -3,21 +3,19 @@
 //! It ignores duplicates that the network has made, but executes every retry that a clerk (the client library) sends.
 //! That is safe because a put names the version that it replaces, and so can succeed only once.
 
-use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 
 use kvs_process::data::{CustomPart, SortedMap};
-use kvs_process::message::{Label, Message};
+use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Request, Response, Seen, Sender};
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext, SyncContext};
 use kvs_process::status::{ServerStatus, ServerValues, StorageRef};
-use kvs_process::time::Span;
 use serde::Serialize;
 
 use crate::server::{ONE_COPY, RECOVERED, STARTS_EMPTY};
 use crate::storage::engine::{CustomEngine, EngineOptions};
 use crate::stores::versioned::storage::KeyValueServer;
-use crate::stores::versioned::{ClerkMessage, Insert, PacketLossWrapper, Rule, VersionedOptions};
+use crate::stores::versioned::{ClerkMessage, PacketLossWrapper, Rule, VersionedOptions};
 
 /// The server has executed a request and dropped its own response.
 pub const REPLY_DROPPED: Mark = Mark("handles the request, but drops its reply");
@@ -27,12 +25,6 @@ pub const COPY_DROPPED: Mark = Mark("ignores the request, because it is a duplic
 pub const NEW_GENERATION: Mark = Mark("adds a new suffix to its versions, so that no old version matches");
 /// A put names a version other than the key's current one.
 pub const VERSION_CONFLICT: Mark = Mark("refuses the put, because the key doesn't have the expected version");
-/// The server has checked a put's version, but stores its value in a later step. This is the deliberate mistake
-/// [`Insert::AfterCheck`].
-pub const CHECKED: Mark = Mark("checks the version now, but stores the value later");
-
-/// The delay between checking a put's version and storing its value. It only applies with `Insert::AfterCheck`.
-const INSERT_DELAY: Span = Span::from_ms(5);
 
 /// A server of versioned values. A crash loses everything but the engine's files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -43,8 +35,6 @@ pub struct VersionedServer {
     /// The latest request attempt received from each sender. An incoming attempt that isn't newer than this one is a
     /// duplicate or outdated.
     latest_attempts: SortedMap<Sender, AttemptId>,
-    /// The puts whose versions have been checked and whose values are not stored yet, oldest first.
-    pending_inserts: VecDeque<(NodeId, Arc<Request>)>,
 }
 
 /// Identifies one attempt at a request. The derived order is the order in which a sender makes its attempts.
@@ -81,20 +71,15 @@ impl Process for VersionedServer {
             options: *options,
             store,
             latest_attempts: SortedMap::new(),
-            pending_inserts: VecDeque::new(),
         }
     }
 
     /// Handles a plain request, which has no attempt number, as a first attempt.
     fn on_request(&mut self, request: Request, cx: &mut Context<'_, Self>) {
-        self.serve(request.id.client.node, &Arc::new(request), 1, cx);
+        self.serve(request.id.client.node, &request, 1, cx);
     }
 
     fn on_message(&mut self, _from: NodeId, (): (), _cx: &mut Context<'_, Self>) {}
-
-    fn on_timer(&mut self, (): (), cx: &mut Context<'_, Self>) {
-        self.insert_pending(cx);
-    }
 
     fn on_common_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) {
         if let Message::PacketLoss(loss) = message {
@@ -118,15 +103,11 @@ impl Process for VersionedServer {
     fn inspect(&self) -> Option<&dyn Inspect> {
         Some(self)
     }
-
-    fn describe_timer((): &()) -> Label<'_> {
-        Label::action("Insert", "stores the value that it checked before")
-    }
 }
 
 impl VersionedServer {
     /// Handles a request from a clerk.
-    fn serve(&mut self, from: NodeId, request: &Arc<Request>, attempt: u32, cx: &mut Context<'_, Self>) {
+    fn serve(&mut self, from: NodeId, request: &Request, attempt: u32, cx: &mut Context<'_, Self>) {
         let sender = request.id.client.sender();
         let received = AttemptId {
             session: request.id.client.session,
@@ -144,16 +125,6 @@ impl VersionedServer {
         self.latest_attempts.insert(sender, received);
 
         let result = match &request.op {
-            KVSOperation::PutIf(key, _, version) if self.options.insert == Insert::AfterCheck => {
-                let Some(refusal) = self.store.refusal_of_put(cx.disk(), key, *version) else {
-                    // The version matches. Until the timer fires, another put can pass the same check.
-                    cx.mark(CHECKED, u64::from(request.id.sequence));
-                    self.pending_inserts.push_back((from, request.clone()));
-                    cx.set_timer((), INSERT_DELAY);
-                    return;
-                };
-                refusal
-            }
             KVSOperation::PutIf(key, value, version) => self.store.put(cx.disk(), key, value, *version),
             KVSOperation::Get(key) => self.store.get(cx.disk(), key),
             _ => KVSResponse::Refused(KVStoreError::Unsupported),
@@ -164,19 +135,9 @@ impl VersionedServer {
         self.respond(from, request, result, cx);
     }
 
-    /// Stores the values whose versions have been checked.
-    fn insert_pending(&mut self, cx: &mut Context<'_, Self>) {
-        for (from, request) in core::mem::take(&mut self.pending_inserts) {
-            if let KVSOperation::PutIf(key, value, _) = &request.op {
-                let result = self.store.insert(cx.disk(), key, value);
-                self.respond(from, &request, result, cx);
-            }
-        }
-    }
-
     /// Sends a response, or drops it to simulate packet loss. The response is held back until pending disk syncs have
     /// finished, so that a crash can't undo a write that it acknowledges.
-    fn respond(&self, to: NodeId, request: &Arc<Request>, result: KVSResponse, cx: &mut Context<'_, Self>) {
+    fn respond(&self, to: NodeId, request: &Request, result: KVSResponse, cx: &mut Context<'_, Self>) {
         if PacketLossWrapper::new(self.options.reply_loss).drops(cx) {
             cx.mark(REPLY_DROPPED, u64::from(request.id.sequence));
             return;

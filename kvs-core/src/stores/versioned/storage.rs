@@ -5,9 +5,7 @@ use kvs_process::disk::StorageFault;
 use kvs_process::model::{KVSResponse, KVStoreError, Key, Value, Version, Versioned};
 use serde::Serialize;
 
-use crate::storage::engine::{
-    AnyEngine, CustomEngine, ExpectedVersion, Files, Incarnation, KeyRange, Storage as _, StorageError, admit_put,
-};
+use crate::storage::engine::{AnyEngine, CustomEngine, Files, Incarnation, KeyRange, Storage as _, StorageError};
 use crate::stores::versioned::VersionedOptions;
 
 /// Executes gets and conditional puts on any storage engine.
@@ -70,30 +68,10 @@ impl KeyValueServer {
 
     /// Stores `value` if the key's current version is `version`. The check and the write happen in one atomic step.
     pub fn put(&mut self, files: &mut dyn Files, key: &Key, value: &Value, version: Version) -> KVSResponse {
-        self.write(files, key, value, version.into())
-    }
-
-    /// Checks a put without executing it. Returns the refusal, or None if the put would succeed.
-    pub fn refusal_of_put(&self, files: &dyn Files, key: &Key, version: Version) -> Option<KVSResponse> {
-        let current = match self.get(files, key) {
-            KVSResponse::GetAt(versioned) => Some(versioned.version),
-            KVSResponse::Refused(error) => return Some(KVSResponse::Refused(error)),
-            _ => None,
-        };
-        let error = admit_put(current, version.into(), version.generation).err()?;
-        Some(refusal(&error))
-    }
-
-    /// Stores a value without a version check.
-    pub fn insert(&mut self, files: &mut dyn Files, key: &Key, value: &Value) -> KVSResponse {
-        self.write(files, key, value, ExpectedVersion::Any)
-    }
-
-    fn write(&mut self, files: &mut dyn Files, key: &Key, value: &Value, expected: ExpectedVersion) -> KVSResponse {
         let Some(engine) = &mut self.engine else {
             return KVSResponse::Refused(KVStoreError::StorageError);
         };
-        match engine.put(files, key, value, expected) {
+        match engine.put(files, key, value, version.into()) {
             Ok(version) => {
                 self.values.insert(
                     key.clone(),

@@ -179,25 +179,6 @@ impl Connection {
         });
     }
 
-    /// Sends a further operation under the ID of the pending request. From now on, retries resend `op` instead of the
-    /// original operation.
-    pub fn follow_up(
-        &mut self,
-        server: NodeId,
-        op: KVSOperation,
-        library: &mut impl ClientLibrary,
-        cx: &mut Context<'_, ClientNode>,
-    ) {
-        let Some(pending) = &mut self.pending else { return };
-        let request = Arc::new(Request {
-            op,
-            ..(*pending.request).clone()
-        });
-        library.transmit(server, &request, cx);
-        pending.in_flight = vec![SentRequest::new(server, request)];
-        cx.set_timer(ClientTimer::Retry, self.options.retry_after);
-    }
-
     /// Chooses where to send a request. If there is a proxy, it gets the whole request. Otherwise, the request is split
     /// by key, and each part goes to a server of the shard that owns it.
     fn route(&self, request: &Arc<Request>) -> Vec<SentRequest> {

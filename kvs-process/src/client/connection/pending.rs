@@ -31,9 +31,9 @@ pub struct PendingOperation {
 }
 
 impl PendingOperation {
-    /// Returns the request in flight and the server it was sent to. If several are in flight, returns the first.
-    pub fn sent(&self) -> Option<(&Arc<Request>, NodeId)> {
-        self.in_flight.first().map(|sent| (&sent.request, sent.server))
+    /// Returns the server to which the request was last sent, or the first one if the request was split.
+    pub(crate) fn server(&self) -> Option<NodeId> {
+        self.in_flight.first().map(|sent| sent.server)
     }
 
     /// Whether a multi-key read has received a result for each of `keys`.
