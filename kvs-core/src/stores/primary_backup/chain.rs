@@ -31,7 +31,6 @@ use alloc::sync::Arc;
 
 use kvs_process::model::{KVSOperation, Request};
 use kvs_process::process::{Mark, NodeId, StoreContext};
-use kvs_process::status::ServerRole;
 
 use super::{Cx, Message, PrimaryBackup, REPEATED};
 use crate::storage::{MachineSnapshot, RequestStatus};
@@ -47,17 +46,6 @@ impl PrimaryBackup {
 
     pub(super) fn is_tail(&self) -> bool {
         self.position() == Some(self.view.backups.len())
-    }
-
-    /// Returns the name of the server's position, for display.
-    pub(super) fn role_in_chain(&self) -> ServerRole {
-        match self.position() {
-            None => ServerRole::Idle,
-            Some(0) if self.view.backups.is_empty() => ServerRole::HeadAndTail,
-            Some(0) => ServerRole::Head,
-            Some(index) if index == self.view.backups.len() => ServerRole::Tail,
-            Some(_) => ServerRole::Middle,
-        }
     }
 
     fn predecessor(&self) -> Option<NodeId> {

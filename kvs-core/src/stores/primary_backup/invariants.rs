@@ -25,7 +25,7 @@ use kvs_process::store::invariant::{
     ClusterView, Invariant, InvariantResult, ObservedStep, PreviousStates, RunFacts, check, violated, violated_at,
 };
 
-use super::{Form, Member, Options, PrimaryBackup, Reads, ViewService};
+use super::{Form, Member, Options, PrimaryBackup, PrimaryView, Reads, ViewService};
 use crate::server::ReplicatedLog;
 use crate::storage::{Machine, MachineSnapshot};
 use crate::stores::shared_invariants::{DecidedPosition, LogProtocol, agreement};
@@ -474,5 +474,16 @@ impl LogProtocol for Options {
             view: replica.view.number,
             slots: replica.last_op,
         })
+    }
+}
+
+impl PrimaryBackup {
+    /// Returns the view that an administrator has announced under this number, if the server knows it.
+    fn known_view(&self, number: u32) -> Option<&PrimaryView> {
+        self.external_views
+            .known
+            .iter()
+            .find(|view| view.number == number)
+            .map(|view| &**view)
     }
 }

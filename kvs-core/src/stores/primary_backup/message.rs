@@ -1,14 +1,11 @@
-//! The messages and timers of primary-backup replication, and how the simulator displays them.
+//! The messages and timers of primary-backup replication.
 //!
 //! A *view* names the primary and its backups. Views come from the view service, or, as *external* views, from an
 //! administrator. A chain uses the same messages between each server and its successor.
 
-use alloc::string::String;
 use alloc::sync::Arc;
-use core::fmt;
 
-use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
-use kvs_process::model::{Request, Write};
+use kvs_process::model::Request;
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
@@ -89,72 +86,6 @@ pub enum Message {
     },
 }
 
-pub(super) const KINDS: &[MessageKind] = &[
-    MessageKind::new("Ping", Color::Ack, "a ping: the server is up").routine(Routine::Always),
-    MessageKind::new("ViewReply", Color::Election, "a new view: the primary and its backups").routine(Routine::Always),
-    MessageKind::new("GetView", Color::Election, "asks for a newer view").routine(Routine::Always),
-    MessageKind::new("Replicate", Color::Data, "the primary's next operation"),
-    MessageKind::new("ReplicateAck", Color::Ack, "the backup has applied it"),
-    MessageKind::new("GetOperations", Color::Ack, "asks for a missing operation"),
-    MessageKind::new("OldView", Color::Rejection, "rejected: there is a newer view"),
-    MessageKind::new("StateTransfer", Color::Transfer, "the primary's complete state"),
-    MessageKind::new("StateTransferAck", Color::Transfer, "the state was received"),
-    MessageKind::new("GetViewState", Color::Transfer, "asks for the state"),
-];
-
-impl Payload for Message {
-    fn carries(&self, write: &Write) -> bool {
-        match self {
-            Self::Replicate { request, .. } => write.is_among(core::slice::from_ref(request)),
-            Self::StateTransfer {
-                state: Some(machine), ..
-            } => machine.carries(write),
-            _ => false,
-        }
-    }
-
-    fn brief(&self) -> Option<String> {
-        Some(match self {
-            Self::Replicate { request, .. } => request.op.brief(),
-            Self::ReplicateAck { .. } | Self::StateTransferAck { .. } | Self::StateTransfer { .. } => String::new(),
-            Self::OldView { views } => format!("now view {}", views.last()?.number),
-            _ => return None,
-        })
-    }
-}
-
-impl fmt::Display for Message {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Ping { view: 0, .. } => f.write_str("no view yet"),
-            Self::Ping { view, .. } => write!(f, "in view {view}"),
-            Self::ViewReply { views, .. } => match views.last() {
-                Some(view) => write!(f, "view {}", view.number),
-                None => f.write_str("no newer view"),
-            },
-            Self::GetView { view } => write!(f, "after view {view}"),
-            Self::Replicate { view, opn, request } => write!(f, "{} as entry {opn}, view {view}", request.op),
-            Self::ReplicateAck { view, opn } => write!(f, "entry {opn}, view {view}"),
-            Self::GetOperations { opn, .. } => write!(f, "after entry {opn}"),
-            Self::OldView { views } => match views.last() {
-                Some(view) => write!(f, "the current view is {}", view.number),
-                None => Ok(()),
-            },
-            Self::StateTransfer {
-                view,
-                state: Some(state),
-                ..
-            } => match state.key_count() {
-                Some(1) => write!(f, "view {view}, 1 key"),
-                Some(keys) => write!(f, "view {view}, {keys} keys"),
-                None => write!(f, "view {view}"),
-            },
-            Self::StateTransfer { view, state: None, .. } => write!(f, "view {view} starts"),
-            Self::StateTransferAck { view } | Self::GetViewState { view } => write!(f, "view {view}"),
-        }
-    }
-}
-
 /// The timers of servers and the view service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, IntoStaticStr, VariantNames)]
 pub enum Timer {
@@ -165,15 +96,4 @@ pub enum Timer {
     /// Primary: time to resend what backups have not acknowledged.
     #[strum(serialize = "ReplicateAgain")]
     Resend,
-}
-
-impl Timer {
-    pub(super) fn label(&self) -> Label<'_> {
-        let words = match self {
-            Self::Ping => "pings the view service",
-            Self::PingCheck => "checks which servers have pinged",
-            Self::Resend => "checks for missing answers",
-        };
-        Label::action(self.into(), words)
-    }
 }

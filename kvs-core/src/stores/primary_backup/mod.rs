@@ -25,24 +25,30 @@
 //! **Damaged disks**: a server with a damaged journal starts empty, just like a server without a journal. It gets the
 //! state from the primary once a later view includes it. A view service with a damaged disk refuses to start.
 //!
-//! The primary, the backup, view changes and the view service each have their own file. One struct holds the state of
-//! primary and backup, because a server can be either over time. With [`Form::Chain`] the same servers, views and
-//! messages make a *chain*: see `chain.rs`.
+//! # Reading order
+//!
+//! 1. `view.rs` and `message.rs` have the views and the messages. This file has a server's state, in one struct,
+//!    because a server can be primary or backup over time.
+//! 2. `primary.rs` and `backup.rs` replicate operations within a view.
+//! 3. `view_service.rs` decides on the next view, and `view_change.rs` takes a server there.
+//! 4. `chain.rs` makes a *chain* of the same servers, views and messages ([`Form::Chain`]).
+//!
+//! Recovery is in `disk.rs`, display in `show.rs`, and the simulator's checks in `invariants.rs`.
 
 mod acks;
 mod backup;
 mod chain;
-mod durable;
+mod disk;
 mod invariants;
 mod message;
 mod options;
 mod primary;
-mod status;
+mod progress;
+mod show;
 mod store;
 mod view;
 mod view_change;
 mod view_service;
-mod waits;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -64,7 +70,7 @@ pub use view_service::{
 };
 
 use self::acks::Acks;
-use self::durable::{Checkpoint, Record};
+use self::disk::{Checkpoint, Record};
 pub use self::store::store;
 use crate::consensus::{Agreement, ReplicaContext};
 use crate::server::STARTS_EMPTY;
@@ -208,7 +214,7 @@ impl Agreement for PrimaryBackup {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message).among(message::KINDS)
+        message.label()
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {
@@ -392,15 +398,6 @@ impl PrimaryBackup {
     /// Whether the server has the state with which a view starts.
     fn has_state_for(&self, view: &PrimaryView) -> bool {
         self.up_to_date_view() >= view.from
-    }
-
-    /// Returns the view that an administrator has announced under this number, if the server knows it.
-    fn known_view(&self, number: u32) -> Option<&PrimaryView> {
-        self.external_views
-            .known
-            .iter()
-            .find(|view| view.number == number)
-            .map(|view| &**view)
     }
 
     /// Whether this incarnation of the server was already running when the administrator announced view `number`.

@@ -137,8 +137,8 @@ impl StoreProtocol for Options {
 
     fn vocabulary(&self) -> Vocabulary {
         Vocabulary {
-            failover: super::waits::failover(self.views),
-            messages: super::message::KINDS,
+            failover: super::show::failover(self.views),
+            messages: super::show::KINDS,
             timers: Timer::VARIANTS,
             damage_marks: &[super::LOST_STATE],
             figure: Figure::Logs,

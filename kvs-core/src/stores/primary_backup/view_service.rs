@@ -4,6 +4,9 @@
 //! that have gone silent or restarted, and replaces them in a new view. A view is on disk before any server hears of
 //! it.
 
+mod disk;
+mod show;
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -12,11 +15,11 @@ use kvs_process::disk::journal::Journal;
 use kvs_process::message::Label;
 use kvs_process::model::Request;
 use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext};
-use kvs_process::status::{Activity, ServerRole, ServerStatus, Wait};
-use serde::{Deserialize, Serialize};
+use kvs_process::status::{ServerStatus, Wait};
+use serde::Serialize;
 
+use self::disk::Durable;
 use super::options::{DEAD_AFTER_CHECKS, PING_CHECK_INTERVAL};
-use super::waits::{WHY_CONFIRMED, WHY_LATEST_DATA};
 use super::{Form, Member, Message, Options, PrimaryView, Timer};
 
 /// The view service has announced a new view.
@@ -45,13 +48,6 @@ struct LastPing {
     missed_checks: u32,
     /// Whether the server has pinged since the last check.
     has_pinged: bool,
-}
-
-/// The state on disk.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Durable {
-    view: Arc<PrimaryView>,
-    acked: bool,
 }
 
 /// The result of checking whether the view needs to change.
@@ -115,26 +111,11 @@ impl Process for ViewService {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        ServerStatus {
-            activity: Some(Activity {
-                name: "view",
-                number: self.view.number.into(),
-                is_tentative: !self.acked,
-            }),
-            timer: Some((Timer::PingCheck.into(), PING_CHECK_INTERVAL)),
-            ..ServerStatus::new(ServerRole::ViewService)
-        }
+        self.server_status()
     }
 
     fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &Options) -> Vec<Wait> {
-        let ViewDecision::Stuck = self.next_view() else {
-            return Vec::new();
-        };
-        let goal = format!("announce view {}", self.view.number + 1);
-        let candidates: Vec<NodeId> = self.members_with_state().map(|member| member.node).collect();
-        let reason = if self.acked { WHY_LATEST_DATA } else { WHY_CONFIRMED };
-        let wait = Wait::needing(goal, "a server that is known to have the latest data", &candidates).because(reason);
-        vec![wait.blocking_all()]
+        self.view_waits()
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {
@@ -142,7 +123,7 @@ impl Process for ViewService {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message).among(super::message::KINDS)
+        message.label()
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {
@@ -178,13 +159,8 @@ impl ViewService {
     /// Starts the service. All members of the view count as alive at first, so that they have time to ping.
     fn on_boot(&mut self, cx: &mut Context<'_, Self>) {
         // Refuse to start with a damaged journal: a service that has forgotten its view could name a second primary.
-        let recovered = match self.journal.recover(cx.disk()) {
-            Ok(recovered) => recovered,
-            Err(damaged) => return cx.refuse_to_start(damaged.fault),
-        };
-        if let Some((Durable { view, acked }, _)) = recovered {
-            self.view = view;
-            self.acked = acked;
+        if let Err(fault) = self.recover(cx) {
+            return cx.refuse_to_start(fault);
         }
         self.persist(cx);
 
@@ -200,16 +176,6 @@ impl ViewService {
             .map(|member| (member.node, assumed_ping(member.incarnation)))
             .collect();
         cx.set_timer(Timer::PingCheck, PING_CHECK_INTERVAL);
-    }
-
-    fn persist(&mut self, cx: &mut Context<'_, Self>) {
-        self.journal.checkpoint(
-            cx.disk(),
-            &Durable {
-                view: self.view.clone(),
-                acked: self.acked,
-            },
-        );
     }
 
     /// Handles a server's ping. Information from earlier incarnations of the server is dropped.
