@@ -25,19 +25,28 @@
 //! even if it loses data.
 //!
 //! Limits: it takes a while to notice that a replica is behind, and the set of replicas cannot change.
+//!
+//! # Reading order
+//!
+//! 1. `agreement.rs` decides one slot, with the coin of `coin.rs`.
+//! 2. This file is the replica. It proposes requests from its queue (`pending.rs`), exchanges the messages of
+//!    `message.rs`, and executes one slot after the other.
+//! 3. `stragglers.rs` resends lost messages, and helps replicas that are behind.
+//! 4. [`storage::smr`](crate::storage::smr) is the state machine that executes the requests.
+//!
+//! Recovery is in `disk.rs`, display in `show.rs`, and the simulator's checks in `invariants.rs`.
 
 pub mod agreement;
 mod coin;
-mod durable;
+mod disk;
 mod invariants;
 mod message;
 mod options;
 mod pending;
+mod show;
 mod store;
 mod stragglers;
-mod waits;
 
-use alloc::boxed::Box;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
@@ -47,13 +56,13 @@ use kvs_process::message::Label;
 use kvs_process::model::{KVSOperation, Request, RequestId};
 use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
 use kvs_process::replication::{LogCommand, READ_LOCALLY, ReadMode};
-use kvs_process::status::{Activity, EntryState, LogEntry, ServerRole, ServerStatus, Wait};
+use kvs_process::status::{ServerStatus, Wait};
 use kvs_process::time::Span;
 use serde::Serialize;
 
 use self::agreement::{AgreementStage, AgreementStep, Parameters, SlotAgreement, SlotMessage};
 pub use self::coin::{Coin, common_coin};
-use self::durable::{Checkpoint, Record};
+use self::disk::{Checkpoint, Record};
 pub use self::message::{Message, MissedSlots, Timer};
 pub use self::options::{AgreeOn, RabiaOptions, Rule};
 use self::pending::Pending;
@@ -188,7 +197,7 @@ impl Agreement for Rabia {
     }
 
     fn describe(message: &Message) -> Label<'_> {
-        Label::lazy(message.into(), message).among(message::KINDS)
+        message.label()
     }
 
     fn describe_timer(timer: &Timer) -> Label<'_> {
@@ -198,34 +207,7 @@ impl Agreement for Rabia {
 
 impl AgreementProgress for Rabia {
     fn status(&self) -> ServerStatus<'_> {
-        let decided = self
-            .decided
-            .iter()
-            .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
-        let phase = self.agreement.phase();
-        let state = if phase == 0 {
-            EntryState::Proposed
-        } else {
-            EntryState::Accepted
-        };
-        let open = match self.sent.first() {
-            Some(SlotMessage::Proposal(command)) => Some(LogEntry::new(self.slot, command, None, state)),
-            _ => None,
-        };
-        let activity = if self.sent.is_empty() {
-            None
-        } else if phase == 0 {
-            Some(Activity::new("slot", self.slot))
-        } else {
-            Some(Activity::new("phase", phase.into()))
-        };
-
-        ServerStatus {
-            activity,
-            log: Some(Box::new(decided.chain(open))),
-            next_to_apply: self.slot,
-            ..ServerStatus::new(ServerRole::Replica)
-        }
+        self.server_status()
     }
 
     fn applied(&self) -> Option<u64> {

@@ -95,7 +95,7 @@ impl StoreProtocol for RabiaOptions {
 
     fn vocabulary(&self) -> Vocabulary {
         Vocabulary {
-            messages: super::message::KINDS,
+            messages: super::show::KINDS,
             timers: Timer::VARIANTS,
             damage_marks: &[super::SILENT],
             figure: Figure::Logs,
