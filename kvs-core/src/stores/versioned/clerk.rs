@@ -28,40 +28,11 @@ use kvs_process::message::Message;
 use kvs_process::model::{
     KVSOperation, KVSResponse, KVStoreError, Key, Outcome, Request, Response, Version, Versioned,
 };
-use kvs_process::options::{CLIENTS, SAFETY, choices, options};
 use kvs_process::process::{Context, Mark, NodeId, StoreContext};
-use kvs_process::random::Probability;
 use serde::Serialize;
 
+pub use super::options::{ClerkOptions, Recovery};
 use crate::stores::versioned::{ClerkMessage, PacketLossWrapper};
-
-options! {
-    /// Options of a clerk.
-    pub struct ClerkOptions {
-        /// The chance that a client drops its own request instead of sending it.
-        #[option(CLIENTS.named("request-loss", "Client request loss"))]
-        pub request_loss: Probability = Probability::NEVER,
-        /// On: a client that sent its request only once treats a refusal as final. Off: it reports the outcome as
-        /// unknown, because the network may have duplicated the request.
-        #[option(SAFETY.named("assume-no-dup", "Clients expect no duplicates"))]
-        pub assumes_no_copies: bool = true,
-        /// What a client reports when a retry is refused, possibly because an earlier attempt succeeded. Unknown: it
-        /// reports that the outcome is unknown. Taken for success: it reports success, and may mistake another client's
-        /// write for its own.
-        #[option(SAFETY.named("recovery", "Refused after a retry").marked(TAKEN_FOR_SUCCESS))]
-        pub recovery: Recovery = Recovery::Unknown,
-    }
-}
-
-choices! {
-    /// How a clerk interprets a version conflict on a retry.
-    pub enum Recovery {
-        /// As unknown: the new version may be the clerk's own write or another client's.
-        Unknown = ("unknown", "Unknown"),
-        /// As success: the clerk assumes that the new version is its own write. Not safe.
-        TakenForSuccess = ("false-recovery", "Taken for success"),
-    }
-}
 
 /// The client has dropped its own request.
 pub const REQUEST_DROPPED: Mark = Mark("drops the request before sending it");

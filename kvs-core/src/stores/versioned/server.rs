@@ -12,8 +12,9 @@ use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext
 use kvs_process::status::{ServerStatus, ServerValues, StorageRef};
 use serde::Serialize;
 
-use crate::server::{ONE_COPY, RECOVERED, STARTS_EMPTY};
-use crate::storage::engine::{CustomEngine, EngineOptions};
+use super::disk;
+use crate::server::ONE_COPY;
+use crate::storage::engine::CustomEngine;
 use crate::stores::versioned::storage::KeyValueServer;
 use crate::stores::versioned::{ClerkMessage, PacketLossWrapper, Rule, VersionedOptions};
 
@@ -21,8 +22,6 @@ use crate::stores::versioned::{ClerkMessage, PacketLossWrapper, Rule, VersionedO
 pub const REPLY_DROPPED: Mark = Mark("handles the request, but drops its reply");
 /// The server has ignored a request that is a duplicate or is outdated.
 pub const COPY_DROPPED: Mark = Mark("ignores the request, because it is a duplicate or outdated");
-/// A server that has lost its data numbers versions from 1 again, but in a new generation.
-pub const NEW_GENERATION: Mark = Mark("adds a new suffix to its versions, so that no old version matches");
 /// A put names a version other than the key's current one.
 pub const VERSION_CONFLICT: Mark = Mark("refuses the put, because the key doesn't have the expected version");
 
@@ -52,21 +51,8 @@ impl Process for VersionedServer {
     type Options = (VersionedOptions, Option<CustomPart<dyn CustomEngine>>);
 
     fn boot(cx: &mut Context<'_, Self>) -> Self {
-        let (options, custom) = cx.options();
-        let incarnation = cx.incarnation();
-        let store = KeyValueServer::open_with(custom.as_deref(), options, cx.disk(), incarnation);
-        let store = store.unwrap_or_else(|fault| {
-            cx.refuse_to_start(fault);
-            KeyValueServer::default()
-        });
-        if !store.values().is_empty() {
-            cx.mark(RECOVERED, store.values().len() as u64);
-        } else if incarnation > 0 && custom.is_none() && options.engine == EngineOptions::Memory {
-            cx.mark(STARTS_EMPTY, 0);
-            if options.counts_generations {
-                cx.mark(NEW_GENERATION, 0);
-            }
-        }
+        let store = disk::recover(cx);
+        let (options, _) = cx.options();
         Self {
             options: *options,
             store,
