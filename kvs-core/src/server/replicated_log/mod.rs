@@ -3,8 +3,12 @@
 //! A retry is answered from the *client table*, in which the [`Machine`] keeps its last response to each client. All
 //! other requests go to the protocol ([`Agreement::submit`]). When a request is decided, the protocol executes it on
 //! the machine through a [`ReplicaContext`], and the server that the client contacted replies.
+//!
+//! Read this file first, from `serve` to `reply`. `mover.rs` moves keys between shards, and display is in `show.rs`.
+//! Recovery is up to the protocol.
 
 mod mover;
+mod show;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -13,7 +17,7 @@ use kvs_process::data::SortedMap;
 use kvs_process::message::{Label, Message, sharding};
 use kvs_process::model::{ClientId, KVSOperation, KVSResponse, KVStoreError, Request, RequestId};
 use kvs_process::process::{Context, Event, Inspect, NodeId, Process, StoreContext};
-use kvs_process::status::{ServerStatus, ServerValues, ShardStatus, Wait};
+use kvs_process::status::{ServerStatus, ServerValues, Wait};
 use serde::Serialize;
 
 use self::mover::{MoveAttempt, Mover};
@@ -111,19 +115,7 @@ impl<A: Agreement> Process for ReplicatedLog<A> {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        let shards = self.machine.group().map(|group| ShardStatus {
-            map: group.map(),
-            group: Some(group.name()),
-            waits_for: group.waiting_for().first(),
-            is_handing_over: !group.leaving().is_empty(),
-            leaving: None,
-            is_settled: !self.is_moving_keys(),
-        });
-        ServerStatus {
-            shards,
-            subscribers: self.subscribers.iter().collect(),
-            ..self.agreement.status()
-        }
+        self.server_status()
     }
 
     fn waits(&self, me: NodeId, _servers: &[NodeId], _options: &Self) -> Vec<Wait> {

@@ -11,19 +11,17 @@
 //! one version of the shard map, numbered by its epoch.
 
 use alloc::sync::Arc;
-use alloc::vec::Vec;
 
 use kvs_process::message::{Message, sharding};
 use kvs_process::model::{ClientId, KVSOperation, KVSResponse, Request, RequestId, Response, Seen};
 use kvs_process::process::{Context, Mark, NodeId, StoreContext};
 use kvs_process::routing::view::{ShardName, ShardView};
-use kvs_process::status::Wait;
 use kvs_process::store::component::group::MoveRule;
 use serde::Serialize;
 
 use super::{LogTimer, ReplicatedLog};
 use crate::consensus::{Agreement, AgreementProgress};
-use crate::sharding::{HANDED_OVER, INSTALLED, incoming_keys_wait, outgoing_keys_wait};
+use crate::sharding::{HANDED_OVER, INSTALLED};
 use crate::storage::{Group, Machine};
 
 // The sequence numbers of the requests that move keys within one epoch. A group makes one forget request per receiving
@@ -113,27 +111,6 @@ impl Mover {
 }
 
 impl<A: AgreementProgress + ?Sized> ReplicatedLog<A> {
-    /// Returns a wait for each group that this one still has to exchange keys with.
-    pub(super) fn handoff_waits(&self) -> Vec<Wait> {
-        let mut waits = Vec::new();
-        let Some(group) = self.machine.group() else {
-            return waits;
-        };
-
-        if self.agreement.orders_requests() {
-            for shard in group.waiting_for() {
-                // The group refuses requests for these keys, so it doesn't know which clients are still retrying.
-                waits.push(incoming_keys_wait(shard, group.servers_of(shard)).blocking_all());
-            }
-        }
-        if self.agreement.hands_over() {
-            for shard in group.leaving() {
-                waits.push(outgoing_keys_wait(shard, group.servers_of(shard)));
-            }
-        }
-        waits
-    }
-
     /// Whether keys are moving between groups, or will move because the server knows a later shard map.
     pub fn is_moving_keys(&self) -> bool {
         let Some(group) = self.machine.group() else {
