@@ -3,6 +3,7 @@
 //!
 //! `violations(schedule, store, distortion)` returns the invariants of `store` that the distorted run violates.
 
+mod forged_messages;
 mod tampering;
 
 use self::tampering::{
@@ -54,6 +55,20 @@ fn a_server_that_forgets_a_rollback_is_caught() {
         assert_eq!(real, None, "{ordering}");
         assert_eq!(swapped, Some("rollbacks stay"), "{ordering}");
     }
+}
+
+#[test]
+fn a_primary_or_backup_that_undoes_an_operation_is_caught() {
+    let text = "zoo primary-backup
+                run 1s
+                put a=1 expect ok
+                put c=3 expect ok";
+
+    assert_eq!(violation_after_swap(text, text), None);
+    assert_eq!(
+        violation_after_swap(text, "zoo primary-backup"),
+        Some("operations in order")
+    );
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use kvs_process::message::{Message, sharding};
 use kvs_process::model::KVSOperation;
 use kvs_process::model::transaction::{ShardAction, TransactionOp};
+use kvs_process::process::NodeId;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use kvs_sim::Runner;
@@ -25,14 +26,37 @@ pub(super) fn undistorted(_event: &WorldEvent<'_>) -> usize {
     1
 }
 
-/// Invariants that miss some events, or see them twice.
+/// Returns the message that the invariants see in place of one that a node sends, or `None` to leave it as it is.
+pub(super) type Forgery = fn(NodeId, &Message) -> Option<Message>;
+
+/// Invariants that miss some events, see them twice, or see forged messages.
 struct DistortedInvariants {
     invariants: Invariants,
     distortion: Distortion,
+    forgery: Forgery,
 }
 
 impl Observer for DistortedInvariants {
     fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
+        if let WorldEvent::Sent {
+            id,
+            from,
+            to,
+            due,
+            message,
+        } = event
+            && let Some(message) = &(self.forgery)(from, message)
+        {
+            let forged = WorldEvent::Sent {
+                id,
+                from,
+                to,
+                due,
+                message,
+            };
+            self.invariants.on_event(now, forged);
+            return;
+        }
         for _ in 0..(self.distortion)(&event) {
             self.invariants.on_event(now, event);
         }
@@ -85,10 +109,26 @@ pub(super) fn without_handoff_acks(event: &WorldEvent<'_>) -> usize {
 
 /// Checks a run against the invariants of `assumed_store`. Returns the names of those that it violates.
 pub(super) fn violations(text: &str, assumed_store: &str, distortion: Distortion) -> Vec<&'static str> {
-    let mut observer = DistortedInvariants {
+    let observer = DistortedInvariants {
         invariants: Invariants::new(&parse(assumed_store).config),
         distortion,
+        forgery: |_, _| None,
     };
+    violations_seen_by(observer, text)
+}
+
+/// Returns the names of the invariants that a run violates with forged messages. The real run must violate none.
+pub(super) fn violations_with(text: &str, forgery: Forgery) -> Vec<&'static str> {
+    assert_eq!(violations(text, text, undistorted).first(), None, "{text}");
+    let observer = DistortedInvariants {
+        invariants: Invariants::new(&parse(text).config),
+        distortion: undistorted,
+        forgery,
+    };
+    violations_seen_by(observer, text)
+}
+
+fn violations_seen_by(mut observer: DistortedInvariants, text: &str) -> Vec<&'static str> {
     let (mut runner, end) = start(text, &mut observer);
     let mut violated = Vec::new();
     while runner.has_step_by(end) {
