@@ -211,7 +211,7 @@ use alloc::vec::Vec;
 
 use kvs_process::message::Label;
 use kvs_process::model::Request;
-use kvs_process::process::{Event, Mark, NodeId, Protocol, StoreContext};
+use kvs_process::process::{Event, Mark, NodeId, Protocol};
 use kvs_process::replication::{Members, Votes};
 use kvs_process::routing::view::ShardView;
 use kvs_process::status::{ServerStatus, Wait};

@@ -120,7 +120,7 @@ impl ClientLibrary for Clerk {
 
     fn on_message(
         &mut self,
-        from: NodeId,
+        _from: NodeId,
         message: &Message,
         connection: &mut Connection,
         cx: &mut Context<'_, ClientNode>,
@@ -128,7 +128,7 @@ impl ClientLibrary for Clerk {
         if let Message::PacketLoss(loss) = message {
             self.options.request_loss = loss.requests;
         } else if let Some(ClerkMessage::Answer { response, incarnation }) = message.to_library() {
-            self.on_answer(from, &response, incarnation, connection, cx);
+            self.on_answer(&response, incarnation, connection, cx);
         }
     }
 }
@@ -148,7 +148,6 @@ impl Clerk {
     /// Handles a response from a server that has crashed `incarnation` times.
     fn on_answer(
         &mut self,
-        from: NodeId,
         response: &Response,
         incarnation: u32,
         connection: &mut Connection,
@@ -165,8 +164,8 @@ impl Clerk {
         };
 
         connection.take_pending(cx);
-        // A put with an unknown outcome may still take effect after later operations. Operations within a
-        // session must take effect in order, so the client starts a new session.
+        // A put with an unknown outcome may still take effect after later operations. Operations within a session must
+        // take effect in order, so the client starts a new session.
         if outcome == Outcome::Maybe {
             connection.start_session();
         }

@@ -3,7 +3,7 @@
 use alloc::sync::Arc;
 
 use kvs_process::disk::StorageFault;
-use kvs_process::process::{Context, StoreContext};
+use kvs_process::process::Context;
 use serde::{Deserialize, Serialize};
 
 use super::ViewService;
