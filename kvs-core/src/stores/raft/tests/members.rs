@@ -5,6 +5,7 @@
 
 use kvs_process::disk::{Disk, Honesty};
 use kvs_process::routing::view::{Shard, ShardName, ShardView};
+use kvs_process::status::ServerRole;
 
 use super::*;
 use crate::consensus::test_host::put;
