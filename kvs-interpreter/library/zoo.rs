@@ -189,7 +189,7 @@ impl KVSOperation {
 enum KVSResponse { PutOk, DeleteOk, GetResult { values: Vec<Value>, context: VectorClock }, Refused(KVStoreError) = 10 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum KVStoreError { Unsupported = 5, KeyNotFound, Declined = 10, ValueMismatch, Conflict = 13, NoTransaction }
+enum KVStoreError { Unsupported = 4, KeyNotFound, Declined = 9, ValueMismatch, Conflict = 12, NoTransaction }
 
 impl KVSResponse {
     pub const UNSUPPORTED: Self = Self::Refused(KVStoreError::Unsupported);
