@@ -58,10 +58,11 @@ fn a_server_that_forgets_a_rollback_is_caught() {
 }
 
 #[test]
-fn a_primary_or_backup_that_undoes_an_operation_is_caught() {
+fn a_primary_or_backup_that_returns_to_an_older_view_is_caught() {
     let text = "zoo primary-backup
                 run 1s
-                put a=1 expect ok
+                crash S2
+                run 2s
                 put c=3 expect ok";
 
     assert_eq!(violation_after_swap(text, text), None);

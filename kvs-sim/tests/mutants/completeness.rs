@@ -8,7 +8,7 @@ use super::search_list::{self, Entry, option_name};
 use crate::support::catalog;
 
 /// Safety options that change costs, and no guarantee.
-const HARMLESS: [&str; 2] = ["misrouted", "lease"];
+const HARMLESS: [&str; 1] = ["misrouted"];
 
 fn safety_options() -> BTreeSet<&'static str> {
     catalog()
