@@ -9,7 +9,7 @@ use crate::effort::effort;
 use crate::support::{catalog, parse_schedule};
 
 /// Stores whose options bring in code that the defaults don't run.
-const VARIANTS: [&str; 22] = [
+const VARIANTS: [&str; 21] = [
     "local journal=on",
     "replicated delivery=causal",
     "replicated values=lww",

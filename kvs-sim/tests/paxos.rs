@@ -11,7 +11,7 @@ use kvs_sim::check::Violation;
 use kvs_sim::check::invariants::Invariants;
 use kvs_sim::schedule::Schedule;
 
-use crate::helpers::{parse, run, violation_in};
+use crate::helpers::parse;
 use crate::support::parse_schedule;
 
 /// Returns the first invariant that a schedule breaks.

@@ -1,7 +1,7 @@
 //! The methods of [`ClusterConfig`] that evaluate the [`Condition`]s under which an option has an effect.
 //!
 //! Changing an option that has no effect is an error, because it would mislead the user. Suppose that the safety rule
-//! `leases-bind` could be switched off in a store that doesn't use leases. A search would find no failure, which would
+//! `heed-leader` could be switched off in a store that doesn't use leases. A search would find no failure, which would
 //! wrongly suggest that the rule isn't needed.
 
 use alloc::string::{String, ToString};

@@ -7,6 +7,7 @@ use std::sync::Mutex;
 use std::{fs, thread};
 
 use kvs_core::consensus::FOREIGN_SNAPSHOT;
+use kvs_core::stores::versioned::clerk::TAKEN_FOR_SUCCESS;
 use kvs_process::options::OptionKind;
 use kvs_process::process::Mark;
 use kvs_process::store::{Fault, Replication, Role, Store};
@@ -15,11 +16,6 @@ use super::all_runs;
 use crate::rig::Coverage;
 use crate::rig::declared::is_safe;
 use crate::support::catalog;
-
-/// The marks that occur only if a safety option is off.
-const UNSAFE_MARKS: [Mark; 2] = [
-    Mark("took a refused retry for the success of its write"),
-];
 
 /// The runs take long, so one test makes them for all three checks.
 #[test]
@@ -176,7 +172,8 @@ fn reachable_marks() -> BTreeSet<String> {
     assert!(marks.len() > 50, "too few marks were found in the source: {marks:#?}");
 
     // `FOREIGN_SNAPSHOT` takes servers with different state machines. The tests in `commands` reach it.
-    for Mark(text) in UNSAFE_MARKS.into_iter().chain([FOREIGN_SNAPSHOT]) {
+    // `TAKEN_FOR_SUCCESS` occurs only with an unsafe option.
+    for Mark(text) in [FOREIGN_SNAPSHOT, TAKEN_FOR_SUCCESS] {
         assert!(marks.remove(text), "there is no mark {text:?}");
     }
     // The tests in `explain` reach the marks of rules that are switched off.

@@ -5,7 +5,7 @@ use kvs_sim::{Input, Links, Runner};
 
 use super::{PATIENCE, is_answered, play, stated_waits};
 
-const STORES: [&str; 23] = [
+const STORES: [&str; 22] = [
     "local",
     "versioned",
     "replicated",

@@ -31,7 +31,7 @@ fn promise_of_a_store_with_leases_depends_on_the_speed_of_clocks() {
         with_leases += 1;
     }
 
-    assert_eq!(with_leases, 4, "Raft, its sharded stores and Multi-Paxos have leases");
+    assert_eq!(with_leases, 3, "Raft and its sharded stores have leases");
 }
 
 #[test]

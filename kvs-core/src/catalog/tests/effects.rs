@@ -22,7 +22,7 @@ fn store(text: &str) -> Result<ClusterConfig, OptionError> {
 }
 
 /// A store, one of its options, and the option that this one needs.
-const DEPENDENCIES: [(&str, &str, &str); 6] = [
+const DEPENDENCIES: [(&str, &str, &str); 5] = [
     ("primary-backup", "answered-by=head", "form=chain"),
     ("local", "sync-before-reply=off", "journal=on"),
     ("sharded", "disk=lying", "journal=on"),
