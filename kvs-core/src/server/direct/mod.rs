@@ -4,18 +4,21 @@
 //! This file has the server's state, and dispatches events to its optional components, gossip and sharding. The rest is
 //! in the submodules:
 //!
-//! - `requests` takes a client's request from its arrival to the reply.
+//! - `requests` executes a request and replies, and `writes` stamps a write and hands it to gossip.
+//! - `admission` refuses, forwards or parks the requests that can't be executed here and now.
 //! - `seen` makes a request wait until the server has the updates that its client has already seen.
 //! - `visibility` hides a write from readers until its dependencies have arrived.
 //! - `disk` writes the journal, and recovers from it.
 //! - `show` has the status that people see, and `inspect` the getters for invariants.
 
+mod admission;
 mod disk;
 mod inspect;
 mod requests;
 mod seen;
 mod show;
 mod visibility;
+mod writes;
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -30,9 +33,9 @@ use kvs_process::status::{ServerStatus, ServerValues, Wait};
 use kvs_process::store::component::server::ServerOptions;
 use serde::Serialize;
 
+pub use self::admission::PARKED;
+use self::admission::ParkedRequest;
 use self::disk::{Checkpoint, Record};
-pub use self::requests::PARKED;
-use self::requests::ParkedRequest;
 pub use self::visibility::HELD_BACK;
 use self::visibility::Visibility;
 use crate::gossip;

@@ -9,7 +9,7 @@
 //! - Clients may change sites, so even a write that was made at this site has its dependencies checked. The session
 //!   that made the write can still read it right away.
 //!
-//! **Guarantee**: a client that stays at one site never waits for another site.
+//! **Guarantee**: without crashes and handoffs, a client that stays at one site never waits for another site.
 //!
 //! **Limits**: after a crash or a handoff, a server has no older versions to fall back on, so it makes the recovered or
 //! received values visible without checking their dependencies. Reads remain causal, because they [wait](super::seen)
@@ -54,6 +54,78 @@ pub(crate) struct Visibility {
     /// Whether the `DepCheck` timer is running, which periodically asks the other servers at this site which versions
     /// they have.
     is_checking: bool,
+}
+
+impl DirectServer {
+    /// Checks the dependencies of the versions that a client or gossip has just added to the store, and either makes
+    /// each version visible to readers or holds it back.
+    pub(super) fn check_new_versions(&mut self, cx: &mut Cx<'_>) {
+        let Some(visibility) = &mut self.visibility else { return };
+        let Entries::Lattice(store) = &self.entries else { return };
+        let new = visibility.new_versions_in(store);
+        if new.is_empty() {
+            return;
+        }
+
+        visibility.held.extend_from_slice(&new);
+        visibility.release(cx);
+        // The new versions were appended, so if any of them is still held, the last entry is one of them.
+        if visibility.held.last().is_some_and(|last| new.contains(last)) {
+            cx.mark(HELD_BACK, visibility.held.len() as u64);
+        }
+        if !visibility.is_checking {
+            self.request_inventories(cx);
+        }
+    }
+
+    /// Makes the versions that a recovery or a shard handoff has just added visible, without checking their
+    /// dependencies. Also forgets the keys that are no longer in the store.
+    pub(super) fn show_new_versions(&mut self, cx: &mut Cx<'_>) {
+        let Some(visibility) = &mut self.visibility else { return };
+        let Entries::Lattice(store) = &self.entries else { return };
+        for (key, stored) in visibility.new_versions_in(store) {
+            visibility.visible.merge(&key, &stored);
+        }
+
+        let visible_keys = visibility.as_storage().keys();
+        for key in visible_keys.iter().filter(|key| store.get(key).is_none()) {
+            visibility.visible.forget(key);
+        }
+        visibility.held.retain(|(key, _)| store.get(key).is_some());
+        visibility.release(cx);
+    }
+
+    /// Asks the other servers at this site (data center) which versions they have. A timer repeats the request as long
+    /// as any version here is waiting for its dependencies.
+    pub(super) fn request_inventories(&mut self, cx: &mut Cx<'_>) {
+        let Some(visibility) = &mut self.visibility else { return };
+        let Some(sharding) = &self.sharding else { return };
+        visibility.is_checking = !visibility.held.is_empty();
+        if visibility.is_checking {
+            for server in sharding.others_at_site() {
+                cx.send_common(server, Message::DepCheck);
+            }
+            cx.set_timer(Timer::DepCheck.into(), RESEND_INTERVAL);
+        }
+    }
+
+    pub(super) fn on_dep_check(&self, from: NodeId, cx: &mut Cx<'_>) {
+        if let Some(visibility) = &self.visibility {
+            cx.send_common(from, Message::DepReply(visibility.inventory().into()));
+        }
+    }
+
+    /// Records another server's versions, and releases the writes and the requests that were waiting for them.
+    pub(super) fn on_dep_reply(&mut self, from: NodeId, inventory: Arc<Inventory>, cx: &mut Cx<'_>) {
+        let Some(visibility) = &mut self.visibility else { return };
+        visibility.inventories.insert(from, inventory);
+        visibility.release(cx);
+        if visibility.held.is_empty() {
+            visibility.is_checking = false;
+            cx.cancel_timer(Timer::DepCheck.into());
+        }
+        self.serve_parked(cx);
+    }
 }
 
 impl Visibility {
@@ -179,77 +251,5 @@ fn complete_versions(Inventory { visible, mut held }: Inventory) -> Vec<HeldVers
         if held.len() == count {
             return held;
         }
-    }
-}
-
-impl DirectServer {
-    /// Checks the dependencies of the versions that a client or gossip has just added to the store, and either makes
-    /// each version visible to readers or holds it back.
-    pub(super) fn check_new_versions(&mut self, cx: &mut Cx<'_>) {
-        let Some(visibility) = &mut self.visibility else { return };
-        let Entries::Lattice(store) = &self.entries else { return };
-        let new = visibility.new_versions_in(store);
-        if new.is_empty() {
-            return;
-        }
-
-        visibility.held.extend_from_slice(&new);
-        visibility.release(cx);
-        // The new versions were appended, so if any of them is still held, the last entry is one of them.
-        if visibility.held.last().is_some_and(|last| new.contains(last)) {
-            cx.mark(HELD_BACK, visibility.held.len() as u64);
-        }
-        if !visibility.is_checking {
-            self.request_inventories(cx);
-        }
-    }
-
-    /// Makes the versions that a recovery or a shard handoff has just added visible, without checking their
-    /// dependencies. Also forgets the keys that are no longer in the store.
-    pub(super) fn show_new_versions(&mut self, cx: &mut Cx<'_>) {
-        let Some(visibility) = &mut self.visibility else { return };
-        let Entries::Lattice(store) = &self.entries else { return };
-        for (key, stored) in visibility.new_versions_in(store) {
-            visibility.visible.merge(&key, &stored);
-        }
-
-        let visible_keys = visibility.as_storage().keys();
-        for key in visible_keys.iter().filter(|key| store.get(key).is_none()) {
-            visibility.visible.forget(key);
-        }
-        visibility.held.retain(|(key, _)| store.get(key).is_some());
-        visibility.release(cx);
-    }
-
-    /// Asks the other servers at this site (data center) which versions they have. A timer repeats the request as long
-    /// as any version here is waiting for its dependencies.
-    pub(super) fn request_inventories(&mut self, cx: &mut Cx<'_>) {
-        let Some(visibility) = &mut self.visibility else { return };
-        let Some(sharding) = &self.sharding else { return };
-        visibility.is_checking = !visibility.held.is_empty();
-        if visibility.is_checking {
-            for server in sharding.others_at_site() {
-                cx.send_common(server, Message::DepCheck);
-            }
-            cx.set_timer(Timer::DepCheck.into(), RESEND_INTERVAL);
-        }
-    }
-
-    pub(super) fn on_dep_check(&self, from: NodeId, cx: &mut Cx<'_>) {
-        if let Some(visibility) = &self.visibility {
-            cx.send_common(from, Message::DepReply(visibility.inventory().into()));
-        }
-    }
-
-    /// Records another server's versions, and releases the writes and the requests that were waiting for them.
-    pub(super) fn on_dep_reply(&mut self, from: NodeId, inventory: Arc<Inventory>, cx: &mut Cx<'_>) {
-        let Some(visibility) = &mut self.visibility else { return };
-        visibility.inventories.insert(from, inventory);
-        visibility.release(cx);
-        if visibility.held.is_empty() {
-            visibility.is_checking = false;
-            cx.cancel_timer(Timer::DepCheck.into());
-        }
-        self.serve_parked(cx);
     }
 }

@@ -5,7 +5,7 @@
 //!
 //! 1. `model/machine/key_value.rs` in `kvs-process`: [`KVSCore`](crate::storage::KVSCore), the map of keys to values.
 //! 2. `server/direct/requests.rs`: a [`DirectServer`](crate::server::DirectServer) executes a request once, and
-//!    replies. Start at `serve`.
+//!    replies. In this store, each request is admitted at once, and `writes.rs` only passes a write to the map.
 //! 3. `server/direct/disk.rs`: the optional journal, and recovery from it.
 
 mod invariants;
