@@ -5,24 +5,23 @@
 //!
 //! # The five stores
 //!
-//! 1. **[Local](stores::local)** is one server with a map. It executes each request as it arrives, so the last write
-//!    wins. Read `server/direct/requests.rs`. The next three stores use the same server.
+//! 1. **[Local](stores::local)** is one server with a map, so the last write wins. Read the map in
+//!    `/kvs-process/src/model/machine/key_value.rs`, and then `server/direct/requests.rs`. The next three stores use
+//!    the same server.
 //! 2. **[Replicated](stores::replicated)** adds copies. A replica answers alone, tells the others later, and merges
-//!    what they tell it. Read the merge in `storage/lattice_core.rs`, and then `gossip/rumor.rs`. What the rumors miss,
-//!    `gossip/anti_entropy.rs` repairs.
+//!    what they tell it. Read the merge in `storage/lattice_core.rs`, and then `gossip/mod.rs` and `gossip/rumor.rs`.
 //! 3. **[Sharded](stores::sharded)** divides the keys among servers instead. A proxy hashes each key to find its shard.
-//!    Read `server/proxy.rs`, and the ring in `/kvs-process/src/routing/ring.rs`. When a shard joins,
-//!    `sharding/handoff.rs` moves its keys.
-//! 4. **[Sharded + replicated](stores::sharded_replicated)** does both, and adds causal consistency: a write stays
-//!    hidden until the writes that it depends on have arrived in the other shards. Read `lattice/causal_wrapper.rs`,
-//!    and then `server/direct/visibility.rs`.
+//!    Read the ring in `/kvs-process/src/routing/ring.rs`, and then `server/proxy.rs`.
+//! 4. **[Sharded + replicated](stores::sharded_replicated)** gives each shard replicas that gossip, and lets clients
+//!    find the shard without a proxy. It adds causal consistency: a write stays hidden until the writes that it depends
+//!    on have arrived. Read `lattice/causal_wrapper.rs`, and then `seen.rs` and `visibility.rs` in `server/direct`.
 //! 5. **[Linearizable](stores::paxos)** adds consensus. Multi-Paxos puts all requests into one order, so a plain map is
-//!    enough again. In `stores/paxos`, read `acceptor.rs`, `proposer.rs` (phase 1), `leader.rs` (phase 2), `replica.rs`
-//!    and `proxy.rs`.
+//!    enough again. In `stores/paxos`, read `message.rs`, `acceptor.rs`, `proposer.rs` (phase 1) and `leader.rs`
+//!    (phase 2).
 //!
-//! Each has a folder in `stores` that puts its parts together, and an example, such as `cargo run --example local`. On
-//! a first reading, skip the files named `show.rs` (what the pictures show), `disk.rs` (recovery after a crash) and
-//! `invariants.rs` (what the simulator checks).
+//! Each has an example, such as `cargo run --example local`, and a folder in `stores`, whose `mod.rs` says what to read
+//! next. Leave three kinds of files for later: `disk.rs` (writing to disk, and recovery), `show.rs` (what the pictures
+//! show) and `invariants.rs` (what the simulator checks).
 //!
 //! # One step, by hand
 //!
@@ -80,7 +79,7 @@
 //! | [`Merge`](kvs_process::model::Merge) | `/kvs-process/src/model/merge.rs` |
 //! | [`VectorClock`](kvs_process::model::VectorClock) | `/kvs-process/src/model/clock/vector_clock.rs` |
 //! | [`DomPair`](lattice::DomPair), [`SetUnion`](lattice::SetUnion) | `lattice/dom_pair.rs`, `lattice/set_union.rs` |
-//! | `CausalString` | [`MvRegister`](lattice::MvRegister) in `lattice/mv_register.rs`: `DomPair` isn't associative |
+//! | `CausalString` | [`Siblings`](crdt::Siblings), an `MvRegister` (`lattice/mv_register.rs`) instead of a `DomPair` |
 //! | [`MapUnionWithTombstones`](lattice::MapUnionWithTombstones) | `lattice/map_union.rs`. It holds the rumors |
 //! | `CorePaxos` | [`Proposer`](stores::paxos::Proposer) and [`Acceptor`](stores::paxos::Acceptor), in `stores/paxos` |
 //! | `KVSServer<V, Storage, Router>` | `/src/server.rs`, in the crate `kvs-zoo` |
@@ -90,9 +89,11 @@
 //!
 //! # The other stores
 //!
-//! - [`stores::rabia`] replicates a state machine without a leader. That machine, `KVStoreSMR`, is in [`storage::smr`].
-//! - [`stores::versioned`] has conditional puts. Its `Storage` trait and three engines are in [`storage::engine`]. With
-//!   the feature `std`, they can also use a real directory.
+//! - [`stores::rabia`] replicates a state machine without a leader. `KVStoreSMR`, with its `KVStoreState`,
+//!   `KVStoreConfig` and `NotificationBus`, is in [`storage::smr`]. In `/kvs-process/src/model`, `machine/mod.rs` has
+//!   the trait `StateMachine`, and `notification.rs` has `ChangeNotification`.
+//! - [`stores::versioned`] has conditional puts, with `KeyValueServer`, `PacketLossWrapper` and a client that retries.
+//!   Its `Storage` trait and three engines are in [`storage::engine`]. With the feature `std`, they can use real files.
 //! - [`stores::primary_backup`] is strongly consistent, and [`stores::sharded_causal`] is highly available.
 //! - [`stores::raft`], [`stores::sharded_raft`], [`stores::abd`] and [`stores::transactions`] complete the [`catalog`].
 //!

@@ -114,7 +114,7 @@ impl Updates {
         let waiting = self.waiting();
         while let Some((dot, ready)) = self.take_ready(cx) {
             self.applied.bump(dot.replica);
-            store.observe(&ready.value);
+            store.advance_timestamp_past(&ready.value);
             super::merge_item(&ready, store, cx);
             if config.rumor_mongering {
                 self.start_rumor(&ready.id);

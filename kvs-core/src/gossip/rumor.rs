@@ -35,7 +35,7 @@ impl EpidemicGossip {
         }
     }
 
-    /// Merges a peer's rumors, and tells it which of them were new. Those are now hot here, too.
+    /// Merges a peer's rumors, and tells it which of them were new.
     pub(super) fn on_rumor(
         &mut self,
         from: NodeId,
@@ -47,6 +47,7 @@ impl EpidemicGossip {
         let mut heard = Vec::new();
         for item in items {
             let id = item.id.clone();
+            // This calls `store.merge`, and starts a rumor here if that changes anything.
             let needed = self.merge_rumor(item, store, cx);
             heard.push(Heard { id, needed });
         }

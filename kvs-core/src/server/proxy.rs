@@ -46,12 +46,12 @@ impl ShardProxy {
         for (server, part) in parts {
             cx.send_common(server, sharding::Message::Proxy(part));
         }
-        // A shard refuses a key that has moved away. The proxy then has to know what it had asked.
+        // Remember the request, so that a shard's refusal can be matched to it.
         self.forwarded.insert(request.id.client, request);
     }
 
     /// Splits a request by shard, and picks a server for each part. Returns None if the proxy
-    /// lacks the version of the shard map that the request names, its epoch.
+    /// has no usable shard map for the request's epoch.
     fn route(&self, request: &Arc<Request>) -> Option<Vec<(NodeId, Arc<Request>)>> {
         // Don't use the newest map. A retry must reach the same server as the first attempt,
         // because only that server knows whether it has executed the request.
@@ -131,8 +131,8 @@ impl ShardProxy {
         self.maps.iter().find(|map| map.view().epoch == epoch)
     }
 
-    /// Returns a client's site, modulo the number of sites. Clients are numbered right after the proxy, and are
-    /// assigned to the sites round-robin.
+    /// Returns a client's position, which `server_at` wraps around to a site. Clients are numbered right after the
+    /// proxy, and are assigned to the sites round-robin.
     fn site_of(&self, client: ClientId) -> u32 {
         let first_client = self.me.0 + 1;
         client.node.0.wrapping_sub(first_client)

@@ -50,7 +50,7 @@ impl LatticeKVSCore {
         let clocks = self.clocks;
         let new = old.updated(op, Replica { clocks, ..replica })?;
         // The next write must get a later timestamp, even if the wall clock stands still.
-        self.observe(&new);
+        self.advance_timestamp_past(&new);
         Ok(self.merge(&key, &new))
     }
 
@@ -63,8 +63,9 @@ impl LatticeKVSCore {
         };
         self.advance_clocks_past(&theirs);
 
-        let is_duplicate = self.deduplicate(key, &theirs);
-        if is_duplicate {
+        let is_equal = self.share_if_equal(key, &theirs);
+        if is_equal {
+            // Only a shortcut: merging a state with itself changes nothing.
             return false;
         }
         let Some(mut mine) = self.get(key).cloned() else {
@@ -75,9 +76,7 @@ impl LatticeKVSCore {
         // The type of the values settles any conflict. The store has no rule of its own.
         let has_changed = mine.merge(&theirs);
         if has_changed {
-            // Let equal states share their memory.
-            let merged = if mine == theirs { theirs } else { mine };
-            self.insert(key, merged);
+            self.insert(key, shared_if_equal(mine, theirs));
         }
         has_changed
     }
@@ -125,12 +124,12 @@ impl LatticeKVSCore {
             self.clocks.lamport = self.clocks.lamport.max(version.lamport);
         }
         if self.timestamps == Timestamps::Hybrid {
-            self.observe(state);
+            self.advance_timestamp_past(state);
         }
     }
 
     /// Advances the clock, so that later writes get a later timestamp than this value.
-    pub(crate) fn observe(&mut self, other: &StoredCrdt) {
+    pub(crate) fn advance_timestamp_past(&mut self, other: &StoredCrdt) {
         if let Some(timestamp) = other.timestamp() {
             self.advance_clock(timestamp);
         }
@@ -153,7 +152,7 @@ impl LatticeKVSCore {
 
     /// Returns true if `key` already has this state. If so, keeps `state` in place of its own copy. Both replicas then
     /// share one allocation, so the next comparison is only one of pointers.
-    fn deduplicate(&mut self, key: &Key, state: &StoredCrdt) -> bool {
+    fn share_if_equal(&mut self, key: &Key, state: &StoredCrdt) -> bool {
         let Some(mine) = self.get(key) else { return false };
         if mine.is_same(state) {
             return true;
@@ -194,4 +193,9 @@ impl LatticeKVSCore {
     pub fn iter(&self) -> impl Iterator<Item = (&Key, &StoredCrdt)> {
         self.entries.iter().map(|(key, entry)| (key, &entry.stored))
     }
+}
+
+/// Returns `mine`, or `theirs` if that is equal, so that both replicas share one allocation.
+fn shared_if_equal(mine: StoredCrdt, theirs: StoredCrdt) -> StoredCrdt {
+    if mine == theirs { theirs } else { mine }
 }

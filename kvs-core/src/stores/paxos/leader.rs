@@ -150,8 +150,9 @@ impl Leader {
             cx.mark(STALE_VOTE, slot);
             return;
         };
-        // A vote in another ballot may be for another command.
+        // If the acceptor had promised a ballot above ours, the caller would have stepped down.
         let is_rejection = reply.promised != reply.ballot;
+        // A vote in another ballot may be for another command.
         if is_rejection || cx.rule(Rule::VotesByBallot, reply.ballot != self.ballot) {
             cx.mark(STALE_VOTE, slot);
             return;

@@ -176,17 +176,17 @@ impl Proposer {
 
     /// Proposes again, in the new ballot, every command that may already be chosen.
     fn become_leader(&mut self, promises: &[P1b], cx: &mut Context<'_, Self>) {
-        // Only the slots in `first..next` are in doubt. Earlier ones are truncated, so they
-        // are chosen. A later one has no vote in this majority, so it can't be chosen.
+        // Only the slots in `first..end` are in doubt. Earlier ones are truncated, so they are
+        // chosen. A later one has no vote in this majority, so no lower ballot can choose it.
         let mut first = self.truncated;
-        let mut next = self.truncated;
+        let mut end = self.truncated;
         for promise in promises {
             first = first.max(promise.truncated);
-            next = next.max(promise.next_slot());
+            end = end.max(promise.next_slot());
         }
 
         let mut leader = Leader::new(&self.config, &self.cluster, self.ballot, first);
-        for slot in first..next {
+        for slot in first..end {
             // If a command was chosen, the vote with the highest ballot has it.
             let mut votes = promises.iter().filter_map(|promise| promise.accepted_in(slot));
             let adopted = match self.config.adopts {
@@ -197,15 +197,15 @@ impl Proposer {
                 Some(vote) => vote.value.clone(),
                 // Replicas can't execute past an empty slot.
                 None if cx.rule(Rule::FillHoles, true) => LogCommand::Noop,
-                None => continue,
+                None => continue, // Another such mistake.
             };
             if command == LogCommand::Noop {
                 cx.mark(FILLED_GAP, slot);
             }
             leader.propose(slot, command, cx);
         }
-        // The leader's own part of the log begins with a no-op.
-        leader.propose(next, LogCommand::Noop, cx);
+        // Safety doesn't need this, but it tells the ballot to acceptors that missed phase 1.
+        leader.propose(end, LogCommand::Noop, cx);
         leader.send_heartbeats(cx);
         self.detector.reset_backoff();
         self.phase = ProposerPhase::Lead(Box::new(leader));

@@ -4,7 +4,7 @@
 //!
 //! 1. `storage/lattice_core.rs`: a write is a merge. `lattice/mv_register.rs` has the merge of the default values.
 //! 2. `gossip/mod.rs`: a write starts to spread, and other replicas merge it.
-//! 3. `gossip/rumor.rs`: rumors spread recent writes quickly.
+//! 3. `gossip/rumor.rs`: rumors spread recent writes quickly. They reach their table through `gossip/delivery.rs`.
 //! 4. `gossip/anti_entropy.rs`: replicas compare their stores, and repair what the rumors have missed.
 //!
 //! This module describes the store to the simulator. Most of it works out which guarantees hold, which depends on the

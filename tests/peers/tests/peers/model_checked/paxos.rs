@@ -87,7 +87,6 @@ fn duplicated_message_is_harmless_during_a_takeover() {
     assert_safe(&model, MinStates(9_000));
 }
 
-
 #[test]
 fn vote_from_an_older_ballot_is_harmless() {
     let model = PaxosModel::after_l1_has_crashed(PaxosConfig::default(), L1_CAMPAIGNS, Votes::Delivered);

@@ -94,7 +94,9 @@ impl Kind {
     fn of(message: &Message) -> Self {
         match message {
             Message::P1a { ballot, .. } | Message::P2a(P2a { ballot, .. }) => Self::Asks(*ballot),
-            Message::P1b(P1b { promised, ballot, .. }) | Message::P2b(P2b { promised, ballot, .. }) if promised != ballot => {
+            Message::P1b(P1b { promised, ballot, .. }) | Message::P2b(P2b { promised, ballot, .. })
+                if promised != ballot =>
+            {
                 Self::Refusal
             }
             Message::P1b(_) => Self::Promise,
