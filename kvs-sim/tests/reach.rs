@@ -56,12 +56,12 @@ fn large_limits(source: &Source) -> Vec<&str> {
         .collect()
 }
 
-/// Whether `user` passes a constant of `owner` to `Limits::records`. A sibling file counts, unless it has its own
-/// constant of this name.
+/// Whether `user` passes a constant of `owner` to `Limits::records`. A file in or below the same folder counts, unless
+/// it has its own constant of this name.
 fn passes_to_limits(user: &Source, owner: &Source, name: &str) -> bool {
-    let is_sibling = user.path.parent() == owner.path.parent();
+    let is_nearby = user.path.starts_with(owner.path.parent().expect("a folder"));
     let has_its_own = || user.text.contains(&format!("const {name}:"));
-    let sees_constant = user.path == owner.path || (is_sibling && !has_its_own());
+    let sees_constant = user.path == owner.path || (is_nearby && !has_its_own());
     sees_constant && user.text.contains(&format!("records({name})"))
 }
 
