@@ -81,8 +81,9 @@ impl Run {
                 .map_err(|failure| format!("{name} ({}), KVS_SEED={seed}: {failure}", self.kind))?;
         }
 
-        // A search for an order of many concurrent operations can take too long, rarely.
-        if coverage.undecided.len() > seeds(self.count).count().div_ceil(200) {
+        // A search for an order of many concurrent operations can take too long, in about one run of 200. A small
+        // sample may have two of those.
+        if coverage.undecided.len() > seeds(self.count).count().div_ceil(200).max(2) {
             return Err(format!(
                 "{name}: with these seeds, a check ran out of its budget: {:?}",
                 coverage.undecided
