@@ -150,7 +150,7 @@ impl Leader {
             cx.mark(STALE_VOTE, slot);
             return;
         };
-        // If the acceptor had promised a ballot above ours, the caller would have stepped down.
+        // A leader steps down when its ballot is rejected, but an earlier one may be rejected late.
         let is_rejection = reply.promised != reply.ballot;
         // A vote in another ballot may be for another command.
         if is_rejection || cx.rule(Rule::VotesByBallot, reply.ballot != self.ballot) {

@@ -27,7 +27,7 @@ use super::{Adopts, Ballot, Message, P1b, PaxosConfig, PaxosGroup, PaxosNodes, R
 
 /// A proposer becomes leader.
 pub const LEADS: Mark = Mark("wins the election");
-/// A new leader fills a gap: a slot for which no acceptor has reported a command.
+/// A new leader proposes a no-op for an earlier slot: to fill a gap, or because an acceptor has reported one.
 pub const FILLED_GAP: Mark = Mark("proposes the earlier slots again, and fills any gaps with no-ops");
 /// No heartbeat has arrived since the last check.
 pub const LEADER_SILENT: Mark = Mark("has not heard from a leader in time");
