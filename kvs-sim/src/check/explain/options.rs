@@ -4,6 +4,7 @@ use alloc::string::ToString;
 use alloc::vec::Vec;
 
 use kvs_process::options::{OptionKind, OptionSpec, OptionValue};
+use kvs_process::replication::majority;
 use kvs_process::store::{ClaimChange, ClusterConfig, Guarantee, Survives};
 
 use super::OptionChange;
@@ -48,7 +49,7 @@ pub(crate) fn safety_resets(config: &ClusterConfig) -> Vec<OptionChange> {
 /// Returns the changes that raise each smaller quorum to a majority. Even a default can be too small, if the cluster is
 /// larger than usual.
 pub(super) fn majority_quorums(config: &ClusterConfig) -> Vec<OptionChange> {
-    let majority = config.group_size() / 2 + 1;
+    let majority = majority(config.group_size());
     let mut changes = Vec::new();
     for (option, value) in config.options() {
         if matches!(value, OptionValue::Count(size) if size < majority) && is_quorum_size(config, option) {
