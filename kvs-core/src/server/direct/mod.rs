@@ -138,11 +138,11 @@ impl Process for DirectServer {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        self.show_status()
+        self.server_status()
     }
 
     fn waits(&self, me: NodeId, _servers: &[NodeId], _options: &Self) -> Vec<Wait> {
-        self.show_waits(me)
+        self.server_waits(me)
     }
 
     fn values(&self) -> ServerValues<'_> {

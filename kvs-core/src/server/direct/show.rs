@@ -20,7 +20,7 @@ const SHOWS_LATER: &str = "A replica confirms a write before the others have it,
                            that each site hides the write until its dependencies have arrived.";
 
 impl DirectServer {
-    pub(super) fn show_status(&self) -> ServerStatus<'_> {
+    pub(super) fn server_status(&self) -> ServerStatus<'_> {
         let mut status = ServerStatus {
             waiting: self.parked.len(),
             trade_off: Some(self.trade_off()),
@@ -40,7 +40,7 @@ impl DirectServer {
         status
     }
 
-    pub(super) fn show_waits(&self, me: NodeId) -> Vec<Wait> {
+    pub(super) fn server_waits(&self, me: NodeId) -> Vec<Wait> {
         let peers: Vec<NodeId> = self.gossip.iter().flat_map(EpidemicGossip::peers).collect();
         let mut waits = self.held_write_waits(me, &peers);
         waits.extend(self.request_waits(&peers));

@@ -170,7 +170,7 @@ impl Process for Acceptor {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        show::status(self)
+        self.server_status()
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

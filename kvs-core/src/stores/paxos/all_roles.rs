@@ -67,7 +67,7 @@ impl Agreement for AllRoles {
     }
 
     fn waits(&self, me: NodeId) -> Vec<Wait> {
-        show::waits(self, me)
+        self.server_waits(me)
     }
 
     fn describe(message: &Message) -> Label<'_> {
@@ -81,7 +81,7 @@ impl Agreement for AllRoles {
 
 impl AgreementProgress for AllRoles {
     fn status(&self) -> ServerStatus<'_> {
-        show::status(self)
+        self.server_status()
     }
 
     fn applied(&self) -> Option<u64> {

@@ -317,7 +317,7 @@ impl Process for Proposer {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        show::status(self)
+        self.server_status()
     }
 
     fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &PaxosGroup) -> Vec<Wait> {

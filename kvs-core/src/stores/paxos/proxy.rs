@@ -214,11 +214,11 @@ impl Process for Proxy {
     }
 
     fn status(&self) -> ServerStatus<'_> {
-        show::status(self)
+        self.server_status()
     }
 
     fn waits(&self, _me: NodeId, _servers: &[NodeId], _options: &PaxosGroup) -> Vec<Wait> {
-        show::waits(self)
+        self.server_waits()
     }
 
     fn inspect(&self) -> Option<&dyn Inspect> {

@@ -159,7 +159,7 @@ impl Agreement for Replica {
     }
 
     fn waits(&self, me: NodeId) -> Vec<Wait> {
-        show::waits(self, me)
+        self.server_waits(me)
     }
 
     fn describe(message: &Message) -> Label<'_> {
@@ -173,7 +173,7 @@ impl Agreement for Replica {
 
 impl AgreementProgress for Replica {
     fn status(&self) -> ServerStatus<'_> {
-        show::status(self)
+        self.server_status()
     }
 
     fn applied(&self) -> Option<u64> {

@@ -7,15 +7,15 @@ use kvs_process::status::{EntryState, LogEntry, ServerRole, ServerStatus};
 use super::Acceptor;
 use crate::stores::paxos::{Ballot, LogValue};
 
-pub(super) fn status(acceptor: &Acceptor) -> ServerStatus<'_> {
-    ServerStatus {
-        term: acceptor.promised().as_term(),
-        log: Some(Box::new(acceptor.entries_from(0))),
-        ..ServerStatus::new(ServerRole::Acceptor)
-    }
-}
-
 impl Acceptor {
+    pub(super) fn server_status(&self) -> ServerStatus<'_> {
+        ServerStatus {
+            term: self.promised().as_term(),
+            log: Some(Box::new(self.entries_from(0))),
+            ..ServerStatus::new(ServerRole::Acceptor)
+        }
+    }
+
     /// Returns the ballot that the acceptor has promised.
     pub fn promised(&self) -> Ballot {
         self.durable.promised

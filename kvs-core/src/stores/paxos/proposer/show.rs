@@ -11,30 +11,30 @@ use crate::stores::paxos::show::acceptors_wait;
 
 const WHY_PROMISES: &str = "Any two majorities share an acceptor, so a new leader can't overlook a committed slot.";
 
-pub(super) fn status(proposer: &Proposer) -> ServerStatus<'_> {
-    match &proposer.phase {
-        ProposerPhase::Follower => ServerStatus {
-            term: proposer.highest_ballot.as_term(),
-            timer: Some((Timer::CheckIAmLeader.into(), proposer.detector.longest_interval())),
-            ..ServerStatus::new(ServerRole::Follower)
-        },
-        ProposerPhase::Prepare { promises } => ServerStatus {
-            term: proposer.ballot.as_term(),
-            votes: Some((
-                u32::try_from(promises.len()).unwrap_or(u32::MAX),
-                proposer.config.majority(),
-            )),
-            ..ServerStatus::new(ServerRole::Candidate)
-        },
-        ProposerPhase::Lead(leader) => ServerStatus {
-            term: proposer.ballot.as_term(),
-            log: Some(leader.entries()),
-            ..ServerStatus::new(ServerRole::Leader)
-        },
-    }
-}
-
 impl Proposer {
+    pub(super) fn server_status(&self) -> ServerStatus<'_> {
+        match &self.phase {
+            ProposerPhase::Follower => ServerStatus {
+                term: self.highest_ballot.as_term(),
+                timer: Some((Timer::CheckIAmLeader.into(), self.detector.longest_interval())),
+                ..ServerStatus::new(ServerRole::Follower)
+            },
+            ProposerPhase::Prepare { promises } => ServerStatus {
+                term: self.ballot.as_term(),
+                votes: Some((
+                    u32::try_from(promises.len()).unwrap_or(u32::MAX),
+                    self.config.majority(),
+                )),
+                ..ServerStatus::new(ServerRole::Candidate)
+            },
+            ProposerPhase::Lead(leader) => ServerStatus {
+                term: self.ballot.as_term(),
+                log: Some(leader.entries()),
+                ..ServerStatus::new(ServerRole::Leader)
+            },
+        }
+    }
+
     /// Returns the waits of the current phase.
     pub(in crate::stores::paxos) fn phase_waits(&self) -> Vec<Wait> {
         match &self.phase {

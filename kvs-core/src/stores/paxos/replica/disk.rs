@@ -64,7 +64,7 @@ impl Replica {
     }
 
     /// Returns a snapshot of the state machine. If [`Rule::TableInSnapshot`] is switched off, the snapshot lacks the
-    /// last response to each client. That is a deliberate bug: whoever restores it can execute a retry again.
+    /// last response to each client. That is a deliberate bug: a replica that restores it executes retries again.
     pub(super) fn machine_snapshot(cx: &mut ReplicaContext<'_, Self>) -> MachineSnapshot {
         let snapshot = cx.machine.snapshot();
         if cx.rule(Rule::TableInSnapshot, true) {

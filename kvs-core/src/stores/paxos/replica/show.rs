@@ -11,51 +11,51 @@ use super::Replica;
 
 const WHY_SLOT_ORDER: &str = "All replicas execute the slots in the same order, so none may skip a slot.";
 
-pub(super) fn status(replica: &Replica) -> ServerStatus<'_> {
-    let executed = replica
-        .executed
-        .iter()
-        .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
-    let first_missing = replica.buffer.has_gap().then_some(LogEntry {
-        index: replica.next_slot(),
-        command: None,
-        term: None,
-        state: EntryState::Hole,
-    });
-    let waiting = replica
-        .buffer
-        .waiting()
-        .iter()
-        .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Chosen));
-
-    ServerStatus {
-        term: replica.leader_ballot.as_term(),
-        log: Some(Box::new(executed.chain(first_missing).chain(waiting))),
-        next_to_apply: replica.next_slot(),
-        ..ServerStatus::new(ServerRole::Replica)
-    }
-}
-
-pub(super) fn waits(replica: &Replica, me: NodeId) -> Vec<Wait> {
-    if !replica.is_behind() {
-        return Vec::new();
-    }
-
-    let mut sources = replica.cluster.replicas.to_vec();
-    if let Some(leader) = replica.leader()
-        && !sources.contains(&leader)
-    {
-        sources.push(leader);
-    }
-    sources.retain(|source| *source != me);
-
-    let blocked = replica.buffer.waiting().values().flat_map(LogCommand::requests);
-    let goal = format!("execute slot {}", replica.next_slot());
-    let wait = Wait::needing(goal, "the command for that slot", &sources).because(WHY_SLOT_ORDER);
-    vec![wait.blocking(blocked.map(|request| request.id))]
-}
-
 impl Replica {
+    pub(super) fn server_status(&self) -> ServerStatus<'_> {
+        let executed = self
+            .executed
+            .iter()
+            .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Applied));
+        let first_missing = self.buffer.has_gap().then_some(LogEntry {
+            index: self.next_slot(),
+            command: None,
+            term: None,
+            state: EntryState::Hole,
+        });
+        let waiting = self
+            .buffer
+            .waiting()
+            .iter()
+            .map(|(slot, command)| LogEntry::new(*slot, command, None, EntryState::Chosen));
+
+        ServerStatus {
+            term: self.leader_ballot.as_term(),
+            log: Some(Box::new(executed.chain(first_missing).chain(waiting))),
+            next_to_apply: self.next_slot(),
+            ..ServerStatus::new(ServerRole::Replica)
+        }
+    }
+
+    pub(super) fn server_waits(&self, me: NodeId) -> Vec<Wait> {
+        if !self.is_behind() {
+            return Vec::new();
+        }
+
+        let mut sources = self.cluster.replicas.to_vec();
+        if let Some(leader) = self.leader()
+            && !sources.contains(&leader)
+        {
+            sources.push(leader);
+        }
+        sources.retain(|source| *source != me);
+
+        let blocked = self.buffer.waiting().values().flat_map(LogCommand::requests);
+        let goal = format!("execute slot {}", self.next_slot());
+        let wait = Wait::needing(goal, "the command for that slot", &sources).because(WHY_SLOT_ORDER);
+        vec![wait.blocking(blocked.map(|request| request.id))]
+    }
+
     /// Returns the slot after the last one that the replica knows to be chosen.
     pub(in crate::stores::paxos) fn chosen_end(&self) -> u64 {
         self.buffer
