@@ -97,7 +97,7 @@
 //! - [`stores::primary_backup`] is strongly consistent, and [`stores::sharded_causal`] is highly available.
 //! - [`stores::raft`], [`stores::sharded_raft`], [`stores::abd`] and [`stores::transactions`] complete the [`catalog`].
 //!
-//! `/book/src/reference/origins.md` says where they come from, and how ours differ.
+//! `/book/src/reference/origins.md` says where they come from and how ours differ, and lists more of their names.
 
 #![no_std]
 

@@ -54,7 +54,7 @@ impl EpidemicGossip {
         cx.send(from, Message::RumorAck { round, heard });
     }
 
-    /// Keeps the rumors hot that the peer needed, and cools those that it already knew.
+    /// A rumor stays hot if the peer needed it, and cools if the peer already knew it.
     pub(super) fn on_rumor_ack(&mut self, heard: &[Heard], cx: &mut Cx<'_>) {
         for Heard { id, needed } in heard {
             if *needed {

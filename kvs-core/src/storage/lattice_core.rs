@@ -76,7 +76,7 @@ impl LatticeKVSCore {
         // The type of the values settles any conflict. The store has no rule of its own.
         let has_changed = mine.merge(&theirs);
         if has_changed {
-            self.insert(key, shared_if_equal(mine, theirs));
+            self.insert_merged(key, mine, theirs);
         }
         has_changed
     }
@@ -164,6 +164,12 @@ impl LatticeKVSCore {
         is_equal
     }
 
+    /// Stores the result of a merge. If it equals `theirs`, stores that, so that both replicas share one allocation.
+    fn insert_merged(&mut self, key: &Key, merged: StoredCrdt, theirs: StoredCrdt) {
+        let state = if merged == theirs { theirs } else { merged };
+        self.insert(key, state);
+    }
+
     fn insert(&mut self, key: &Key, state: StoredCrdt) {
         self.entries.insert(key.clone(), Digested::new(state));
         self.record_change(key);
@@ -193,9 +199,4 @@ impl LatticeKVSCore {
     pub fn iter(&self) -> impl Iterator<Item = (&Key, &StoredCrdt)> {
         self.entries.iter().map(|(key, entry)| (key, &entry.stored))
     }
-}
-
-/// Returns `mine`, or `theirs` if that is equal, so that both replicas share one allocation.
-fn shared_if_equal(mine: StoredCrdt, theirs: StoredCrdt) -> StoredCrdt {
-    if mine == theirs { theirs } else { mine }
 }

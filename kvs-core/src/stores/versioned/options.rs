@@ -53,9 +53,9 @@ options! {
         /// unknown, because the network may have duplicated the request.
         #[option(SAFETY.named("assume-no-dup", "Clients expect no duplicates"))]
         pub assumes_no_copies: bool = true,
-        /// What a client reports when a retry is refused, possibly because an earlier attempt succeeded. Unknown: it
-        /// reports that the outcome is unknown. Taken for success: it reports success, and may mistake another client's
-        /// write for its own.
+        /// A server may refuse a retry because the first attempt has succeeded. Unknown: the client reports that the
+        /// outcome is unknown. Taken for success: it reports success, and may mistake another client's write for its
+        /// own.
         #[option(SAFETY.named("recovery", "Refused after a retry").marked(TAKEN_FOR_SUCCESS))]
         pub recovery: Recovery = Recovery::Unknown,
     }
