@@ -63,9 +63,9 @@ impl LatticeKVSCore {
         };
         self.advance_clocks_past(&theirs);
 
+        // Only a shortcut: equal states need no merge, and can share one copy in memory.
         let is_equal = self.share_if_equal(key, &theirs);
         if is_equal {
-            // Only a shortcut: merging a state with itself changes nothing.
             return false;
         }
         let Some(mut mine) = self.get(key).cloned() else {
@@ -76,6 +76,7 @@ impl LatticeKVSCore {
         // The type of the values settles any conflict. The store has no rule of its own.
         let has_changed = mine.merge(&theirs);
         if has_changed {
+            // Store `mine`. If it now equals `theirs`, they share their memory, too.
             self.insert_merged(key, mine, theirs);
         }
         has_changed

@@ -150,7 +150,7 @@ impl Leader {
             cx.mark(STALE_VOTE, slot);
             return;
         };
-        // A leader steps down when its ballot is rejected, but an earlier one may be rejected late.
+        // A higher ballot would have made us step down, so this rejects an older one of ours.
         let is_rejection = reply.promised != reply.ballot;
         // A vote in another ballot may be for another command.
         if is_rejection || cx.rule(Rule::VotesByBallot, reply.ballot != self.ballot) {
