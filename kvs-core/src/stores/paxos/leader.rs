@@ -150,7 +150,7 @@ impl Leader {
             cx.mark(STALE_VOTE, slot);
             return;
         };
-        // A higher ballot would have made us step down, so this rejects an older one of ours.
+        // The proposer steps down on a higher ballot, so any rejection here answers an earlier ballot of ours.
         let is_rejection = reply.promised != reply.ballot;
         // A vote in another ballot may be for another command.
         if is_rejection || cx.rule(Rule::VotesByBallot, reply.ballot != self.ballot) {
