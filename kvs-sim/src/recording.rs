@@ -6,6 +6,7 @@
 
 use alloc::vec::Vec;
 
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
@@ -43,6 +44,16 @@ impl Recording {
         let is_call_of = |input: &Input, id: NodeId| matches!(input, Input::Call { client, .. } if *client == id);
         let has_call = |client: &NodeId| self.inputs().iter().any(|(_, input)| is_call_of(input, *client));
         self.config.client_ids().filter(has_call).collect()
+    }
+
+    /// Returns the key of all requests, if there are any and they have the same. Generated requests choose their own.
+    pub fn only_key(&self) -> Option<&Key> {
+        let mut keys = self.inputs().iter().filter_map(|(_, input)| match input {
+            Input::Call { call, .. } => Some(call.op.key()),
+            _ => input.makes_requests().then_some(None),
+        });
+        let first = keys.next()??;
+        keys.all(|key| key == Some(first)).then_some(first)
     }
 
     /// Whether an input at or before `until` turns on random traffic.

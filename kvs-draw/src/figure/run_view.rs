@@ -6,9 +6,9 @@ use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::status::LogEntry;
 use kvs_process::store::ClusterConfig;
+use kvs_sim::Operation;
 use kvs_sim::schedule::SceneHeader;
 use kvs_sim::world::World;
-use kvs_sim::{Input, Operation};
 
 use super::FigureOptions;
 use super::look::{BAD, GOOD, Look, MUTED, PLAIN};
@@ -35,7 +35,7 @@ impl<'a> RunView<'a> {
             options,
             config: player.config(),
             world: player.world(),
-            has_one_key: has_one_key(player),
+            has_one_key: player.recording().only_key().is_some(),
         }
     }
 
@@ -145,16 +145,6 @@ impl<'a> RunView<'a> {
         let is_cut_off = unreachable > 0 && unreachable * 2 >= peers.len();
         is_cut_off.then_some("cut off")
     }
-}
-
-fn has_one_key(player: &Player) -> bool {
-    let inputs = player.recording().inputs().iter().take(SEARCH_LIMIT);
-    let mut keys = inputs.filter_map(|(_, input)| match input {
-        Input::Call { call, .. } => Some(call.op.key()),
-        _ => input.makes_requests().then_some(None),
-    });
-    keys.next()
-        .is_some_and(|first| first.is_some() && keys.all(|key| key == first))
 }
 
 /// Strips the version from a formatted value, so that `red v3` becomes `red`.

@@ -21,8 +21,8 @@ use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
+use kvs_sim::Recording;
 use kvs_sim::schedule::{LineError, LineProblem, SceneHeader, Schedule, Statement};
-use kvs_sim::{Input, Recording};
 pub use pace::Pace;
 pub(crate) use passage::FIRST_PASSAGE;
 pub use passage::{Cue, CueEffect, Passage, PassageText, Question, ScenePart};
@@ -77,7 +77,7 @@ impl Scene {
 
         Ok(Self {
             header: schedule.header.clone(),
-            key: only_key(schedule),
+            key: implied_key(schedule, &parts),
             parts,
             games,
             puzzle,
@@ -260,27 +260,17 @@ fn distinct_requests(schedule: &Schedule) -> Vec<(NodeId, KVSOperation)> {
     requests
 }
 
-/// Returns the key that all requests use, unless there are several or the key is [short](SHORT_KEY_LEN).
-fn only_key(schedule: &Schedule) -> Option<Key> {
-    let author_statements = schedule
-        .parts()
-        .flat_map(|part| &part.lines)
-        .map(|line| &line.statement);
-    let mut keys: Vec<&Key> = Vec::new();
-    for statement in author_statements.chain(button_statements(schedule)) {
-        match statement {
-            Statement::Call { call, .. } => keys.extend(call.op.keys()),
-            // Generated requests choose their own keys.
-            Statement::Act(Input::Fill(_) | Input::Traffic(_) | Input::OpenTraffic(_)) => return None,
-            _ => {}
-        }
-    }
-
-    keys.dedup();
-    match keys[..] {
-        [key] if key.as_str().len() > SHORT_KEY_LEN => Some(key.clone()),
+/// Returns the key that all runs and all buttons use, unless there are several or the key is [short](SHORT_KEY_LEN).
+fn implied_key(schedule: &Schedule, parts: &[ScenePart]) -> Option<Key> {
+    let of_runs = parts.iter().map(|part| part.last().recording.only_key());
+    let of_buttons = button_statements(schedule).filter_map(|statement| match statement {
+        Statement::Call { call, .. } => Some(call.op.key()),
         _ => None,
-    }
+    });
+    let mut keys = of_runs.chain(of_buttons);
+    let first = keys.next()??;
+    let is_implied = first.as_str().len() > SHORT_KEY_LEN && keys.all(|key| key == Some(first));
+    is_implied.then(|| first.clone())
 }
 
 fn button_statements(schedule: &Schedule) -> impl Iterator<Item = &Statement> {

@@ -30,6 +30,8 @@ pub struct ScenePart {
     pub last_question: Option<Question>,
     /// How fast each stretch of the run plays.
     pub pace: Pace,
+    /// The clients that make a request anywhere in the run.
+    pub requesting_clients: Vec<NodeId>,
 }
 
 /// A caption, a question or a task, together with the statements up to the next one.
@@ -217,6 +219,7 @@ impl<'a> PartBuilder<'a> {
         self.finished.push(self.current);
         ScenePart {
             passages: self.finished,
+            requesting_clients: outcome.recording.requesting_clients(),
             last_question: self.last_question,
             pace: Pace::new(outcome),
         }
