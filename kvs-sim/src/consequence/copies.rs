@@ -138,6 +138,27 @@ impl<'a> Copies<'a> {
         (is_own && is_plain && self.only_a_conflict_can_erase(latest.called)).then_some(Consequence::LostConflict(own))
     }
 
+    /// Finds out whether the put of `path` has replaced the siblings that its client has just read, on each replica
+    /// that has it.
+    pub(super) fn find_resolution(&self, path: &RequestPath) -> Option<Consequence> {
+        let KVSOperation::Put(_, value) = &path.op else {
+            return None;
+        };
+        let mut operations = self.run.operations().iter();
+        let previous = operations.rfind(|read| read.client() == path.client && is_answered_by(read, path.began))?;
+        let (KVSOperation::Get(key), Outcome::Ok(response)) = (previous.op(), &previous.ended.as_ref()?.outcome) else {
+            return None;
+        };
+        let siblings = response
+            .values()
+            .filter(|values| *key == self.key && values.len() > 1)?;
+
+        let mut groups = self.groups();
+        groups.retain(|group| group.values.contains(value));
+        let are_replaced = !groups.is_empty() && groups.iter().all(|group| group.values.len() == 1);
+        are_replaced.then(|| Consequence::Resolution(siblings.to_vec()))
+    }
+
     /// Says why the read of `path` has missed a confirmed write, if it has.
     pub(super) fn judge_read(&self, path: &RequestPath) -> Option<Consequence> {
         let write = self.writes().rfind(|write| is_answered_by(write, path.began))?;

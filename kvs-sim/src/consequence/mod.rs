@@ -52,6 +52,8 @@ pub enum Consequence {
     },
     /// A confirmed write has lost against another one, so no replica has it.
     LostConflict(ConfirmedWrite),
+    /// A write has replaced these siblings, which its client had read.
+    Resolution(Vec<Value>),
     /// The running replicas of a key would answer a read differently.
     Disagreement {
         /// The key.
@@ -134,6 +136,7 @@ impl Consequence {
         };
         Self::lost_write(run, sim, &[], |key| *key == copies.key)
             .or_else(|| copies.judge_write(path))
+            .or_else(|| copies.find_resolution(path))
             .or_else(|| copies.judge_read(path))
             .or_else(|| copies.compare_reads(path))
             .or_else(|| copies.compare().filter(is_worth_telling))

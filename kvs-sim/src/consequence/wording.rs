@@ -33,7 +33,9 @@ impl Consequence {
             result: match self {
                 Self::LostConflict(_) if path.op.is_write() => format!("{result}, but no replica keeps it."),
                 Self::Disagreement { .. } => format!("{result}, but {summary}."),
-                Self::Agreement { .. } if path.op.is_write() => format!("{result}, and {summary}."),
+                Self::Resolution(_) | Self::Agreement { .. } if path.op.is_write() => {
+                    format!("{result}, and {summary}.")
+                }
                 Self::Agreement { .. } => format!("{result}."),
                 _ => format!("{result}: {summary}."),
             },
@@ -75,6 +77,7 @@ impl Consequence {
             Self::StaleRead { .. } => "a stale read".into(),
             Self::NonMonotonicRead { .. } => "reads have gone back in time".into(),
             Self::LostWrite { .. } | Self::LostConflict(_) => "a confirmed write is lost".into(),
+            Self::Resolution(_) => "it resolves the conflict".into(),
             Self::Disagreement { .. } => "the replicas disagree".into(),
             Self::Agreement { key, values, .. } => format!("the replicas agree that `{key}` is {}", quote(values)),
         }
@@ -116,6 +119,12 @@ impl Consequence {
                     None => "Not every write has reached every replica.".into(),
                 };
                 join([list_holdings(key, groups, narrator), why])
+            }
+            Self::Resolution(siblings) => {
+                format!(
+                    "The writer had read {}, so the new value replaces them.",
+                    quote(siblings)
+                )
             }
             Self::Agreement { are_siblings: true, .. } => {
                 "No writer had seen the other values, so the store keeps them all as siblings.".into()

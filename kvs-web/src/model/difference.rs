@@ -44,13 +44,13 @@ impl Price {
             (Some(Consequence::LostWrite { .. } | Consequence::LostConflict(_)), _) => Self::LostWrite,
             (Some(Consequence::Disagreement { .. }), _) => Self::Disagreement,
             (Some(Consequence::Agreement { values, .. }), _) => Self::Merged(values.clone()),
-            (None, Ending::Request(path)) => match (&path.reply, path.latency()) {
+            (None | Some(Consequence::Resolution(_)), Ending::Request(path)) => match (&path.reply, path.latency()) {
                 (Some(Outcome::Ok(response)), Some(latency)) => Self::Time(response.clone(), latency),
                 _ => Self::NoAnswer,
             },
             (None, Ending::Fault(story)) if story.blocks_requests => Self::Outage,
             (None, Ending::Fault(story)) if !story.conclusion.result.is_empty() => Self::Nothing,
-            (None, Ending::Fault(_) | Ending::Open) => return None,
+            (_, Ending::Fault(_) | Ending::Open) => return None,
         })
     }
 

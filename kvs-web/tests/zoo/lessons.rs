@@ -277,6 +277,14 @@ fn check(consequence: &Consequence, page: &Page, case: &str) -> usize {
             }
             3
         }
+        Consequence::Resolution(siblings) => {
+            let player = &page.run.player;
+            let servers = player.config().server_ids();
+            let mut carts = servers.map(|server| groceries_in_cart(server, player.world()));
+            let is_new = |item: &str| siblings.iter().all(|sibling| sibling.as_str() != item);
+            assert!(carts.any(|cart| matches!(cart[..], [item] if is_new(item))), "{case}");
+            3
+        }
     }
 }
 
