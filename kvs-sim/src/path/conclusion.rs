@@ -62,9 +62,9 @@ fn cost(path: &RequestPath, latency: Span) -> String {
     }
     // A timer may send a message again while the first attempt goes on, so a count of the steps would mislead.
     if path.steps_before_reply().any(|step| step.has_timer) {
-        return format!("That took {}.", span(latency));
+        return format!("The request took {}.", span(latency));
     }
-    format!("That took {}: {}.", span(latency), list(costs))
+    format!("The request took {}: {}.", span(latency), list(costs))
 }
 
 /// Says what the receiver does with the second copy of the last message that the user has duplicated.

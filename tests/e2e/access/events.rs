@@ -24,7 +24,7 @@ fn only_key_events_are_reported_by_default() {
     page.click("[data-testid=put]");
 
     wait_for_rendered_text(&page, ANNOUNCEMENT, "Alice sends x = 1 to Berlin.");
-    wait_for_rendered_text(&page, ANNOUNCEMENT, "That took");
+    wait_for_rendered_text(&page, ANNOUNCEMENT, "The request took");
     pause(&page);
     let log = page.text(LOG);
     assert!(log.contains("Alice calls put x=1."), "{log}");
@@ -35,7 +35,7 @@ fn only_key_events_are_reported_by_default() {
 fn printed_page_has_the_whole_log_instead_of_the_controls() {
     let page = open_store(WIDE, EMPTY_STORE);
     page.click("[data-testid=put]");
-    wait_for_rendered_text(&page, ANNOUNCEMENT, "That took");
+    wait_for_rendered_text(&page, ANNOUNCEMENT, "The request took");
     pause(&page);
     page.choose("[data-testid=log-filter]", "Every message");
     wait_for_rendered_text(&page, LOG, "gets put x=1 from");

@@ -182,8 +182,9 @@ impl<'a> ReasonWriter<'a> {
         let mut steps = self.reaction.steps.iter().copied();
         let step = deciding.or_else(|| steps.find(|step| !step.changes.is_empty()))?;
 
-        // Further fields tend to repeat the log or the first field, and the card shows them anyway.
-        let mut has_subject = step.changes.iter().any(|change| matches!(change, Change::Log(_)));
+        // Further fields tend to repeat the log, the wait or the first field, and the card shows them anyway.
+        let changes_log = step.changes.iter().any(|change| matches!(change, Change::Log(_)));
+        let mut has_subject = changes_log || step.completed_wait.is_some();
         let mut changes = step.changes.clone();
         changes.retain(|change| !matches!(change, Change::Field(_)) || !mem::replace(&mut has_subject, true));
         let mut paragraph = self.narrator.paragraph();

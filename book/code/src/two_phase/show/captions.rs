@@ -7,7 +7,7 @@ use super::{Message, Outcome};
 impl Wording for Message {
     fn pill(&self) -> Pill {
         match self {
-            Self::Prepare(_, value) => Pill::new(format!("prepare {value}?")),
+            Self::Prepare(key, value) => Pill::new(format!("prepare {}?", value.gist(key))),
             Self::Yes => Pill::yes("yes"),
             // Here, a refusal is the reply that decides.
             Self::No => Pill::no("no").ranked(1),
@@ -19,8 +19,8 @@ impl Wording for Message {
     fn caption(&self, round: &RoundContext<'_>) -> Option<Caption> {
         let RoundContext { sender, receivers, .. } = *round;
         let (headline, reason) = match self {
-            Self::Prepare(_, value) => (
-                format!("{sender} asks whether {receivers} can write {value}."),
+            Self::Prepare(key, value) => (
+                format!("{sender} asks whether {receivers} can write {}.", value.gist(key)),
                 "The write must happen at every participant, or at none.",
             ),
             Self::Yes => (
