@@ -58,6 +58,8 @@ pub struct FigureOptions<'a> {
     pub has_stage: bool,
     /// The clients that get a line or a lane before their first request, so that the picture doesn't jump.
     pub expected_clients: &'a [NodeId],
+    /// When a scene's setup ends. Until then, the space-time diagram draws the servers' messages faintly.
+    pub setup_end: Time,
     /// The author's notes. Only the space-time diagram shows them.
     pub notes: &'a [FigureNote<'a>],
     /// How far the reader has dragged a spare server toward the hash ring, in pixels to the right and down. None if
@@ -85,6 +87,7 @@ impl FigureOptions<'_> {
             hidden: &[],
             has_stage: false,
             expected_clients: &[],
+            setup_end: Time::ZERO,
             notes: &[],
             spare_drag: None,
             mode: DisplayMode::Screen,
@@ -161,6 +164,13 @@ pub fn why_empty(figure: Figure, player: &Player) -> Option<&'static str> {
     let mut canvas = Canvas::new(options.width);
     draw_contents(figure, RunView::new(player, &options), &mut canvas);
     canvas.placeholder
+}
+
+/// Returns a figure that shows something of the run for which the stage has no room: a card has only the end of its
+/// log, so an entry that is overwritten needs the logs.
+pub fn suggest(player: &Player) -> Option<Figure> {
+    let options = FigureOptions::new(WIDTH_MIN, WIDTH_MIN);
+    logs::shows_overwritten_entry(RunView::new(player, &options)).then_some(Figure::Logs)
 }
 
 /// Draws a figure of the player's run at its current moment.

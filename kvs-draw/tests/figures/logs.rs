@@ -29,7 +29,7 @@ fn request_gets_a_separate_note_if_another_entry_is_committed_in_its_slot() {
 
     assert!(slot.ends_with(&["3 of 5: committed"]), "{slot:?}");
     let all = all_texts(&drawing);
-    assert!(all.contains(&"C1's x=1 is in slot 2, too (waits…)"), "{all:?}");
+    assert!(all.contains(&"C1's x=1 (waits…) is at index 2 in S1"), "{all:?}");
 }
 
 #[test]
@@ -38,7 +38,10 @@ fn logs_say_that_a_request_has_lost_its_slot() {
     let slot = column(&drawing, "2");
     assert!(slot.ends_with(&["5 of 5: committed"]), "{slot:?}");
     let all = all_texts(&drawing);
-    assert!(all.contains(&"Alice's x=1 has lost slot 2 (ok ✓)"), "{all:?}");
+    assert!(
+        all.contains(&"Alice's x=1 (confirmed) was dropped from index 2"),
+        "{all:?}"
+    );
 }
 
 #[test]

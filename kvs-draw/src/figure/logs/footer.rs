@@ -10,9 +10,9 @@ use kvs_sim::Operation;
 use super::cell::entry_hue;
 use super::server_log::{ServerLog, is_committed};
 use super::{FOOTER_OFFSET, HEADER_HEIGHT, LogGrid, LogsFigure};
-use crate::figure::RunView;
 use crate::figure::canvas::{Canvas, LINE, MARGIN, text_width};
 use crate::figure::look::{BAD, BOLD, GOOD, Look, MUTED, PLAIN, STROKE, THICK};
+use crate::figure::{RunView, Tone};
 use crate::geometry::point;
 
 /// How many of the latest operations are searched to find the client's write that a log entry contains.
@@ -70,11 +70,12 @@ impl<'a> ColumnFooter<'a> {
             verdict,
         } = CopyTally::new(logs, entry);
 
-        // In a series of committed entries, only the last one gets an outline.
+        // In a series of committed entries, only the last one gets an outline. It would distract from a conflict.
         let is_next_committed = logs
             .iter()
             .any(|log| log.entry(self.index + 1).is_some_and(is_committed));
-        if verdict == EntryVerdict::Committed && !is_next_committed {
+        let has_conflict = logs.iter().any(ServerLog::has_overwritten_entry);
+        if verdict == EntryVerdict::Committed && !is_next_committed && !has_conflict {
             self.outline_copies(canvas, entry);
         }
 
@@ -82,6 +83,7 @@ impl<'a> ColumnFooter<'a> {
             EntryVerdict::Pending => (MUTED, "not yet"),
             // The color shows which of the competing entries is being counted.
             EntryVerdict::Contested => (entry_hue(self.figure.run, entry).look(), "not yet"),
+            EntryVerdict::Unprotected => (MUTED, "applied"),
             EntryVerdict::Committed => (GOOD, "committed"),
             EntryVerdict::Disputed => (BAD, "disputed"),
             EntryVerdict::Overwritten => (BAD, "overwritten"),
@@ -163,6 +165,8 @@ enum EntryVerdict {
     Pending,
     /// The entry is not committed, and some server has a different entry at the same index.
     Contested,
+    /// A server has applied the entry although no majority has it, as in a store without consensus.
+    Unprotected,
     Committed,
     /// The entry is committed, but some server has a different entry at the same index. In addition, either that other
     /// entry is committed too, or this one isn't stored on a majority.
@@ -201,6 +205,8 @@ impl CopyTally {
             EntryVerdict::Overwritten
         } else if is_outnumbered || rivals().any(is_committed) {
             EntryVerdict::Disputed
+        } else if 2 * copies <= voters && logs.iter().any(|log| log.may_diverge) {
+            EntryVerdict::Unprotected
         } else {
             EntryVerdict::Committed
         };
@@ -219,18 +225,20 @@ pub(super) fn note_competing_writes(figure: &LogsFigure<'_>, canvas: &mut Canvas
     let mut mentioned: Vec<_> = main_entry(figure.logs, index)
         .map(|entry| entry.requests().collect())
         .unwrap_or_default();
-    for (entry, fate) in entries_with_fates(figure.logs, index) {
+    for (entry, fate) in entries_with_fates(figure, index) {
         if let Some(write) = recent_write_in(run, entry)
             && !mentioned.contains(&write.id)
             && !run.hides(write.client())
         {
             mentioned.push(write.id);
             let client = run.name(write.client());
-            let note = format!(
-                "{client}'s {} {fate} ({})",
-                write.op().brief(),
-                run.outcome_label(write).text
-            );
+            let outcome = run.outcome_label(write);
+            let status = if outcome.tone == Tone::Good {
+                "confirmed"
+            } else {
+                &outcome.text
+            };
+            let note = format!("{client}'s {} ({status}) {fate}", write.op().brief());
             let look = BOLD + run.hue_of(write.client());
             top = canvas.note(look, top, &note) - MARGIN;
         }
@@ -239,17 +247,19 @@ pub(super) fn note_competing_writes(figure: &LogsFigure<'_>, canvas: &mut Canvas
 }
 
 /// Returns the entries that the servers have at `index`, followed by those that they have overwritten or deleted there.
-/// Each comes with a phrase such as "has lost slot 3".
-fn entries_with_fates<'a>(logs: &'a [ServerLog<'_>], index: u64) -> Vec<(&'a LogEntry, String)> {
+/// Each comes with a phrase such as "was dropped from index 3".
+fn entries_with_fates<'a>(figure: &'a LogsFigure<'_>, index: u64) -> Vec<(&'a LogEntry, String)> {
     let mut entries = Vec::new();
-    for entry in logs.iter().filter_map(|log| log.entry(index)) {
-        entries.push((entry, format!("is in slot {index}, too")));
+    for log in figure.logs {
+        if let Some(entry) = log.entry(index) {
+            entries.push((entry, format!("is at index {index} in {}", figure.run.name(log.node))));
+        }
     }
-    for log in logs {
+    for log in figure.logs {
         let Some(old) = log.replaced_entry(index) else { continue };
         let fate = match log.status.log.iter().find(|entry| entry.command == old.command) {
-            Some(moved) => format!("has lost slot {index}, and is now in slot {}", moved.index),
-            None => format!("has lost slot {index}"),
+            Some(moved) => format!("has moved from index {index} to {}", moved.index),
+            None => format!("was dropped from index {index}"),
         };
         entries.push((old, fate));
     }

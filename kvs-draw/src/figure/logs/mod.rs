@@ -99,6 +99,13 @@ struct LogsFigure<'a> {
     columns_width: f64,
 }
 
+/// Whether the figure would show an entry that has been overwritten.
+pub(super) fn shows_overwritten_entry(run: RunView<'_>) -> bool {
+    let states = run.player.past_server_states();
+    let logs = logs_of_active_group(run, &states);
+    logs.iter().any(ServerLog::has_overwritten_entry)
+}
+
 /// The dimensions of a table of log entries.
 #[derive(Clone, Copy)]
 struct LogGrid {

@@ -27,6 +27,8 @@ pub(super) struct ServerLog<'a> {
     pub(super) node: NodeId,
     /// The server's role, term and log entries.
     pub(super) status: StatusSnapshot,
+    /// Whether its store does without consensus.
+    pub(super) may_diverge: bool,
     /// The statuses that the server has had recently, oldest first.
     past: Vec<&'a StatusSnapshot>,
 }
@@ -44,7 +46,12 @@ impl<'a> ServerLog<'a> {
         } else {
             status_while_down(world, node, past.last().copied())?
         };
-        Some(Self { node, status, past })
+        Some(Self {
+            node,
+            status,
+            may_diverge: world.node(node).status().may_diverge,
+            past,
+        })
     }
 
     pub(super) fn entry(&self, index: u64) -> Option<&LogEntry> {
@@ -66,6 +73,12 @@ impl<'a> ServerLog<'a> {
     /// Whether the server's copy of an entry counts toward committing it.
     pub(super) fn is_voter(&self) -> bool {
         self.status.is_member() && self.status.role != ServerRole::Idle
+    }
+
+    /// Whether another entry has taken the place of one that the server had accepted.
+    pub(super) fn has_overwritten_entry(&self) -> bool {
+        let mut entries = self.status.log.iter();
+        entries.any(|entry| entry.state != EntryState::Hole && self.replaced_entry(entry.index).is_some())
     }
 
     /// Returns the latest entry that the server had accepted at this index, and has since overwritten or deleted.
