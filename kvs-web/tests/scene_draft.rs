@@ -70,7 +70,8 @@ fn check_random_play(store: &str, seed: u64, act: fn(&mut Author, &mut Stream)) 
     let text = draft.text();
 
     assert_eq!(preview(&text, published_library()).err(), None, "{text}");
-    // A turning point adds a step in between.
+    // A round may add a step in between, and waits in which nothing changes share one.
+    seen.dedup();
     let shown = pictures_of(&text);
     let mut remaining = shown.iter();
     assert!(seen.iter().all(|seen| remaining.any(|shown| shown == seen)), "{text}");
@@ -156,7 +157,7 @@ fn an_election_and_a_leader_that_steps_down_get_steps_of_their_own() {
 
     let text = author.draft().text();
 
-    for event in ["times out, and becomes a candidate", "is now the leader", "steps down"] {
+    for event in ["times out, and becomes a candidate", "has taken over", "steps down"] {
         assert!(text.contains(event), "{text}");
     }
 }
@@ -229,4 +230,78 @@ fn the_logs_are_shown_once_an_entry_is_overwritten() {
     assert_eq!(before, None);
     let after = author.draft();
     assert_eq!(after.header.figure, Some(Figure::Logs), "{}", after.text());
+}
+
+#[test]
+fn a_scene_ends_with_the_write_that_replaces_both_siblings() {
+    let mut author = Author::open("replicated");
+    author.play("heal; Bob: get cart; Bob: put cart=both");
+
+    let last = last_caption(&author);
+
+    assert!(
+        last.contains("had read `eggs` and `milk`, so the new value replaces them"),
+        "{last}"
+    );
+}
+
+#[test]
+fn a_scene_ends_with_the_participant_that_stays_locked() {
+    let mut author = Author::open("two-phase");
+    author.start("Alice: put cart=tea");
+    author.play_rounds(2);
+    author.play("crash Berlin");
+
+    let last = last_caption(&author);
+
+    assert!(
+        last.contains("To unlock `cart`, Tokyo needs the coordinator's decision"),
+        "{last}"
+    );
+}
+
+#[test]
+fn a_short_run_is_told_round_by_round() {
+    let mut author = Author::open("two-phase");
+    author.play("Alice: put cart=tea");
+
+    let text = author.draft().text();
+
+    for round in ["can write tea", "votes yes", "tells the participants to commit"] {
+        assert!(text.contains(round), "{text}");
+    }
+}
+
+#[test]
+fn by_hand_time_passes_under_the_caption_that_says_so() {
+    let mut author = Author::open("small-paxos");
+    author.apply(Command::BeTheNetwork);
+    author.start("Alice: put x=7");
+    author.apply(Command::Wait);
+
+    let text = author.draft().text();
+
+    let (_, after_caption) = text.split_once("say \"After ").unwrap();
+    assert!(after_caption.lines().nth(1).unwrap().starts_with("run "), "{text}");
+}
+
+#[test]
+fn a_scene_expects_what_its_author_has_broken() {
+    let mut author = Author::open("abd");
+    author.apply(Command::SetOption {
+        name: "read-writes-back",
+        value: "off".into(),
+    });
+    author.play("hold Update; Alice: put cart=tea -> Berlin; Bob: get cart -> Berlin");
+
+    let text = author.draft().text();
+
+    assert!(text.ends_with(" broken\n"), "{text}");
+    assert_eq!(preview(&text, published_library()).err(), None, "{text}");
+}
+
+fn last_caption(author: &Author) -> String {
+    let steps = author.draft().storyboard.steps;
+    let mut captions = steps.into_iter().map(|step| step.caption);
+    captions.rfind(|caption| !caption.is_empty()).unwrap()
 }

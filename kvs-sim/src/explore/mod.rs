@@ -34,4 +34,4 @@ pub(crate) use shrink::without_needless_inputs;
 pub use shrink::{ShrinkProgress, shrink, shrink_anomaly};
 pub use stall::{NoProgressCheck, has_long_timeouts, stall_after};
 pub use tally::Tally;
-pub use verify::{missing_violation, verify};
+pub use verify::{missing_expectation, missing_violation, verify};

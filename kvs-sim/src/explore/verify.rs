@@ -23,6 +23,18 @@ pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutco
     outcome
 }
 
+/// Returns the last line without which [`verify`] would report a violation in this run, if it needs one.
+pub fn missing_expectation(outcome: &ScheduleOutcome) -> Option<Statement> {
+    if let Some(found) = first_violated_invariant(outcome) {
+        return Some(Statement::ExpectViolation(found.violation.name().into()));
+    }
+    let guarantee = first_broken_claim(outcome)?.violation.property.guarantee()?;
+    Some(Statement::ExpectVerdict {
+        guarantee,
+        holds: false,
+    })
+}
+
 /// Returns an error if an invariant is violated unexpectedly, or if an expected violation is missing.
 fn invariant_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
     if expects_violation(schedule) {
@@ -34,6 +46,11 @@ fn invariant_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<Lin
 
 fn first_violated_invariant(outcome: &ScheduleOutcome) -> Option<Counterexample> {
     let mut check = RunCheck::for_invariants(&outcome.recording.config);
+    replay_checked(&mut check, &outcome.recording, outcome.end)
+}
+
+fn first_broken_claim(outcome: &ScheduleOutcome) -> Option<Counterexample> {
+    let mut check = RunCheck::new(CheckTarget::Claims, &outcome.recording.config);
     replay_checked(&mut check, &outcome.recording, outcome.end)
 }
 
@@ -61,8 +78,7 @@ fn guarantee_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<Lin
         return None;
     }
 
-    let mut check = RunCheck::new(CheckTarget::Claims, &outcome.recording.config);
-    let found = replay_checked(&mut check, &outcome.recording, outcome.end)?;
+    let found = first_broken_claim(outcome)?;
     // This check also finds panics, but those count as violated invariants, which `invariant_error` reports.
     let is_guarantee = found.violation.property.guarantee().is_some();
     is_guarantee.then(|| unexpected_violation(schedule, &found))

@@ -41,6 +41,7 @@ pub use self::tally::Tally;
 pub use self::updates::{Cell, Update, UpdateKind};
 pub use self::when::When;
 pub use crate::events::Absence;
+use crate::events::Change;
 use crate::fault::FaultStory;
 use crate::{Input, Recording, Replay};
 
@@ -70,6 +71,8 @@ pub struct Round {
     pub trigger: RoundTrigger,
     /// The messages, in the order in which they arrive or are lost.
     pub flights: Vec<Flight>,
+    /// The server that becomes the leader when it gets one of them.
+    pub elected: Option<NodeId>,
 }
 
 /// The event that begins a [`Round`].
@@ -198,12 +201,19 @@ impl Round {
             Subject::Messages => RoundTrigger::Messages,
         };
         let wording = narrator.word(draft);
+        let messages = draft
+            .members
+            .iter()
+            .map(|member| &lookahead.log.messages[member.message]);
+        let mut arrivals = messages.filter_map(|sent| Some(&steps[sent.handled_in()?]));
+        let election = arrivals.find(|step| step.changes.iter().any(Change::is_election));
         Self {
             name: wording.name,
             caption: wording.caption,
             facts: wording.facts,
             trigger,
             flights: flights(draft, lookahead),
+            elected: election.map(|step| step.node),
         }
     }
 
@@ -226,6 +236,7 @@ impl Round {
             add_flight(&mut self.flights, flight);
         }
         self.flights.sort_by_key(|flight| flight.end);
+        self.elected = self.elected.or(next.elected);
         true
     }
 }

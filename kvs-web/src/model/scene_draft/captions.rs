@@ -4,53 +4,22 @@
 
 use std::mem;
 
-use kvs_player::{Command, Following, InsightWeight, Player};
+use kvs_player::{Command, Ending, InsightWeight, Player};
+use kvs_process::message::Caption;
 use kvs_process::process::NodeId;
-use kvs_process::status::ServerRole;
 use kvs_process::time::Time;
+use kvs_sim::consequence::describe_blind_spot;
+use kvs_sim::fault::FaultStory;
 use kvs_sim::rounds::{Round, RoundTrigger};
 use kvs_sim::schedule::Statement;
 use kvs_sim::storyboard::{Storyboard, StoryboardStep};
-use kvs_sim::{Input, Recording, TraceEvent};
+use kvs_sim::{Conclusion, Input, TraceEvent};
 
+use super::replay::{play, start_of};
 use crate::model::zoo::resharding;
 
-/// A minor insight is left out if it would make the caption longer than this many bytes.
-const LEN_MAX: usize = 260;
-/// The most turning points within one action that get a step of their own.
-const TURNS_MAX: usize = 3;
-
-/// Returns the ends of the rounds that the conclusion of their step would pass over, such as those of an election.
-/// Skips the first `prepared` inputs, which aren't the author's.
-pub(super) fn turning_points(storyboard: &Storyboard, prepared: usize) -> Vec<Time> {
-    let mut times = Vec::new();
-    for step in storyboard.steps.iter().filter(|step| step.inputs.end > prepared) {
-        let player = play(storyboard, step);
-        let (Some(began), Some(episode)) = (start_of(step, &player), player.episode()) else {
-            continue;
-        };
-
-        let mut is_in_election = false;
-        let is_turn = |round: &&Round| {
-            let is_timeout = matches!(round.trigger, RoundTrigger::Timeout(..));
-            let is_won = is_in_election && round.flights.iter().any(|flight| flight.is_deciding);
-            is_in_election = (is_in_election || is_timeout) && !is_won;
-            is_timeout || is_won || (round.caption.is_decisive && round.trigger == RoundTrigger::Messages)
-        };
-        // A request's conclusion has the picture of its last round, so a stop there would tell it twice.
-        let first_input = player.recording().inputs()[step.inputs.clone()].first();
-        let rounds = match (first_input, episode.rounds.split_last()) {
-            (Some((_, Input::Call { .. })), Some((_, earlier))) => earlier,
-            _ => &episode.rounds,
-        };
-        let ends = rounds.iter().filter(is_turn).map(Round::end);
-        let ends: Vec<Time> = ends.filter(|end| began < *end && *end < step.end).collect();
-        times.extend(&ends[ends.len().saturating_sub(TURNS_MAX)..]);
-    }
-    times.sort();
-    times.dedup();
-    times
-}
+/// A caption that would have more bytes than this leaves out what matters least.
+const LEN_MAX: usize = 220;
 
 /// Captions each step.
 pub(super) fn suggest(storyboard: &mut Storyboard) {
@@ -58,7 +27,6 @@ pub(super) fn suggest(storyboard: &mut Storyboard) {
     let mut told = Vec::new();
     let mut legs = Vec::new();
     let mut last_action = String::new();
-    let mut last_leader = None;
     for index in 0..storyboard.steps.len() {
         let step = &storyboard.steps[index];
         let mut player = play(storyboard, step);
@@ -66,44 +34,60 @@ pub(super) fn suggest(storyboard: &mut Storyboard) {
             .steps
             .get(index + 1)
             .is_some_and(|next| next.inputs.is_empty());
-        let mut words = Words::of(step, &mut player, goes_on);
+        let previous_end = storyboard.steps[..index].last().map(|previous| previous.end);
+        let mut words = Words::of(step, previous_end, &mut player, goes_on);
         words.leave_out_action(&mut last_action);
         // The last caption stays on the screen, so it has to stand on its own.
         if index + 1 < storyboard.steps.len() {
             words.leave_out_repetitions(&mut told);
+        } else {
+            words.add_blind_spot(&player);
         }
-        let leader = Leader::of(&player);
-        if let Some(new) = leader.filter(|new| index > 0 && Some(*new) != last_leader) {
-            words.announce(new, &player);
-        }
-        last_leader = leader.or(last_leader);
         legs.push(RequestLeg::of(step, &player));
 
         // It is the author who becomes the network, and not the reader.
-        let stops_time = !was_by_hand && step.statements[0] == Statement::Act(Input::ByHand(true));
+        let is_switch = !was_by_hand && stops_time(step);
         was_by_hand = player.is_by_hand();
-        storyboard.steps[index].caption = if stops_time { String::new() } else { words.join() };
+        storyboard.steps[index].caption = if is_switch { String::new() } else { words.join() };
     }
     join_legs(&mut storyboard.steps, &legs);
+    join_waits(&mut storyboard.steps);
 }
 
-/// The leader of the latest term.
-#[derive(Clone, Copy, PartialEq)]
-struct Leader {
-    server: NodeId,
-    role: ServerRole,
-}
-
-impl Leader {
-    /// Returns `None` for a sharded store, too, which may have a leader for each shard.
-    fn of(player: &Player) -> Option<Self> {
-        if player.config().sharding.is_some() {
-            return None;
+/// Moves the caption for letting time pass by hand to the step in which it passes. Then joins each wait that has
+/// nothing new to say to the step before it.
+fn join_waits(steps: &mut Vec<StoryboardStep>) {
+    let mut last_caption = String::new();
+    for index in 0..steps.len() {
+        if let [wait, next, ..] = &mut steps[index..]
+            && wait.inputs.is_empty()
+            && stops_time(next)
+            && !next.caption.is_empty()
+        {
+            wait.caption = mem::take(&mut next.caption);
         }
-        let server = player.world().leader()?;
-        let role = player.world().node(server).status().role?;
-        Some(Self { server, role })
+        let step = &mut steps[index];
+        if step.inputs.is_empty() && step.caption == last_caption {
+            step.caption.clear();
+        } else if !step.caption.is_empty() {
+            last_caption.clone_from(&step.caption);
+        }
     }
+
+    steps.dedup_by(|step, previous| {
+        let is_silent = step.caption.is_empty() && (step.inputs.is_empty() || stops_time(step));
+        if is_silent {
+            previous.statements.append(&mut step.statements);
+            previous.inputs.end = step.inputs.end;
+            previous.end = step.end;
+        }
+        is_silent
+    });
+}
+
+/// Whether the author becomes the network in a step, or is that again after she has let time pass.
+fn stops_time(step: &StoryboardStep) -> bool {
+    step.statements[0] == Statement::Act(Input::ByHand(true))
 }
 
 /// A part of a client's request that the author has played by hand.
@@ -153,25 +137,6 @@ fn join_legs(steps: &mut [StoryboardStep], legs: &[Option<RequestLeg>]) {
     }
 }
 
-/// Returns the zoo's player at the end of a step.
-fn play(storyboard: &Storyboard, step: &StoryboardStep) -> Player {
-    let mut so_far = storyboard.recording.clone();
-    so_far.swap_tail(step.inputs.end, Vec::new());
-    let mut player = Player::new(Recording::new(so_far.config.clone(), so_far.seed));
-    player.set_following(Following::Rounds);
-    player.set_stops_by_hand(true);
-    // Loading can't be refused, and no screen has to be updated.
-    let _changes = player.apply(Command::Load(Box::new(so_far), step.end));
-    player.finish_seek();
-    player
-}
-
-/// Returns the time of a step's action, if it has one.
-fn start_of(step: &StoryboardStep, player: &Player) -> Option<Time> {
-    let (at, _) = player.recording().inputs()[step.inputs.clone()].first()?;
-    Some(at.time)
-}
-
 /// Whether a client has made a request before `time` that hasn't ended by then.
 fn is_waiting_at(time: Time, client: NodeId, player: &Player) -> bool {
     let mut operations = player.history().latest(time);
@@ -191,7 +156,7 @@ struct Words {
 
 impl Words {
     /// `player` is at the end of the step. If the story `goes_on` in the next step, that one gets the conclusion.
-    fn of(step: &StoryboardStep, player: &mut Player, goes_on: bool) -> Self {
+    fn of(step: &StoryboardStep, previous_end: Option<Time>, player: &mut Player, goes_on: bool) -> Self {
         if let Some(position) = player.position() {
             return Self {
                 action: String::new(),
@@ -235,18 +200,19 @@ impl Words {
             words.action.clear();
         }
 
-        let ended = rounds.iter().take_while(|round| round.end() <= step.end).count();
-        if ended == rounds.len() && !goes_on {
+        let ended = rounds.iter().filter(|round| round.end() <= step.end);
+        if ended.clone().count() == rounds.len() && !goes_on {
             let _changes = player.apply(Command::SkipRounds);
             words.conclude(player);
         }
-        let last = rounds[..ended].last().filter(|round| Some(round.end()) >= began);
+        let is_untold = |round: &&Round| is_its_action(round) || Some(round.end()) > previous_end;
+        let last = ended.max_by_key(|round| round.end()).filter(is_untold);
         if words.result.is_empty()
             && let Some(round) = last
         {
             words.reason.clone_from(&round.caption.reason);
             if !is_its_action(&round) {
-                words.result.clone_from(&round.caption.headline);
+                words.result = headline(round, player);
             }
         }
         words
@@ -257,9 +223,32 @@ impl Words {
             self.result = caption.headline;
             self.reason = caption.reason;
         } else if let Some(lesson) = player.lesson() {
-            self.result = lesson.conclusion.result;
-            self.reason = lesson.conclusion.cause;
-            self.insight = lesson.insight.unwrap_or_default().into();
+            let is_harmless = |story: &FaultStory| !story.blocks_requests && lesson.consequence.is_none();
+            let is_good_ending = matches!(lesson.ending, Ending::Fault(story) if is_harmless(story));
+            let Conclusion { result, cause, .. } = lesson.conclusion;
+            if is_good_ending {
+                // How the store has coped matters more than that clients can go on. If the lesson doesn't say how, the
+                // last round does.
+                self.result = cause;
+                self.insight = result;
+                self.insight_weight = InsightWeight::Minor;
+            } else {
+                self.result = result;
+                self.reason = cause;
+            }
+            if let Some(insight) = lesson.insight {
+                self.insight = insight.into();
+                self.insight_weight = InsightWeight::Major;
+            }
+        }
+    }
+
+    /// Lets a scene end with a server that is left blocked, or that still believes that it leads, if there is one.
+    fn add_blind_spot(&mut self, player: &Player) {
+        let has_major_insight = !self.insight.is_empty() && self.insight_weight == InsightWeight::Major;
+        if !has_major_insight && let Some(blind_spot) = describe_blind_spot(player.recording(), player.world()) {
+            self.insight = blind_spot;
+            self.insight_weight = InsightWeight::Major;
         }
     }
 
@@ -271,19 +260,6 @@ impl Words {
         }
     }
 
-    /// Says who has taken over, unless the words do that already.
-    fn announce(&mut self, leader: Leader, player: &Player) {
-        let name = player.names().name(leader.server);
-        let role = leader.role.name();
-        let is_told = player.is_by_hand()
-            || [role, "leads", "taken over"]
-                .iter()
-                .any(|word| self.result.contains(word));
-        if !is_told {
-            self.reason = format!("{} {name} is now the {role}.", self.reason).trim_start().into();
-        }
-    }
-
     /// Removes the sentences of the reason that are among those `told` so far, and the insight if that is.
     fn leave_out_repetitions(&mut self, told: &mut Vec<String>) {
         let mut is_news = |text: &str| {
@@ -291,8 +267,7 @@ impl Words {
             told.push(text.into());
             !is_told
         };
-        let sentences = self.reason.split_inclusive(". ").map(str::trim);
-        self.reason = sentences
+        self.reason = sentences(&self.reason)
             .filter(|sentence| is_news(sentence))
             .collect::<Vec<_>>()
             .join(" ");
@@ -301,17 +276,42 @@ impl Words {
         }
     }
 
+    /// Returns the caption. If it is long, it does without a minor insight, and then without the end of its reason.
     fn join(&self) -> String {
-        let mut parts = vec![&*self.action, &self.result, &self.reason, &self.insight];
+        let with = |reason: &[&str], insight: &str| {
+            let mut parts = [&[&*self.action, &self.result], reason, &[insight]].concat();
+            parts.retain(|part| !part.is_empty());
+            parts.join(" ")
+        };
+        let mut reason: Vec<&str> = sentences(&self.reason).collect();
         let is_insight_kept = match self.insight_weight {
             InsightWeight::OnCards => false,
-            InsightWeight::Minor => parts.concat().len() <= LEN_MAX,
+            InsightWeight::Minor => with(&reason, &self.insight).len() <= LEN_MAX,
             InsightWeight::Major => true,
         };
-        if !is_insight_kept {
-            parts.pop();
+        let insight = if is_insight_kept { &self.insight } else { "" };
+
+        reason.retain(|sentence| !insight.contains(sentence));
+        let sentences_min = usize::from(insight.is_empty());
+        while reason.len() > sentences_min && with(&reason, insight).len() > LEN_MAX {
+            reason.pop();
         }
-        parts.retain(|part| !part.is_empty());
-        parts.join(" ")
+        with(&reason, insight)
     }
+}
+
+/// Returns the headline of a round. That of an election is only about counting, so the winner goes first.
+fn headline(round: &Round, player: &Player) -> String {
+    let Caption {
+        headline, is_decisive, ..
+    } = &round.caption;
+    match round.elected.map(|leader| player.names().name(leader)) {
+        Some(leader) if *is_decisive => format!("{leader} takes over. {headline}"),
+        Some(leader) => format!("{leader} takes over."),
+        None => headline.clone(),
+    }
+}
+
+fn sentences(text: &str) -> impl Iterator<Item = &str> {
+    text.split_inclusive(". ").map(str::trim)
 }

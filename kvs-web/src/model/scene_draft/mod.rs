@@ -1,17 +1,17 @@
 //! The scene that an author makes of the current run: its [`Storyboard`], and what the author has chosen and written.
 
 mod captions;
+mod replay;
+mod stops;
 
-use std::collections::BTreeMap;
-
-use kvs_draw::figure::why_empty;
+use kvs_draw::figure::{self, why_empty};
 use kvs_lesson::author::{Mistake, Review};
 use kvs_lesson::library::Library;
 use kvs_lesson::scene::{Moments, Still};
 use kvs_player::Player;
-use kvs_process::status::EntryState;
 use kvs_process::store::{Figure, Names};
 use kvs_process::time::Time;
+use kvs_sim::explore::missing_expectation;
 use kvs_sim::schedule::{SceneHeader, Schedule};
 use kvs_sim::storyboard::{Storyboard, StoryboardStep};
 
@@ -49,25 +49,26 @@ impl SceneDraft {
         }
         let mut storyboard = Storyboard::new(&run.recording_so_far(), &[], end_of(&run.player))?;
         let prepared = run.prepared_inputs();
-        let turns = captions::turning_points(&storyboard, prepared);
+        let stops = stops::choose(&storyboard, prepared);
         if let Some(last) = storyboard.steps.last()
-            && !turns.is_empty()
+            && !stops.is_empty()
         {
-            storyboard = Storyboard::new(&storyboard.recording, &turns, last.end)?;
+            storyboard = Storyboard::new(&storyboard.recording, &stops, last.end)?;
         }
         captions::suggest(&mut storyboard);
         let first_own = storyboard.steps.iter().position(|step| step.inputs.end > prepared);
         let first_step = first_own.unwrap_or(0);
 
         let outcome = storyboard.schedule(0, "").run(&mut ());
+        // The author has broken the store on purpose, so the build of her book must not fail for that.
+        if let Some(last) = storyboard.steps.last_mut() {
+            last.statements.extend(missing_expectation(&outcome));
+        }
         let mut at_end = Player::at(outcome.recording, outcome.end);
         at_end.finish_seek();
         let mut figures = Figure::offered_for(run.player.config());
         figures.retain(|figure| why_empty(*figure, &at_end).is_none());
-
-        // A card only has room for the end of its log.
-        let fitting = overwrites_log_entry(&at_end).then_some(Figure::Logs);
-        let figure = run.display.figure.or(fitting);
+        let figure = run.display.figure.or_else(|| figure::suggest(&at_end));
 
         Some(Self {
             suggestions: storyboard.steps.iter().map(|step| step.caption.clone()).collect(),
@@ -157,22 +158,6 @@ impl SceneDraft {
         let names = idle.map(|client| names.name(client).to_string());
         names.filter(|name| !is_mentioned(name)).collect()
     }
-}
-
-/// Whether a server has put another entry in the place of one that it had accepted.
-fn overwrites_log_entry(player: &Player) -> bool {
-    let states = player.past_server_states();
-    let mut accepted = BTreeMap::new();
-    for state in states.iter() {
-        let log = state.status.iter().flat_map(|status| &status.log);
-        for entry in log.filter(|entry| entry.state >= EntryState::Accepted) {
-            let earlier = accepted.insert((state.node, entry.index), entry);
-            if earlier.is_some_and(|earlier| !entry.is_copy_of(earlier)) {
-                return true;
-            }
-        }
-    }
-    false
 }
 
 /// Returns where the author has stopped. If she lets the rounds of an action play, that is at their end.

@@ -10,7 +10,7 @@ use super::SharedDraft;
 use crate::model::scene_draft::SceneDraft;
 use crate::ui::panels::field_value;
 
-/// Follows the name of a figure in the value of a choice without the stage.
+/// Follows the name or the title of a figure in a choice without the stage.
 const ALONE: &str = " alone";
 
 pub(super) fn editor(shared: &SharedDraft, redraw: UseForceUpdateHandle) -> Html {
@@ -84,7 +84,8 @@ impl Form {
         let options = |suffix: &'static str| {
             figures.iter().map(move |figure| {
                 let selected = header.figure == Some(*figure) && header.hides_stage == (suffix == ALONE);
-                html! { <option value={[figure.name(), suffix].concat()} {selected}>{ figure.title() }</option> }
+                let value = [figure.name(), suffix].concat();
+                html! { <option {value} {selected}>{ figure.title() }{ suffix }</option> }
             })
         };
         html! {
