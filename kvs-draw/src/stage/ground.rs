@@ -1,4 +1,4 @@
-//! Draws what lies beneath the servers: a band for each site, and a heading for each role or shard.
+//! Draws what lies beneath the servers: a band for each site, shard or server, and a heading for each role or shard.
 
 use kvs_process::process::NodeId;
 use kvs_process::store::Role;
@@ -14,15 +14,24 @@ use crate::markup::Element;
 /// How far a band reaches beyond its cards.
 const BAND_MARGIN: f64 = 7.0;
 const BAND_RADIUS: f64 = 15.0;
+/// The same two for the band of a server that stands alone.
+const RIM_MARGIN: f64 = 5.0;
+const RIM_RADIUS: f64 = 13.0;
 const HEADING_FONT_SIZE: f64 = 12.5;
 /// The distance between the middle of a heading and the cards below it.
 const HEADING_DISTANCE: f64 = 24.0;
 
 pub(super) fn draw(view: &ClusterView<'_>, layout: &Layout, labels: &mut Labels) -> Vec<Element> {
     let mut elements = Vec::new();
-    for site in &layout.sites {
-        let band = Area::enclosing(&Area::corners_of(&layout.areas_of(site)));
+    for group in banded_groups(view, layout) {
+        let band = Area::enclosing(&Area::corners_of(&layout.areas_of(&group)));
         elements.push(rect(Class::Band, band.shrunk(-BAND_MARGIN), BAND_RADIUS));
+    }
+    // The outline of a quorum runs where the band would be.
+    if layout.sites.is_empty() && layout.scale.is_some() && !view.options.shows_quorums {
+        for card in layout.areas_of(&view.servers) {
+            elements.push(rect(Class::Band, card.shrunk(-RIM_MARGIN), RIM_RADIUS));
+        }
     }
 
     let first_row = layout
@@ -48,6 +57,20 @@ pub(super) fn draw(view: &ClusterView<'_>, layout: &Layout, labels: &mut Labels)
         elements.push(phrase.draw(at, HEADING_FONT_SIZE, Anchor::Start));
     }
     elements
+}
+
+/// Returns the servers of each site. With shards, it matters more which servers hold the same keys.
+fn banded_groups(view: &ClusterView<'_>, layout: &Layout) -> Vec<Vec<NodeId>> {
+    if view.config.sharding.is_none() {
+        return layout.sites.clone();
+    }
+    let mut servers = layout.sites.concat();
+    servers.sort();
+    let shard = |server: &NodeId| view.config.shard_index(*server);
+    servers
+        .chunk_by(|one, next| shard(one) == shard(next))
+        .map(Vec::from)
+        .collect()
 }
 
 /// Returns the title of the column of a server, and a few words about what its servers do.

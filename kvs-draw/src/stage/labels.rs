@@ -2,9 +2,9 @@
 
 use std::f64::consts::{FRAC_PI_2, TAU};
 
-use super::shapes::{FONT_SIZE_MIN, ems_in, line, line_height, text_block, widest_line};
+use super::shapes::{FONT_SIZE_MIN, ems_in, line, line_height, rect, text_block, widest_line};
 use super::style::{Class, Styled};
-use super::token::Token;
+use super::token::{NOTE_RADIUS, Token};
 use crate::geometry::{Area, Point, Segment, point};
 use crate::markup::{Element, element};
 use crate::placer::{Clearance, Placer};
@@ -24,7 +24,9 @@ const CLEARANCE: Clearance = Clearance {
 const SEARCH_STEP: f64 = 6.0;
 const DIRECTIONS: u32 = 12;
 /// The font sizes and widths to try for a note. Between crowded servers, only a narrow one finds room.
-const NOTE_SHAPES: [(f64, f64); 3] = [(FONT_SIZE, 220.0), (12.0, 100.0), (FONT_SIZE_MIN, 80.0)];
+const NOTE_SHAPES: [(f64, f64); 4] = [(FONT_SIZE, 220.0), (12.0, 120.0), (11.0, 76.0), (FONT_SIZE_MIN, 56.0)];
+/// The room between a note and its border.
+const NOTE_PADDING: Point = point(5.0, 3.0);
 
 /// How far a label may be from the thing that it is about, in steps of the search.
 #[derive(Clone, Copy)]
@@ -96,20 +98,26 @@ impl Labels {
         for (reach, lanes) in [(Reach::Near, lanes), (Reach::Near, &[]), (Reach::Far, &[])] {
             for (font_size, width_max) in NOTE_SHAPES {
                 let lines = lines(note, ems_in(width_max, font_size));
-                let size = point(
+                let text_size = point(
                     widest_line(&lines, font_size),
                     lines.len() as f64 * line_height(font_size),
                 );
+                let size = text_size + NOTE_PADDING * 2.0;
                 let Some(middle) = self.place_beside(subject, size, lanes, reach) else {
                     continue;
                 };
 
+                let area = Area::around(middle, size.x, size.y);
                 let pointer = Segment {
-                    from: Area::around(middle, size.x, size.y).edge_toward(subject.middle()),
+                    from: area.edge_toward(subject.middle()),
                     to: subject.edge_toward(middle),
                 };
-                let note = element("g").class(Class::Remark).child(line(Class::Pointer, pointer));
-                return self.elements.push(note.children(text_block(middle, font_size, &lines)));
+                let note = element("g")
+                    .class(Class::Remark)
+                    .child(line(Class::Pointer, pointer))
+                    .child(rect(Class::Body, area, NOTE_RADIUS))
+                    .children(text_block(middle, font_size, &lines));
+                return self.elements.push(note);
             }
         }
     }

@@ -20,7 +20,7 @@ use crate::Selection;
 use crate::geometry::{Area, Segment};
 use crate::markup::{Element, element};
 
-/// How many of the latest trace entries are searched for the server that last answered a client.
+/// How many of the latest trace entries are searched for the server that a client has last dealt with.
 const ENTRIES_MAX: usize = 1_000;
 /// With more servers in a group than this, only a leader's links are drawn. All of them would be a gray mesh.
 const MESH_SERVERS_MAX: u32 = 9;
@@ -156,8 +156,8 @@ fn draw_link(frame: &Frame<'_>, (a, b): (NodeId, NodeId), tab_stop: TabStop, lab
 }
 
 /// Returns the server to which a client's link is drawn. This is the first of the following that exists: the server
-/// that the client was moved to, the proxy, the server that the client is waiting for, the server that answered it
-/// last, or the server that will get its next request.
+/// that the client was moved to, the proxy, the server that the client is waiting for, the server that it has dealt
+/// with last, or the server that will get its next request.
 fn server_of(view: &ClusterView<'_>, person: NodeId) -> Option<NodeId> {
     let client = view.world.node(person).as_client()?;
     if let Some(server) = view.player.sim().connection_of(person).or(view.config.proxy()) {
@@ -172,6 +172,8 @@ fn server_of(view: &ClusterView<'_>, person: NodeId) -> Option<NodeId> {
 
     for entry in view.player.trace().iter().rev().take(ENTRIES_MAX) {
         match entry.event {
+            // A request without a reply matters more than an earlier one that got one.
+            TraceEvent::Sent { from, to, .. } if from == person && view.servers.contains(&to) => return Some(to),
             TraceEvent::Delivered { from, to, .. } if to == person && view.servers.contains(&from) => {
                 return Some(from);
             }

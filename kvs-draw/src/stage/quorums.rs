@@ -25,7 +25,7 @@ const ENTRIES_MAX: usize = 4_000;
 const WRITE_PADDING: f64 = 12.0;
 const READ_PADDING: f64 = 6.0;
 
-/// Draws each outline with a label such as `3 stored x=1`.
+/// Draws each outline with a label such as `write quorum: 3`, or `write: 2 of 3 needed` while it is incomplete.
 pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
     let view = frame.view;
     if !view.options.shows_quorums {
@@ -38,25 +38,21 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
         let Some(operation) = latest.find(|operation| operation.op().is_write() == is_write) else {
             continue;
         };
-        let members = Quorum { view, operation }.members();
+        let quorum = Quorum { view, operation };
+        let members = quorum.members();
         let areas = frame.layout.areas_of(&members);
         if areas.is_empty() {
             continue;
         }
 
-        let count = members.len();
-        let (words, padding, corner) = if is_write {
-            (
-                format!("{count} stored {}", view.request_words(operation.op())),
-                WRITE_PADDING,
-                point(-0.9, -1.0),
-            )
+        let (kind, padding, corner) = if is_write {
+            ("write", WRITE_PADDING, point(-0.9, -1.0))
         } else {
-            (
-                format!("{count} answered {}", view.name(operation.client())),
-                READ_PADDING,
-                point(0.9, -1.0),
-            )
+            ("read", READ_PADDING, point(0.9, -1.0))
+        };
+        let words = match (members.len(), quorum.size()) {
+            (count, size) if count < size => format!("{kind}: {count} of {size} needed"),
+            (count, _) => format!("{kind} quorum: {count}"),
         };
         let hue = view.hue_of(operation.client());
         labels.add(&Token::plain(words, hue), frame.layout.whole.at(corner), Reach::Far);
@@ -93,14 +89,18 @@ impl Quorum<'_> {
             members.remove(0);
         }
 
-        let (read_quorum, write_quorum) = self.view.config.protocol.quorums(self.view.config.servers);
-        let size = if operation.op().is_write() {
-            write_quorum
-        } else {
-            read_quorum
-        };
-        members.truncate(size as usize);
+        members.truncate(self.size());
         members
+    }
+
+    /// Returns how many servers the operation needs.
+    fn size(&self) -> usize {
+        let (read_quorum, write_quorum) = self.view.config.protocol.quorums(self.view.config.servers);
+        if self.operation.op().is_write() {
+            write_quorum as usize
+        } else {
+            read_quorum as usize
+        }
     }
 
     fn stores_key(&self, node: NodeId, key: &Key) -> bool {

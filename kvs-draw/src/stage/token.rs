@@ -13,6 +13,7 @@ const PADDING_EMS: f64 = 0.35;
 const HEIGHT_EMS: f64 = 1.45;
 /// The corner radius of a rectangle with something that is stored.
 pub(super) const CELL_RADIUS: f64 = 3.0;
+pub(super) const NOTE_RADIUS: f64 = 5.0;
 
 /// A few words, usually in a rounded box.
 #[derive(Clone, Debug, PartialEq)]
@@ -45,6 +46,14 @@ impl Token {
         Self {
             fill: if is_final { Class::Final } else { Class::Cell },
             ..Self::solid(words, hue)
+        }
+    }
+
+    /// Creates an author's note.
+    pub(crate) fn note(words: String) -> Self {
+        Self {
+            fill: Class::Remark,
+            ..Self::solid(words, Hue::None)
         }
     }
 
@@ -88,9 +97,14 @@ impl Token {
             let tint = (self.fill == Class::Final).then(|| cell().class(Class::Final));
             return token.child(cell()).children(tint).child(words);
         }
+        let radius = if self.fill == Class::Remark {
+            NOTE_RADIUS
+        } else {
+            area.height() / 2.0
+        };
         token
             .class(self.fill)
-            .child(rect(Class::Body, area, area.height() / 2.0))
+            .child(rect(Class::Body, area, radius))
             .child(words)
     }
 }

@@ -29,7 +29,7 @@ fn quorums_count_the_servers_that_answered() {
         C2: get x -> R2 expect none
     ";
 
-    assert_eq!(quorum_labels(steps), ["3 stored x=1", "2 answered C2"]);
+    assert_eq!(quorum_labels(steps), ["write quorum: 3", "read quorum: 2"]);
 }
 
 #[test]
@@ -39,7 +39,7 @@ fn incomplete_quorum_counts_the_servers_so_far() {
         run 500ms
     ";
 
-    assert_eq!(quorum_labels(steps), ["2 stored x=1"]);
+    assert_eq!(quorum_labels(steps), ["write: 2 of 3 needed"]);
 }
 
 #[test]
@@ -50,5 +50,5 @@ fn quorum_does_not_count_a_server_whose_update_is_in_flight() {
         run 500ms
     ";
 
-    assert_eq!(quorum_labels(steps), ["1 stored x=1"]);
+    assert_eq!(quorum_labels(steps), ["write: 1 of 3 needed"]);
 }

@@ -77,7 +77,7 @@ impl SceneHeader {
     /// A special name for `hide`, which stops figures from labeling log entries and proposals as no-ops.
     pub const NO_OP: &str = "no-op";
     /// The fields that a server's status card can show in every store. `disk` shows whether all writes are synced.
-    pub const COMMON_CARD_FIELDS: [&str; 4] = ["term", "log", "values", "disk"];
+    pub const COMMON_CARD_FIELDS: [&str; 5] = ["term", "log", "values", "tally", "disk"];
     /// The maximum number of settings and sliders in a scene, taken together.
     pub const CONTROLS_MAX: usize = 2;
 

@@ -35,6 +35,9 @@ const UNZOOMED_SIZE_MAX: Point = point(1180.0, 500.0);
 const MARGIN: f64 = 9.0;
 /// The extra room above the servers, for crowns.
 const CROWN_MARGIN: f64 = 5.0;
+/// The extra room for the outlines of quorums, and above them for their labels.
+const QUORUM_MARGIN: f64 = 5.0;
+const QUORUM_LABEL_HEIGHT: f64 = 12.0;
 /// A stage that is at least this wide has twice the margin on its left and right.
 const WIDE_STAGE_MIN: f64 = 900.0;
 /// The room for the headings of a grid's columns.
@@ -100,6 +103,10 @@ impl Layout {
         let whole = Area::from_corner(Point::ORIGIN, width.max(SIZE_MIN) / zoom, height.max(SIZE_MIN) / zoom);
         let mut usable = whole.shrunk(MARGIN);
         usable.top += CROWN_MARGIN;
+        if view.options.shows_quorums {
+            usable = usable.widened(-QUORUM_MARGIN, -QUORUM_MARGIN);
+            usable.top += QUORUM_LABEL_HEIGHT;
+        }
         if whole.width() >= WIDE_STAGE_MIN {
             usable = usable.widened(-MARGIN, -MARGIN);
         }

@@ -4,7 +4,7 @@
 //! never changes its size while a run plays.
 
 use kvs_process::process::NodeId;
-use kvs_process::status::ServerStatus;
+use kvs_process::status::{ServerRole, ServerStatus};
 use kvs_process::store::{Replication, Role};
 
 use crate::geometry::{Point, point};
@@ -131,6 +131,8 @@ pub(super) struct Needs {
     term_ems: f64,
     has_log: bool,
     has_values: bool,
+    /// Whether a scene uses only one key.
+    has_one_key: bool,
     /// Whether other roles keep the log, which then matters more than the values.
     has_peers_with_log: bool,
     has_tally: bool,
@@ -149,6 +151,7 @@ impl Needs {
         let names = peers.map(|other| text_width(view.name(*other), 1.0));
         let named = Self {
             name_ems: names.fold(0.0, f64::max),
+            has_one_key: view.options.key.is_some(),
             ..Self::default()
         };
 
@@ -184,11 +187,13 @@ impl Needs {
         let has_term = status.term.is_some();
         let has_log = status.log.is_some();
         let waits_for_peers = !matches!(config.replication(), Replication::None | Replication::Gossip { .. });
+        // A server's role stands in the place of its tally while it has none.
+        let has_role = status.role.is_some_and(|role| role != ServerRole::Replica);
 
         let chosen = &view.options.card_fields;
         let shows = |row: &str| chosen.is_empty() || chosen.iter().any(|field| field == row);
         let fields = if !chosen.is_empty() {
-            let has_own_row = |field: &&String| ["term", "log", "values"].contains(&field.as_str());
+            let has_own_row = |field: &&String| ["term", "log", "values", "tally"].contains(&field.as_str());
             chosen.len() - chosen.iter().filter(has_own_row).count()
         } else if has_term {
             // Such a server's vote goes into the footer.
@@ -200,7 +205,7 @@ impl Needs {
             term_ems: if has_term { text_width("term 8", 1.0) } else { 0.0 },
             has_log: has_log && shows("log"),
             has_values: self.has_values && shows("values"),
-            has_tally: waits_for_peers && config.group_size() > 1,
+            has_tally: waits_for_peers && config.group_size() > 1 && (has_role || shows("tally")),
             fields,
             are_fields_chosen: !chosen.is_empty(),
             is_log_chosen: has_log && !chosen.is_empty() && shows("log"),
@@ -293,7 +298,7 @@ impl Scale {
             Detail::Ample if has_other_rows && (needs.term_ems > 0.0 || !needs.has_log) => 2,
             _ if has_other_rows => 1,
             _ if needs.has_peers_with_log && is_small => 1,
-            _ if needs.has_peers_with_log => 2,
+            _ if needs.has_peers_with_log || needs.has_one_key => 2,
             Detail::Ample | Detail::Full if !needs.has_tally && needs.fields == 0 && !is_small => 3,
             _ => 2,
         }

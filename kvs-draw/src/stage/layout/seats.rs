@@ -10,7 +10,7 @@ use crate::stage::view::ClusterView;
 /// The narrowest stage on which people sit beside the servers.
 const BESIDE_STAGE_WIDTH_MIN: f64 = 560.0;
 /// The share of the stage's width that a seat beside the servers takes.
-const BESIDE_SHARE: f64 = 0.15;
+const BESIDE_SHARE: f64 = 0.17;
 const BESIDE_WIDTH_MIN: f64 = 112.0;
 const BESIDE_WIDTH_MAX: f64 = 156.0;
 const BELOW_WIDTH_MAX: f64 = 240.0;
@@ -91,11 +91,22 @@ impl Seating {
             places = (0..count).map(|index| area.middle().y + offset(index)).collect();
         }
 
-        let card_at = |y: f64| Area::around(point(area.left + size.x / 2.0, y), size.x, size.y);
+        let room_at = |y: f64| Area::around(point(area.left + size.x / 2.0, y), size.x, size.y);
         let people = view.people.iter().zip(places);
         people
-            .map(|(client, y)| Seat::new(view, *client, self.flow.area_to_screen(card_at(y))))
+            .map(|(client, y)| self.seat(view, *client, self.flow.area_to_screen(room_at(y))))
             .collect()
+    }
+
+    /// Returns a seat in the `room`, which is lower than that if its person has fewer buttons than another.
+    fn seat(self, view: &ClusterView<'_>, client: NodeId, room: Area) -> Seat {
+        let height = seat_height(view, client, room.width());
+        let card = if self.flow.is_upward {
+            Area::from_corner(point(room.left, room.top), room.width(), height)
+        } else {
+            Area::around(room.middle(), room.width(), height)
+        };
+        Seat::new(view, client, card)
     }
 }
 
@@ -138,14 +149,15 @@ impl Seat {
 
 /// Returns the size of a seat of this width that has room for the buttons of any person.
 fn seat_size(view: &ClusterView<'_>, width: f64) -> Point {
-    let counts = view
-        .people
-        .iter()
-        .map(|client| view.options.buttons_of(*client).count());
-    let rows = counts.map(|count| count.div_ceil(button_columns(count, width)));
-    let buttons = rows.max().unwrap_or(0) as f64 * (BUTTON_HEIGHT + GAP);
+    let heights = view.people.iter().map(|client| seat_height(view, *client, width));
+    point(width, heights.fold(0.0, f64::max))
+}
+
+fn seat_height(view: &ClusterView<'_>, client: NodeId, width: f64) -> f64 {
+    let count = view.options.buttons_of(client).count();
+    let rows = count.div_ceil(button_columns(count, width));
     let name = if width >= ABREAST_WIDTH_MIN { 0.0 } else { NAME_HEIGHT };
-    point(width, name + SPEECH_HEIGHT + buttons + PADDING)
+    name + SPEECH_HEIGHT + rows as f64 * (BUTTON_HEIGHT + GAP) + PADDING
 }
 
 fn button_columns(count: usize, seat_width: f64) -> usize {

@@ -9,7 +9,7 @@ use super::{log, tally};
 use crate::colors::{BAD_HUE, Hue, MUTED_HUE, hue_of_term};
 use crate::geometry::{Area, point};
 use crate::markup::{Element, element};
-use crate::stage::layout::CROWN_EMS;
+use crate::stage::layout::{CROWN_EMS, is_chain};
 use crate::stage::shapes::{Anchor, Phrase, group, path, text_width};
 use crate::stage::style::{Class, Styled};
 
@@ -152,7 +152,12 @@ impl Card<'_> {
 
     /// Returns whether the server has a term, and it fits.
     fn add_term(&mut self, room: Area, anchor: Anchor) -> bool {
-        let wordings = self.contents.term_words();
+        // A chain can't be read without its head and its tail, so they come first if they have no row.
+        let is_roleless = is_chain(self.pen.view.config) && self.pen.shape.footer_lines == 0 && !self.pen.shape.is_bare;
+        let wordings = match self.contents.role() {
+            Some(role) if is_roleless => vec![role.into()],
+            _ => self.contents.term_words(),
+        };
         let size = self.pen.shape.small_font_size();
         // If a scene is about terms, they stand out.
         let is_chosen = self.pen.view.options.card_fields.iter().any(|field| field == "term");

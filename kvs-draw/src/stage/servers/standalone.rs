@@ -18,6 +18,9 @@ use crate::stage::view::ClusterView;
 
 /// A card doesn't grow beyond this many values.
 const VALUE_LINES_MAX: usize = 3;
+/// The size of a card with a few rows, by which its font is chosen.
+const WIDTH_EMS: f64 = 9.5;
+const HEIGHT_EMS: f64 = 7.0;
 
 /// A card whose contents have been drawn, but that has no place yet.
 pub(crate) struct ServerCard {
@@ -26,7 +29,7 @@ pub(crate) struct ServerCard {
     /// The contents, around the origin.
     contents: Vec<Element>,
     size: Point,
-    /// What the card shows, for screen readers.
+    /// The contents in words, for screen readers.
     pub(crate) description: String,
 }
 
@@ -38,11 +41,13 @@ impl ServerCard {
         let contents = Contents::new(&view, server);
         let mut description = describe_server(&view, server);
 
-        let font_size = (room.x / 9.5).clamp(11.0, 14.0).floor();
+        let font_size = (room.x / WIDTH_EMS).min(room.y / HEIGHT_EMS).clamp(11.0, 14.0).floor();
         let mut shape = CardShape::standalone(&view, server, room.x, font_size);
         if let Some(values) = contents.values() {
             if shape.value_lines > 0 {
-                shape.value_lines = shape.value_lines.max(values.lines(VALUE_LINES_MAX).0.len());
+                let has_one_key = player.recording().only_key().is_some();
+                let lines_min = if has_one_key { 1 } else { shape.value_lines };
+                shape.value_lines = lines_min.max(values.lines(VALUE_LINES_MAX).0.len());
             }
             if !options.card_fields.is_empty() {
                 let fields = values.field_lines();

@@ -18,7 +18,7 @@ const GAP: f64 = 2.0;
 /// The share of the row that the seats may take.
 const SEATS_SHARE_MAX: f64 = 0.6;
 /// Words with which a shortened label must not end.
-const JOINING_WORDS: [&str; 9] = ["a", "entry", "for", "in", "of", "on", "term", "the", "to"];
+const JOINING_WORDS: [&str; 10] = ["a", "entry", "for", "in", "of", "on", "slot", "term", "the", "to"];
 
 /// Draws one tally into each line. A single tally on two lines has its count on the first, and its label on the second.
 pub(super) fn draw(pen: &Pen<'_>, tallies: &[Tally], lines: &[Area]) -> Element {
