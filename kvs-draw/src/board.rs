@@ -13,9 +13,6 @@ use kvs_sim::story::{Culprit, Report};
 
 use crate::figure::{self, Circle, CircleTone, Controls, DisplayMode, Drawing, FigureOptions, MoveOptions};
 
-/// The label for the step where a run goes wrong, if it isn't known what the server did wrong.
-const DEFAULT_CULPRIT_LABEL: &str = "fails the check here";
-
 /// A run that is divided into steps, and shown up to one of them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Board {
@@ -120,13 +117,17 @@ impl Board {
         }
     }
 
-    /// Circles the step where the run goes wrong, and labels it with what the server did.
+    /// Circles the step where the run goes wrong. Its label says what the server did, or which property it breaks.
     pub fn circle_failure(&mut self, culprit: &Culprit) {
-        let label = culprit.action.as_deref().unwrap_or(DEFAULT_CULPRIT_LABEL);
+        let broken = culprit.broken.as_ref();
+        let label = culprit
+            .action
+            .clone()
+            .or(broken.map(|property| format!("breaks {property}")));
         self.circle = self.end_of_step(culprit.step).map(|at| Circle {
             at,
             node: culprit.node,
-            label: Some(label.into()),
+            label,
             tone: CircleTone::Bad,
         });
     }

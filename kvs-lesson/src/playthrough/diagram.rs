@@ -195,12 +195,15 @@ impl RunDiagram {
 
     fn describe_culprit(&self, culprit: &Culprit) -> String {
         let place = self.step_name(culprit.step);
-        if self.attempt().is_some_and(Attempt::is_repelled) {
-            // The reader has fixed the store, so describe what it now does in the step that used to go wrong.
-            return format!("**Now, in {place}:** {}", self.captions()[culprit.step]);
+        if let Some(attempt) = self.attempt().filter(|attempt| attempt.is_repelled()) {
+            return self.describe_repair(culprit, &attempt.story().steps[culprit.step]);
         }
         let Some(action) = &culprit.action else {
-            return format!("**The failure shows up in {place}:** {}", self.captions()[culprit.step]);
+            let shows_up = format!("**The failure shows up in {place}:**");
+            return match &culprit.broken {
+                Some(property) => format!("{shows_up} {} breaks {property}.", self.names().name(culprit.node)),
+                None => format!("{shows_up} {}", self.captions()[culprit.step]),
+            };
         };
 
         let mistake = format!(
@@ -212,6 +215,21 @@ impl RunDiagram {
             mistake
         } else {
             format!("{mistake} It is repeated in {}.", list(repeats))
+        }
+    }
+
+    /// Says what a changed store does in the `step` that used to go wrong.
+    fn describe_repair(&self, culprit: &Culprit, step: &StoryStep) -> String {
+        let place = self.step_name(culprit.step);
+        let names = self.names();
+        let name = names.name(culprit.node);
+        let decision = step.decisions.iter().find(|(node, _)| *node == culprit.node);
+        match (decision, &culprit.action) {
+            (Some((_, mark)), _) => format!("**Now, in {place}:** {name} {}.", mark.0),
+            (None, Some(action)) if step.missed_rule_line.is_none() => {
+                format!("**Now {place} does no harm.** Before the change, {name} {action}.")
+            }
+            (None, _) => format!("**Now, in {place}:** {}", self.captions()[culprit.step]),
         }
     }
 

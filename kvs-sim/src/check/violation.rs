@@ -35,6 +35,12 @@ impl Property {
         }
     }
 
+    /// Returns the property as a sentence has it: `linearizability`, or `“election safety”` with its quotes.
+    pub(crate) fn term(self) -> String {
+        self.guarantee()
+            .map_or_else(|| format!("“{}”", self.name()), Guarantee::term)
+    }
+
     /// Returns the guarantee of a claim or a goal, and `None` for other properties.
     pub fn guarantee(self) -> Option<Guarantee> {
         match self {

@@ -11,6 +11,7 @@ use super::lines::{Draft, StoryLine, count_repeats, summarize};
 use super::select::RecordedRun;
 use super::suspects::{self, Suspect};
 use super::{Culprit, Story, StoryStep};
+use crate::check::Property;
 use crate::events::{Change, ClientReport, Excerpt, LogVerb, Recorder, Step};
 use crate::explore::Counterexample;
 use crate::moves::Play;
@@ -117,6 +118,7 @@ impl<'a> StoryBuilder<'a> {
                 step: story.steps.len().checked_sub(1)?,
                 node: counterexample.violation.node?,
                 action: None,
+                broken: Some(counterexample.violation.property.term()),
             })
         });
         self.add_full_messages(&mut story);
@@ -185,7 +187,7 @@ impl<'a> StoryBuilder<'a> {
     }
 
     /// See [`Story::from_checked_moves`].
-    pub(super) fn of_moves(self, play: &Play, setup_len: usize, fails_at: Option<Time>) -> Story {
+    pub(super) fn of_moves(self, play: &Play, setup_len: usize, failure: Option<(Time, Property)>) -> Story {
         let steps = &self.run.log.steps;
         let steps_by = |progress: u64| steps.partition_point(|step| step.progress <= progress);
 
@@ -193,9 +195,12 @@ impl<'a> StoryBuilder<'a> {
         let mut drafts = Vec::new();
         for (time, progress) in play.move_positions() {
             let excerpts = self.run.of_move(steps_by(progress.start)..steps_by(progress.end));
-            story
-                .steps
-                .push(StoryStep::new(self.narrator.tell(&excerpts), time.into(), progress.end));
+            let mut told = StoryStep::new(self.narrator.tell(&excerpts), time.into(), progress.end);
+            for Excerpt { step, .. } in &excerpts {
+                let marks = step.decisions(self.run.config).into_iter();
+                told.decisions.extend(marks.map(|mark| (step.node, mark)));
+            }
+            story.steps.push(told);
             drafts.push(Draft {
                 excerpts,
                 is_key: false,
@@ -203,7 +208,7 @@ impl<'a> StoryBuilder<'a> {
             });
         }
 
-        let failing = fails_at.and_then(|at| story.steps.iter().rposition(|step| step.at.time <= at));
+        let failing = failure.and_then(|(at, _)| story.steps.iter().rposition(|step| step.at.time <= at));
         let end = failing.map_or(steps.len(), |failing| steps_by(story.steps[failing].progress));
         let start = play
             .move_positions()
@@ -232,6 +237,7 @@ impl<'a> StoryBuilder<'a> {
                 step: failing?,
                 node: actor?.node,
                 action: None,
+                broken: failure.map(|(_, property)| property.term()),
             })
         });
 
@@ -273,6 +279,7 @@ impl<'a> StoryBuilder<'a> {
                     step,
                     node,
                     action: Some(mark.0.into()),
+                    broken: None,
                 });
             }
         }

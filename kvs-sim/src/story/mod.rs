@@ -19,7 +19,7 @@ mod suspects;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::process::{NodeId, SourceLine};
+use kvs_process::process::{Mark, NodeId, SourceLine};
 use kvs_process::store::Names;
 use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
@@ -27,6 +27,7 @@ use serde::{Deserialize, Serialize};
 use self::builder::{StoryBuilder, record};
 use self::lines::StoryLine;
 pub use self::report::Report;
+use crate::check::Property;
 use crate::check::explain::is_small;
 use crate::explore::{Counterexample, first_violation};
 use crate::moves::{Play, ReportedRun};
@@ -66,6 +67,8 @@ pub struct Culprit {
     /// What the server did that the disabled rule would have prevented, as a clause in the past tense. `None` if no
     /// rule is to blame.
     pub action: Option<String>,
+    /// The property that this step breaks, such as `linearizability`, if no rule is to blame.
+    pub broken: Option<String>,
 }
 
 impl Culprit {
@@ -88,6 +91,8 @@ pub struct StoryStep {
     pub progress: u64,
     /// The source line at which a disabled safety rule would have acted in this step.
     pub missed_rule_line: Option<SourceLine>,
+    /// The decisions that nodes state in this step, if it is a move.
+    pub decisions: Vec<(NodeId, Mark)>,
 }
 
 impl StoryStep {
@@ -98,6 +103,7 @@ impl StoryStep {
             at,
             progress,
             missed_rule_line: None,
+            decisions: Vec::new(),
         }
     }
 
@@ -161,7 +167,7 @@ impl Story {
     /// Describes the run of a search, whether it is timed or made of moves.
     pub fn from_reported(run: &ReportedRun) -> Self {
         match run.play() {
-            Some(play) => Self::from_checked_moves(&play, 0, Some(run.counterexample.at)),
+            Some(play) => Self::from_checked_moves(&play, 0, Some(failure_of(&run.counterexample))),
             None => Self::new(&run.counterexample),
         }
     }
@@ -173,15 +179,14 @@ impl Story {
     pub fn from_moves(play: &Play, setup_len: usize) -> Self {
         let checks_invariants = true;
         let found = first_violation(play.runner().recording(), play.runner().now(), checks_invariants);
-        Self::from_checked_moves(play, setup_len, found.map(|found| found.at))
+        Self::from_checked_moves(play, setup_len, found.as_ref().map(failure_of))
     }
 
-    /// Like `from_moves`, but doesn't check the run. The caller passes the time of the failure as `fails_at`, or `None`
-    /// if the run doesn't fail.
-    pub fn from_checked_moves(play: &Play, setup_len: usize, fails_at: Option<Time>) -> Self {
+    /// Like `from_moves`, but doesn't check the run. The caller says when it violates which property, if it does.
+    pub fn from_checked_moves(play: &Play, setup_len: usize, failure: Option<(Time, Property)>) -> Self {
         let recording = play.runner().recording();
         let recorder = record(recording, play.runner().now());
-        StoryBuilder::new(&recorder, recording).of_moves(play, setup_len, fails_at)
+        StoryBuilder::new(&recorder, recording).of_moves(play, setup_len, failure)
     }
 
     /// Returns finer steps, each of which happens at one instant: the single events of a timed run, or else the moves.
@@ -197,4 +202,8 @@ impl Story {
     pub fn with_names(&self, text: &str) -> String {
         self.naming.apply(text)
     }
+}
+
+fn failure_of(counterexample: &Counterexample) -> (Time, Property) {
+    (counterexample.at, counterexample.violation.property)
 }
