@@ -3,7 +3,7 @@
 //! An anomaly has a *subject*, which is the operation that got a wrong answer or whose write went missing, and a list
 //! of operations that prove it. Operations are identified by their number in the history.
 
-use kvs_process::model::{Outcome, Value, Write};
+use kvs_process::model::{KVSOperation, Outcome, Value, Write};
 use kvs_sim::Operation;
 use kvs_sim::check::{Anomaly, AnomalyKind};
 
@@ -43,6 +43,11 @@ pub(super) fn needs_note(run: RunView<'_>, figure: Figure) -> bool {
     match figure {
         // These figures point out the anomaly on their own, so a note would repeat it.
         Figure::Time | Figure::Lanes => false,
+        // Its heading has the latest request, with the verdict on a wrong answer.
+        Figure::Disk => {
+            let next = run.player.history().operation(anomaly.subject + 1);
+            anomaly.kind != AnomalyKind::WrongAnswer || next.is_some_and(|next| next.called <= run.world.now())
+        }
         // A read that returns several concurrent values counts as a wrong answer, but showing concurrent values is the
         // point of this figure. So it only reports a wrong answer if the read has missed a write.
         Figure::Versions => anomaly.kind != AnomalyKind::WrongAnswer || missed_write(run).is_some(),
@@ -60,20 +65,20 @@ pub(super) fn describe_anomaly(run: RunView<'_>) -> Option<String> {
 /// lost".
 pub(super) fn verdict(run: RunView<'_>) -> Option<String> {
     let anomaly = anomaly(run)?;
-    let subject = run.player.history().operation(anomaly.subject)?;
     Some(match anomaly.kind {
         AnomalyKind::LostWrite => "confirmed, then lost".into(),
         AnomalyKind::Divergence => "missing on a replica".into(),
-        AnomalyKind::WrongAnswer => explain_wrong_answer(run, anomaly, subject),
+        AnomalyKind::WrongAnswer => explain_wrong_answer(run, anomaly),
     })
 }
 
-fn explain_wrong_answer(run: RunView<'_>, anomaly: &Anomaly, subject: &Operation) -> String {
+fn explain_wrong_answer(run: RunView<'_>, anomaly: &Anomaly) -> String {
     if let Some((_, write)) = missed_write(run) {
-        if write.client() == subject.client() {
-            format!("misses own {}", write.op())
-        } else {
-            format!("misses {}'s {}", run.name(write.client()), write.op())
+        let writer = run.name(write.client());
+        match write.op() {
+            KVSOperation::Delete(_) => format!("misses {writer}'s delete"),
+            op @ KVSOperation::Put(..) => format!("misses {writer}'s write of “{}”", op.gist()),
+            op => format!("misses {writer}'s {op}"),
         }
     } else if let Some((_, read)) = earlier_read(run) {
         format!(

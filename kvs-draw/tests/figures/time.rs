@@ -26,7 +26,7 @@ fn only_the_stale_read_and_the_duplicate_that_caused_it_are_red() {
     let mut red_pills = with_class(&drawing, "token");
     red_pills.retain(|pill| attribute(pill, "class").contains("f-bad"));
     let words: Vec<&str> = red_pills.iter().map(|pill| pill.children[1].text.as_str()).collect();
-    assert_eq!(words, ["misses own put x=2", "duplicate of put x=1"]);
+    assert_eq!(words, ["misses Bob's write of “x=2”", "duplicate of put x=1"]);
 }
 
 #[test]
@@ -185,4 +185,35 @@ fn hidden_nodes_and_messages_are_left_out() {
         assert!(complete.contains(word), "{word}");
         assert!(!reduced.contains(word), "{word}");
     }
+}
+
+#[test]
+fn a_reply_after_the_client_has_given_up_is_called_too_late() {
+    let player = run("
+        zoo abd retries=0 retry-after=1s quorum-resend=300ms
+        cut R1 | R2 R3
+        put x=1 -> R1 expect unknown
+        heal
+        run 1s
+    ");
+
+    let drawing = draw_medium(Figure::Time, &player);
+
+    assert!(all_texts(&drawing).contains(&"too late"));
+}
+
+#[test]
+fn the_replies_to_a_read_of_several_keys_show_their_values() {
+    let player = run("
+        zoo sharded routing=sticky spares=0
+        put cash=1 expect ok
+        put card=2 expect ok
+        mget cash card
+        run 1s
+    ");
+
+    let drawing = draw_medium(Figure::Time, &player);
+
+    let texts = all_texts(&drawing);
+    assert!(texts.contains(&"cash = 1") && texts.contains(&"card = 2"), "{texts:?}");
 }

@@ -12,7 +12,7 @@ use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 
 use super::{PassageState, Playthrough, Success};
-use crate::scene::{Cue, notes_until};
+use crate::scene::{Cue, FIRST_PASSAGE, notes_until};
 
 impl Playthrough {
     /// Returns the options for drawing the stage, including the notes that are currently visible.
@@ -29,8 +29,13 @@ impl Playthrough {
     }
 
     /// Returns the clients that make a request anywhere in the author's current run.
-    pub fn requesting_clients(&self) -> Vec<NodeId> {
-        self.current_part().last().recording.requesting_clients()
+    pub fn requesting_clients(&self) -> &[NodeId] {
+        &self.current_part().requesting_clients
+    }
+
+    /// Returns when the setup of the current run ends.
+    pub fn setup_end(&self) -> Time {
+        self.current_part().passages[FIRST_PASSAGE].from
     }
 
     /// Returns the notes so far, if there is no stage to show them.

@@ -23,7 +23,7 @@ pub(super) enum ArrowForm {
     Normal,
     /// The message is the one to look at.
     Strong,
-    /// The message is one of many that change nothing.
+    /// The message only belongs to the background of the story.
     Faint,
     /// The message has just arrived, and flies there once more.
     Fresh,

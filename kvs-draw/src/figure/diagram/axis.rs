@@ -127,7 +127,7 @@ impl Spacing {
     }
 }
 
-/// What to do if a logical axis is longer than the room for it.
+/// The way to shorten a logical axis that is longer than the room for it.
 #[derive(Clone, Copy)]
 pub(super) enum AxisOverflow {
     /// Squeeze the axis as much as necessary.

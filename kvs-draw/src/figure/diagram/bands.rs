@@ -6,7 +6,7 @@
 
 use kvs_player::{RecordedState, Stamp, StoredValue};
 use kvs_process::process::NodeId;
-use kvs_process::status::{FieldValue, Term};
+use kvs_process::status::{Field, FieldValue, Term};
 use kvs_sim::words::field_words;
 
 use super::grid::{Grid, HALF_STRIP, LABEL_OFFSET};
@@ -20,6 +20,8 @@ use crate::geometry::Extent;
 const BAND_GAP: f64 = 1.5;
 /// How many spots along a band are tried for its label.
 const LABEL_SPOTS: u32 = 30;
+/// The widest label across a vertical band, relative to the distance between lines.
+const OVERHANG_MAX: f64 = 1.4;
 
 /// A period in which the state that a server's line shows stays the same.
 pub(super) struct Band {
@@ -44,7 +46,7 @@ pub(super) struct BandState {
 pub(super) fn bands_of(run: RunView<'_>, states: &[&RecordedState]) -> Vec<Band> {
     let shows_values = states
         .iter()
-        .all(|state| state.term().is_none() && state.fields.is_empty());
+        .all(|state| state.term().is_none() && leading_field(run, state).is_none());
     let mut changes: Vec<(&RecordedState, Option<BandState>)> = Vec::new();
     let mut newest_first: Vec<&StoredValue> = Vec::new();
     for &state in states.iter().filter(|state| state.step <= run.player.progress()) {
@@ -84,6 +86,15 @@ pub(super) fn bands_of(run: RunView<'_>, states: &[&RecordedState]) -> Vec<Band>
     bands
 }
 
+/// Returns the first of a server's fields that the author has chosen, or without a choice the first of all.
+fn leading_field<'a>(run: RunView<'_>, state: &'a RecordedState) -> Option<&'a Field> {
+    let named = |name: &String| state.fields.iter().find(|field| field.is_named(name));
+    match run.options.card_fields {
+        [] => state.fields.first(),
+        chosen => chosen.iter().find_map(named),
+    }
+}
+
 impl BandState {
     /// Returns the band for a server's term or, if it has none, for one of its fields.
     ///
@@ -93,13 +104,7 @@ impl BandState {
             return (term.number() != "0").then(|| Self::of_term(term, state.is_leader()));
         }
 
-        let chosen = run.options.card_fields;
-        let named = |name: &String| state.fields.iter().find(|field| field.is_named(name));
-        let field = if chosen.is_empty() {
-            state.fields.first()?
-        } else {
-            chosen.iter().find_map(named)?
-        };
+        let field = leading_field(run, state)?;
         let value = field.value.as_ref()?;
         let hue = match value {
             FieldValue::Entry(_) => return None,
@@ -107,17 +112,28 @@ impl BandState {
             _ => MUTED_HUE,
         };
         let words = field_words(value, run.player.names());
+        // Without the field's name, only a ballot says what it is.
+        let short = if matches!(value, FieldValue::Term(_)) {
+            Some(words.clone())
+        } else {
+            field.name.split_once(' ').map(|(first_word, _)| first_word.into())
+        };
+        let full = format!("{} {words}", field.name);
         Some(Self {
-            wordings: vec![format!("{} {words}", field.name), words],
+            wordings: std::iter::once(full).chain(short).collect(),
             hue,
             is_leader: state.is_leader(),
         })
     }
 
     fn of_term(term: Term, is_leader: bool) -> Self {
-        let as_leader = is_leader.then(|| format!("leader, {term}"));
+        let wordings = if is_leader {
+            vec![format!("leader, {term}"), term.to_string()]
+        } else {
+            vec![term.to_string(), term.number()]
+        };
         Self {
-            wordings: as_leader.into_iter().chain([term.to_string(), term.number()]).collect(),
+            wordings,
             hue: hue_of_term(term),
             is_leader,
         }
@@ -174,8 +190,8 @@ impl Band {
                 return;
             }
         }
-        // A band of a term can do without a label, because its color identifies the term.
-        if state.hue == MUTED_HUE
+        // A follower's band can do without a label, because its color identifies the term.
+        if (state.hue == MUTED_HUE || state.is_leader)
             && along.start + LINE / 2.0 < grid.now_along
             && let Some(shortest) = state.wordings.last()
         {
@@ -186,7 +202,7 @@ impl Band {
 
 /// Returns the spots at which a label of this width lies inside a band, or across a vertical one.
 fn spots_inside(grid: &Grid, across: f64, along: Extent, width: f64) -> Vec<Spot> {
-    if grid.runs_down() && width > grid.pitch {
+    if grid.runs_down() && width > OVERHANG_MAX * grid.pitch {
         return Vec::new();
     }
     let length = if grid.runs_down() { LINE } else { width };

@@ -13,11 +13,14 @@ use super::events::MarkEvent;
 use super::grid::Grid;
 use super::nearby::NearbyLabel;
 use crate::figure::RunView;
-use crate::figure::canvas::{Canvas, MARGIN};
-use crate::figure::look::{BAD, DASHED, GOOD, Look, NOW, STROKE, THICK};
-use crate::geometry::{Area, Point};
+use crate::figure::canvas::{Canvas, MARGIN, MIDDLE};
+use crate::figure::look::{BAD, BOLD, DASHED, GOOD, INVERSE, Look, NOW, RIMMED, SOLID, STROKE, THICK, TINT};
+use crate::geometry::{Area, Point, point};
 
 pub(super) const CIRCLE_RADIUS: f64 = 22.0;
+const BADGE_RADIUS: f64 = 8.0;
+/// From the middle of a circle to the badge on its rim.
+const BADGE_OFFSET: Point = point(16.0, -16.0);
 
 /// A circle around the step where a run goes wrong, or would have gone wrong.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -60,11 +63,20 @@ pub enum CircleTone {
 }
 
 impl CircleTone {
-    fn look(self) -> Look {
+    fn color(self) -> Look {
         match self {
-            Self::Bad => STROKE + THICK + BAD,
-            Self::Good => STROKE + THICK + GOOD,
-            Self::Neutral => STROKE + THICK + NOW,
+            Self::Bad => BAD,
+            Self::Good => GOOD,
+            Self::Neutral => NOW,
+        }
+    }
+
+    /// Returns the sign on the circle's rim, which tells its meaning without its color.
+    fn badge(self) -> Option<&'static str> {
+        match self {
+            Self::Bad => Some("!"),
+            Self::Good => Some("✓"),
+            Self::Neutral => None,
         }
     }
 }
@@ -107,12 +119,18 @@ impl<'a> PlacedCircle<'a> {
             for &suspect in &self.other_suspects {
                 canvas.dot(STROKE + DASHED + BAD, suspect, CIRCLE_RADIUS);
             }
-            canvas.dot(self.circle.tone.look(), self.center, CIRCLE_RADIUS);
+            canvas.dot(TINT + THICK + self.circle.tone.color(), self.center, CIRCLE_RADIUS);
         });
     }
 
-    /// Keeps later labels out of the circles. The signs of their steps must have been drawn before.
-    pub(super) fn reserve(&self, canvas: &mut Canvas) {
+    /// Adds the badge, and keeps later labels out of the circles. The signs of their steps must have been drawn before.
+    pub(super) fn finish(&self, canvas: &mut Canvas) {
+        let tone = self.circle.tone;
+        if let Some(badge) = tone.badge() {
+            let middle = self.center + BADGE_OFFSET;
+            canvas.in_foreground(|canvas| canvas.dot(SOLID + RIMMED + tone.color(), middle, BADGE_RADIUS));
+            canvas.text(BOLD + INVERSE, middle, MIDDLE, badge);
+        }
         for &center in self.other_suspects.iter().chain([&self.center]) {
             canvas.reserve_area(Area::around(center, 2.0 * CIRCLE_RADIUS, 2.0 * CIRCLE_RADIUS).shrunk(MARGIN / 2.0));
         }

@@ -1,4 +1,4 @@
-//! What a diagram shows, before it is laid out.
+//! The events, lines, bands and signs of a diagram, before they are laid out.
 
 use kvs_player::{RecordedState, Stamp};
 use kvs_process::process::NodeId;

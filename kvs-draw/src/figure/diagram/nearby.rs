@@ -23,12 +23,20 @@ const FARTHEST: f64 = 2.5;
 pub(super) struct NearbyLabel {
     text: String,
     look: Look,
-    /// Whether the label is a red pill, instead of a text.
-    is_alarm: bool,
+    form: LabelForm,
     /// The point that the label describes.
     target: Point,
     /// The room to leave between `target` and the label.
     gap: f64,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum LabelForm {
+    Text,
+    /// An author's note, as on the stage.
+    Note,
+    /// A red pill.
+    Alarm,
 }
 
 impl NearbyLabel {
@@ -37,9 +45,17 @@ impl NearbyLabel {
         Self {
             text,
             look,
-            is_alarm: false,
+            form: LabelForm::Text,
             target,
             gap: HALF_STRIP + MARGIN,
+        }
+    }
+
+    /// Creates an author's note about a point on a node's line.
+    pub(super) fn note(text: String, target: Point) -> Self {
+        Self {
+            form: LabelForm::Note,
+            ..Self::alarm(text, target, HALF_STRIP)
         }
     }
 
@@ -48,7 +64,7 @@ impl NearbyLabel {
         Self {
             text,
             look: BOLD,
-            is_alarm: true,
+            form: LabelForm::Alarm,
             target,
             gap: gap + MARGIN,
         }
@@ -56,11 +72,12 @@ impl NearbyLabel {
 
     /// Writes the label, unless all spots are taken.
     pub(super) fn draw(&self, grid: &Grid, canvas: &mut Canvas) {
+        let words = fitted(self.look, &self.text, canvas.width - 4.0 * MARGIN);
         for spots in self.ranked_spots(grid).chunks(SPOTS_PER_ATTEMPT) {
-            let is_placed = if self.is_alarm {
-                self.draw_pill(canvas, spots)
-            } else {
-                canvas.label_on_plate(self.look, &self.text, spots)
+            let is_placed = match self.form {
+                LabelForm::Text => canvas.label_on_plate(self.look, &self.text, spots),
+                LabelForm::Note => self.draw_token(canvas, &Token::note(words.clone()), spots),
+                LabelForm::Alarm => self.draw_token(canvas, &Token::solid(words.clone(), BAD_HUE), spots),
             };
             if is_placed {
                 return;
@@ -68,11 +85,10 @@ impl NearbyLabel {
         }
     }
 
-    fn draw_pill(&self, canvas: &mut Canvas, spots: &[Spot]) -> bool {
-        let pill = Token::solid(fitted(self.look, &self.text, canvas.width - 4.0 * MARGIN), BAD_HUE);
+    fn draw_token(&self, canvas: &mut Canvas, token: &Token, spots: &[Spot]) -> bool {
         let width = text_width(self.look, &self.text);
         let middle = |spot: &Spot| spot.at + point(width * (MIDDLE - spot.anchor), 0.0);
-        canvas.token_label(&pill, &spots.iter().map(middle).collect::<Vec<_>>(), usize::MAX)
+        canvas.token_label(token, &spots.iter().map(middle).collect::<Vec<_>>(), usize::MAX)
     }
 
     /// Writes the label only right beside its target, and where no line crosses it.
@@ -85,13 +101,13 @@ impl NearbyLabel {
     fn ranked_spots(&self, grid: &Grid) -> Vec<Spot> {
         let mut spots = Vec::new();
         spots.extend(self.spots_above_and_below(grid, NEAR));
-        if grid.runs_down() && !self.is_alarm {
-            // A label at the side may seem to belong to the neighboring line, so these spots are only second best.
+        spots.extend(self.spots_above_and_below(grid, FARTHER));
+        if grid.runs_down() && self.form != LabelForm::Alarm {
+            // A label at the side may seem to belong to the neighboring line, so these spots come late.
             spots.extend(self.spots_left_and_right());
         }
-        spots.extend(self.spots_above_and_below(grid, FARTHER));
         spots.extend(self.spots_above_and_below(grid, FARTHEST));
-        if grid.runs_down() && self.is_alarm {
+        if grid.runs_down() && self.form == LabelForm::Alarm {
             // The layout leaves room for a verdict after the last event.
             spots.push(spot(self.target.x, grid.label_limit.y - LINE, MIDDLE));
         }

@@ -72,6 +72,8 @@ pub(super) enum SignKind {
     Heartbeat,
     /// The server loses the entry or value with this text. There is no icon, only a remark beside the line.
     Dropped(String),
+    /// The reader presses the button with this text. There is only a remark here, too.
+    Action(String),
 }
 
 impl SignKind {
@@ -79,7 +81,7 @@ impl SignKind {
     pub(super) fn half_width(&self) -> f64 {
         match (self, self.token()) {
             (_, Some(token)) => token.area(Point::ORIGIN, TOKEN_FONT_SIZE).width() / 2.0,
-            (Self::Heartbeat | Self::Dropped(_), None) => 0.0,
+            (Self::Heartbeat | Self::Dropped(_) | Self::Action(_), None) => 0.0,
             (_, None) => SIGN_RADIUS,
         }
     }
@@ -103,7 +105,7 @@ pub(super) struct SignLabel {
 }
 
 impl SignLabel {
-    /// Creates a label that summarizes log entries by their last write and the number of other writes, as in `tea +2`.
+    /// Creates a label that summarizes log entries by their writes, as in `tea, milk` or `3 writes`.
     ///
     /// If none of the entries is a write, the label shows the last entry. A real-time diagram only considers entries
     /// that hold a client's request. Returns `None` if there is no entry to show.
@@ -119,8 +121,10 @@ impl SignLabel {
         let entry = writes.last().or(last)?;
 
         let (mut text, hue) = entry_words(run.player, entry);
-        if writes.len() > 1 {
-            text += &format!(" +{}", writes.len() - 1);
+        match writes[..] {
+            [] | [_] => {}
+            [first, _] => text = format!("{}, {text}", entry_words(run.player, first).0),
+            _ => text = format!("{} writes", writes.len()),
         }
         Some(Self { text, hue })
     }
@@ -164,7 +168,15 @@ pub(super) fn state_change_signs(run: RunView<'_>, states: &[&RecordedState]) ->
 }
 
 fn log_signs(run: RunView<'_>, before: &StatusSnapshot, after: &StatusSnapshot) -> Vec<SignKind> {
-    let changes = after.log_changes(before);
+    let mut changes = after.log_changes(before);
+    // An entry that has only moved to make room for another one is no news.
+    let has_moved = |entry: &LogEntry| {
+        let is_same_request = |other: &&LogEntry| operations(other).next().is_some() && other.command == entry.command;
+        let count = |status: &StatusSnapshot| status.log.iter().filter(is_same_request).count();
+        count(before) > 0 && count(before) == count(after)
+    };
+    changes.added.retain(|entry| !has_moved(entry));
+    changes.dropped.retain(|entry| !has_moved(entry));
     let mut kinds = Vec::new();
     // Show newly committed entries, unless this step also adds an uncommitted entry. The sign for the commit would hide
     // the sign for that new entry.
@@ -227,9 +239,15 @@ pub(super) fn draw(grid: &Grid, canvas: &mut Canvas, signs: &[Sign]) -> Vec<Near
     let (left_edge, right_edge) = if grid.runs_down() {
         (0.0, canvas.width)
     } else {
-        (grid.lines.start - MARGIN, grid.label_limit.x + MARGIN)
+        (grid.lines.start - MARGIN, grid.label_limit.x + MARGIN / 2.0)
     };
 
+    let is_named = |at: Stamp, node: NodeId| {
+        let mut others = signs
+            .iter()
+            .filter(|other| other.at.time == at.time && other.node == node);
+        others.any(|other| matches!(other.kind, SignKind::Action(_)))
+    };
     let mut remarks = Vec::new();
     for Sign { at, node, kind } in shown {
         let Some(on_line) = grid.point_on_line(*node, *at) else {
@@ -246,7 +264,8 @@ pub(super) fn draw(grid: &Grid, canvas: &mut Canvas, signs: &[Sign]) -> Vec<Near
         let (look, text) = match kind {
             SignKind::Dropped(text) => (BOLD + BAD, format!("drops {text}")),
             SignKind::Fault(text) => (BOLD + BAD, text.clone()),
-            SignKind::Timeout if !has_room => (BOLD, "times out".into()),
+            SignKind::Action(text) => (BOLD, text.clone()),
+            SignKind::Timeout if !has_room && !is_named(*at, *node) => (BOLD, "times out".into()),
             _ => continue,
         };
         remarks.push(NearbyLabel::remark(look, text, on_line));

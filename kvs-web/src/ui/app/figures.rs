@@ -109,10 +109,10 @@ impl FigureCanvas {
             let notes = scene
                 .map(|scene| scene.figure_notes(run.player.now()))
                 .unwrap_or_default();
-            let expected_clients = scene.map(Playthrough::requesting_clients).unwrap_or_default();
             let options = FigureOptions {
-                expected_clients: &expected_clients,
+                expected_clients: scene.map_or(&[], Playthrough::requesting_clients),
                 has_stage: scene.is_none_or(|playthrough| !playthrough.scene().header.hides_stage),
+                setup_end: scene.map_or(Time::ZERO, Playthrough::setup_end),
                 notes: &notes,
                 stated_guarantees: scene.map_or(&[], |playthrough| &playthrough.scene().guarantees),
                 hidden: &run.display.hidden,

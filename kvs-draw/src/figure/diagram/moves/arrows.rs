@@ -9,14 +9,14 @@ use kvs_player::Stamp;
 use kvs_process::message::RoundId;
 use kvs_process::process::NodeId;
 use kvs_process::status::{FieldValue, Term};
-use kvs_process::time::Time;
 
 use super::MoveOptions;
 use super::columns::HORIZONTAL_SPACING;
-use super::selection::deliveries;
+use super::selection::{deliveries, is_long_exchange, plays_by_itself};
 use crate::colors::{MUTED_HUE, hue_of_term};
 use crate::figure::RunView;
 use crate::figure::canvas::Canvas;
+use crate::figure::diagram::CircleTone;
 use crate::figure::diagram::arrows::{Arrow, ArrowForm, ArrowLabel};
 use crate::figure::diagram::contents::Contents;
 use crate::figure::diagram::events::TracedFlight;
@@ -37,18 +37,43 @@ impl<'a> Deliveries<'a> {
     /// Returns the arrows up to the current moment, each with its words. Those are empty if it needs none.
     pub(super) fn arrows(&self, moves: &MoveOptions) -> Vec<(Arrow<'a>, String)> {
         let mut arrows: Vec<_> = deliveries(self.contents)
-            .filter_map(|flight| self.delivered(flight))
+            .filter_map(|flight| self.delivered(flight, moves))
             .collect();
         let flights = &self.contents.events.flights;
         let steps = flights.chunk_by(|one, next| one.from == next.from && one.sent == next.sent);
         // While there are controls, a message that isn't lost waits in an inbox.
         let is_gone = |flight: &&TracedFlight<'_>| flight.loss.is_some() || moves.controls.is_none();
         let missed = steps.filter_map(|step| self.missed(step)).filter(is_gone);
-        arrows.extend(missed.filter_map(|flight| self.crossed_out(flight)));
+        arrows.extend(missed.filter_map(|flight| self.undelivered(flight)));
         arrows
     }
 
-    fn delivered(&self, flight: &'a TracedFlight<'a>) -> Option<(Arrow<'a>, String)> {
+    /// Labels the arrows. The circled one goes first, and then the newest.
+    ///
+    /// A pill gives way to other arrows if it belongs to the setup, or if the same words are already on a message of
+    /// the same broadcast. If both are the case, it is left out. A faint arrow gets none.
+    pub(super) fn label(&self, canvas: &mut Canvas, mut arrows: Vec<(Arrow<'_>, String)>, moves: &MoveOptions) {
+        arrows.retain(|(arrow, words)| !words.is_empty() && arrow.form != ArrowForm::Faint);
+        arrows.sort_by_key(|(arrow, _)| (arrow.form != ArrowForm::Strong, Reverse(arrow.flight.ended)));
+        let setup_end = moves.instants[..moves.setup_moves].last().copied();
+
+        let mut labeled = Vec::new();
+        for (arrow, words) in &arrows {
+            let TracedFlight { from, sent, ended, .. } = *arrow.flight;
+            let is_setup = ended.is_some_and(|ended| Some(ended.time) <= setup_end);
+            let is_repeat = labeled.contains(&(from, sent, words));
+            if is_repeat && is_setup {
+                continue;
+            }
+            let label = ArrowLabel::new(words.clone(), !is_setup && !is_repeat);
+            let is_placed = arrow.label(self.grid, canvas, &label);
+            if is_placed {
+                labeled.push((from, sent, words));
+            }
+        }
+    }
+
+    fn delivered(&self, flight: &'a TracedFlight<'a>, moves: &MoveOptions) -> Option<(Arrow<'a>, String)> {
         let Self { run, grid, contents } = *self;
         let arrival = flight.ended.filter(|ended| grid.shows(*ended))?;
         let (sender, receiver) = (grid.across(flight.from)?, grid.across(flight.to)?);
@@ -57,9 +82,14 @@ impl<'a> Deliveries<'a> {
         let tip = receiver - direction * contents.arrow_gap(grid, flight.to, arrival);
 
         let circle = run.options.circle;
+        let is_latest = arrival.time == grid.now.time && !run.options.mode.is_file();
+        // A reader who steps through the ending has to see what the latest step delivers.
+        let stands_out = is_latest && !is_long_exchange(arrival.time, contents);
         let form = if circle.is_some_and(|circle| circle.is_around(arrival.time, flight.to)) {
             ArrowForm::Strong
-        } else if arrival.time == grid.now.time && !run.options.mode.is_file() {
+        } else if plays_by_itself(arrival.time, run, contents, moves) && !stands_out {
+            ArrowForm::Faint
+        } else if is_latest {
             ArrowForm::Fresh
         } else {
             ArrowForm::Normal
@@ -89,9 +119,15 @@ impl<'a> Deliveries<'a> {
 
         let involves_client = flight.hue_of_client(self.run).is_some();
         let mut label = if involves_client {
-            // Only a retry needs a label, because the bar on the client's line already shows the request and the reply.
+            // The client's bar shows the request and the reply, so only a retry and what it overtakes need a label.
             let is_retry = message.as_request().is_some() && copies().any(|copy| copy.sent < flight.sent);
-            if is_retry { "retry".into() } else { String::new() }
+            let is_overtaken = message.as_request().is_some()
+                && copies().any(|copy| copy.sent > flight.sent && copy.arrival().is_some_and(|other| other < arrival));
+            match (is_retry, is_overtaken) {
+                (true, _) => "retry".into(),
+                (false, true) => "the first try, late".into(),
+                (false, false) => String::new(),
+            }
         } else if term.is_some() && message.label().round().is_none() {
             // This is a message of a protocol with terms, such as Raft. The servers' lines and cards already show the
             // log entries that it carries, so its name is enough.
@@ -126,22 +162,25 @@ impl<'a> Deliveries<'a> {
             step.iter()
                 .filter(|flight| run.config.is_server(flight.to) && flight.to != flight.from)
         };
-        let first = to_servers().next()?;
-        if to_servers().any(|flight| flight.arrival().is_some()) {
-            return None;
-        }
+        let first = to_servers().find(|flight| flight.arrival().is_none())?;
+        let is_all_missed = to_servers().all(|flight| flight.arrival().is_none());
 
-        // If a server replies in the same step, its client knows something that the other servers don't.
+        // If a server replies in the same step, its client knows something that another server doesn't.
         let has_reply = step.iter().any(|flight| flight.message.as_response().is_some());
-        let explains_failure = run.options.circle.is_some() && (has_reply || deliveries(contents).next().is_none());
+        let explains_failure = run.options.circle.is_some_and(|circle| {
+            let is_circled = circle.is_around(first.sent.time, first.from);
+            has_reply || (is_all_missed && (is_circled || deliveries(contents).next().is_none()))
+        });
         let is_request = !run.config.is_server(first.from);
         (explains_failure || is_request).then_some(first)
     }
 
-    fn crossed_out(&self, flight: &'a TracedFlight<'a>) -> Option<(Arrow<'a>, String)> {
+    /// Returns the beginning of an arrow, which ends in a cross unless the message may still arrive.
+    fn undelivered(&self, flight: &'a TracedFlight<'a>) -> Option<(Arrow<'a>, String)> {
         let Self { run, grid, contents } = *self;
         let is_latest = flight.loss.is_none() && flight.sent.time >= grid.now.time;
-        if is_latest || !grid.shows(flight.sent) {
+        let is_repelled = run.options.circle.is_some_and(|circle| circle.tone == CircleTone::Good);
+        if (is_latest && !is_repelled) || !grid.shows(flight.sent) {
             return None;
         }
 
@@ -156,7 +195,11 @@ impl<'a> Deliveries<'a> {
                 from: grid.point_at(start, tail),
                 to: grid.point_at(end, sender + direction * UNDELIVERED_FRACTION * grid.pitch),
             },
-            form: ArrowForm::Lost,
+            form: if is_repelled && flight.loss.is_none() {
+                ArrowForm::Held
+            } else {
+                ArrowForm::Lost
+            },
             hue: flight.hue_of_client(run).unwrap_or(MUTED_HUE),
         };
         Some((arrow, self.words(flight, flight.sent, None)))
@@ -178,28 +221,5 @@ impl<'a> Deliveries<'a> {
             Some(FieldValue::Term(ballot)) => Some(ballot),
             _ => None,
         })
-    }
-}
-
-/// Labels the arrows. The circled one goes first, and then the newest.
-///
-/// A pill gives way to other arrows if it belongs to the moves up to `setup_end`, or if the same words are already on a
-/// message of the same broadcast. If both are the case, it is left out.
-pub(super) fn label(grid: &Grid, canvas: &mut Canvas, mut arrows: Vec<(Arrow<'_>, String)>, setup_end: Option<Time>) {
-    arrows.retain(|(_, words)| !words.is_empty());
-    arrows.sort_by_key(|(arrow, _)| (arrow.form != ArrowForm::Strong, Reverse(arrow.flight.ended)));
-
-    let mut labeled = Vec::new();
-    for (arrow, words) in &arrows {
-        let TracedFlight { from, sent, ended, .. } = *arrow.flight;
-        let is_setup = ended.is_some_and(|ended| Some(ended.time) <= setup_end);
-        let is_repeat = labeled.contains(&(from, sent, words));
-        if is_repeat && is_setup {
-            continue;
-        }
-        let is_placed = arrow.label(grid, canvas, &ArrowLabel::new(words.clone(), !is_setup && !is_repeat));
-        if is_placed {
-            labeled.push((from, sent, words));
-        }
     }
 }

@@ -9,7 +9,7 @@ use kvs_process::time::Time;
 use kvs_sim::{Fate, Input};
 
 use super::MoveOptions;
-use super::selection::deliveries;
+use super::selection::{deliveries, plays_by_itself};
 use crate::figure::diagram::axis::{Axis, AxisOverflow, Knot, LOGICAL_SCALE_MIN};
 use crate::figure::diagram::contents::Contents;
 use crate::figure::diagram::signs::{SIGN_RADIUS, Sign};
@@ -24,6 +24,8 @@ pub(super) const VERTICAL_SPACING: f64 = 27.0;
 const HORIZONTAL_TAIL: f64 = 1.5 * HORIZONTAL_SPACING;
 /// How far vertical lines extend past the last column.
 const VERTICAL_TAIL: f64 = 1.1 * VERTICAL_SPACING;
+/// The distance between the columns of a move that plays by itself, relative to that between the others.
+const AUTOMATIC_SHARE: f64 = 0.6;
 const SIGN_GAP: f64 = 2.0;
 
 /// The positions of a run's moves along the time axis, before they are scaled to fit. Each position is called a column,
@@ -61,17 +63,23 @@ impl MoveColumns {
     pub(super) fn to_axis(&self, run: RunView<'_>, lines: Extent) -> Axis {
         let tail = if self.runs_down { VERTICAL_TAIL } else { HORIZONTAL_TAIL };
         let extent = Extent {
+            // A circle around the first move must stay clear of the names.
+            start: lines.start + if self.runs_down { SIGN_RADIUS } else { 0.0 },
             end: lines.end - tail,
-            ..lines
         };
 
-        let overflow = match run.options.mode {
-            DisplayMode::Screen => AxisOverflow::Crop,
-            DisplayMode::File | DisplayMode::Debugger(_) => AxisOverflow::Squeeze,
-        };
-        Axis {
+        let fitted = |overflow| Axis {
             runs_down: self.runs_down,
             ..Axis::logical(&self.knots, run.now(), extent, overflow)
+        };
+        let cropped = fitted(AxisOverflow::Crop);
+        let loses_circle = run
+            .options
+            .circle
+            .is_some_and(|circle| circle.at <= cropped.start().time);
+        match run.options.mode {
+            DisplayMode::Screen if !loses_circle => cropped,
+            _ => fitted(AxisOverflow::Squeeze),
         }
     }
 }
@@ -105,7 +113,12 @@ fn place_columns(
             }
         }
 
-        position += spacing;
+        let is_automatic = plays_by_itself(stamp.time, run, contents, moves);
+        position += if is_automatic {
+            AUTOMATIC_SHARE * spacing
+        } else {
+            spacing
+        };
         for &(node, radius) in &radii {
             position = f64::max(position, sign_ends[node.index()] + radius + SIGN_GAP);
         }

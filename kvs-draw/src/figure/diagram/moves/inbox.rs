@@ -245,7 +245,9 @@ impl Inboxes<'_> {
             PLAIN
         };
         let look = STROKE + DOTTED + weight + chip.hue;
-        canvas.line(look, &[start + start.direction_to(end) * HALF_STRIP, end]);
+        let line = [start + start.direction_to(end) * HALF_STRIP, end];
+        canvas.line(look, &line);
+        canvas.avoid(&line);
     }
 
     fn draw_chip(&self, canvas: &mut Canvas, chip: &MessageChip<'_>) {

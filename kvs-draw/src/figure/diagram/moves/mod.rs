@@ -15,6 +15,7 @@ mod selection;
 
 use kvs_player::RecordedState;
 use kvs_process::time::Time;
+use kvs_sim::schedule::TimerButton;
 
 use self::arrows::Deliveries;
 use self::inbox::Inboxes;
@@ -38,6 +39,10 @@ pub struct MoveOptions {
     /// The number of moves at the start of the run that set up the puzzle. Only the later moves get numbers in the
     /// diagram.
     pub setup_moves: usize,
+    /// The number of moves at the end of the run that the puzzle makes by itself. They get less room.
+    pub ending_moves: usize,
+    /// The buttons with which the reader fires timers.
+    pub timer_buttons: Vec<TimerButton>,
     /// Whether the clients, who appear as people, have lines of their own.
     pub shows_people: bool,
     /// The moves that the reader can make, or `None` if the diagram offers no further moves.
@@ -94,7 +99,8 @@ fn draw_events(
     for band in &contents.bands {
         band.draw(grid, canvas);
     }
-    let arrows = Deliveries { run, grid, contents }.arrows(moves);
+    let deliveries = Deliveries { run, grid, contents };
+    let arrows = deliveries.arrows(moves);
     for (arrow, _) in &arrows {
         arrow.draw(canvas);
     }
@@ -105,7 +111,7 @@ fn draw_events(
     }
     let sign_remarks = signs::draw(grid, canvas, &contents.signs);
     if let Some(circle) = &circle {
-        circle.reserve(canvas);
+        circle.finish(canvas);
         circle.label(run, grid, canvas);
     }
     for remark in sign_remarks {
@@ -120,8 +126,7 @@ fn draw_events(
     };
     remarks.label_replies(canvas, bars);
     bars.draw(canvas);
-    let setup_end = moves.instants[..moves.setup_moves].last().copied();
-    arrows::label(grid, canvas, arrows, setup_end);
+    deliveries.label(canvas, arrows, moves);
     for band in contents.bands.iter().rev() {
         band.label(grid, canvas);
     }

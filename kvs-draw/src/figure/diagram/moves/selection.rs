@@ -3,6 +3,7 @@
 use kvs_player::{RecordedState, Stamp};
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
+use kvs_process::time::Time;
 use kvs_sim::Input;
 
 use super::MoveOptions;
@@ -11,6 +12,11 @@ use crate::figure::diagram::contents::Contents;
 use crate::figure::diagram::events::{Events, TimerEvent, TracedFlight};
 use crate::figure::diagram::signs::{Sign, SignKind, SignLabel};
 use crate::figure::faults::describe_clock;
+
+/// The most messages that arrive in a move which is drawn at its full size.
+const EXCHANGE_LEN_MAX: usize = 4;
+/// The label of a button that says no more than the icon of a clock.
+const PLAIN_TIMEOUT: &str = "time out";
 
 pub(super) fn select<'a>(run: RunView<'a>, states: &'a [RecordedState], moves: &MoveOptions) -> Contents<'a> {
     let mut events = Events::collect(run, 0..run.player.whole_trace().len());
@@ -25,7 +31,7 @@ pub(super) fn select<'a>(run: RunView<'a>, states: &'a [RecordedState], moves: &
     let nodes = nodes_with_lines(run, &events, moves);
     let on_servers = |timer: &&TimerEvent| run.config.is_server(timer.node);
     let mut signs: Vec<Sign> = events.timers.iter().filter(on_servers).map(timer_sign).collect();
-    signs.extend(fault_signs(run));
+    signs.extend(input_signs(run, moves));
     // If a server answers at once, the remark with its answer says who has asked.
     let is_answered_at_once = |request: &TracedFlight<'_>| {
         let mut replies = events
@@ -56,6 +62,23 @@ pub(super) fn deliveries<'a>(contents: &'a Contents<'a>) -> impl Iterator<Item =
     })
 }
 
+/// Whether the reader has had little part in the move at this time: the puzzle has made it to complete her win, or it
+/// has set off a long exchange. Such a move gets less room, and faint arrows.
+pub(super) fn plays_by_itself(time: Time, run: RunView<'_>, contents: &Contents<'_>, moves: &MoveOptions) -> bool {
+    // In the debugger, any message may be the one that the reader is looking for.
+    if run.options.mode.is_debugger() {
+        return false;
+    }
+    let ending = &moves.instants[moves.instants.len() - moves.ending_moves..];
+    ending.first().is_some_and(|first| time >= *first) || is_long_exchange(time, contents)
+}
+
+/// Whether so many messages arrive at this time that they can't all be labeled.
+pub(super) fn is_long_exchange(time: Time, contents: &Contents<'_>) -> bool {
+    let arrivals = deliveries(contents).filter(|flight| flight.ended.is_some_and(|ended| ended.time == time));
+    arrivals.count() > EXCHANGE_LEN_MAX
+}
+
 /// Returns the nodes that get a line. Never empty.
 fn nodes_with_lines(run: RunView<'_>, events: &Events<'_>, moves: &MoveOptions) -> Vec<NodeId> {
     let mut nodes: Vec<NodeId> = run.config.server_ids().filter(|server| !run.hides(*server)).collect();
@@ -78,16 +101,22 @@ fn timer_sign(timer: &TimerEvent) -> Sign {
     }
 }
 
-fn fault_signs(run: RunView<'_>) -> Vec<Sign> {
+/// Returns the signs for faults, and for the timers that have a button with words of its own.
+fn input_signs(run: RunView<'_>, moves: &MoveOptions) -> Vec<Sign> {
     let inputs = run.player.recording().inputs();
     let mut signs = Vec::new();
     for (index, (at, input)) in inputs.iter().enumerate() {
         let next_input = inputs.get(index + 1).map(|(_, input)| input);
-        let (node, text) = match *input {
-            Input::Crash(node) if next_input == Some(&Input::Restart(node)) => (node, "reboot".into()),
-            Input::Crash(node) => (node, "crash".into()),
-            Input::Wipe(node) => (node, "disk wiped".into()),
-            Input::Clock { node, offset_us } => (node, describe_clock(offset_us)),
+        let button_of = |timer: &str| moves.timer_buttons.iter().find(|button| *button.name == *timer);
+        let (node, kind) = match *input {
+            Input::Crash(node) if next_input == Some(&Input::Restart(node)) => (node, SignKind::Fault("reboot".into())),
+            Input::Crash(node) => (node, SignKind::Fault("crash".into())),
+            Input::Wipe(node) => (node, SignKind::Fault("disk wiped".into())),
+            Input::Clock { node, offset_us } => (node, SignKind::Fault(describe_clock(offset_us))),
+            Input::Fire { node, ref timer } => match button_of(timer) {
+                Some(button) if button.label != PLAIN_TIMEOUT => (node, SignKind::Action(button.label.clone())),
+                _ => continue,
+            },
             _ => continue,
         };
         signs.push(Sign {
@@ -96,7 +125,7 @@ fn fault_signs(run: RunView<'_>) -> Vec<Sign> {
                 inputs: index + 1,
             },
             node,
-            kind: SignKind::Fault(text),
+            kind,
         });
     }
     signs

@@ -10,7 +10,7 @@ use crate::figure::diagram::axis::Knot;
 use crate::figure::diagram::events::MarkEvent;
 use crate::figure::diagram::grid::Grid;
 use crate::figure::diagram::nearby::NearbyLabel;
-use crate::figure::look::{ASIDE, BOLD, MUTED, NOW, PLAIN, SMALL, SOLID, STROKE, STRONG};
+use crate::figure::look::{ASIDE, MUTED, NOW, PLAIN, SMALL, SOLID, STROKE};
 use crate::figure::{DisplayMode, FigureNote, RunView, format_duration};
 use crate::geometry::point;
 
@@ -87,18 +87,18 @@ pub(super) fn draw_ticks(run: RunView<'_>, grid: &Grid, canvas: &mut Canvas) {
 
 /// Writes each of the author's notes beside the line of the node that it is about.
 pub(super) fn draw_notes(run: RunView<'_>, grid: &Grid, canvas: &mut Canvas) {
-    let look = ASIDE + if grid.runs_down() { BOLD } else { STRONG };
     for &FigureNote { time, node, text } in run.options.notes {
         if let Some(on_line) = grid.point_on_line(node, Stamp::end_of(time)) {
-            NearbyLabel::remark(look, text.into(), on_line).draw(grid, canvas);
+            NearbyLabel::note(text.into(), on_line).draw(grid, canvas);
             canvas.describe(&format!("{}: {text}", run.name(node)));
         }
     }
 }
 
-/// Writes each past mark beside its node's line, if it has a spot to itself there. Skips texts that are already shown.
+/// Writes each mark since the setup beside its node's line, if it has a spot to itself there, and is new.
 pub(super) fn draw_marks(run: RunView<'_>, grid: &Grid, canvas: &mut Canvas, marks: &[MarkEvent]) {
-    for &MarkEvent { at, node, mark } in marks.iter().filter(|event| event.at <= grid.now) {
+    let is_in_scene = |event: &&MarkEvent| run.options.setup_end <= event.at.time && event.at <= grid.now;
+    for &MarkEvent { at, node, mark } in marks.iter().filter(is_in_scene) {
         // A scene that picks its own fields or notes may disable rules that its text doesn't mention.
         let is_curated = !run.options.card_fields.is_empty() || !run.options.notes.is_empty();
         if is_curated && run.config.rule_of(mark).is_some() {

@@ -5,7 +5,9 @@
 
 use kvs_player::RecentWrites;
 use kvs_process::message::Tone;
+use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::store::invariant::LossReason;
+use kvs_process::time::Span;
 use kvs_sim::rounds::pill_of;
 
 use super::faults::FaultShading;
@@ -25,6 +27,8 @@ const LOST_FRACTION: f64 = 0.6;
 const LOST_LENGTH_MIN: f64 = 10.0;
 /// How far a message reaches along the axis while it waits to be delivered by hand.
 const WAITING_LENGTH: f64 = 14.0;
+/// A message that takes longer than this is called delayed.
+const DELAY_MIN: Span = Span::from_secs(1);
 
 /// The selected messages with their labels.
 pub(super) struct Traffic<'a> {
@@ -56,6 +60,9 @@ impl<'a> Traffic<'a> {
         let is_lost = flight.loss.is_some();
         let same_sender = self.messages.iter().filter(|(other, _)| other.from == flight.from);
         let mut earlier_requests = same_sender.filter_map(|(other, _)| other.message.as_request());
+        if self.is_in_setup(flight) {
+            return None;
+        }
         if flight.is_duplicate {
             return needed(format!("duplicate of {}", self.words(flight)));
         }
@@ -67,10 +74,15 @@ impl<'a> Traffic<'a> {
             return needed("retry".into());
         }
         if message.as_request().is_some() || message.as_response().is_some() {
-            return if is_lost { needed(self.words(flight)) } else { None };
+            return if is_lost {
+                needed(self.words(flight))
+            } else {
+                self.surprise_in_reply(flight).and_then(needed)
+            };
         }
 
-        // One label is enough for all messages of a broadcast, and it belongs on one that arrives.
+        // One label is enough for all messages of a broadcast, and it belongs on one that arrives. A copy that is still
+        // on its way long after that has a story of its own.
         let text = self.words(flight);
         let is_delivered_copy = |other: &TracedFlight<'_>| {
             other.from == flight.from
@@ -79,7 +91,8 @@ impl<'a> Traffic<'a> {
                 && self.words(other) == text
         };
         if flight.ended.is_none() && self.selection.contents.events.flights.iter().any(is_delivered_copy) {
-            return None;
+            let is_delayed = flight.due.since(flight.sent.time) > DELAY_MIN;
+            return is_delayed.then(|| ArrowLabel::new(format!("{text}, delayed"), true));
         }
         let mut labels = self
             .messages
@@ -92,6 +105,27 @@ impl<'a> Traffic<'a> {
             None => needed(text),
             Some((other, _)) if other.sent == flight.sent || self.selection.is_crowded => None,
             Some(_) => Some(ArrowLabel::new(text, false)),
+        }
+    }
+
+    /// Whether a message between servers arrives before the scene begins.
+    fn is_in_setup(&self, flight: &TracedFlight<'_>) -> bool {
+        let is_early = flight.arrival().is_some_and(|at| at.time < self.run.options.setup_end);
+        is_early && flight.hue_of_client(self.run).is_none()
+    }
+
+    /// Returns the words for a reply that the bar of its request doesn't show.
+    fn surprise_in_reply(&self, flight: &TracedFlight<'_>) -> Option<String> {
+        let response = flight.message.as_response()?;
+        let bar = self.selection.contents.events.bar(response.id)?;
+        let ended = bar.operation.ended.as_ref()?;
+        if !matches!(ended.outcome, Outcome::Ok(_)) && ended.at < flight.sent.time {
+            Some("too late".into())
+        } else if response.result.refusal().is_some() {
+            (!ended.outcome.is_refused()).then(|| "refused".into())
+        } else {
+            // Such a read puts its result together from several replies.
+            matches!(bar.operation.op(), KVSOperation::MGet(_)).then(|| response.result.to_string())
         }
     }
 
@@ -122,7 +156,8 @@ impl<'a> Traffic<'a> {
                 continue;
             };
             let is_minor = label.is_none() && flight.is_minor(self.run);
-            if self.selection.is_crowded && is_minor && arrow.form == ArrowForm::Normal {
+            let steps_back = (self.selection.is_crowded && is_minor) || self.is_in_setup(flight);
+            if steps_back && arrow.form == ArrowForm::Normal {
                 arrow.form = ArrowForm::Faint;
             }
             if !canvas.joins_paths {

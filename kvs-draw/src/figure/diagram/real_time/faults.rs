@@ -109,7 +109,7 @@ impl FaultShading<'_> {
         let room = if grid.runs_down() { 0.0 } else { along.length() };
         for text in [&fault.description, short_label] {
             let fits = text_width(BOLD, text) < room.max(SHORT_LABEL_WIDTH);
-            if fits && canvas.label(BOLD + BAD, text, &spots) {
+            if fits && canvas.label_on_plate(BOLD + BAD, text, &spots) {
                 return;
             }
         }

@@ -29,6 +29,8 @@ const ROOM_ABOVE_LINES: f64 = 30.0;
 const ROOM_BELOW_LINES: f64 = 51.0;
 /// The narrowest figure that has room for cards beside its lines.
 const WIDTH_WITH_CARDS_MIN: f64 = 640.0;
+/// The height that a card should keep to.
+const CARD_HEIGHT: f64 = 92.0;
 
 /// With less room for each line, time runs to the right even in a narrow figure.
 const VERTICAL_PITCH_MIN: f64 = 48.0;
@@ -194,11 +196,13 @@ impl Planner<'_> {
     /// Returns the cards, if there is room for them and nothing else shows the fields that the author has chosen.
     fn cards(&self, width: f64, has_room: bool) -> Cards {
         let options = self.run.options;
+        // The lines themselves show the values.
+        let has_fields = options.card_fields.iter().any(|field| field != "values");
         // The debugger draws the cards as a separate figure.
-        if !has_room || options.card_fields.is_empty() || options.has_stage || options.mode.is_debugger() {
+        if !has_room || !has_fields || options.has_stage || options.mode.is_debugger() {
             return Cards::default();
         }
-        Cards::new(self.run, &self.selection.contents.servers, point(width, 0.0))
+        Cards::new(self.run, &self.selection.contents.servers, point(width, CARD_HEIGHT))
     }
 
     /// Spaces the events. The pills only get room of their own if an axis of this length has enough for all labels.

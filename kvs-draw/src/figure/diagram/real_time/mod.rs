@@ -59,7 +59,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, states: &[RecordedStat
     annotations::draw_now(run, &grid, canvas);
     if let Some(circle) = PlacedCircle::new(run, &grid, &contents.events.marks) {
         circle.draw(canvas);
-        circle.reserve(canvas);
+        circle.finish(canvas);
         circle.label(run, &grid, canvas);
     }
     bars.draw(canvas);
