@@ -10,6 +10,7 @@ use std::rc::Rc;
 use kvs_draw::figure::{Offer, WaitingMessage};
 use kvs_process::store::ClusterConfig;
 use kvs_sim::Fate;
+use kvs_sim::check::Property;
 use kvs_sim::moves::{MessageName, Move, MoveInput, Play};
 use kvs_sim::schedule::Statement;
 use kvs_sim::story::{Culprit, Story};
@@ -26,6 +27,8 @@ pub enum Turn {
     /// Goes on to the next introductory caption, or to the task after the last one. Once the reader has won, shows the
     /// next of the final moves that the puzzle makes automatically.
     Next,
+    /// Lets the reader move again after a changed store has repelled her attack.
+    PlayOn,
     /// Makes a move at the moment that is shown, discarding any later moves.
     Move(MoveInput),
     /// Delivers a message, and then the reply to it.
@@ -137,6 +140,11 @@ impl Attempt {
         self.ending_start - self.setup_len
     }
 
+    /// Returns the number of automatic moves that complete a win.
+    pub fn ending_len(&self) -> usize {
+        self.play.moves().len() - self.ending_start
+    }
+
     /// Whether the reader is stepping through the automatic moves that complete a win. If so, [`Turn::Next`] shows the
     /// next move.
     pub fn is_ending(&self) -> bool {
@@ -195,7 +203,8 @@ impl Attempt {
     /// Whether the reader can make a move at the moment that is shown.
     pub fn can_move(&self) -> bool {
         let shown = self.shown.moves().len();
-        let is_over = self.is_won && shown >= self.ending_start;
+        // An attack that has failed is shown like one that has won: with all of the picture for its moves.
+        let is_over = (self.is_won || self.is_repelled()) && shown >= self.ending_start;
         self.caption().is_none() && (self.setup_len..MOVES_MAX).contains(&shown) && !is_over
     }
 
@@ -242,6 +251,8 @@ impl Attempt {
                 self.captions_read = (self.captions_read + 1).min(self.puzzle.captions.len());
                 self.show_latest();
             }
+            Turn::PlayOn if self.is_repelled() => self.culprit_move = None,
+            Turn::PlayOn => {}
             Turn::Show(count) => self.show(count),
             Turn::Step(offset) => self.show(shown.saturating_add_signed(offset)),
             Turn::Hint => self.hint = self.can_move().then(|| self.puzzle.hint(&self.shown, self.setup_len)),
@@ -323,14 +334,16 @@ impl Attempt {
         // `Story::from_moves` only checks the guarantees that the store claims. If the reader has won by breaking some
         // other guarantee, it sees no failure and blames no step. In that case, rebuild the story with an explicit time
         // of failure.
-        let goals = &self.puzzle.task.goals;
-        let breaks_guarantee = self.is_won
-            && goals
-                .iter()
-                .any(|goal| matches!(goal, Statement::ExpectVerdict { holds: false, .. }));
-        if breaks_guarantee && story.culprit.is_none() {
-            let fails_at = self.play.runner().now();
-            return Story::from_checked_moves(&self.play, self.setup_len, Some(fails_at));
+        let broken = self.puzzle.task.goals.iter().find_map(|goal| match *goal {
+            Statement::ExpectVerdict { guarantee, holds, .. } if !holds => Some(Property::Goal(guarantee)),
+            _ => None,
+        });
+        if let Some(property) = broken
+            && self.is_won
+            && story.culprit.is_none()
+        {
+            let failure = (self.play.runner().now(), property);
+            return Story::from_checked_moves(&self.play, self.setup_len, Some(failure));
         }
         story
     }

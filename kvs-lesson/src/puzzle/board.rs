@@ -37,8 +37,10 @@ impl Attempt {
         };
         // While captions explain the setup, the reader sees the waiting messages, but can't deliver them yet.
         let is_locked = self.caption().is_some();
+        let inbox = self.inbox();
+        let has_controls = self.can_move() || !inbox.is_empty();
         let controls = Controls {
-            inbox: self.inbox(),
+            inbox,
             offers: self.offers(),
             hinted,
             pages_turned: None,
@@ -48,8 +50,14 @@ impl Attempt {
         let moves = MoveOptions {
             instants: self.story().steps.iter().map(|step| step.at.time).collect(),
             setup_moves: self.setup_len(),
+            ending_moves: self.ending_len(),
+            timer_buttons: header
+                .allowed_moves
+                .iter()
+                .filter_map(|allowed| allowed.timer.clone())
+                .collect(),
             shows_people: header.shows_people || play.network().holds_clients(play.runner().config()),
-            controls: (self.can_move() || is_locked).then_some(controls),
+            controls: has_controls.then_some(controls),
         };
         let mut board = Board::from_moves(play.runner().recording().clone(), moves, self.shown().moves().len())
             .with_figure(self.puzzle().figure())

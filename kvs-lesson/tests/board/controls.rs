@@ -3,7 +3,7 @@
 
 use kvs_lesson::puzzle::{Attempt, Hint, Turn};
 
-use super::{RandomMove, random_moves, still};
+use super::{RandomMove, begin, random_moves, still};
 
 #[test]
 fn undo_restores_the_board_before_the_move() {
@@ -63,4 +63,20 @@ fn hints_lead_from_any_position_to_a_win_that_exploits_the_double_vote() {
         attempt.replay_with(&correct_raft);
         assert!(attempt.is_repelled(), "{case}: {}", still(&attempt).description);
     }
+}
+
+#[test]
+fn a_repelled_attack_has_no_inboxes_until_the_reader_plays_on() {
+    let mut attempt = begin();
+    attempt.take(Turn::ShowMe);
+    let mut correct_raft = attempt.puzzle().config.clone();
+    correct_raft.set("vote-once", "on").unwrap();
+    attempt.replay_with(&correct_raft);
+    let moves = attempt.moves_made();
+    assert_eq!(attempt.board().move_controls(), None);
+
+    attempt.take(Turn::PlayOn);
+
+    assert!(attempt.board().move_controls().is_some());
+    assert_eq!(attempt.moves_made(), moves);
 }

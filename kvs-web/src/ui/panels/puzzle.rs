@@ -53,7 +53,12 @@ pub fn puzzle_frame(
             let puzzle = attempt.puzzle();
             let moves = counted(attempt.moves_made(), "move");
             let par = puzzle.without_ending(&puzzle.solution).len();
-            status += &format!(" You took {moves}; par is {par}.");
+            let ending = if attempt.ending_len() > 0 {
+                ", and the rest played by itself"
+            } else {
+                ""
+            };
+            status += &format!(" You made {moves} (par is {par}){ending}.");
         }
         if !settings.is_empty() {
             status += " The switch below replays the moves with the rule.";
@@ -219,12 +224,12 @@ fn puzzle_text(attempt: &Attempt, success: Option<Success>, clients: &[String]) 
 fn repelled_text(attempt: &Attempt) -> Html {
     let impossible = match attempt.impossible_moves() {
         0 => String::new(),
-        1 => "One of the moves is no longer possible. ".into(),
-        moves => format!("{moves} of the moves are no longer possible. "),
+        1 => "One of the moves is no longer possible.".into(),
+        moves => format!("{moves} of the moves are no longer possible."),
     };
     html! {
-        <p data-testid="scene-repelled">
-            <b class="fine">{ "The same attack fails now. " }</b>{ impossible }{ "You can keep playing from here." }
+        <p class="repelled" data-testid="scene-repelled">
+            <b class="fine">{ "The same attack fails now. " }</b>{ impossible }
         </p>
     }
 }
@@ -234,6 +239,10 @@ fn turn_button(label: &'static str, testid: &'static str, turn: Option<Turn>, on
     let class = (turn == Some(Turn::Next)).then_some("primary");
     let onclick = turn.map(|turn| on_turn.reform(move |_: MouseEvent| turn.clone()));
     html! { <button {class} data-testid={testid} disabled={onclick.is_none()} {onclick}>{ label }</button> }
+}
+
+fn play_on_button(on_turn: &Callback<Turn>) -> Html {
+    turn_button("Play on", "scene-play-on", Some(Turn::PlayOn), on_turn)
 }
 
 fn puzzle_buttons(attempt: &Attempt, on_turn: &Callback<Turn>) -> Html {
@@ -246,6 +255,7 @@ fn puzzle_buttons(attempt: &Attempt, on_turn: &Callback<Turn>) -> Html {
     };
     let hint = match attempt.hint() {
         Some(Hint::GoBack(moves)) => turn_button("Go back", "scene-back", Some(Turn::Undo(*moves)), on_turn),
+        _ if attempt.is_repelled() => play_on_button(on_turn),
         _ => turn_button("Hint", "scene-hint", attempt.can_move().then_some(Turn::Hint), on_turn),
     };
     html! { <>
@@ -268,6 +278,8 @@ fn step_buttons(board: &Board, attempt: Option<&Attempt>, on_turn: &Callback<Tur
         { turn_button("Back", "step-before", (shown > 0).then_some(Turn::Step(-1)), on_turn) }
         if attempt.is_some_and(has_other_moves) && shown == total {
             { turn_button("Restore", "scene-show", Some(Turn::ShowMe), on_turn) }
+        } else if attempt.is_some_and(Attempt::is_repelled) && shown == total {
+            { play_on_button(on_turn) }
         } else {
             { turn_button("Next", "step-after", (shown < total).then_some(Turn::Step(1)), on_turn) }
         }
