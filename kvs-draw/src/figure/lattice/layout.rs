@@ -55,12 +55,13 @@ impl LatticeLayout {
         } else {
             ONE_LINE_HEIGHT
         };
-        let single_row_height = state_height + TAG_HEIGHT + 2.0 * MARGIN;
+        // Tags may stand above the highest state, and below the lowest.
+        let single_row_height = state_height + 2.0 * TAG_HEIGHT;
         let further_rows = rows.len().saturating_sub(1) as f64;
         let room_per_row = (available_height - single_row_height) / further_rows.max(1.0);
         let row_height = room_per_row.clamp(state_height + ROW_GAP_MIN, state_height + ROW_GAP_MAX);
         let height = available_height.max(single_row_height + further_rows * row_height);
-        let bottom_row_y = (height + further_rows * row_height + TAG_HEIGHT) / 2.0;
+        let bottom_row_y = (height + further_rows * row_height) / 2.0;
 
         let most_columns = rows.iter().map(Vec::len).fold(1, usize::max);
         let usual_column_width = (width / most_columns as f64).min(widest(figure, &rows.concat()) + COLUMN_GAP_MAX);
@@ -184,9 +185,18 @@ pub(super) fn route(areas: &[Area], from: usize, to: usize, earlier_lines: usize
     BENDS
         .into_iter()
         .map(|bend| bent_line(areas, from, to, bend))
-        .filter(|line| line.iter().all(|at| areas.iter().all(|area| !touches(*area, *at))))
+        .filter(|line| is_clear(areas, line))
         .nth(earlier_lines)
         .unwrap_or_else(|| bent_line(areas, from, to, 0.0))
+}
+
+/// Returns the straight line between two states, unless another state is in its way.
+pub(super) fn straight_route(areas: &[Area], from: usize, to: usize) -> Option<Vec<Point>> {
+    Some(bent_line(areas, from, to, 0.0)).filter(|line| is_clear(areas, line))
+}
+
+fn is_clear(areas: &[Area], line: &[Point]) -> bool {
+    line.iter().all(|at| areas.iter().all(|area| !touches(*area, *at)))
 }
 
 /// Returns points on a parabola from the edge of one state to the edge of another. Its middle is displaced by `bend`.

@@ -7,7 +7,7 @@
 
 mod layout;
 
-use self::layout::{LatticeLayout, route};
+use self::layout::{LatticeLayout, route, straight_route};
 use super::canvas::{Canvas, END, MIDDLE, START, spot, text_width};
 use super::{Drawing, WIDTH_MIN};
 use crate::colors::{BAD_HUE, Hue, hue};
@@ -28,6 +28,8 @@ const TAG_PADDING: f64 = 10.0;
 const TAG_GAP: f64 = 2.0;
 /// How far a tag overlaps the state below it.
 const TAG_OVERLAP: f64 = 2.0;
+/// The distance between an arrow and its label.
+const LABEL_GAP: f64 = 12.0;
 const ANSWER_GAP_BESIDE: f64 = 6.0;
 const ANSWER_OFFSET_BELOW: f64 = 11.0;
 
@@ -72,12 +74,14 @@ pub struct ReplicaTrail {
 }
 
 /// One change of a replica's state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrailStep {
     /// The new state.
     pub state: usize,
     /// True if the replica's own client made an update, and false if the replica merged another state.
     pub is_update: bool,
+    /// A few words for the arrow, such as `Berlin: add milk`.
+    pub label: String,
 }
 
 impl ReplicaTrail {
@@ -102,12 +106,15 @@ impl LatticeFigure {
 
         let mut canvas = Canvas::new(layout.width);
         self.draw_order(&mut canvas, &layout.areas);
-        self.draw_paths(&mut canvas, &layout.areas);
+        let labels = self.draw_paths(&mut canvas, &layout.areas);
         for (state, area) in layout.areas.iter().enumerate() {
             self.draw_state(&mut canvas, state, *area);
         }
         self.draw_tags(&mut canvas, &layout.areas);
         self.draw_answers(&mut canvas, &layout.areas);
+        for label in labels {
+            label.draw(&mut canvas);
+        }
         let (mut root, description) =
             canvas.finish_as("lattice", "The states, and the paths of the replicas", layout.height);
 
@@ -128,19 +135,22 @@ impl LatticeFigure {
         let is_less = |low: usize, high: usize| self.order.contains(&(low, high));
         for &(low, high) in &self.order {
             let is_implied = (0..areas.len()).any(|between| is_less(low, between) && is_less(between, high));
-            if !is_implied {
-                canvas.line(STROKE + FAINT + MUTED, &route(areas, low, high, 0));
+            // A line that has to go around other states would look like one of the arrows.
+            if !is_implied && let Some(line) = straight_route(areas, low, high) {
+                canvas.line(STROKE + FAINT + MUTED, &line);
             }
         }
     }
 
-    /// Draws an arrow for each change of a replica, and a dashed line from each state that was just merged.
-    fn draw_paths(&self, canvas: &mut Canvas, areas: &[Area]) {
+    /// Draws an arrow for each change of a replica, and a dashed line from each state that was just merged. Returns
+    /// the labels of the arrows.
+    fn draw_paths(&self, canvas: &mut Canvas, areas: &[Area]) -> Vec<ArrowLabel<'_>> {
         // A replica's last step is drawn in red only if no other replica fails a check. If several fail together, for
         // example by disagreeing, no single step is to blame.
         let has_culprit = self.replicas.iter().filter(|replica| replica.is_wrong).count() == 1;
 
         let mut routed = Vec::new();
+        let mut labels = Vec::new();
         for (number, replica) in (0..).zip(&self.replicas) {
             let mut from = INITIAL_STATE;
             for (index, step) in replica.path.iter().enumerate() {
@@ -156,6 +166,9 @@ impl LatticeFigure {
                 if let [.., base, tip] = line[..] {
                     canvas.line(STROKE + THICK + tone, &line);
                     canvas.arrow(THICK + tone, base, tip, 0.0);
+                    canvas.avoid(&line);
+                    let words = &step.label;
+                    labels.push(ArrowLabel { words, tone, line });
                 }
                 from = step.state;
             }
@@ -167,8 +180,10 @@ impl LatticeFigure {
             {
                 let line = self.next_route(areas, &mut routed, merged, replica.current_state());
                 canvas.line(STROKE + FIRM + DASHED, &line);
+                canvas.avoid(&line);
             }
         }
+        labels
     }
 
     /// Returns a route from one state to another that avoids the earlier lines between them. `routed` lists the two
@@ -183,7 +198,7 @@ impl LatticeFigure {
         // Replicas' name tags sit on top of their state, and would hide the head of an arrow from above. So end such an
         // arrow above the tags.
         let mut areas = areas.to_vec();
-        if areas[from].top < areas[to].top && self.is_occupied(to) {
+        if areas[from].top < areas[to].top && self.is_occupied(to) && to != INITIAL_STATE {
             areas[to].top -= TAG_HEIGHT;
         }
         route(&areas, from, to, earlier_lines)
@@ -241,7 +256,12 @@ impl LatticeFigure {
                 .min(canvas.width - total_width)
                 .max(0.0);
             let left = first_left + tags_width(&self.replicas[..index], state);
-            let top = areas[state].top - TAG_HEIGHT + TAG_OVERLAP;
+            // Above the initial state, a tag would seem to send the arrows that begin there.
+            let top = if state == INITIAL_STATE {
+                areas[state].bottom - TAG_OVERLAP
+            } else {
+                areas[state].top - TAG_HEIGHT + TAG_OVERLAP
+            };
             let tag = Area::from_corner(point(left, top), replica.tag_width() - TAG_GAP, TAG_HEIGHT);
 
             let old_state = if replica.has_moved {
@@ -282,6 +302,25 @@ impl LatticeFigure {
                 canvas.label(BOLD + GOOD, &format!("“{answer}”"), &spots);
             }
         }
+    }
+}
+
+/// The words for an arrow, before they have a place.
+struct ArrowLabel<'a> {
+    words: &'a str,
+    tone: Hue,
+    line: Vec<Point>,
+}
+
+impl ArrowLabel<'_> {
+    /// Writes the words beside the arrow, unless every place there is taken or crossed by another arrow.
+    fn draw(&self, canvas: &mut Canvas) {
+        let beside = |tenths: usize| {
+            let at = self.line[self.line.len() * tenths / 10];
+            [spot(at.x + LABEL_GAP, at.y, START), spot(at.x - LABEL_GAP, at.y, END)]
+        };
+        let spots = [5, 3, 7].map(beside).concat();
+        canvas.clear_label(SMALL + self.tone, self.words, &spots, 0);
     }
 }
 

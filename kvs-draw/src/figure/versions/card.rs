@@ -11,7 +11,7 @@ use super::VersionsFigure;
 use super::history::VersionCard;
 use crate::colors::{Hue, MUTED_HUE};
 use crate::figure::canvas::{BOX_PADDING, Canvas, LINE, MIDDLE};
-use crate::figure::look::{MUTED, OUTLINE, PLAIN, SOLID, STROKE, STRONG, THICK};
+use crate::figure::look::{MUTED, OUTLINE, PLAIN, SMALL, SOLID, STROKE, STRONG, THICK};
 use crate::figure::{OutcomeLabel, SEARCH_LIMIT, Tone, format_duration};
 use crate::geometry::{Point, point};
 
@@ -26,10 +26,10 @@ const TIMESTAMP_WIDTH: f64 = 50.0;
 const TIMESTAMP_INSET: f64 = 3.0;
 
 const CLOCK_INSET: f64 = 2.0;
-const STACK_SPACING: f64 = 14.0;
-/// The room below each stack of blocks in a vector clock, for the letter that identifies the replica.
+const STACK_SPACING: f64 = 14.5;
+/// The room below each stack of blocks in a vector clock, for the entry in words, such as `B2`.
 const STACK_LABEL_HEIGHT: f64 = 16.0;
-/// The largest vector clock entry that is drawn as a stack of blocks. A larger one is written as a number.
+/// The most blocks that a stack has room for.
 const BLOCKS_MAX: u64 = 3;
 const BLOCK_WIDTH: f64 = 10.0;
 const BLOCK_HEIGHT: f64 = 7.5;
@@ -86,15 +86,16 @@ impl VersionsFigure<'_> {
         let room = self.grid.card_size.x - metadata_width;
         let middle = point(at.x + room / 2.0, at.y);
         let origin = self.origin_label(card);
+        let origin_look = origin.tone.look() + if canvas.is_narrow() { SMALL } else { PLAIN };
         if values.len() == 2 && self.grid.card_size.y >= THREE_LINES_HEIGHT {
             // Each of the two values gets its own line, in the color of its writer.
-            canvas.text_in(origin.tone.look(), middle - point(0.0, LINE), room, &origin.text);
+            canvas.text_in(origin_look, middle - point(0.0, LINE), room, &origin.text);
             for (line, value) in values.iter().enumerate() {
                 let look = STRONG + self.hue_of_value(index, value);
                 canvas.text_in(look, middle + point(0.0, line as f64 * LINE), room, value);
             }
         } else {
-            canvas.text_in(origin.tone.look(), middle + UPPER_LINE, room, &origin.text);
+            canvas.text_in(origin_look, middle + UPPER_LINE, room, &origin.text);
             canvas.text_in(STRONG + hue, middle + LOWER_LINE, room, &values.join(", "));
         }
 
@@ -186,18 +187,19 @@ impl VersionsFigure<'_> {
     /// Draws one replica's entry of a vector clock as a stack with a block for each write. Each block has the color of
     /// the client that made the write.
     fn draw_stack(&self, canvas: &mut Canvas, node: NodeId, blocks: u64, base: Point) {
-        if let Some(letter) = identifying_letter(self.run.name(node)) {
-            canvas.text(MUTED, base + LOWER_LINE, MIDDLE, &letter.to_string());
-        }
+        // There is room for two characters.
+        let letter = if blocks < 10 {
+            identifying_letter(self.run.name(node))
+        } else {
+            None
+        };
+        let entry = format!("{}{blocks}", letter.map(String::from).unwrap_or_default());
+        canvas.text(SMALL, base + LOWER_LINE, MIDDLE, &entry);
         let left = base.x - BLOCK_WIDTH / 2.0;
         let right = base.x + BLOCK_WIDTH / 2.0;
         canvas.line(STROKE + MUTED, &[point(left, base.y), point(right, base.y)]);
 
-        if blocks > BLOCKS_MAX {
-            canvas.text(PLAIN, base + UPPER_LINE, MIDDLE, &blocks.to_string());
-            return;
-        }
-        for block in 1..=blocks {
+        for block in 1..=blocks.min(BLOCKS_MAX) {
             let write = self
                 .cards
                 .iter()
@@ -222,12 +224,12 @@ fn draw_timestamp(canvas: &mut Canvas, timestamp: Time, left_middle: Point, widt
     );
 }
 
-/// Abbreviates a server's name to one character: the last one for names like `S1` or `Sx`, and otherwise the first.
+/// Abbreviates a server's name to one letter: the last one for a name like `Sx`, and otherwise the first. Returns
+/// `None` for a name like `S1`, whose number would run into a count.
 fn identifying_letter(name: &str) -> Option<char> {
-    let last = name.chars().last()?;
-    if name.chars().count() == 2 || last.is_ascii_digit() {
-        Some(last)
-    } else {
-        name.chars().next()
+    match name.chars().last()? {
+        last if last.is_ascii_digit() => None,
+        last if name.chars().count() == 2 => Some(last),
+        _ => name.chars().next(),
     }
 }

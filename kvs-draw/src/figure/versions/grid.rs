@@ -20,13 +20,18 @@ const COLUMNS_MIN: usize = 3;
 /// More columns than fit into any figure.
 const ENDLESS_COLUMNS: usize = 100;
 /// The minimum width of a card, not counting a clock or a timestamp.
-const CARD_WIDTH_MIN: f64 = 64.0;
+const CARD_WIDTH_MIN: f64 = 62.5;
 const CARD_WIDTH_MAX: f64 = 190.0;
 const CARD_HEIGHT_MAX: f64 = 54.0;
 const CARD_GAP_MIN: f64 = 6.0;
 const CARD_GAP_MAX: f64 = 40.0;
 /// The distance between two columns that leaves room for an arrow.
 const ARROW_ROOM: f64 = 20.0;
+/// The distances between two vertical lanes at which an arrow can cross straight from card to card.
+const GUTTER_MIN: f64 = 14.0;
+const GUTTER_MAX: f64 = 56.0;
+/// How far from the middle of an edge an arrow from another lane begins or ends.
+const ARROW_OFFSET: f64 = 10.0;
 
 /// The room for a grid, and what has to fit into it.
 #[derive(Clone, Copy)]
@@ -96,10 +101,10 @@ impl Grid {
             runs_down: true,
             first_column: needs.columns - columns,
             card_size: card_size(point(
-                width - (spare - ARROW_ROOM).clamp(CARD_GAP_MIN, ARROW_ROOM),
+                width - (spare / 4.0).clamp(CARD_GAP_MIN, GUTTER_MAX),
                 height - ROW_GAP,
             )),
-            origin: point(MARGIN, TITLE_HEIGHT + LINE),
+            origin: point(MARGIN / 2.0, TITLE_HEIGHT + LINE),
             cell: point(width, height),
             counts: (needs.lanes, columns),
         })
@@ -109,10 +114,68 @@ impl Grid {
     pub(super) fn card(&self, lane: usize, column: usize) -> Area {
         let column = column.saturating_sub(self.first_column);
         let (x, y) = if self.runs_down { (lane, column) } else { (column, lane) };
-        let left = self.origin.x + self.cell.x * x as f64;
+        let indent = if self.runs_down {
+            (self.cell.x - self.card_size.x) / 2.0
+        } else {
+            0.0
+        };
+        let left = self.origin.x + self.cell.x * x as f64 + indent;
         let middle = self.origin.y + self.cell.y * (y as f64 + 0.5);
         let corner = point(left, middle - self.card_size.y / 2.0);
         Area::from_corner(corner, self.card_size.x, self.card_size.y)
+    }
+
+    /// Returns the points of an arrow from one card to a later one. It is empty if there is no room for one.
+    pub(super) fn way(&self, from: Area, to: Area) -> Vec<Point> {
+        let (start, end) = (from.middle(), to.middle());
+        let along = |at: Point| if self.runs_down { at.y } else { at.x };
+        if along(start) >= along(end) {
+            return self.way_to_copy(from, to);
+        }
+
+        let side = |distance: f64| if distance.abs() < 1.0 { 0.0 } else { distance.signum() };
+        if !self.runs_down {
+            let offset = side(end.y - start.y) * ARROW_OFFSET;
+            return vec![point(from.right, start.y + offset), point(to.left, end.y - offset)];
+        }
+
+        let side = side(end.x - start.x);
+        let gutter = (end.x - start.x).abs() - self.card_size.x;
+        if (GUTTER_MIN..self.card_size.x).contains(&gutter) {
+            let shift = point(side * self.card_size.x / 2.0, ARROW_OFFSET);
+            return vec![start + shift, end - shift];
+        }
+        // A straight line would be nearly level, and run along the edges of cards.
+        let offset = side * 2.0 * ARROW_OFFSET;
+        let level = to.top - (self.cell.y - self.card_size.y) * 0.65;
+        vec![
+            point(start.x + offset, from.bottom),
+            point(start.x + offset, level),
+            point(end.x - offset, level),
+            point(end.x - offset, to.top),
+        ]
+    }
+
+    /// Like [`way`](Self::way), for a copy that stands in the column of its source.
+    fn way_to_copy(&self, from: Area, to: Area) -> Vec<Point> {
+        if from == to {
+            return Vec::new();
+        }
+        let (tail, tip) = (from.edge_toward(to.middle()), to.edge_toward(from.middle()));
+        let is_neighbor = tail.distance(tip) < self.card_size.y.max(GUTTER_MAX + 1.0);
+        if is_neighbor {
+            return vec![tail, tip];
+        }
+
+        // Go around the cards in between, through the gap after the column.
+        let gap = self.cell - self.card_size;
+        let (side, detour) = if self.runs_down {
+            (point(0.5, 1.0), point(0.0, 0.48 * gap.y))
+        } else {
+            (point(1.0, 0.6), point(0.5 * gap.x.min(ARROW_ROOM), 0.0))
+        };
+        let (tail, tip) = (from.at(side), to.at(side));
+        vec![tail, tail + detour, tip + detour, tip]
     }
 
     /// Returns the ends of the line through the cards of a lane.

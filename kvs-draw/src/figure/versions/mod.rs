@@ -18,14 +18,12 @@ use self::history::{VersionCard, VersionConflict, collect_cards, stack_copies};
 use super::RunView;
 use super::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, spot, text_width};
 use super::faults::{FaultSpan, FaultTarget, recent_faults};
-use crate::figure::look::{ASIDE, BAD, BAND, FAULT, MUTED, PLAIN, RULE, STROKE, STRONG};
+use crate::figure::look::{ASIDE, BAD, BAND, FAULT, FIRM, MUTED, PLAIN, RULE, STROKE, STRONG};
 use crate::geometry::{Area, point};
 
 const TITLE_Y: f64 = 10.0;
 const NAME_WIDTH_MIN: f64 = 44.0;
 const LANES_MAX: usize = 6;
-/// How far the tip of an arrow is shifted from the middle of a card's edge toward the sender's lane.
-const ARROW_OFFSET: f64 = 8.0;
 const ARROW_GAP: f64 = 1.0;
 const PARTITION_THICKNESS: f64 = 7.0;
 
@@ -157,24 +155,17 @@ impl<'a> VersionsFigure<'a> {
         }
     }
 
+    /// Draws an arrow to each version from the one that it replaces, and from the one that its replica has received.
     fn draw_arrows(&self, canvas: &mut Canvas) {
         for (index, card) in self.cards.iter().enumerate() {
             let Some(to) = self.card_area(index) else { continue };
-            let Some(from) = card.source.and_then(|source| self.card_area(source)) else {
-                continue;
-            };
-            let toward_sender = from.middle() - to.middle();
-            if self.grid.runs_down && from.top < to.top {
-                let tip = point(to.middle().x + toward_sender.x.signum() * ARROW_OFFSET, to.top);
-                canvas.arrow(MUTED, point(from.middle().x, from.bottom), tip, ARROW_GAP);
-            } else if !self.grid.runs_down && from.left < to.left {
-                let tip = point(to.left, to.middle().y + toward_sender.y.signum() * ARROW_OFFSET);
-                canvas.arrow(MUTED, point(from.right, from.middle().y), tip, ARROW_GAP);
-            } else {
-                // A copy stands in the column of its source. An arrow only fits between neighboring lanes.
-                let (tail, tip) = (from.edge_toward(to.middle()), to.edge_toward(from.middle()));
-                if tail.distance(tip) < self.grid.card_size.y {
-                    canvas.arrow(MUTED, tail, tip, ARROW_GAP);
+            let parents = card.previous.into_iter().chain(card.source);
+            for from in parents.filter_map(|parent| self.card_area(parent)) {
+                if let [corners @ .., tip] = &self.grid.way(from, to)[..]
+                    && let Some(last_corner) = corners.last()
+                {
+                    canvas.line(STROKE + FIRM + MUTED, corners);
+                    canvas.arrow(FIRM + MUTED, *last_corner, *tip, ARROW_GAP);
                 }
             }
         }
@@ -231,9 +222,9 @@ impl<'a> VersionsFigure<'a> {
         match self.cards.iter().find(replaces_both) {
             Some(card) => {
                 let merged = self.describe_version(card.stored);
-                format!("{own} and {received} were concurrent. {merged} has the blocks of both")
+                format!("{own} and {received} were concurrent. {merged} has seen both, and replaces them.")
             }
-            None => format!("{own} and {received} are concurrent: each has a block that the other lacks"),
+            None => format!("{own} and {received} are concurrent: each clock has a write that the other lacks."),
         }
     }
 

@@ -49,9 +49,14 @@ impl LatticeModel {
                 trail.merged = sender.map(|sender| find_or_add(&mut states, before.states[sender]));
                 trail.has_moved = from != to;
                 if trail.has_moved {
+                    let label = match *next {
+                        LatticeMove::Update { update, .. } => format!("{}: {}", trail.name, self.update_name(update)),
+                        _ => format!("{} merges", trail.name),
+                    };
                     trail.path.push(TrailStep {
                         state: to,
                         is_update: sender.is_none(),
+                        label,
                     });
                 }
             }

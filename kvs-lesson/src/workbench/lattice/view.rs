@@ -159,7 +159,7 @@ impl LatticeModel {
         (self.replica_names[replica].server.clone(), lines)
     }
 
-    fn update_name(&self, update: usize) -> &str {
+    pub(super) fn update_name(&self, update: usize) -> &str {
         self.table.code.updates().nth(update).unwrap_or_default()
     }
 
