@@ -49,7 +49,7 @@ fn summary_agrees_with_the_history_of_the_run() {
     assert!((busy - expected).abs() <= 1.0, "{busy}% busy, not {expected}%");
 
     let answered_percent = 100.0 * latencies.len() as f64 / requests;
-    assert_eq!(number_in(&drawing, "#% answered"), answered_percent.round());
+    assert_eq!(number_in(&drawing, "#% answered overall"), answered_percent.round());
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn no_capacity_is_shown_if_servers_also_spend_time_on_their_own_messages() {
 fn highest_after(drawing: &Drawing, label: &str) -> usize {
     let labeled = all_texts(drawing).into_iter().filter_map(|text| text.split_once(label));
     labeled
-        .map(|(_, number)| number.parse::<usize>().unwrap())
+        .map(|(_, number)| number.trim_end_matches("/s").parse::<usize>().unwrap())
         .max()
         .expect(label)
 }
@@ -102,11 +102,11 @@ fn chart_shows_that_retries_keep_a_server_overloaded() {
     let player = played(&saved("stays_down"));
     let drawing = draw_medium(Figure::Load, &player);
 
-    let new = highest_after(&drawing, "new requests: ");
+    let new = highest_after(&drawing, "new requests ");
     assert!((80..=120).contains(&new), "{new} is far from the schedule's 100/s");
-    let retries = highest_after(&drawing, "retries: ");
+    let retries = highest_after(&drawing, "retries ");
     assert!(retries > 200, "too few retries: {retries}");
-    assert_eq!(highest_after(&drawing, "answered in time: "), 0);
+    assert_eq!(highest_after(&drawing, "answered in time "), 0);
 
     let queue = player.world().queue_length(NodeId(0));
     assert!(queue > 1_000, "too short a queue: {queue}");
@@ -131,8 +131,8 @@ fn a_curve_of_the_load_ends_at_the_value_in_its_label() {
         let baseline = end_of_path(&drawing, "f-area f-hue0");
         let new_height = baseline - end_of_path(&drawing, "f-stroke f-hue0");
         let good_height = baseline - end_of_path(&drawing, "f-stroke f-thick f-good");
-        let new = number_in(&drawing, "new requests: #");
-        let good = number_in(&drawing, "answered in time: #");
+        let new = number_in(&drawing, "new requests #/s");
+        let good = number_in(&drawing, "answered in time #/s");
 
         // Both curves have the same scale.
         let good_by_height = new * good_height / new_height;

@@ -18,11 +18,11 @@ use kvs_sim::world::World;
 
 use self::last_read::LastRead;
 use self::panel::{CORNER_RADIUS, Panel};
-use super::canvas::{Canvas, MARGIN, START};
+use super::canvas::{Canvas, END, MARGIN, START, spot};
 use super::{DisplayMode, FigureGeometry, RunView, culprit};
 use crate::colors::{BAD_HUE, Hue};
 use crate::disk_view::is_used;
-use crate::figure::look::{OUTLINE, RULE, STROKE, STRONG, TRAY};
+use crate::figure::look::{BAD, OUTLINE, RULE, STROKE, STRONG, TRAY};
 use crate::geometry::{Area, Extent, point};
 
 /// The figure stops showing a crash once this many trace entries have followed it.
@@ -138,8 +138,17 @@ fn draw_last_request(run: RunView<'_>, canvas: &mut Canvas, left: f64) -> Hue {
         run.hue_of(operation.client())
     };
     let text = run.describe_operation(operation);
-    canvas.text(STRONG + hue, point(left, REQUEST_HEIGHT / 2.0 - 1.0), START, &text);
+    let y = REQUEST_HEIGHT / 2.0 - 1.0;
+    canvas.text(STRONG + hue, point(left, y), START, &text);
     canvas.describe(&text);
+    if hue == BAD_HUE
+        && let Some(verdict) = culprit::verdict(run)
+    {
+        let at_right = [spot(canvas.width - left, y, END)];
+        if !canvas.label(BAD, &verdict, &at_right) {
+            canvas.label(BAD, "wrong", &at_right);
+        }
+    }
     hue
 }
 

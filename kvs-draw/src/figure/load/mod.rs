@@ -40,7 +40,7 @@ const US_PER_SECOND: u64 = 1_000_000;
 
 const NAMES_WIDTH_MIN: f64 = 38.0;
 /// The room to the right of the curves, for their names and latest values.
-const LEGEND_WIDTH: f64 = 128.0;
+const LEGEND_WIDTH: f64 = 142.0;
 /// The gap between the end of a curve and its name.
 const LEGEND_GAP: f64 = 6.0;
 const HEADINGS_HEIGHT: f64 = 58.0;

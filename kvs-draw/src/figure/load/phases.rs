@@ -137,7 +137,7 @@ impl LoadPhase<'_> {
 
         let percent = self.answered_percent();
         let look = if percent >= HEALTHY_PERCENT { GOOD } else { STRONG + BAD };
-        let word = if has_details { "answered" } else { "ok" };
+        let word = if has_details { "answered overall" } else { "ok" };
         canvas.label(look, &format!("{percent}% {word}"), &[spot(x, SUCCESS_LINE_Y, MIDDLE)]);
     }
 

@@ -110,11 +110,11 @@ impl<'a> RateChart<'a> {
             let rate = rounded(entry.rate);
             if canvas.is_narrow() {
                 let Spot { at, anchor } = entry.narrow_spot;
-                canvas.text(entry.look, at, anchor, &format!("{}: {rate}", entry.short_name));
+                canvas.text(entry.look, at, anchor, &format!("{} {rate}/s", entry.short_name));
             } else {
                 // Write the entry level with the end of its curve, or higher if it would overlap the entry below.
                 let y = entry.preferred_y.min(lowest_free_y);
-                canvas.text(entry.look, point(x, y), START, &format!("{}: {rate}", entry.name));
+                canvas.text(entry.look, point(x, y), START, &format!("{} {rate}/s", entry.name));
                 lowest_free_y = y - LINE;
             }
             canvas.describe(&format!("{}: {rate} a second", entry.name));

@@ -10,7 +10,7 @@ use kvs_process::process::NodeId;
 use super::phases::LoadPhase;
 use super::{LEGEND_GAP, LoadFigure, busy_percent, fill_below};
 use crate::colors::QUEUE_HUE;
-use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, spot, text_width};
+use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, spot, text_width};
 use crate::figure::faults::{FaultSpan, FaultTarget};
 use crate::figure::look::{AREA, BAD, BAND, PLAIN, RULE, STROKE, STRONG, THICK};
 use crate::geometry::{Point, point};
@@ -58,6 +58,9 @@ impl<'a> QueueRow<'a> {
     pub(super) fn draw(&self, canvas: &mut Canvas, faults: &[FaultSpan<'_>]) {
         let name = self.figure.run.name(self.node);
         canvas.text(STRONG, point(MARGIN, self.middle()), START, name);
+        if self.height > 3.0 * LINE {
+            canvas.text(QUEUE_HUE.look(), point(MARGIN, self.middle() + LINE), START, "queue");
+        }
         canvas.line(
             STROKE + RULE,
             &[
@@ -207,7 +210,7 @@ impl<'a> QueueRow<'a> {
         let look = if busy > SATURATED_PERCENT { STRONG } else { PLAIN };
         while !facts.is_empty() {
             let text = facts.join(", ");
-            let is_placed = text_width(look, &text) < room && canvas.label(look, &text, &spots);
+            let is_placed = text_width(look, &text) < room && canvas.label_on_plate(look, &text, &spots);
             if is_placed {
                 break;
             }
