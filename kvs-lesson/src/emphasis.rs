@@ -40,6 +40,17 @@ pub fn spans(text: &str) -> Vec<(InlineStyle, &str)> {
     spans
 }
 
+/// Splits a text after its first sentence. A period within markup doesn't end one.
+pub fn split_headline(text: &str) -> (&str, &str) {
+    let is_outside_markup = |end: &usize| {
+        ["`", "**"]
+            .iter()
+            .all(|mark| text[..*end].matches(mark).count() % 2 == 0)
+    };
+    let mut ends = text.match_indices(". ").map(|(period, _)| period + 1);
+    text.split_at(ends.find(is_outside_markup).unwrap_or(text.len()))
+}
+
 struct DelimitedSpan<'a> {
     style: InlineStyle,
     content: &'a str,
@@ -67,6 +78,13 @@ impl<'a> DelimitedSpan<'a> {
 mod tests {
     use super::InlineStyle::{Code, Name, Plain, Term};
     use super::*;
+
+    #[test]
+    fn a_headline_is_the_first_sentence() {
+        assert_eq!(split_headline("Lima crashes. Why?"), ("Lima crashes.", " Why?"));
+        assert_eq!(split_headline("It has `a. b`. So"), ("It has `a. b`.", " So"));
+        assert_eq!(split_headline("Ballot 2.1 wins."), ("Ballot 2.1 wins.", ""));
+    }
 
     #[test]
     fn marks_need_a_partner_and_do_not_count_in_code() {

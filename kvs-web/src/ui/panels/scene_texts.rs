@@ -5,6 +5,7 @@
 
 use std::rc::Rc;
 
+use kvs_lesson::emphasis::split_headline;
 use kvs_lesson::playthrough::{Feedback, Success, TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};
 use kvs_lesson::scene::{Question, Scene};
 use kvs_sim::schedule::QuizAnswer;
@@ -20,7 +21,9 @@ pub fn text_above(above: TextAbove<'_>, clients: &[String]) -> Html {
         if above.is_second_part {
             <p class="scene-part">{ if above.is_other_ending { "Another ending" } else { "With the fix" } }</p>
         }
-        if let Some(caption) = above.caption { <p class="scene-caption">{ text(caption) }</p> }
+        if let Some((headline, rest)) = above.caption.map(split_headline) {
+            <p class="scene-caption"><span class="scene-headline">{ text(headline) }</span>{ text(rest) }</p>
+        }
         if let Some(question) = above.question { <p class="scene-question">{ text(question) }</p> }
         if let Some(task) = above.task { <p class="scene-task"><b>{ "Your turn. " }</b>{ text(task) }</p> }
     </> }
