@@ -35,7 +35,7 @@ enum Steps {
     /// The run is driven by a clock, and its steps end at these instants.
     Timed(Vec<Time>),
     /// The run has no clock. Each step is one *move*: a choice such as "deliver this message" or "fire this timer".
-    Moves(MoveOptions),
+    Moves(Box<MoveOptions>),
 }
 
 impl Steps {
@@ -76,7 +76,7 @@ impl Board {
 
     /// Creates a board that shows the first `shown` moves of a puzzle. Each move, such as a delivery, is one step.
     pub fn from_moves(recording: Recording, options: MoveOptions, shown: usize) -> Self {
-        Self::new(recording, Steps::Moves(options), shown)
+        Self::new(recording, Steps::Moves(Box::new(options)), shown)
     }
 
     /// Creates a board that shows the first `shown` steps of a report's failing run. The steps come from
@@ -86,11 +86,11 @@ impl Board {
         let story = report.story.as_ref()?;
         let instants: Vec<Time> = story.steps.iter().map(|step| step.at.time).collect();
         let steps = match &report.play {
-            Some(play) => Steps::Moves(MoveOptions {
+            Some(play) => Steps::Moves(Box::new(MoveOptions {
                 instants,
                 shows_people: play.network().holds_clients(&recording.config),
                 ..MoveOptions::default()
-            }),
+            })),
             None => Steps::Timed(instants),
         };
 
