@@ -65,3 +65,16 @@ fn picture_of_a_request_does_not_count_a_proposers_message_to_itself_as_an_answe
     let counts: Vec<usize> = path.steps.iter().filter_map(|step| Some(step.answers?.received)).collect();
     assert_eq!(counts, [2, 2], "each phase needs two of three");
 }
+
+#[test]
+fn outlines_follow_quorums_that_are_not_majorities() {
+    let player = run("zoo small-quorums replicas=5 w=5 r=1 write-back-reads=off
+        put pin=1111 -> S1  expect ok
+        get pin -> S2  expect 1111");
+    let options = StageOptions { shows_quorums: true, ..StageOptions::default() };
+
+    let stage = to_bare_svg(&player, &options, 1_000.0, 370.0);
+
+    assert!(stage.contains("write quorum: 5"), "{stage}");
+    assert!(stage.contains("read quorum: 1"), "{stage}");
+}

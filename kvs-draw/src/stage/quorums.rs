@@ -1,10 +1,10 @@
 //! Outlines the quorums of the last write and the last read, so that the reader can see whether they overlap.
 //!
 //! The quorums are reconstructed from the trace. Each consists of the coordinator, which received the client's request,
-//! and the first servers that answered the coordinator.
+//! and the servers that answered the coordinator before it replied.
 
 use kvs_process::message::Color;
-use kvs_process::model::Key;
+use kvs_process::model::{Key, Outcome};
 use kvs_process::process::NodeId;
 use kvs_sim::{Operation, TraceEvent};
 
@@ -25,7 +25,7 @@ const ENTRIES_MAX: usize = 4_000;
 const WRITE_PADDING: f64 = 12.0;
 const READ_PADDING: f64 = 6.0;
 
-/// Draws each outline with a label such as `write quorum: 3`, or `write: 2 of 3 needed` while it is incomplete.
+/// Draws each outline with a label such as `write quorum: 3`, or `write: 2 so far` while it is incomplete.
 pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
     let view = frame.view;
     if !view.options.shows_quorums {
@@ -50,9 +50,10 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
         } else {
             ("read", READ_PADDING, point(0.9, -1.0))
         };
-        let words = match (members.len(), quorum.size()) {
-            (count, size) if count < size => format!("{kind}: {count} of {size} needed"),
-            (count, _) => format!("{kind} quorum: {count}"),
+        let words = if quorum.is_complete() {
+            format!("{kind} quorum: {}", members.len())
+        } else {
+            format!("{kind}: {} so far", members.len())
         };
         let hue = view.hue_of(operation.client());
         labels.add(&Token::plain(words, hue), frame.layout.whole.at(corner), Reach::Far);
@@ -88,19 +89,13 @@ impl Quorum<'_> {
         {
             members.remove(0);
         }
-
-        members.truncate(self.size());
         members
     }
 
-    /// Returns how many servers the operation needs.
-    fn size(&self) -> usize {
-        let (read_quorum, write_quorum) = self.view.config.protocol.quorums(self.view.config.servers);
-        if self.operation.op().is_write() {
-            write_quorum as usize
-        } else {
-            read_quorum as usize
-        }
+    /// Whether the operation has succeeded. Not every store states the sizes of its quorums, so they can't tell.
+    fn is_complete(&self) -> bool {
+        let ended = self.operation.ended.as_ref();
+        ended.is_some_and(|ended| ended.at <= self.view.player.now() && matches!(ended.outcome, Outcome::Ok(_)))
     }
 
     fn stores_key(&self, node: NodeId, key: &Key) -> bool {

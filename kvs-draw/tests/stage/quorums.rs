@@ -39,7 +39,7 @@ fn incomplete_quorum_counts_the_servers_so_far() {
         run 500ms
     ";
 
-    assert_eq!(quorum_labels(steps), ["write: 2 of 3 needed"]);
+    assert_eq!(quorum_labels(steps), ["write: 2 so far"]);
 }
 
 #[test]
@@ -50,5 +50,5 @@ fn quorum_does_not_count_a_server_whose_update_is_in_flight() {
         run 500ms
     ";
 
-    assert_eq!(quorum_labels(steps), ["write: 1 of 3 needed"]);
+    assert_eq!(quorum_labels(steps), ["write: 1 so far"]);
 }
