@@ -101,6 +101,12 @@ pub(super) fn draw_buttons(frame: &Frame<'_>) -> Vec<Element> {
                 _ => view.request_words(&op),
             });
 
+            // Lines that run together would differ from the name by which voice control finds the button.
+            let mut lines = FittedText::new(&label, area.shrunk(PADDING), FONT_SIZE).draw(area.middle());
+            for line in lines.iter_mut().skip(1) {
+                line.text.insert(0, ' ');
+            }
+
             let action = element("g")
                 .key(index.to_string())
                 .class(Class::Action)
@@ -109,7 +115,7 @@ pub(super) fn draw_buttons(frame: &Frame<'_>) -> Vec<Element> {
                 .with("aria-disabled", view.options.is_locked.to_string())
                 .child(hit_rect(*area, PADDING))
                 .child(rect(Class::Body, *area, CORNER_RADIUS))
-                .children(FittedText::new(&label, area.shrunk(PADDING), FONT_SIZE).draw(area.middle()));
+                .children(lines);
             elements.push(button(
                 action,
                 TabStop::Yes,
