@@ -72,12 +72,13 @@ impl NearbyLabel {
 
     /// Writes the label, unless all spots are taken.
     pub(super) fn draw(&self, grid: &Grid, canvas: &mut Canvas) {
-        let words = fitted(self.look, &self.text, canvas.width - 4.0 * MARGIN);
+        let room = canvas.width - 4.0 * MARGIN;
+        let words = || fitted(self.look, &self.text, room);
         for spots in self.ranked_spots(grid).chunks(SPOTS_PER_ATTEMPT) {
             let is_placed = match self.form {
                 LabelForm::Text => canvas.label_on_plate(self.look, &self.text, spots),
-                LabelForm::Note => self.draw_token(canvas, &Token::note(words.clone()), spots),
-                LabelForm::Alarm => self.draw_token(canvas, &Token::solid(words.clone(), BAD_HUE), spots),
+                LabelForm::Note => self.draw_token(canvas, &Token::note(words()), spots),
+                LabelForm::Alarm => self.draw_token(canvas, &Token::solid(words(), BAD_HUE), spots),
             };
             if is_placed {
                 return;
