@@ -201,8 +201,7 @@ fn stored_keys(player: &Player) -> SortedSet<Key> {
 /// Returns the keys whose latest confirmed write is a put.
 fn confirmed_keys(player: &Player) -> Vec<Key> {
     let now = player.now();
-    let is_confirmed =
-        |write: &&Operation| write.is_answered() && write.ended.as_ref().is_some_and(|end| end.at <= now);
+    let is_confirmed = |write: &&Operation| write.is_answered_by(now);
     let mut seen = SortedSet::new();
     let mut keys = Vec::new();
     for write in player.history().latest(now).filter(is_confirmed) {

@@ -45,6 +45,11 @@ impl Operation {
         self.ended.as_ref().is_some_and(|ended| ended.outcome.is_success())
     }
 
+    /// Whether the client got such a response at or before `time`.
+    pub fn is_answered_by(&self, time: Time) -> bool {
+        self.is_answered() && self.ended.as_ref().is_some_and(|ended| ended.at <= time)
+    }
+
     /// Returns the client's node ID.
     pub fn client(&self) -> NodeId {
         self.id.client.node

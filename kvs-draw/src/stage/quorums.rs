@@ -4,7 +4,7 @@
 //! and the servers that answered the coordinator before it replied.
 
 use kvs_process::message::Color;
-use kvs_process::model::{Key, Outcome};
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_sim::{Operation, TraceEvent};
 
@@ -38,8 +38,7 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
         let Some(operation) = latest.find(|operation| operation.op().is_write() == is_write) else {
             continue;
         };
-        let quorum = Quorum { view, operation };
-        let members = quorum.members();
+        let members = Quorum { view, operation }.members();
         let areas = frame.layout.areas_of(&members);
         if areas.is_empty() {
             continue;
@@ -50,7 +49,8 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
         } else {
             ("read", READ_PADDING, point(0.9, -1.0))
         };
-        let words = if quorum.is_complete() {
+        // Not every store states the sizes of its quorums, so only the reply tells that one is complete.
+        let words = if operation.is_answered_by(view.player.now()) {
             format!("{kind} quorum: {}", members.len())
         } else {
             format!("{kind}: {} so far", members.len())
@@ -90,12 +90,6 @@ impl Quorum<'_> {
             members.remove(0);
         }
         members
-    }
-
-    /// Whether the operation has succeeded. Not every store states the sizes of its quorums, so they can't tell.
-    fn is_complete(&self) -> bool {
-        let ended = self.operation.ended.as_ref();
-        ended.is_some_and(|ended| ended.at <= self.view.player.now() && matches!(ended.outcome, Outcome::Ok(_)))
     }
 
     fn stores_key(&self, node: NodeId, key: &Key) -> bool {

@@ -145,7 +145,7 @@ impl<'a> Copies<'a> {
             return None;
         };
         let mut operations = self.run.operations().iter();
-        let previous = operations.rfind(|read| read.client() == path.client && is_answered_by(read, path.began))?;
+        let previous = operations.rfind(|read| read.client() == path.client && read.is_answered_by(path.began))?;
         let (KVSOperation::Get(key), Outcome::Ok(response)) = (previous.op(), &previous.ended.as_ref()?.outcome) else {
             return None;
         };
@@ -161,7 +161,7 @@ impl<'a> Copies<'a> {
 
     /// Says why the read of `path` has missed a confirmed write, if it has.
     pub(super) fn judge_read(&self, path: &RequestPath) -> Option<Consequence> {
-        let write = self.writes().rfind(|write| is_answered_by(write, path.began))?;
+        let write = self.writes().rfind(|write| write.is_answered_by(path.began))?;
         if !self.has_missed(path, write) {
             return None;
         }
@@ -177,7 +177,7 @@ impl<'a> Copies<'a> {
     pub(super) fn compare_reads(&self, path: &RequestPath) -> Option<Consequence> {
         let is_read = |read: &&Operation| matches!(read.op(), KVSOperation::Get(key) if *key == self.key);
         let reads = self.run.operations().iter().filter(is_read);
-        let earlier = reads.rev().find(|read| is_answered_by(read, path.began))?;
+        let earlier = reads.rev().find(|read| read.is_answered_by(path.began))?;
         let Outcome::Ok(response) = &earlier.ended.as_ref()?.outcome else {
             return None;
         };
@@ -272,7 +272,7 @@ impl<'a> Copies<'a> {
         if found.is_empty() && self.run.config.values.evicts() {
             return false;
         }
-        let mut candidates = self.writes().filter(|other| !is_answered_by(other, write.called));
+        let mut candidates = self.writes().filter(|other| !other.is_answered_by(write.called));
         !candidates.any(|candidate| self.may_have_written(candidate, found))
     }
 
@@ -284,8 +284,4 @@ impl<'a> Copies<'a> {
         );
         !is_plain || Write::from_op(write.op(), &self.key).is_none_or(|write| write.is_reflected_in(found))
     }
-}
-
-fn is_answered_by(operation: &Operation, time: Time) -> bool {
-    operation.is_answered() && operation.ended.as_ref().is_some_and(|ended| ended.at <= time)
 }

@@ -1,7 +1,6 @@
 //! Questions about the operations in a history: what each of them read or wrote, and what its client knew at the time.
 
 use kvs_process::model::{KVSOperation, Key, Value, Write};
-use kvs_process::time::Time;
 
 use crate::Operation;
 use crate::check::run::{is_refused, successful_reply};
@@ -32,11 +31,6 @@ pub(super) fn values_read<'a>(operation: &'a Operation, key: &Key) -> Option<&'a
         KVSOperation::GetAll => item().or(Some(&[])),
         _ => None,
     }
-}
-
-/// Whether an operation had received a successful reply by `time`.
-pub(super) fn is_answered_by(operation: &Operation, time: Time) -> bool {
-    successful_reply(operation).is_some_and(|(at, _)| at <= time)
 }
 
 /// Returns the indices of the operations that may have stored this value.
@@ -72,5 +66,5 @@ pub(super) fn knew_about(operations: &[Operation], write: &Operation, earlier: &
     }
     operations
         .iter()
-        .any(|read| is_same_client(read, write) && is_answered_by(read, write.called) && has_seen(read, earlier))
+        .any(|read| is_same_client(read, write) && read.is_answered_by(write.called) && has_seen(read, earlier))
 }

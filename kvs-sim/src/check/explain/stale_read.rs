@@ -10,7 +10,7 @@ use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::store::Guarantee;
 use kvs_process::time::Time;
 
-use super::operations::{has_seen, is_answered_by, is_same_client, knew_about, values_read, write_of, writers};
+use super::operations::{has_seen, is_same_client, knew_about, values_read, write_of, writers};
 use crate::Operation;
 use crate::check::Anomaly;
 use crate::check::run::{is_refused, successful_reply};
@@ -101,7 +101,7 @@ pub(super) fn real_time_evidence(operations: &[Operation], read: usize, key: &Ke
     let stale_read = &operations[read];
     let write = &operations[write];
     let is_evidence = |witness: &Operation| {
-        is_answered_by(witness, stale_read.called) && is_stale(operations, stale_read, key, write, witness.called)
+        witness.is_answered_by(stale_read.called) && is_stale(operations, stale_read, key, write, witness.called)
     };
 
     let mut evidence = Vec::new();
@@ -117,7 +117,7 @@ pub(super) fn real_time_evidence(operations: &[Operation], read: usize, key: &Ke
         .take(RECENT_OPERATIONS);
     for (index, earlier) in earlier_reads {
         // A read that ended before the write began must have seen another write of the same value.
-        if !is_answered_by(earlier, write.called) && is_evidence(earlier) {
+        if !earlier.is_answered_by(write.called) && is_evidence(earlier) {
             evidence.push(WriteEvidence::Read(index));
         }
     }
@@ -141,7 +141,7 @@ fn causal_evidence(operations: &[Operation], anomaly: &Anomaly, key: &Key, write
             // For snapshot reads, `effect` follows the missed write if it began after that write was confirmed. For all
             // other guarantees, it only follows if its client knew about the missed write.
             let follows_missed_write = if anomaly.guarantee == Guarantee::SnapshotReads {
-                read == anomaly.subject && is_answered_by(missed, operations[effect].called)
+                read == anomaly.subject && missed.is_answered_by(operations[effect].called)
             } else {
                 effect > write && knew_about(operations, &operations[effect], missed)
             };
@@ -180,7 +180,7 @@ fn is_stale(operations: &[Operation], read: &Operation, key: &Key, write: &Opera
     operations
         .iter()
         .filter(|operation| write_of(operation, key).is_some_and(|write| write.value.is_none()))
-        .all(|delete| is_refused(delete) || delete.called >= read_ended || is_answered_by(delete, cutoff))
+        .all(|delete| is_refused(delete) || delete.called >= read_ended || delete.is_answered_by(cutoff))
 }
 
 /// Whether a value that was read at `read_ended` is known to have been written by the `cutoff`.
@@ -195,11 +195,11 @@ fn was_written_by(operations: &[Operation], key: &Key, value: &Value, cutoff: Ti
     if let [writer] = *possible_writers
         && operations
             .iter()
-            .any(|read| is_answered_by(read, cutoff) && has_seen(read, writer))
+            .any(|read| read.is_answered_by(cutoff) && has_seen(read, writer))
     {
         return true;
     }
-    possible_writers.iter().all(|writer| is_answered_by(writer, cutoff))
+    possible_writers.iter().all(|writer| writer.is_answered_by(cutoff))
 }
 
 /// Finds another read which proves that the value returned by `read` already existed at the time `cutoff`. Returns
@@ -209,10 +209,10 @@ pub(super) fn earlier_read(operations: &[Operation], read: usize, key: &Key, cut
         return None;
     };
     let write = &operations[writers(operations, key, value).next()?];
-    if is_answered_by(write, cutoff) {
+    if write.is_answered_by(cutoff) {
         return None;
     }
     operations
         .iter()
-        .position(|other| is_answered_by(other, cutoff) && values_read(other, key).is_some() && has_seen(other, write))
+        .position(|other| other.is_answered_by(cutoff) && values_read(other, key).is_some() && has_seen(other, write))
 }
