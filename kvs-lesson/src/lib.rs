@@ -12,9 +12,11 @@
 //! - In the [`workshop`], the reader edits whole files. A [`lab`] grades such a file with a suite of tests.
 //! - [`work`] defines the long-running jobs that the playground hands to web workers.
 //! - [`author`] loads the files that a scene refers to, and checks that a reader can do everything the scene asks.
+//! - [`attributes`] checks the names in a `<kvs-zoo>` tag.
 //! - A [`poster`] stands in for a scene while the simulator loads, in print, and without scripts.
 //! - [`share`] encodes runs and a reader's work for links.
 
+pub mod attributes;
 pub mod author;
 pub mod emphasis;
 pub mod lab;

@@ -2,6 +2,7 @@
 
 #![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
 
+mod attributes;
 mod board;
 #[path = "../../tests/support/drawing.rs"]
 mod drawing;

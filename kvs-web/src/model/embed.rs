@@ -5,6 +5,7 @@
 //! attributes `options` and `seed` can modify the run, and `versus` puts a second store beside it. All other attributes
 //! say how the run is presented.
 
+use kvs_lesson::attributes::RUN_ATTRIBUTES;
 use kvs_lesson::author::{self, Mistake, ReadFile};
 use kvs_lesson::library::Library;
 use kvs_lesson::scene::Scene;
@@ -20,11 +21,6 @@ use super::compare;
 use super::start::{DEFAULT_SEED, Start};
 use super::zoo::opening::{Opening, preset_start};
 
-/// The known attributes.
-pub const ATTRIBUTES: [&str; 12] = [
-    "preset", "store", "options", "seed", "schedule", "run", "versus", "at", "speed", "autoplay", "figure", "code",
-];
-
 /// An error message quotes at most this many characters of an invalid value.
 const QUOTED_CHARS_MAX: usize = 40;
 
@@ -32,7 +28,7 @@ const QUOTED_CHARS_MAX: usize = 40;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EmbedError {
     /// The attribute is unknown.
-    #[error("there is no attribute `{0}`; there are {known}", known = ATTRIBUTES.join(", "))]
+    #[error("there is no attribute `{0}`; there are {known}", known = RUN_ATTRIBUTES.join(", "))]
     Unknown(String),
     /// The store is unknown.
     #[error("there is no store `{name}`; there are {known}")]
@@ -158,9 +154,9 @@ impl Start {
     }
 }
 
-/// The value of each attribute, in the order of [`ATTRIBUTES`]. `None` for an attribute that wasn't given.
+/// The value of each attribute, in the order of [`RUN_ATTRIBUTES`]. `None` for an attribute that wasn't given.
 #[derive(Debug, Default)]
-struct AttributeValues<'a>([Option<&'a str>; ATTRIBUTES.len()]);
+struct AttributeValues<'a>([Option<&'a str>; RUN_ATTRIBUTES.len()]);
 
 impl<'a> AttributeValues<'a> {
     /// Collects pairs of name and value. Fails if a name is unknown or repeated.
@@ -168,7 +164,7 @@ impl<'a> AttributeValues<'a> {
         let mut attributes = Self::default();
         let mut given = DistinctOptions::default();
         for &(name, value) in pairs {
-            let index = ATTRIBUTES.iter().position(|known| *known == name);
+            let index = RUN_ATTRIBUTES.iter().position(|known| *known == name);
             let index = index.ok_or_else(|| EmbedError::Unknown(shorten(name)))?;
             given.record(name, value)?;
             // Trimming a schedule would shift the line numbers in its error messages.
@@ -178,7 +174,7 @@ impl<'a> AttributeValues<'a> {
     }
 
     fn get(&self, name: &str) -> Option<&'a str> {
-        ATTRIBUTES
+        RUN_ATTRIBUTES
             .iter()
             .position(|known| *known == name)
             .and_then(|index| self.0[index])
@@ -565,8 +561,8 @@ C2: get x -> R3 expect none";
 
     proptest! {
         #[test]
-        fn arbitrary_attribute_values_do_not_panic(index in 0..ATTRIBUTES.len(), value in "\\PC{0,60}") {
-            let _parsed = Start::parse([(ATTRIBUTES[index], value.as_str())], test_library());
+        fn arbitrary_attribute_values_do_not_panic(index in 0..RUN_ATTRIBUTES.len(), value in "\\PC{0,60}") {
+            let _parsed = Start::parse([(RUN_ATTRIBUTES[index], value.as_str())], test_library());
         }
     }
 }

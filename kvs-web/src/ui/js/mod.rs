@@ -14,12 +14,12 @@ mod pictures;
 mod run;
 mod view;
 
-use convert::to_js;
+use convert::{js_error, to_js};
+use kvs_lesson::attributes::{RUN_ATTRIBUTES, check_names};
 use kvs_lesson::author;
 pub use run::Run;
 use wasm_bindgen::prelude::*;
 
-use crate::model::embed::ATTRIBUTES;
 use crate::ui::library;
 
 #[wasm_bindgen(typescript_custom_section)]
@@ -39,7 +39,14 @@ pub fn named_files(schedule: Option<String>, store: Option<String>) -> Vec<Strin
 /// The attributes that a `<kvs-zoo>` element accepts.
 #[wasm_bindgen(js_name = attributes)]
 pub fn attributes() -> Vec<String> {
-    ATTRIBUTES.map(String::from).to_vec()
+    RUN_ATTRIBUTES.map(String::from).to_vec()
+}
+
+/// Throws if a `<kvs-zoo>` tag can't have attributes with these names. Those of HTML and of frameworks are allowed.
+#[wasm_bindgen(js_name = checkAttributeNames)]
+#[expect(clippy::needless_pass_by_value, reason = "JavaScript hands the list over")]
+pub fn check_attribute_names(names: Vec<String>) -> Result<(), JsError> {
+    check_names(names.iter().map(String::as_str), library().catalog()).map_err(js_error)
 }
 
 /// The stores that the playground was started with.
