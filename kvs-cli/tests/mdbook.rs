@@ -10,8 +10,9 @@ use crate::program::{CommandExt, ERROR, SUCCESS, assert_contains, assert_lacks, 
 fn mdbook(markdown: &str) -> Command {
     let inner = json!({ "Chapter": { "content": markdown, "path": "inner.md", "sub_items": [] } });
     let items = json!(["Separator", { "Chapter": { "content": "", "path": "outer.md", "sub_items": [inner] } }]);
+    let config = json!({ "preprocessor": { "kvs": { "after": ["links"], "script": "kvs/kvs-zoo.js" } } });
     let mut command = kvs("mdbook");
-    command.input(&json!([{ "config": {} }, { "items": items }]).to_string());
+    command.input(&json!([{ "config": config }, { "items": items }]).to_string());
     command
 }
 
@@ -152,4 +153,72 @@ get x expect 1
         let expected = format!("inner.md:{}:1: expected 1", before.lines().count() + 2);
         assert!(errors.contains(&expected), "{construct}: {errors}");
     }
+}
+
+#[test]
+fn book_of_mdbook_0_4_is_played() {
+    let chapter = json!({ "content": "```kvs\nget cup expect tea\n```", "path": "tea.md", "sub_items": [] });
+    let book = json!({ "sections": [{ "Chapter": chapter }], "__non_exhaustive": null });
+
+    let output = kvs("mdbook").input(&json!([{}, book]).to_string()).exits_with(ERROR);
+
+    assert_contains(&output.stderr, "tea.md:2:1: expected tea, found none");
+}
+
+#[test]
+fn book_of_an_unknown_shape_is_refused() {
+    let output = kvs("mdbook").input(r#"[{}, { "parts": [] }]"#).exits_with(ERROR);
+
+    assert_contains(&output.stderr, "use mdBook 0.4 or 0.5");
+}
+
+#[test]
+fn build_says_how_many_blocks_and_tags_it_has_played() {
+    let markdown = r#"
+```KVS
+put x=1
+```
+
+<kvs-zoo store="raft"></kvs-zoo> and <kvs-zoo preset="local"></kvs-zoo>
+
+<kvs-zoo src="https://example.org/far.kvs"></kvs-zoo>
+"#;
+
+    let errors = mdbook(markdown).exits_with(SUCCESS).stderr;
+
+    assert_contains(
+        &errors,
+        "inner.md:8:1: https://example.org/far.kvs isn't a file of this book",
+    );
+    assert_contains(&errors, "blocks played: 1; tags played: 2; tags not played: 1");
+}
+
+#[test]
+fn mistake_in_a_tag_fails_the_build() {
+    for (tag, cause) in [
+        (r#"<kvs-zoo store="rafft"></kvs-zoo>"#, "`rafft`"),
+        (r#"<kvs-zoo stroe="raft"></kvs-zoo>"#, "did you mean `store`?"),
+        (r#"<KVS-ZOO seed=many></KVS-ZOO>"#, "`seed` must be a whole number"),
+        (
+            r#"<kvs-zoo schedule="get x expect 1"></kvs-zoo>"#,
+            "expected 1, found none",
+        ),
+        (r#"<kvs-zoo seed="1" seed="2"></kvs-zoo>"#, "the same attribute twice"),
+        (r#"<kvs-zoo store="raft" />"#, "no `</kvs-zoo>`"),
+        (r#"<kvs-zoo store="raft></kvs-zoo>"#, "check its quotes"),
+    ] {
+        let errors = mdbook(&format!("Before\n\n{tag}\n\nAfter")).exits_with(ERROR).stderr;
+
+        assert!(
+            errors.contains("inner.md:3:1: ") && errors.contains(cause),
+            "{tag}: {errors}"
+        );
+    }
+}
+
+#[test]
+fn tag_in_code_is_unchanged() {
+    let markdown = "`<kvs-zoo stroe>` or \\<kvs-zoo>\n\n```html\n<kvs-zoo stroe>\n```\n";
+
+    assert_eq!(preprocess(markdown), markdown);
 }

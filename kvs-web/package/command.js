@@ -5,13 +5,16 @@ import { parseArgs } from "node:util";
 import { draw } from "./draw.js";
 import { UsageError } from "./error.js";
 import { offline } from "./offline.js";
+import { copyElement } from "./program.js";
 
 const USAGE = `Usage: kvs-zoo draw FILE [--live]
+       kvs-zoo copy FOLDER
        kvs-zoo offline PAGE >FILE
 
 draw     Simulates a schedule such as story.kvs, writes story.svg and story-narrow.svg beside it, and prints the HTML
          for your page. If an expectation doesn't hold, it writes nothing.
          --live  the HTML plays the story, and readers can act in it. Copies the program into the folder kvs
+copy     Copies the files of the element <kvs-zoo> into a folder of your site, such as src/kvs in an mdBook.
 offline  Prints an HTML page with the playground in it. The file works without a network, for example in a lecture.
 
 The exit code is 2 if the command or its file is wrong.`;
@@ -29,6 +32,10 @@ const COMMANDS = {
       console.error("\nThe puzzle and the suggestions were not checked. Use `kvs scenes` for that.");
       console.error("Browsers play it only from a server, not from a file. Try it with: npx http-server");
     }
+  },
+  copy(folder) {
+    copyElement(folder);
+    console.error(`Publish ${folder} with your site.`);
   },
   async offline(path) {
     console.log(await offline(path));
@@ -53,8 +60,12 @@ async function main() {
   if (!Object.hasOwn(COMMANDS, command)) {
     throw new UsageError(`there is no command "${command}"; there are ${Object.keys(COMMANDS).join(", ")}`);
   }
-  if (!path || rest.length) throw new UsageError(`${command} takes one file`);
-  if (!statSync(path, { throwIfNoEntry: false })?.isFile()) throw new UsageError(`there is no file ${path}`);
+  if (values.live && command !== "draw") throw new UsageError("only draw has the option --live");
+  const takesFolder = command === "copy";
+  if (!path || rest.length) throw new UsageError(`${command} takes one ${takesFolder ? "folder" : "file"}`);
+  const isFile = statSync(path, { throwIfNoEntry: false })?.isFile();
+  if (takesFolder && isFile) throw new UsageError(`${path} is a file, not a folder`);
+  if (!takesFolder && !isFile) throw new UsageError(`there is no file ${path}`);
 
   await COMMANDS[command](path, values);
 }

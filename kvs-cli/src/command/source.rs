@@ -1,6 +1,7 @@
 //! Keeps track of where a schedule's text came from, in order to resolve the relative paths in it and to report its
 //! mistakes as `FILE:LINE:COLUMN`.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
@@ -21,6 +22,8 @@ pub(super) struct ScheduleSource {
     pub(super) lines_above: u32,
     /// The folders in which relative paths are looked up, in order.
     pub(super) folders: Vec<PathBuf>,
+    /// The texts of files that come with the schedule, by path. They take the place of files in `folders`.
+    pub(super) given_files: BTreeMap<String, String>,
 }
 
 /// A mistake with its position in a file. Lines and columns count from 1.
@@ -45,6 +48,7 @@ impl ScheduleSource {
             file: file.into(),
             lines_above: 0,
             folders: vec![file.with_file_name("")],
+            given_files: BTreeMap::new(),
         }
     }
 
@@ -63,7 +67,10 @@ impl ScheduleSource {
 
     /// Reads a file that the text refers to.
     pub(super) fn read_referenced(&self, path: &str) -> Result<String> {
-        Ok(Self::read(&self.resolve(path))?.text)
+        match self.given_files.get(path) {
+            Some(text) => Ok(text.clone()),
+            None => Ok(Self::read(&self.resolve(path))?.text),
+        }
     }
 
     /// Loads the files that the text refers to, and returns a version of the text that is ready to be parsed.

@@ -1,6 +1,6 @@
-//! `kvs mdbook` resolves the files to which a chapter refers.
+//! `kvs mdbook` resolves the files to which a chapter or the settings refer.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{Book, SCENE};
 use crate::program::{CommandExt, ERROR, SUCCESS, assert_contains};
@@ -15,6 +15,9 @@ fn preprocess(scene: &str, rest: &str, exit_code: i32) -> String {
     let include = "{{#include ../a.kvs}}";
     let chapter = format!("{}\n\n{rest}", kvs_block(include));
     let book = Book::new().with("src/a.kvs", scene).with("src/deep/c.md", &chapter);
+    let book = book
+        .with("src/kvs/kvs-zoo.js", "")
+        .with("src/deep/tea.kvs", "put cup=tea expect ok");
 
     // mdBook expands includes before it calls `kvs`.
     let content = chapter.replace(include, scene);
@@ -55,4 +58,53 @@ fn element_that_names_a_missing_file_is_an_error() {
     let output = preprocess(SCENE, r#"<kvs-zoo src="none.kvs"></kvs-zoo>"#, ERROR);
 
     assert_contains(&output, "c.md:5:1: src/none.kvs");
+}
+
+#[test]
+fn file_beside_a_nested_chapter_is_embedded_in_its_tag() {
+    let output = preprocess(SCENE, r#"<kvs-zoo src="tea.kvs"></kvs-zoo>"#, SUCCESS);
+
+    let files = "{&quot;tea.kvs&quot;:&quot;put cup=tea expect ok&quot;}";
+    assert_contains(&output, &format!(r#"<kvs-zoo files=\"{files}\" src=\"tea.kvs\">"#));
+}
+
+/// Preprocesses a chapter that has only a tag, with this table `preprocessor.kvs`.
+#[track_caller]
+fn preprocess_tag(book: &Book, settings: &Value, exit_code: i32) -> String {
+    let chapter = json!({ "content": r#"<kvs-zoo src="a.kvs"></kvs-zoo>"#, "path": "c.md", "sub_items": [] });
+    let context = json!({ "config": { "preprocessor": { "kvs": settings } } });
+    let input = json!([context, { "items": [{ "Chapter": chapter }] }]).to_string();
+    book.kvs("mdbook --quick").input(&input).exits_with(exit_code).text()
+}
+
+#[test]
+fn puzzle_of_a_tag_is_checked() {
+    let book = Book::new().with("src/a.kvs", &SCENE.replace("button Bob: get", "# get"));
+
+    let output = preprocess_tag(&book, &json!({ "script": "" }), ERROR);
+
+    assert_contains(&output, "a.kvs:15:1: ");
+}
+
+#[test]
+fn default_script_is_loaded_from_the_book() {
+    let book = Book::new().with("src/kvs/kvs-zoo.js", "");
+
+    let output = preprocess_tag(&book, &json!({}), SUCCESS);
+
+    assert_contains(&output, r#"import(new URL(\"kvs/kvs-zoo.js\""#);
+}
+
+#[test]
+fn book_without_the_script_is_told_how_to_get_it() {
+    let output = preprocess_tag(&Book::new(), &json!({}), ERROR);
+
+    assert_contains(&output, "`npx kvs-zoo copy src/kvs`");
+}
+
+#[test]
+fn mistyped_setting_is_refused() {
+    let output = preprocess_tag(&Book::new(), &json!({ "scirpt": "" }), ERROR);
+
+    assert_contains(&output, "unknown field `scirpt`");
 }

@@ -15,7 +15,7 @@ use kvs_process::options::parse_span;
 use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, Figure, OptionError, Store};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::schedule::{ParseError, Schedule};
+use kvs_sim::schedule::{LineError, ParseError, Schedule};
 
 use super::compare;
 use super::start::{DEFAULT_SEED, Start};
@@ -80,7 +80,7 @@ pub enum EmbedError {
     File(String),
     /// A statement or expectation of the schedule failed.
     #[error("the schedule fails: {0}")]
-    Failed(String),
+    Failed(#[from] LineError),
     /// The schedule works on its own, but fails with the given `options` or `seed`.
     #[error("the schedule fails with the given {attributes}: remove the attribute, or try another value ({problem})")]
     Unsuitable {
@@ -290,11 +290,9 @@ fn open_schedule(text: &str, attributes: &AttributeValues<'_>, library: &Library
     }
 
     if attributes.has("versus") {
-        return Ok(Opening::from_schedule(schedule)
-            .map_err(EmbedError::Failed)?
-            .into_own_start());
+        return Ok(Opening::from_schedule(schedule)?.into_own_start());
     }
-    let scene = Scene::new(&schedule, library).map_err(|failure| EmbedError::Failed(failure.to_string()))?;
+    let scene = Scene::new(&schedule, library)?;
     author::check_on_open(&schedule, &scene, text)?;
     Ok(Start::from_scene(scene.into()))
 }
@@ -319,7 +317,7 @@ fn check_same_store(name: &str, config: &ClusterConfig, library: &Library) -> Re
 fn blame_attributes(error: EmbedError, text: &str, attributes: &AttributeValues<'_>, library: &Library) -> EmbedError {
     let problem = match &error {
         EmbedError::Parse(problem) => problem.to_string(),
-        EmbedError::Failed(problem) => problem.clone(),
+        EmbedError::Failed(problem) => problem.to_string(),
         _ => return error,
     };
     let suspects: Vec<_> = ["options", "seed"]

@@ -1,8 +1,13 @@
 //! Finds the scenes in a Markdown chapter. A scene is either a fenced `kvs` code block or a `<kvs-zoo>` HTML tag.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
-use pulldown_cmark::{CodeBlockKind, Event, OffsetIter, Options, Parser, Tag};
+use html5gum::{DefaultEmitter, HtmlString, StartTag, Token, Tokenizer};
+use pulldown_cmark::{CodeBlockKind, Event, OffsetIter, Options, Parser, Tag as Element, TagEnd};
+
+const TAG_NAME: &str = "kvs-zoo";
+pub(super) const TAG_START: &str = "<kvs-zoo";
 
 /// Parses a chapter. Of mdBook's Markdown extensions, only those that affect the block structure are enabled.
 fn events(markdown: &str) -> OffsetIter<'_> {
@@ -20,15 +25,23 @@ pub(super) struct SceneBlock {
     pub(super) schedule: String,
 }
 
+impl SceneBlock {
+    /// Whether readers can play the block. `kvs still` and `kvs steps` are only pictures.
+    pub(super) fn is_scene(&self) -> bool {
+        self.words.is_empty()
+    }
+}
+
 pub(super) fn find_blocks(markdown: &str) -> Vec<SceneBlock> {
     let mut events = events(markdown);
     let mut blocks = Vec::new();
     while let Some((event, range)) = events.next() {
-        let Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) = event else {
+        let Event::Start(Element::CodeBlock(CodeBlockKind::Fenced(info))) = event else {
             continue;
         };
         let mut words = info.split([' ', '\t', ',']).filter(|word| !word.is_empty());
-        if words.next() != Some("kvs") {
+        let language = words.next().unwrap_or_default().to_lowercase();
+        if language != "kvs" && language != TAG_NAME {
             continue;
         }
 
@@ -55,35 +68,127 @@ pub(super) fn continuation_prefix(before: &str) -> String {
         .collect()
 }
 
-/// Returns the text of each opening tag `<kvs-zoo>` that is neither in code nor in a comment.
-pub(super) fn find_tags(markdown: &str) -> Vec<&str> {
-    let mut tags = Vec::new();
-    for (event, range) in events(markdown) {
-        if !matches!(event, Event::Start(Tag::HtmlBlock) | Event::InlineHtml(_)) {
-            continue;
-        }
-        let html = &markdown[range];
-        for (start, _) in html.match_indices("<kvs-zoo") {
-            let (before, rest) = html.split_at(start);
-            let is_in_comment = before.rfind("<!--") > before.rfind("-->");
-            if !is_in_comment && let Some(tag) = rest.split_inclusive('>').next() {
-                tags.push(tag);
-            }
-        }
+/// An opening tag `<kvs-zoo>`.
+pub(super) struct Tag {
+    /// The offset of its `<` in the chapter, in bytes.
+    pub(super) start: usize,
+    /// Its attributes by name, or why a browser wouldn't get the element that its author has meant.
+    pub(super) attributes: Result<BTreeMap<String, String>, TagError>,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum TagError {
+    #[error("Markdown doesn't read this tag as HTML: check its quotes, and remove any blank line from it")]
+    NotHtml,
+    #[error("this tag has no `</kvs-zoo>`, so the text after it would become its caption (`/>` doesn't close it)")]
+    NotClosed,
+    #[error("this tag has the same attribute twice")]
+    RepeatedAttribute,
+}
+
+/// Returns the opening tags that are neither in code nor in a comment, in order.
+pub(super) fn find_tags(markdown: &str) -> Vec<Tag> {
+    let mut tags = tags_in_html(&only_html(markdown));
+    for start in tags_in_text(markdown) {
+        let attributes = Err(TagError::NotHtml);
+        tags.push(Tag { start, attributes });
     }
+    tags.sort_by_key(|tag| tag.start);
     tags
 }
 
-/// Returns the value of an attribute in a tag.
-pub(super) fn attribute<'a>(tag: &'a str, name: &str) -> Option<&'a str> {
-    let prefix = format!("{name}=");
-    // Require whitespace before the name, so that `src` doesn't match `data-src`.
-    let (start, _) = tag
-        .match_indices(&prefix)
-        .find(|(at, _)| tag[..*at].ends_with(char::is_whitespace))?;
-    let value = &tag[start + prefix.len()..];
-    match value.chars().next()? {
-        quote @ ('"' | '\'') => value.split(quote).nth(1),
-        _ => value.split([' ', '\n', '>']).next(),
+/// Returns a chapter with spaces in place of everything that isn't HTML, so that each tag keeps its offset.
+fn only_html(markdown: &str) -> Vec<u8> {
+    let blank = |byte| if byte == b'\n' { byte } else { b' ' };
+    let mut html: Vec<u8> = markdown.bytes().map(blank).collect();
+    for (event, range) in events(markdown) {
+        // The text may be shorter than the range, since it lacks the markers of enclosing block quotes.
+        if let Event::Html(text) | Event::InlineHtml(text) = event {
+            for (place, byte) in html[range].iter_mut().zip(text.bytes()) {
+                *place = byte;
+            }
+        }
     }
+    html
+}
+
+fn tags_in_html(html: &[u8]) -> Vec<Tag> {
+    let mut emitter = DefaultEmitter::<usize>::new_with_span();
+    // Skips the contents of elements such as `<script>`.
+    emitter.naively_switch_states(true);
+
+    let mut tags = Vec::new();
+    let mut open_tag = None;
+    let mut last_repeated_attribute = None;
+    for Ok(token) in Tokenizer::new_with_emitter(html, emitter) {
+        match token {
+            Token::Error(error) if error.value == html5gum::Error::DuplicateAttribute => {
+                last_repeated_attribute = Some(error.span.start);
+            }
+            Token::StartTag(tag) if *tag.name == TAG_NAME.as_bytes() => {
+                tags.extend(
+                    open_tag
+                        .replace(tag)
+                        .map(|unclosed| refused(&unclosed, TagError::NotClosed)),
+                );
+            }
+            Token::EndTag(tag) if *tag.name == TAG_NAME.as_bytes() => {
+                let Some(tag) = open_tag.take() else { continue };
+                if last_repeated_attribute.is_some_and(|at| (tag.span.start..tag.span.end).contains(&at)) {
+                    tags.push(refused(&tag, TagError::RepeatedAttribute));
+                } else {
+                    tags.push(accepted(&tag));
+                }
+            }
+            Token::Error(error) if error.value == html5gum::Error::EofInTag => {
+                tags.extend(unfinished_tag(html, tags.last().map_or(0, |tag: &Tag| tag.start + 1)));
+            }
+            _ => {}
+        }
+    }
+    tags.extend(open_tag.map(|unclosed| refused(&unclosed, TagError::NotClosed)));
+    tags
+}
+
+/// Returns the first tag from the offset `from` on, in HTML that ends in the middle of a tag.
+fn unfinished_tag(html: &[u8], from: usize) -> Option<Tag> {
+    let start = (from..html.len()).find(|&at| html[at..].starts_with(TAG_START.as_bytes()))?;
+    let attributes = Err(TagError::NotHtml);
+    Some(Tag { start, attributes })
+}
+
+fn accepted(tag: &StartTag<usize>) -> Tag {
+    let text = |bytes: &HtmlString| String::from_utf8_lossy(bytes).into_owned();
+    let attributes = tag.attributes.iter().map(|(name, value)| (text(name), text(value)));
+    Tag {
+        start: tag.span.start,
+        attributes: Ok(attributes.collect()),
+    }
+}
+
+fn refused(tag: &StartTag<usize>, error: TagError) -> Tag {
+    Tag {
+        start: tag.span.start,
+        attributes: Err(error),
+    }
+}
+
+/// Returns the offsets of the tags that Markdown would print as text, although their `<` isn't escaped.
+fn tags_in_text(markdown: &str) -> Vec<usize> {
+    let mut starts = Vec::new();
+    let mut is_in_code = false;
+    for (event, range) in events(markdown) {
+        match event {
+            Event::Start(Element::CodeBlock(_)) => is_in_code = true,
+            Event::End(TagEnd::CodeBlock) => is_in_code = false,
+            Event::Text(_) if !is_in_code => {
+                let (before, rest) = markdown.split_at(range.start);
+                if rest.starts_with(TAG_START) && !before.ends_with('\\') {
+                    starts.push(range.start);
+                }
+            }
+            _ => {}
+        }
+    }
+    starts
 }

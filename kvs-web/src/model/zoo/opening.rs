@@ -13,7 +13,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, Names, Store};
 use kvs_process::time::Time;
 use kvs_sim::check::play_within;
-use kvs_sim::schedule::{Line, RunLimits, SceneHeader, Schedule, Statement, Task};
+use kvs_sim::schedule::{Line, LineError, RunLimits, SceneHeader, Schedule, Statement, Task};
 use kvs_sim::{Input, Recording};
 
 use super::translate::translate_request;
@@ -76,8 +76,8 @@ impl Opening {
             .filter(|opening| !opening.caption.headline.is_empty())
     }
 
-    /// Plays a schedule up to its first caption, or to its end if it has none. The error says how it fails.
-    pub(crate) fn from_schedule(mut schedule: Schedule) -> Result<Self, String> {
+    /// Plays a schedule up to its first caption, or to its end if it has none.
+    pub(crate) fn from_schedule(mut schedule: Schedule) -> Result<Self, LineError> {
         let is_caption = |line: &Line| matches!(line.statement, Statement::Say(_));
         let first_caption = schedule
             .lines
@@ -103,7 +103,7 @@ impl Opening {
         schedule.config.name_by_site();
         let outcome = play_within(RunLimits::BROWSER, &schedule, &mut ());
         if let Some(failure) = outcome.failure {
-            return Err(failure.to_string());
+            return Err(failure);
         }
         let start = Start {
             figure: schedule.header.figure,

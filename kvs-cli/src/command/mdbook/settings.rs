@@ -1,0 +1,69 @@
+//! Reads the settings in `book.toml`, which mdBook passes to a preprocessor with the book.
+
+use std::path::{Path, PathBuf};
+
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use serde_json::Value;
+
+use crate::{Result, error};
+
+/// The line in `book.toml` that enables this preprocessor.
+pub(super) const SETUP: &str = r#"preprocessor.kvs = { command = "kvs mdbook", after = ["links"] }"#;
+/// The script that defines `<kvs-zoo>`, relative to the book's top folder, unless `script` names another.
+const DEFAULT_SCRIPT: &str = "kvs/kvs-zoo.js";
+
+/// The table `preprocessor.kvs`. It also lists mdBook's own settings, so that any other name can be refused.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+struct Table {
+    script: Option<String>,
+    after: Vec<String>,
+    before: IgnoredAny,
+    command: IgnoredAny,
+    optional: IgnoredAny,
+    renderers: IgnoredAny,
+}
+
+pub(super) struct Settings {
+    /// The folder that has the chapters.
+    pub(super) folder: PathBuf,
+    /// Whether mdBook expands `{{#include}}` before it calls this preprocessor.
+    pub(super) are_includes_expanded: bool,
+    script: Option<String>,
+}
+
+impl Settings {
+    pub(super) fn from_context(context: &Value) -> Result<Self> {
+        let config = &context["config"];
+        let table = Option::<Table>::deserialize(&config["preprocessor"]["kvs"])
+            .map_err(|why| error(format!("book.toml, in `preprocessor.kvs`: {why}")))?;
+        let root = Path::new(context["root"].as_str().unwrap_or_default());
+        // Under another name than `kvs`, we can't tell which table is ours.
+        let runs_after_links = |table: &Table| table.after.iter().any(|name| name == "links");
+        Ok(Self {
+            folder: root.join(config["book"]["src"].as_str().unwrap_or("src")),
+            are_includes_expanded: table.as_ref().is_none_or(runs_after_links),
+            script: table.and_then(|table| table.script),
+        })
+    }
+
+    /// Returns the address of the script that defines `<kvs-zoo>`, or `None` if the book loads that script by itself.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the settings name no script, and the book doesn't have the default one.
+    pub(super) fn script(&self) -> Result<Option<&str>> {
+        match self.script.as_deref() {
+            Some("") => Ok(None),
+            Some(address) => Ok(Some(address)),
+            None if self.folder.join(DEFAULT_SCRIPT).is_file() => Ok(Some(DEFAULT_SCRIPT)),
+            None => Err(error(format!(
+                "scenes need the element's script, but there is no {}: write that folder with \
+                 `npx kvs-zoo copy {}`, or give the script's address as `script` in `preprocessor.kvs` of book.toml",
+                self.folder.join(DEFAULT_SCRIPT).display(),
+                self.folder.join("kvs").display(),
+            ))),
+        }
+    }
+}
