@@ -4,43 +4,41 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
+import { findTags } from "../package/html-tags.js";
+import { FileElsewhere, startOfTag } from "../package/tag-start.js";
 
 /** An error message quotes at most this many characters of a tag, which may contain a whole schedule. */
 const QUOTED_TAG_LENGTH = 200;
-/**
- * Matches a <kvs-zoo>, and captures its opening tag and the rest. It also matches comments, scripts and text areas, so
- * that tags inside them are skipped.
- */
-const ELEMENT =
-  /(<kvs-zoo(?=[\s>])(?:"[^"]*"|'[^']*'|[^"'>])*>)(.*?<\/kvs-zoo>)|<!--.*?-->|<(script|textarea)\b.*?<\/\3>/gis;
-/** Captures an attribute's name, and its value in double quotes, in single quotes, or without quotes. */
-const ATTRIBUTE = /\s([^\s"'=>]+)(?:\s*=\s*(?:"([^"]*)"|'([^']*)'|([^\s>]+)))?/g;
-const ENTITIES = { quot: '"', apos: "'", lt: "<", gt: ">", amp: "&" };
 
-const [folder] = process.argv.slice(2);
-if (!folder || !existsSync(folder)) fail("usage: node add-stills.mjs FOLDER, where FOLDER contains the built book");
+const [folder, ...others] = process.argv.slice(2);
+if (!folder || others.length > 0 || !existsSync(folder)) {
+  fail("usage: node add-stills.mjs FOLDER, where FOLDER contains the built book");
+}
 
 const program = await loadProgram();
 /** Caches posters by the options of their run, because pages such as mdBook's print.html repeat elements. */
 const posters = new Map();
 const styleSheet = writeStyleSheet();
+const counts = { played: 0, unplayed: 0 };
 for (const page of readdirSync(folder, { recursive: true })) {
-  if (page.endsWith(".html")) addStills(page);
+  if (/\.html?$/i.test(page)) addStills(page);
 }
+console.log(`tags played: ${counts.played}${counts.unplayed > 0 ? `; tags not played: ${counts.unplayed}` : ""}`);
 
-/** Rewrites a page so that each of its elements has a picture. */
+/** Plays each element of a page, and rewrites the page so that each has a picture. */
 function addStills(page) {
   const html = readFileSync(join(folder, page), "utf8");
-  const withStills = html.replace(ELEMENT, (element, tag, rest) => {
-    if (!tag) return element;
-    const hasPicture = /<(img|picture|svg)\b/i.test(rest);
-    if (hasPicture) return element;
-    try {
-      return tag + posterOf(page, tag) + rest;
-    } catch (error) {
-      fail(`${page}: ${tag.slice(0, QUOTED_TAG_LENGTH)}: ${error.message}`);
-    }
-  });
+  if (!/<kvs-zoo/i.test(html)) return;
+
+  let withStills = "";
+  let copiedUpTo = 0;
+  for (const tag of findTags(html)) {
+    const poster = play(page, tag);
+    const hasPicture = /<(img|picture|svg)\b/i.test(tag.content);
+    withStills += html.slice(copiedUpTo, tag.contentStart) + (hasPicture ? "" : poster);
+    copiedUpTo = tag.contentStart;
+  }
+  withStills += html.slice(copiedUpTo);
   if (withStills === html) return;
 
   const link = `<link rel="stylesheet" href="${posix.relative(dirname(page), styleSheet)}">`;
@@ -76,64 +74,27 @@ async function loadProgram() {
   return program;
 }
 
-/** Returns the attributes of a tag that describe its run. As in a browser, the first of two equal names wins. */
-function parseRunAttributes(tag) {
-  const attributes = {};
-  for (const [, writtenName, doubleQuoted, singleQuoted, unquoted] of tag.matchAll(ATTRIBUTE)) {
-    const name = writtenName.toLowerCase();
-    if (isRunAttribute(name)) attributes[name] ??= decodeEntities(doubleQuoted ?? singleQuoted ?? unquoted ?? "");
+/** Plays a tag, and returns its poster. That is empty if the tag's file is on another site. */
+function play(page, tag) {
+  const place = `${page}: ${tag.text.slice(0, QUOTED_TAG_LENGTH)}`;
+  if (tag.mistake) fail(`${place}: ${tag.mistake}`);
+  try {
+    const { start } = startOfTag(program, tag.attributes, [folder, join(folder, dirname(page))]);
+    const poster = posterOf(start);
+    counts.played += 1;
+    return poster;
+  } catch (error) {
+    if (!(error instanceof FileElsewhere)) fail(`${place}: ${error.message}`);
+    console.warn(`${page}: ${error.message}`);
+    counts.unplayed += 1;
+    return "";
   }
-  return attributes;
 }
 
-function decodeEntities(text) {
-  return text.replace(/&(?:([a-z]+)|#x([\da-f]+)|#(\d+));/gi, (entity, name, hex, decimal) => {
-    if (hex) return String.fromCodePoint(parseInt(hex, 16));
-    if (decimal) return String.fromCodePoint(Number(decimal));
-    if (Object.hasOwn(ENTITIES, name)) return ENTITIES[name];
-    throw new Error(`Write the character itself in place of ${entity}.`);
-  });
-}
-
-function isRunAttribute(name) {
-  return name === "src" || name === "files" || program.attributes().includes(name);
-}
-
-/** Returns the argument for `new Run` that an element with these attributes uses in the browser. */
-function runOptions(page, attributes) {
-  const { src, ...options } = attributes;
-  // A link replaces the store and the schedule.
-  if ("run" in options) return options;
-
-  let folders = [folder, join(folder, dirname(page))];
-  if (src) {
-    if ("schedule" in options) throw new Error("An element takes only one schedule: remove `src` or `schedule`.");
-    const file = findFile(src, folders);
-    options.schedule = readFileSync(file, "utf8");
-    // Paths in a schedule file are relative to that file.
-    folders = [dirname(file)];
-  }
-
-  const files = JSON.parse(options.files ?? "{}");
-  for (const path of program.namedFiles(options.schedule, options.store)) {
-    files[path] ??= readFileSync(findFile(path, folders), "utf8");
-  }
-  return { ...options, files };
-}
-
-/** Returns the path of a file in the first of these folders that has it. */
-function findFile(address, folders) {
-  const path = decodeURIComponent(address.replace(/[?#].*/, ""));
-  const file = folders.map((folder) => join(folder, path)).find(existsSync);
-  if (!file) throw new Error(`There is no file ${path} in ${[...new Set(folders)].join(" or ")}.`);
-  return file;
-}
-
-function posterOf(page, tag) {
-  const options = runOptions(page, parseRunAttributes(tag));
-  const key = JSON.stringify(options);
+function posterOf(start) {
+  const key = JSON.stringify(start);
   if (!posters.has(key)) {
-    const run = new program.Run(options);
+    const run = new program.Run(start);
     posters.set(key, run.poster());
     run.free();
   }

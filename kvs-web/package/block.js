@@ -52,7 +52,7 @@ export async function compile({ schedule, kind, page, line, quick }) {
 
 let attacks;
 /** Returns the book's scenes that turn an option off. They serve as attacks on the code that fills a hole. */
-function attacksOfBook() {
+export function attacksOfBook() {
   const folder = fileURLToPath(new URL("scenes", import.meta.url));
   attacks ??= readdirSync(folder, { recursive: true })
     .filter((name) => name.endsWith(".kvs"))

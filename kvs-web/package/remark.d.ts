@@ -3,7 +3,7 @@ export interface Options {
   staticFolder?: string;
   /** Whether the suggestions of a hole are left untested. They take some seconds each. */
   quick?: boolean;
-  /** The address from which a script tag loads the element, for a site without webpack. Astro has a default. */
+  /** The address from which a script tag loads the element, for MDX without webpack, or a site in a subfolder. */
   script?: string;
 }
 

@@ -1,8 +1,13 @@
-// The remark plugin for MDX and Markdown: turns each fenced block `kvs` into a checked scene with its poster.
+// The remark plugin for MDX and Markdown: turns each fenced block `kvs` into a checked scene with its poster, and plays
+// each handwritten <kvs-zoo> tag.
 import { join, resolve } from "node:path";
+import { fromParse5 } from "hast-util-from-parse5";
+import { parseFragment } from "parse5";
 import { compile } from "./block.js";
+import { tagsOfNode } from "./page-tags.js";
 import { namedFiles } from "./playground.js";
 import { copyElement, loadProgram } from "./program.js";
+import { playTag } from "./tag.js";
 
 /** Where a site that is served from the root of its host has the element's script. */
 const USUAL_SCRIPT = "/kvs/kvs-zoo.js";
@@ -16,63 +21,93 @@ const USUAL_SCRIPT = "/kvs/kvs-zoo.js";
  * @param {boolean} [options.quick] Whether to skip testing an exercise's suggested answers, which take seconds each.
  * @param {string} [options.script] The address from which a script tag loads the element, for a site without webpack.
  */
-export default function kvsZoo({ staticFolder = "static", quick = false, script } = {}) {
+export default function kvsZoo({ staticFolder = "static", quick = false, script, ...others } = {}) {
+  const [unknown] = Object.keys(others);
+  if (unknown) throw new Error(`kvs-zoo: there is no option \`${unknown}\`; there are staticFolder, quick, script`);
+
   copyElement(join(staticFolder, "kvs"));
   return function plugin(tree) {
     if (tree?.type === "root") throw new Error("kvs-zoo: write `kvsZoo()` in `remarkPlugins`, with the parentheses.");
+    // Only MDX compiles a page to JavaScript, which it does with the plugins of recma.
+    const isMdx = this.attachers.some(([{ name }]) => name.startsWith("recma"));
     return (tree, file) => {
+      const settings = { page: resolve(file.path ?? "page"), staticFolder: resolve(staticFolder), quick };
       // Astro runs a page's imports only during the build, so they can't load the element.
-      const address = script ?? (file.data?.astro && USUAL_SCRIPT);
-      return address ? transformToHtml(tree, file, quick, address) : transformForWebpack(tree, file, quick);
+      const canImport = isMdx && !file.data?.astro;
+      if (canImport && !script) return transformForWebpack(tree, settings);
+      return transformToHtml(tree, settings, script ?? USUAL_SCRIPT);
     };
   };
 }
 
 /** Replaces the `kvs` blocks in a page's syntax tree with plain HTML, and adds a tag that loads `script`. */
-async function transformToHtml(tree, file, quick, script) {
-  for (const [node, block] of blocksOf(tree, file, quick)) {
-    Object.assign(node, htmlOf(block, await compile(block)));
-  }
-  if (hasElement(tree)) tree.children.push(html(`<script type="module" src="${escape(script)}"></script>`));
+async function transformToHtml(tree, settings, script) {
+  const tags = tagsOf(tree, settings);
+  const blocks = blocksOf(tree, settings);
+  for (const tag of tags) await playTag(tag);
+  for (const [node, block] of blocks) replace(node, htmlOf(block, await compile(block)));
+  if (hasElement(tags, blocks)) tree.children.push(html(`<script type="module" src="${escape(script)}"></script>`));
 }
 
 /** Replaces the `kvs` blocks in a page's syntax tree with JSX, and adds the imports that this needs. */
-async function transformForWebpack(tree, file, quick) {
-  const imports = [];
-  for (const [node, block] of blocksOf(tree, file, quick)) {
-    await loadProgram();
+async function transformForWebpack(tree, settings) {
+  const tags = tagsOf(tree, settings);
+  const blocks = blocksOf(tree, settings);
+  if (tags.length === 0 && blocks.length === 0) return;
+  await loadProgram();
 
+  // Leave all that names a file to the webpack loader, so that the page is rebuilt when the file changes.
+  const imports = [];
+  for (const tag of tags) {
+    const { src, schedule, store } = tag.attributes;
+    if (src || namedFiles(schedule, store).length > 0) imports.push(importOf(loaderRequest({ tag })));
+    else await playTag(tag);
+  }
+  for (const [node, block] of blocks) {
     let compiled;
     if (namedFiles(block.schedule).length === 0) {
       const { poster, files } = await compile(block);
       compiled = { poster: literal(poster), files: literal(files) };
     } else {
-      // Leave the block to the webpack loader, so that the page is rebuilt when one of the named files changes.
       const name = `kvsBlock${imports.length}`;
-      const query = Buffer.from(JSON.stringify(block)).toString("base64url");
-      // Webpack requires a file after the last "!". The loader ignores that file, so any file will do.
-      imports.push(importOf(`!!kvs-zoo/block-loader.js?${query}!kvs-zoo/load`, name));
+      imports.push(importOf(loaderRequest({ block }), name));
       compiled = { poster: member(name, "poster"), files: member(name, "files") };
     }
-    Object.assign(node, jsxOf(block, compiled));
+    replace(node, jsxOf(block, compiled));
   }
 
-  if (hasElement(tree)) imports.push(importOf("kvs-zoo/load"));
+  if (hasElement(tags, blocks)) imports.push(importOf("kvs-zoo/load"));
   tree.children.push(...imports);
 }
 
+/** Returns what a page imports in order to hand a block or a tag to the webpack loader. */
+function loaderRequest(job) {
+  const query = Buffer.from(JSON.stringify(job)).toString("base64url");
+  // Webpack requires a file after the last "!". The loader ignores that file, so any file will do.
+  return `!!kvs-zoo/block-loader.js?${query}!kvs-zoo/load`;
+}
+
 /** Returns each `kvs` block of a page as a pair: its node, and the argument for `compile`. */
-function blocksOf(tree, file, quick) {
-  const nodes = [...descendants(tree)].filter(({ type, lang }) => type === "code" && lang === "kvs");
-  return nodes.map((node) => {
-    const kind = node.meta?.trim() ?? "";
-    return [node, { schedule: node.value, kind, page: resolve(file.path), line: node.position.start.line, quick }];
+function blocksOf(tree, { page, quick }) {
+  const nodes = [...descendants(tree)].filter(({ type }) => type === "code");
+  return nodes.flatMap((node) => {
+    const [language, ...words] = `${node.lang} ${node.meta ?? ""}`.trim().split(/[\s,]+/);
+    if (!["kvs", "kvs-zoo"].includes(language.toLowerCase())) return [];
+    return [[node, { schedule: node.value, kind: words.join(" "), page, line: node.position?.start.line ?? 1, quick }]];
   });
 }
 
-function hasElement(tree) {
-  const isElement = ({ type, name, value }) => name === "kvs-zoo" || (type === "html" && value.includes("<kvs-zoo"));
-  return [...descendants(tree)].some(isElement);
+/** Returns the argument for `playTag` of each handwritten tag of a page. */
+function tagsOf(tree, settings) {
+  return [...descendants(tree)].flatMap(tagsOfNode).map((tag) => ({ ...tag, ...settings }));
+}
+
+const hasElement = (tags, blocks) => tags.length > 0 || blocks.some(([, { kind }]) => kind === "");
+
+/** Turns a block's node into another one, in its place. */
+function replace(node, replacement) {
+  delete node.value;
+  Object.assign(node, replacement);
 }
 
 function* descendants(node) {
@@ -84,7 +119,7 @@ function* descendants(node) {
 
 /** Returns the HTML that stands for a block. */
 function htmlOf({ schedule, kind }, { poster, files }) {
-  if (kind) return html(`<div>${poster}</div>`);
+  if (kind) return html(poster);
   return html(`<kvs-zoo schedule="${escape(schedule)}" files="${escape(files)}">${poster}</kvs-zoo>`);
 }
 
@@ -101,11 +136,16 @@ const escape = (attribute) =>
 
 // ---- constructors for the nodes of the syntax tree
 
-const html = (value) => ({ type: "html", value });
 const literal = (value) => ({ type: "Literal", value });
 const identifier = (name) => ({ type: "Identifier", name });
 const member = (object, name) => ({ type: "MemberExpression", object: identifier(object), property: identifier(name) });
 const program = (statement) => ({ estree: { type: "Program", sourceType: "module", body: [statement] } });
+
+/** Returns a block of HTML with its own syntax tree, because remark drops raw HTML by default, and MDX refuses it. */
+function html(value) {
+  const { children } = fromParse5(parseFragment(value));
+  return { type: "paragraph", children: [{ type: "html", value }], data: { hName: "div", hChildren: children } };
+}
 
 function jsxElement(name, values) {
   const attributes = Object.entries(values).map(([name, value]) => ({ type: "mdxJsxAttribute", name, value }));

@@ -19,7 +19,7 @@ const SCRIPTS = {
   playground_code: "kvs-web/code/code.js",
 };
 /** The files of kvs-web/embed that are published without bundling. */
-const COPIED = ["embed.html", "kvs-zoo-frame.js", "kvs-zoo.d.ts", "add-stills.mjs"];
+const COPIED = ["embed.html", "kvs-zoo-frame.js", "kvs-zoo.d.ts"];
 const FONTS = {
   "font_text.woff2": "@fontsource/source-serif-4/files/source-serif-4-latin-400-normal.woff2",
   "font_bold.woff2": "@fontsource/source-serif-4/files/source-serif-4-latin-600-normal.woff2",
@@ -85,6 +85,7 @@ export async function collect(rust) {
   ];
   return new Map([
     ...(await bundle(SCRIPTS, { plugins, define: { HAS_PAGE: "true" } })),
+    ...(await bundle(["kvs-web/embed/add-stills.mjs"], { platform: "node", outExtension: { ".js": ".mjs" } })),
     ...styles(),
     ...fonts(),
     ...COPIED.map((name) => [name, read(`kvs-web/embed/${name}`)]),
@@ -97,7 +98,7 @@ export async function collect(rust) {
 }
 
 /** The files that keep their names in all releases, because authors and readers link to them. */
-const STABLE_NAMES = ["index.html", ...COPIED, "playground.d.ts", "poster.css", "licenses.txt"];
+const STABLE_NAMES = ["index.html", ...COPIED, "add-stills.mjs", "playground.d.ts", "poster.css", "licenses.txt"];
 const CHECKSUM_DIGITS = 16;
 /** Matches the part of a file name that `withChecksum` has inserted. */
 export const CHECKSUM = new RegExp(`-[0-9a-f]{${CHECKSUM_DIGITS}}`);

@@ -3,11 +3,19 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { after, describe, test } from "node:test";
 
 const TYPESCRIPT = "typescript@7.1.2";
+const MARKDOWN_TOOLS = [
+  "@mdx-js/mdx@3.2.1",
+  "unified@11.0.6",
+  "remark-parse@11.0.0",
+  "remark-rehype@11.1.2",
+  "rehype-stringify@10.0.1",
+];
 const folder = resolve(process.env.KVS_ZOO_PACKAGE ?? "target/package");
 const project = mkdtempSync(join(tmpdir(), "kvs-zoo-project-"));
 after(() => rmSync(project, { recursive: true }));
@@ -23,7 +31,7 @@ function run(command, ...words) {
 
 const [{ filename, files }] = JSON.parse(run("npm", "pack", "--json", "--pack-destination", project, folder));
 writeFileSync(join(project, "package.json"), '{ "name": "project", "type": "module", "private": true }');
-run("npm", "install", "--no-audit", "--no-fund", `./${filename}`, TYPESCRIPT);
+run("npm", "install", "--no-audit", "--no-fund", `./${filename}`, TYPESCRIPT, ...MARKDOWN_TOOLS);
 
 const installed = (name) => join(project, "node_modules/kvs-zoo", name);
 const read = (...path) => readFileSync(resolve(project, ...path), "utf8");
@@ -39,6 +47,13 @@ const readmeSection = (pattern) => pattern.exec(read(installed("README.md")))[0]
 /** A schedule, the script of a run, whose expectation in line 2 fails. */
 const WRONG_SCHEDULE = `put x=1 expect ok
 get y expect 1`;
+/** A scene whose task, in line 3, is solved from the start. */
+const SOLVED_TASK = `zoo local
+put x=1 expect ok
+task "Wait."
+goal Berlin x = 1
+done "Done."
+run 1s`;
 
 describe("the tarball", () => {
   const packed = files.map(({ path }) => path);
@@ -127,6 +142,12 @@ describe("the command line", () => {
     assert.deepEqual(forgotten, []);
   });
 
+  test("copies the element into a folder", () => {
+    run("npx", "kvs-zoo", "copy", "book/src/kvs");
+
+    assert.equal(read("book/src/kvs/kvs-zoo.js"), read(installed("kvs-zoo.js")));
+  });
+
   test("draws nothing if an expectation fails", () => {
     write("wrong.kvs", WRONG_SCHEDULE);
 
@@ -175,6 +196,8 @@ describe("the command line", () => {
     [["draw"], /draw takes one file/],
     [["draw", "nowhere.kvs"], /there is no file nowhere\.kvs/],
     [["draw", "story.kvs", "--quickly"], /Unknown option '--quickly'/],
+    [["copy", "package.json"], /is a file, not a folder/],
+    [["offline", "package.json", "--live"], /only draw has the option --live/],
     [["offline", "package.json"], /package\.json has no <script>/],
   ]) {
     test(`rejects the arguments [${args}]`, () => {
@@ -192,54 +215,103 @@ describe("the command line", () => {
 describe("the remark plugin", () => {
   const readmeSchedule = () => captures(readmeSection(MDX_TUTORIAL), /```kvs\n(.*?)\n```/gs)[0];
 
-  /** Runs the plugin on a page that has one code block in line 10. Returns the nodes of the page. */
-  async function transform(value, { meta = null, script } = {}) {
-    const { default: kvsZoo } = await import(installed("remark.js"));
-    const block = { type: "code", lang: "kvs", meta, value, position: { start: { line: 10, column: 1 } } };
-    const tree = { type: "root", children: [block] };
-    await kvsZoo({ staticFolder: join(project, "static"), script })()(tree, { path: join(project, "page.mdx") });
-    return tree.children;
+  const load = (name) => import(createRequire(join(project, "package.json")).resolve(name));
+  const block = (schedule, words = "kvs") => `\`\`\`${words}\n${schedule}\n\`\`\``;
+
+  async function plugin(options) {
+    const { default: kvsZoo } = await load("kvs-zoo/remark");
+    return kvsZoo({ staticFolder: join(project, "static"), ...options });
+  }
+
+  /** Compiles a page of MDX that has this text from line 10 on. Returns its JSX. */
+  async function compileMdx(text, options) {
+    const { compile } = await load("@mdx-js/mdx");
+    const file = { path: join(project, "page.mdx"), value: "\n".repeat(9) + text };
+    return String(await compile(file, { jsx: true, remarkPlugins: [await plugin(options)] }));
+  }
+
+  /** Converts Markdown that has no path to HTML, with the default settings of remark. */
+  async function convertMarkdown(text, options) {
+    const processor = (await load("unified")).unified();
+    processor.use((await load("remark-parse")).default).use(await plugin(options));
+    processor.use((await load("remark-rehype")).default).use((await load("rehype-stringify")).default);
+    return String(await processor.process(text));
   }
 
   test("turns the README's code block into a live element", async () => {
-    const schedule = readmeSchedule();
+    const jsx = await compileMdx(block(readmeSchedule()));
 
-    const [element, loader] = await transform(schedule);
-
-    assert.equal(element.name, "kvs-zoo");
-    assert.equal(element.attributes[0].value, schedule);
-    const [importStatement] = loader.data.estree.body;
-    assert.equal(importStatement.source.value, "kvs-zoo/load");
+    assert.match(jsx, / schedule="title &quot;A stale read&quot;/);
+    assert.match(jsx, /import "kvs-zoo\/load"/);
     assert.ok(existsSync(join(project, "static/kvs/playground_bg.wasm")), "the program is not copied");
   });
 
   test("turns a block marked `still` into a picture without a script", async () => {
-    const [picture, ...others] = await transform(readmeSchedule(), { meta: "still" });
+    for (const words of ["kvs still", "KVS,still"]) {
+      const jsx = await compileMdx(block(readmeSchedule(), words));
 
-    assert.equal(picture.name, "div");
-    assert.deepEqual(others, []);
+      assert.match(jsx, /div dangerouslySetInnerHTML/);
+      assert.doesNotMatch(jsx, / schedule=|import "/);
+    }
   });
 
-  test("writes plain HTML if it is given the address of the script", async () => {
-    const [element, loader] = await transform("put x=1 expect ok", { script: "/docs/kvs/kvs-zoo.js" });
+  test("loads the element with a script tag in MDX, if it is given the address", async () => {
+    const jsx = await compileMdx(block("put x=1 expect ok"), { script: "/docs/kvs/kvs-zoo.js" });
 
-    assert.match(element.value, /^<kvs-zoo schedule="put x=1 expect ok".*<style>.*class="kvs-poster"/s);
-    assert.deepEqual(loader, { type: "html", value: '<script type="module" src="/docs/kvs/kvs-zoo.js"></script>' });
+    assert.match(jsx, /schedule="put x=1 expect ok".*className="kvs-poster".*src="\/docs\/kvs\/kvs-zoo\.js"/s);
+    assert.doesNotMatch(jsx, /import "/);
+  });
+
+  test("writes the element and its script in plain Markdown", async () => {
+    const html = await convertMarkdown(block("put x=1 expect ok"));
+
+    assert.match(html, /^<div><kvs-zoo schedule="put x=1 expect ok".*<style>.*class="kvs-poster"/s);
+    assert.match(html, /<script type="module" src="\/kvs\/kvs-zoo\.js"><\/script><\/div>$/);
   });
 
   test("reports a mistake with its line in the page", async () => {
-    const alreadySolvedTask = [
-      "zoo local",
-      "put x=1 expect ok",
-      'task "Wait."',
-      "goal Berlin x = 1",
-      'done "Done."',
-      "run 1s",
-    ].join("\n");
+    await assert.rejects(compileMdx(block(WRONG_SCHEDULE)), /page\.mdx:12: expected 1, found none/);
+    await assert.rejects(compileMdx(block("put x=1", "kvs stil")), /page\.mdx:10: .*not `kvs stil`/);
+    await assert.rejects(compileMdx(block(SOLVED_TASK)), /page\.mdx:13: /);
+    await assert.rejects(convertMarkdown(block(WRONG_SCHEDULE)), /page:3: expected 1, found none/);
+  });
 
-    await assert.rejects(transform(WRONG_SCHEDULE), /page\.mdx:12: expected 1, found none/);
-    await assert.rejects(transform("put x=1", { meta: "stil" }), /page\.mdx:10: .*not `kvs stil`/);
-    await assert.rejects(transform(alreadySolvedTask), /page\.mdx:13: /);
+  for (const [tag, error] of [
+    ['<kvs-zoo store="rafft" />', /`rafft`/],
+    ['<kvs-zoo stroe="raft" />', /did you mean `store`/],
+    ["<kvs-zoo sede={seed} />", /did you mean `seed`/],
+    ["<kvs-zoo seed={1.5} />", /`seed` must be a whole number/],
+    ["<kvs-zoo schedule={`get y expect 1`} />", /expected 1, found none/],
+    ['<kvs-zoo src="none.kvs" />', /There is no file none\.kvs/],
+    ['<kvs-zoo src="solved.kvs" />', /solved\.kvs:3: /],
+  ]) {
+    test(`refuses the tag ${tag}`, async () => {
+      mkdirSync(join(project, "static"), { recursive: true });
+      write("static/solved.kvs", SOLVED_TASK);
+
+      const { message } = await compileMdx(tag, { script: "/kvs.js" }).catch((thrown) => thrown);
+
+      assert.match(message, /^kvs-zoo: page\.mdx:10: /);
+      assert.match(message, error);
+    });
+  }
+
+  test("refuses a wrong tag in plain Markdown", async () => {
+    await assert.rejects(convertMarkdown('<div>\n<kvs-zoo store="rafft"></kvs-zoo>\n</div>'), /page:2: .*`rafft`/);
+    await assert.rejects(convertMarkdown('<kvs-zoo store="raft" />'), /page:1: `\/>` doesn't close/);
+  });
+
+  test("warns of a tag that it can't play", async ({ mock }) => {
+    const warn = mock.method(console, "warn", () => {});
+
+    await compileMdx('<kvs-zoo seed={props.seed} style={{ height: 400 }} />\n\n<kvs-zoo className="wide" seed={7} />');
+
+    const warnings = warn.mock.calls.flatMap((call) => call.arguments);
+    assert.deepEqual(warnings, ["kvs-zoo: page.mdx:10: the page computes `seed`, so this tag was not played"]);
+  });
+
+  test("refuses a mistyped option", async () => {
+    await assert.rejects(plugin({ staticfolder: "public" }), /there is no option `staticfolder`/);
   });
 });
 

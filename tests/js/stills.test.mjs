@@ -18,9 +18,11 @@ writeFileSync(join(book, "mine.kvs"), SCHEDULE);
 function addStills(...tags) {
   const page = join(book, "page.html");
   writeFileSync(page, tags.map((tag) => `<kvs-zoo ${tag}></kvs-zoo>`).join("\n"));
-  const { status, stderr } = spawnSync(process.execPath, [join(dist, "add-stills.mjs"), book], { encoding: "utf8" });
+  const { status, stdout, stderr } = spawnSync(process.execPath, [join(dist, "add-stills.mjs"), book], {
+    encoding: "utf8",
+  });
   const html = readFileSync(page, "utf8");
-  return { status, stderr, html, posters: html.match(/<div class="kvs-poster".*(?=<\/kvs-zoo>)/g) ?? [] };
+  return { status, stdout, stderr, html, posters: html.match(/<div class="kvs-poster".*(?=<\/kvs-zoo>)/g) ?? [] };
 }
 
 test("a poster shows the run of its element, however the attributes are written", () => {
@@ -35,8 +37,9 @@ test("a poster shows the run of its element, however the attributes are written"
     { tag: 'src="mine.kvs?v=2" at="1s"', settings: { schedule: SCHEDULE, at: "1s" } },
     { tag: 'src="mine.kvs"', settings: { schedule: SCHEDULE } },
     { tag: `schedule="${SCHEDULE.replace("\n", "&#10;")}"`, settings: { schedule: SCHEDULE } },
+    { tag: `src="given.kvs" files='${JSON.stringify({ "given.kvs": SCHEDULE })}'`, settings: { schedule: SCHEDULE } },
     { tag: 'class="ignored"', settings: {} },
-    { tag: "STORE = raft store=abd seed='7' at=2s", settings: { store: "raft", seed: 7, at: "2s" } },
+    { tag: "STORE = raft seed='7' at=2s", settings: { store: "raft", seed: 7, at: "2s" } },
   ];
 
   const { stderr, posters } = addStills(...cases.map(({ tag }) => tag));
@@ -55,10 +58,14 @@ test("a page with posters gets their style sheet once", () => {
   assert.match(readFileSync(join(book, links[0]), "utf8"), /\.kvs-cover/);
 });
 
-test("an element without its file, or with two schedules, is refused", () => {
+test("an element with a mistake is refused", () => {
   for (const [tag, error] of [
     ['src="none.kvs"', /^page.html: .*There is no file none\.kvs.*\n$/],
     ['src="mine.kvs" schedule="run 1s"', /^page.html: .*only one schedule.*\n$/],
+    ['stroe="raft"', /did you mean `store`/],
+    ["store=raft store=abd", /the same attribute twice/],
+    ['store="raft" /', /doesn't close this tag/],
+    ['store="rafft"><img src="own-picture.png"', /`rafft`/],
   ]) {
     const { status, stderr, posters } = addStills(tag);
 
@@ -66,4 +73,13 @@ test("an element without its file, or with two schedules, is refused", () => {
     assert.deepEqual(posters, [], tag);
     assert.match(stderr, error);
   }
+});
+
+test("an element whose file is on another site is named as not played", () => {
+  const { status, stdout, stderr, posters } = addStills('src="https://example.org/far.kvs"', 'store="raft"');
+
+  assert.equal(status, 0);
+  assert.equal(posters.length, 1);
+  assert.match(stderr, /far\.kvs isn't a file of this site/);
+  assert.equal(stdout, "tags played: 1; tags not played: 1\n");
 });

@@ -50,8 +50,8 @@ pub(super) fn style_tag() -> String {
     format!("<style>{}</style>\n", poster::styles().replace('\n', " "))
 }
 
-/// Returns a `<script>` tag that loads `address`, which may be relative to the book's top folder. It starts with a blank
-/// line, so that it forms a separate Markdown block when appended to a chapter.
+/// Returns a `<script>` tag that loads `address`, which may be relative to the book's top folder. It starts with a
+/// blank line, so that it forms a separate Markdown block when appended to a chapter.
 pub(super) fn script_tag(address: &str) -> String {
     let address = json!(address).to_string().replace('<', "\\u003c");
     // A chapter also appears in `index.html` and `print.html`. Only mdBook's `path_to_root` is right on each page.
