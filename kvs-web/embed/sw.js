@@ -6,14 +6,17 @@ const CACHE_PREFIX = `kvs-zoo ${registration.scope} `;
 /** The name of the cache for this build. It changes whenever the name of any file does. */
 const CACHE = CACHE_PREFIX + FILES.join(" ");
 /** A file with a checksum in its name never changes. All other files may change with the next release. */
-const CHECKSUM = /-[0-9a-f]{8,}[._]/;
+const CHECKSUM = /^[\w-]+-[0-9a-f]{16}[._]|^book\/.*-[0-9a-f]{8,}\.\w+$/;
+/** The paths of the playground and of its book. Other sites may be in other folders of the scope. */
+const OWN_PATH = /^[^/]*$|^book\//;
 
 self.addEventListener("install", (event) => event.waitUntil(cacheAllFiles()));
 self.addEventListener("activate", (event) => event.waitUntil(replaceOldBuilds()));
 self.addEventListener("fetch", (event) => {
   const { request } = event;
-  if (request.method !== "GET" || new URL(request.url).origin !== location.origin) return;
-  event.respondWith(CHECKSUM.test(request.url) ? cacheFirst(request) : networkFirst(request));
+  if (request.method !== "GET" || !request.url.startsWith(registration.scope)) return;
+  const [path] = request.url.slice(registration.scope.length).split(/[?#]/);
+  if (OWN_PATH.test(path)) event.respondWith(CHECKSUM.test(path) ? cacheFirst(event) : networkFirst(request));
 });
 
 async function cacheAllFiles() {
@@ -30,17 +33,25 @@ async function replaceOldBuilds() {
   await self.clients.claim();
 }
 
-async function cacheFirst(request) {
+async function cacheFirst(event) {
+  const { request } = event;
   const cached = await findCached(request);
   if (cached) return cached;
 
   // The file belongs to the book or to another build. Cache it, so that it is available offline from now on.
   const response = await fetch(request);
-  if (response.ok) {
-    const cache = await caches.open(CACHE);
-    await cache.put(request, response.clone());
-  }
+  if (response.ok) event.waitUntil(addToCache(request, response.clone()));
   return response;
+}
+
+async function addToCache(request, response) {
+  try {
+    const cache = await caches.open(CACHE);
+    await cache.put(request, response);
+  } catch (error) {
+    // The storage is full or blocked, which only matters without a network.
+    console.info(`${request.url} won't be available offline:`, error.message);
+  }
 }
 
 async function networkFirst(request) {
@@ -51,6 +62,7 @@ async function networkFirst(request) {
   }
 }
 
+/** Looks only into this build's cache, because other sites share the origin. Finds nothing if the storage fails. */
 function findCached(request) {
-  return caches.match(request, { ignoreSearch: true });
+  return caches.match(request, { cacheName: CACHE, ignoreSearch: true }).catch(() => undefined);
 }

@@ -142,10 +142,22 @@ impl Page {
         self.devtools("HeapProfiler.collectGarbage", &json!({}));
     }
 
+    /// Counts the event listeners that haven't been freed. Only Chromium can.
+    pub(crate) fn listener_count(&self) -> u64 {
+        let counters = self.devtools("Memory.getDOMCounters", &json!({}));
+        counters["jsEventListeners"].as_u64().expect("a number")
+    }
+
+    /// Leaves the page's origin no room for caches and databases. Only Chromium can.
+    pub(crate) fn fill_storage(&self) {
+        let parameters = json!({ "origin": self.script("return origin"), "quotaSize": 1 });
+        self.devtools("Storage.overrideQuotaForOrigin", &parameters);
+    }
+
     /// Sends a command of Chrome's developer tools.
-    fn devtools(&self, command: &str, parameters: &Value) {
+    fn devtools(&self, command: &str, parameters: &Value) -> Value {
         self.session
-            .post("goog/cdp/execute", &json!({ "cmd": command, "params": parameters }));
+            .post("goog/cdp/execute", &json!({ "cmd": command, "params": parameters }))
     }
 
     pub(crate) fn focus(&self, selector: &str) {

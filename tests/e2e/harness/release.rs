@@ -1,4 +1,4 @@
-//! Makes releases of the built page in temporary folders.
+//! Makes releases of the built page, and sites that use it, in temporary folders.
 
 use std::path::{Path, PathBuf};
 
@@ -55,6 +55,33 @@ impl Folder {
         let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{name}-{}", std::process::id()));
         let _was_there = std::fs::remove_dir_all(&path);
         Self { path }
+    }
+
+    /// Writes a file, and the folders that it is in.
+    pub(crate) fn write(&self, path: &str, contents: impl AsRef<[u8]>) {
+        std::fs::write(self.prepare(path), contents).expect("it is written");
+    }
+
+    /// Makes `path` a link to a file or folder.
+    pub(crate) fn link(&self, path: impl AsRef<Path>, target: &Path) {
+        std::os::unix::fs::symlink(target, self.prepare(path)).expect("it is linked");
+    }
+
+    /// Fills `path` with links to the files of the built page whose names are `wanted`.
+    pub(crate) fn link_built_files(&self, path: &str, wanted: impl Fn(&str) -> bool) {
+        for file in std::fs::read_dir(built()).expect("the build") {
+            let file = file.expect("a file");
+            let name = file.file_name().into_string().expect("a name");
+            if wanted(&name) {
+                self.link(Path::new(path).join(name), &file.path());
+            }
+        }
+    }
+
+    fn prepare(&self, path: impl AsRef<Path>) -> PathBuf {
+        let file = self.path.join(path);
+        std::fs::create_dir_all(file.parent().expect("it is in a folder")).expect("a folder");
+        file
     }
 }
 

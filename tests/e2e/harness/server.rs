@@ -130,6 +130,12 @@ fn serve(dist: &Path, mut stream: &TcpStream) -> std::io::Result<()> {
         _ => "application/octet-stream",
     };
     let policy = policy.map_or_else(String::new, |policy| format!("Content-Security-Policy: {policy}\r\n"));
+    // Like a CDN, this folder allows requests from other origins.
+    let cors = if path.starts_with("/npm/") {
+        "Access-Control-Allow-Origin: *\r\n"
+    } else {
+        ""
+    };
     let content = if path == README_PAGE {
         Ok(readme_page().into_bytes())
     } else {
@@ -152,9 +158,8 @@ fn serve(dist: &Path, mut stream: &TcpStream) -> std::io::Result<()> {
     };
     write!(
         stream,
-        "HTTP/1.1 {status}\r\n{policy}Content-Type: {kind}\r\nContent-Length: {}\r\nCache-Control: {cached}\r\nETag: \
-         {tag}\r\n\
-         Connection: close\r\n\r\n",
+        "HTTP/1.1 {status}\r\n{policy}{cors}Content-Type: {kind}\r\nContent-Length: {}\r\n\
+         Cache-Control: {cached}\r\nETag: {tag}\r\nConnection: close\r\n\r\n",
         body.len()
     )?;
     if !is_known {
