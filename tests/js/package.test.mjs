@@ -177,8 +177,18 @@ describe("the command line", () => {
     const page = read("lecture.html");
     assert.match(page, /^<script type="module">/);
     assert.match(page, /<\/script><kvs-zoo><\/kvs-zoo>\n$/);
-    for (const name of ["playground_bg.wasm", "kvs-zoo.css"])
-      assert.ok(page.includes(readFileSync(installed(name), "base64")), `${name} is not inlined`);
+    assert.ok(page.length < 5_000_000, `the page has ${page.length} bytes`);
+  });
+
+  test("refuses to make an offline page that would fail in the lecture", () => {
+    for (const [tag, error] of [
+      ['<kvs-zoo src="nowhere.kvs">', /talk\.html:2: There is no file nowhere\.kvs/],
+      ['<kvs-zoo stroe="raft">', /talk\.html:2: .*did you mean `store`/],
+    ]) {
+      write("talk.html", `<script type="module" src="kvs/kvs-zoo.js"></script>\n${tag}</kvs-zoo>`);
+
+      assert.throws(() => run("npx", "kvs-zoo", "offline", "talk.html"), error);
+    }
   });
 
   test("adds a poster to each element of a site", () => {

@@ -4,7 +4,7 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use js_sys::{Function, Promise};
+use js_sys::{Function, Promise, Reflect};
 use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Event, HtmlScriptElement, Node, Response};
@@ -49,7 +49,15 @@ pub(crate) const EDITOR: LazyElement = LazyElement("editor");
 /// is at `NAME_worker.js`. `NAME` contains a checksum of all these files, so a program never loads a file from another
 /// release.
 pub(super) fn url_of(part: &str) -> String {
-    PROGRAM.with(|program| format!("{}_{part}", program.trim_end_matches(".js")))
+    packed_url_of(part).unwrap_or_else(|| PROGRAM.with(|program| format!("{}_{part}", program.trim_end_matches(".js"))))
+}
+
+/// Like [`url_of`], in a page that has all files packed into it: see `package/unpack.js`. `None` in any other page.
+pub(super) fn packed_url_of(part: &str) -> Option<String> {
+    let urls = Reflect::get(&js_sys::global(), &"kvsZooFiles".into()).ok()?;
+    Reflect::get(&urls, &format!("playground_{part}").into())
+        .ok()?
+        .as_string()
 }
 
 /// Tells `embed/release.js` that a download has failed. It offers a reload if the cause is a new release.

@@ -14,7 +14,7 @@ use web_sys::{Blob, BlobPropertyBag, ErrorEvent, Event, MessageEvent, Url, Worke
 
 use super::{WorkerError, decode, encode};
 use crate::model::work::{WorkerJob, WorkerReport};
-use crate::ui::fetch::{report_missing_file, url_of};
+use crate::ui::fetch::{packed_url_of, report_missing_file, url_of};
 use crate::ui::library;
 
 thread_local! {
@@ -123,10 +123,14 @@ impl JobSender {
 }
 
 fn spawn() -> Result<web_sys::Worker, JsValue> {
-    let options = WorkerOptions::new();
-    options.set_type(WorkerType::Module);
-    let url = SCRIPT_URL.with(Clone::clone)?;
-    let worker = web_sys::Worker::new_with_options(&url, &options)?;
+    let worker = if let Some(url) = packed_url_of("worker.js") {
+        // A page that is opened from a file can't start a module as a worker, so the packed script is a classic one.
+        web_sys::Worker::new(&url)?
+    } else {
+        let options = WorkerOptions::new();
+        options.set_type(WorkerType::Module);
+        web_sys::Worker::new_with_options(&SCRIPT_URL.with(Clone::clone)?, &options)?
+    };
 
     // The worker gets the compiled program, so that it neither downloads nor compiles it again.
     worker.post_message(&wasm_bindgen::module())?;
