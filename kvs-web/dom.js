@@ -12,6 +12,8 @@ export function createElement(tag, properties = {}, ...children) {
 const KEYS_OF_CONTROLS = [
   ["input, textarea, select, [contenteditable]", /./],
   ["button, summary, a", /^( |Enter)$/],
+  // These keys step through a run. At its last step, they must not turn the page of a book.
+  ["*", /^Arrow(Left|Right)$/],
 ];
 
 /**

@@ -8,7 +8,7 @@ use kvs_draw::Selection;
 use kvs_draw::stage::menu;
 use kvs_player::{Command, Player};
 use wasm_bindgen::JsCast;
-use web_sys::{Element, EventTarget};
+use web_sys::{Element, EventTarget, HtmlElement};
 use yew::prelude::*;
 
 use super::{App, Msg};
@@ -17,6 +17,8 @@ use crate::ui::document;
 use crate::ui::gesture::{InputDevice, is_inside};
 
 const TEXT_FIELDS: &str = "input:not([type=range]), textarea";
+/// The parts of a scene that can have the focus, and don't use the arrow keys themselves.
+const WITHOUT_ARROW_KEYS: &str = ".root, .scene, .scene-foot, .scene-verbs button";
 
 pub(super) fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> Vec<EventListener> {
     let focused_by = Rc::new(Cell::new(InputDevice::Key));
@@ -35,7 +37,10 @@ pub(super) fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> 
         if event.key() == "Tab" {
             focused_by.set(InputDevice::Key);
         }
-        if let Some(action) = shortcut(event, focused_by.get())
+        if let Some(button) = link.get_component().and_then(|app| step_button(event, &app)) {
+            event.prevent_default();
+            button.click();
+        } else if let Some(action) = shortcut(event, focused_by.get())
             && link.get_component().is_some_and(|app| applies(action, &app))
         {
             event.prevent_default();
@@ -44,6 +49,22 @@ pub(super) fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> 
         }
     });
     vec![on_pointer, on_key]
+}
+
+/// Returns the button of a scene that an arrow key stands for, unless the focused part has its own use for the key.
+fn step_button(event: &KeyboardEvent, app: &App) -> Option<HtmlElement> {
+    let target = event.target_dyn_into::<Element>()?;
+    let has_modifier = event.alt_key() || event.ctrl_key() || event.meta_key() || event.shift_key();
+    if has_modifier || target.matches(WITHOUT_ARROW_KEYS) != Ok(true) {
+        return None;
+    }
+
+    let selector = match event.key().as_str() {
+        "ArrowRight" => "[data-testid=scene-next]",
+        "ArrowLeft" => "[data-testid=scene-previous]",
+        _ => return None,
+    };
+    app.find(selector)?.dyn_into().ok()
 }
 
 /// Returns the action of a key press, unless the browser or the focused control needs it.
