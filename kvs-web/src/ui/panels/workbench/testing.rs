@@ -81,7 +81,13 @@ impl WorkbenchPanel {
 
     /// Continues a test with the fetched scenes, unless the test has been canceled or replaced in the meantime.
     pub(super) fn continue_test(&mut self, test_id: TestId, scenes: &[String]) {
-        if self.test.is_fetching(test_id) {
+        if !self.test.is_fetching(test_id) {
+            return;
+        }
+        if scenes.is_empty() {
+            // Without them, code could pass that one of them refutes.
+            self.abort_test("the book's scenes, which are part of the test, could not be downloaded");
+        } else {
             self.start_worker(scenes.to_vec());
         }
     }
