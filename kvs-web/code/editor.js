@@ -31,9 +31,14 @@ const scrollOnlyEditor = EditorView.scrollHandler.of((view, { head }, { y }) => 
 });
 
 class KvsEditor extends HTMLElement {
+  /** Undefined while the editor is out of the document. */
   #view;
+  /** The text, the cursor and the undo history that the next view starts with. */
+  #keptState;
   /** The argument of the last call of `show`. */
   #props = {};
+  /** The argument of the last call of `show`, if the editor was out of the document then. */
+  #pendingProps;
   /** The last request for completions: the text `before` the word, and the function to `resolve` the request. */
   #completionRequest;
   #sizeObserver = new ResizeObserver(() => this.#revealHole());
@@ -48,18 +53,23 @@ class KvsEditor extends HTMLElement {
 
   connectedCallback() {
     this.translate = false;
-    this.#view = new EditorView({ parent: this.shadowRoot, root: this.shadowRoot, state: this.#view?.state });
+    this.#view = new EditorView({ parent: this.shadowRoot, root: this.shadowRoot, state: this.#keptState });
     this.#sizeObserver.observe(this);
+    if (this.#pendingProps) this.show(this.#pendingProps);
   }
 
   disconnectedCallback() {
     this.#sizeObserver.disconnect();
+    // A view refers to its ancestors, so it would keep a removed <kvs-zoo> from being freed.
+    this.#keptState = this.#view.state;
     this.#view.destroy();
+    this.#view = undefined;
   }
 
   /** Applies the properties that have changed since the last call. A new `revision` resets the whole editor. */
   show(props) {
     const view = this.#view;
+    this.#pendingProps = view ? undefined : props;
     if (!view) return;
     const previous = this.#props;
     this.#props = props;

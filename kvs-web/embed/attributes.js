@@ -1,4 +1,4 @@
-// The attributes of <kvs-zoo>: their names, the properties that mirror them, and warnings about misspelled names.
+// The attributes of <kvs-zoo>: their names, and the properties that mirror them.
 
 /** The attributes that describe a run. Changing any of them starts a new run. */
 const RUN_ATTRIBUTES = [
@@ -20,11 +20,21 @@ const RUN_ATTRIBUTES = [
 /** The attributes that still apply if `run` is set. The link in `run` overrides the rest. */
 const LINK_ATTRIBUTES = ["preset", "run", "versus", "at", "speed", "autoplay", "figure", "code"];
 const BOOLEAN_ATTRIBUTES = ["autoplay", "code"];
+/** The attributes that only the style sheets read. Changing them keeps the run. */
+export const STYLE_ATTRIBUTES = ["theme", "controls"];
 /** All attributes of the element. Each has a property of the same name. */
-export const ATTRIBUTES = [...RUN_ATTRIBUTES, "theme", "controls"];
+export const ATTRIBUTES = [...RUN_ATTRIBUTES, ...STYLE_ATTRIBUTES];
 
-/** An unknown name counts as a misspelled attribute if it has at most one typo per this many letters. */
-const LETTERS_PER_TYPO = 3;
+/** Returns the error in the attributes that only the style sheets read, or undefined if they are valid. */
+export function styleError({ theme, controls }) {
+  if (![null, "light", "dark"].includes(theme)) {
+    return new Error(`\`theme\` must be \`light\` or \`dark\`, not \`${theme}\`.`);
+  }
+  if (![null, "none"].includes(controls)) {
+    return new Error(`\`controls\` must be \`none\` or absent, not \`${controls}\`.`);
+  }
+  return undefined;
+}
 
 /** Returns the values of the attributes that describe an element's run, by name. */
 export function runAttributes(element) {
@@ -60,34 +70,4 @@ export function defineReflectedProperty(prototype, name) {
 export function reflect(element, name, value) {
   if (value === null || value === undefined || value === false) element.removeAttribute(name);
   else element.setAttribute(name, value === true ? "" : value);
-}
-
-/**
- * Logs a warning for each name that looks like a misspelled attribute. Other unknown names are ignored, because
- * frameworks and site generators add attributes of their own.
- */
-export function warnOfMistakes(names) {
-  for (const name of names) {
-    if (ATTRIBUTES.includes(name)) continue;
-    const intended = ATTRIBUTES.find((known) =>
-      isWithinEdits(name, known, Math.floor(known.length / LETTERS_PER_TYPO)),
-    );
-    if (intended) console.warn(`kvs-zoo: there is no attribute "${name}". Did you mean "${intended}"?`);
-  }
-}
-
-/** Returns whether at most `edits` swaps, insertions, deletions or replacements of letters turn `left` into `right`. */
-function isWithinEdits(left, right, edits) {
-  if (left === right) return true;
-  if (edits === 0) return false;
-
-  let common = 0;
-  while (common < left.length && left[common] === right[common]) common += 1;
-
-  // Spend one edit on the first difference, and compare what follows.
-  const restMatches = (skipLeft, skipRight) =>
-    isWithinEdits(left.slice(common + skipLeft), right.slice(common + skipRight), edits - 1);
-  const isSwap = left[common] === right[common + 1] && left[common + 1] === right[common];
-  if (isSwap && restMatches(2, 2)) return true;
-  return restMatches(0, 1) || restMatches(1, 0) || restMatches(1, 1);
 }

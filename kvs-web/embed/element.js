@@ -4,8 +4,11 @@
 // from its attributes, and mounts that run in its shadow DOM. From then on the program does the rendering, and the
 // element only passes on changes of its attributes, size and visibility. The `data-` attributes that the element sets
 // on itself tell the style sheets which state it is in.
+//
+// A page may take an element out and put it back, as tabs do. So once the reader has used an element, its run stays
+// mounted, with her code and its verdict, until the garbage collector frees the element.
 import { createElement, keepOwnKeys } from "../dom.js";
-import { ATTRIBUTES, defineReflectedProperty, isScene, reflect, warnOfMistakes } from "./attributes.js";
+import { ATTRIBUTES, STYLE_ATTRIBUTES, defineReflectedProperty, isScene, reflect, styleError } from "./attributes.js";
 import { crashNotice, onCrash } from "./crash.js";
 import { SCRIPT_FOLDER, fetchNamedFiles, resolveAttributes } from "./files.js";
 import { closestStill, fetchStills, sceneClasses, scenePlaceholder, storeName } from "./placeholder.js";
@@ -14,6 +17,7 @@ import { offerReloadIfOutdated } from "./release.js";
 import { hasStatement, hasWorkbench, sceneName } from "./schedule.js";
 import { holdHeight, isNewVisit } from "./scroll-anchor.js";
 import { isInSight, unwatchSight, watchSight } from "./sight.js";
+import { ThemeFollower } from "./theme.js";
 import { allowTranslation } from "./translation.js";
 
 /** The URL of the full playground. The build defines HAS_PAGE, which is false for the npm package. */
@@ -22,6 +26,8 @@ const PLAYGROUND_URL = HAS_PAGE ? new URL("index.html", SCRIPT_FOLDER).href : ""
 const LOAD_DISTANCE = "400px";
 /** Content may reach this many pixels beyond an element, as shadows and outlines do, and still count as fitting. */
 const OVERFLOW_MAX = 8;
+/** The events that the program sends to the page. */
+const SCENE_EVENTS = ["kvs-zoo:solved", "kvs-zoo:refuted"];
 
 const loadObserver = new IntersectionObserver(
   (entries) => {
@@ -34,8 +40,9 @@ const loadObserver = new IntersectionObserver(
 );
 const sizeObserver = new ResizeObserver((entries) => {
   // The content of an element is observed, too, because it can outgrow a height that the author has set.
-  for (const { target } of entries) (target instanceof KvsZoo ? target : target.getRootNode().host).resized();
+  for (const { target } of entries) (target instanceof KvsZoo ? target : target.getRootNode().host)?.resized();
 });
+const unmountWhenFreed = new FinalizationRegistry((run) => run.unmount());
 
 export class KvsZoo extends HTMLElement {
   static #connected = new Set();
@@ -51,21 +58,31 @@ export class KvsZoo extends HTMLElement {
   #run;
   /** The promise that `load` returns. Undefined before the first attempt, and after a failed attempt. */
   #loaded;
-  /** Resolves when the style sheet has loaded, or has failed to load. */
+  /** Resolves when the style sheet has loaded, or with an error if it has failed to load. */
   #stylesLoaded;
+  #isMounted = false;
+  /** Whether the reader has clicked or focused anything in the element. */
+  #isUsed = false;
   #hasFailed = false;
   /** Counts attribute changes, so that a change can tell whether a newer one has superseded it. */
   #changes = 0;
+  /** The scene's events that wait for the element to return to the document, where the page can hear them. */
+  #heldEvents = [];
+  #theme = new ThemeFollower(this);
 
-  /** The container into which the program renders. */
-  #root = createElement("div", { className: "root isolated" });
+  /** The container into which the program renders. A click on any part of it gives the element the focus. */
+  #root = createElement("div", { className: "root isolated", tabIndex: -1 });
+  #box = createElement("div", { className: "box" });
   #placeholder = createElement("div", { className: "stage isolated", inert: true, hidden: true });
   /** Shows the poster that the page's build has put between the tags: see kvs-lesson/src/poster. */
   #posterSlot = createElement("slot", { name: "poster" });
   #errorMessage = createElement("p", { className: "trouble isolated" });
 
-  /** Whether the attributes come from a URL. Anyone can write a URL, so such attributes may not supply code. */
-  isFromLink = false;
+  /**
+   * If the attributes come from a URL, the names of all its parameters. Anyone can write a URL, so such attributes may
+   * not supply code.
+   */
+  namesInLink;
 
   static observedAttributes = ATTRIBUTES;
 
@@ -93,15 +110,17 @@ export class KvsZoo extends HTMLElement {
   connectedCallback() {
     if (!this.shadowRoot) {
       this.#createShadowDom();
-      warnOfMistakes(this.getAttributeNames());
       this.#showPlaceholder();
     }
+    this.#box.append(this.#root);
+    this.#theme.update();
 
     loadObserver.observe(this);
     sizeObserver.observe(this);
     sizeObserver.observe(this.#root);
     KvsZoo.#connected.add(this);
-    if (this.#run) this.#mount();
+    if (this.#run) this.#showRun();
+    for (const { type, detail } of this.#heldEvents.splice(0)) emit(this, type, detail);
   }
 
   disconnectedCallback() {
@@ -110,13 +129,23 @@ export class KvsZoo extends HTMLElement {
     sizeObserver.unobserve(this);
     sizeObserver.unobserve(this.#root);
     KvsZoo.#connected.delete(this);
-    this.#run?.unmount();
+    if (this.#isUsed) {
+      this.#run?.inSight(false);
+      this.#run?.inDocument(false);
+    } else {
+      this.#run?.unmount();
+      this.#isMounted = false;
+    }
+    // The program refers to the container, which would keep the element from being freed.
+    this.#root.remove();
   }
 
   /** Starts another run. Attributes that change together, or while the element loads, count as one change. */
-  async attributeChangedCallback(name) {
-    // CSS applies the theme, so no new run is needed, unless an invalid theme may have made the last run fail.
-    if (name === "theme" && !this.#hasFailed) return;
+  async attributeChangedCallback(name, oldValue, value) {
+    if (name === "theme" && this.shadowRoot) this.#theme.update();
+    // Frameworks may set the same value whenever they render.
+    const keepsRun = value === oldValue || (STYLE_ATTRIBUTES.includes(name) && !styleError(this));
+    if (keepsRun && !this.#hasFailed) return;
 
     const change = ++this.#changes;
     this.toggleAttribute("data-scene", isScene(this));
@@ -159,19 +188,25 @@ export class KvsZoo extends HTMLElement {
 
   /** Fits the picture to the element's width, and to its height if the author has set one. */
   resized() {
+    // The browser loads the style sheet again when the page moves the element. Until then, its size means nothing.
+    const hasStyles = getComputedStyle(this).containerType !== "normal";
+    if (!hasStyles) return;
+
     const isTooLow = this.#root.offsetHeight > this.clientHeight + OVERFLOW_MAX;
     if (isTooLow || this.hasAttribute("data-sized")) {
       this.toggleAttribute("data-sized", true);
       this.#root.style.setProperty("--own-height", `${this.clientHeight}px`);
     }
+    // A hidden element doesn't notice when the page switches its theme.
+    this.#theme.update();
     this.#run?.resized();
   }
 
   #createShadowDom() {
     const style = createElement("link", { rel: "stylesheet", href: new URL("./kvs-zoo.css", import.meta.url).href });
     this.#stylesLoaded = new Promise((resolve) => {
-      style.onload = resolve;
-      style.onerror = resolve;
+      style.onload = () => resolve();
+      style.onerror = () => resolve(new Error(`The styles could not be loaded from ${style.href}.`));
     });
     style.addEventListener("error", offerReloadIfOutdated);
 
@@ -180,9 +215,9 @@ export class KvsZoo extends HTMLElement {
     this.#errorMessage.hidden = !this.#hasFailed;
 
     const content = createElement("div", { className: "still compact" }, this.#placeholder, createElement("slot"));
-    const box = createElement("div", { className: "box" }, this.#posterSlot, this.#root);
+    this.#box.append(this.#posterSlot);
     holdHeight(this, this.#stylesLoaded);
-    this.attachShadow({ mode: "open" }).append(style, this.#errorMessage, box, content);
+    this.attachShadow({ mode: "open" }).append(style, this.#theme.probe, this.#errorMessage, this.#box, content);
     this.#posterSlot.addEventListener("slotchange", () => {
       this.toggleAttribute("data-poster", this.#hasPoster());
       if (this.#hasPoster()) this.#placeholder.hidden = true;
@@ -190,8 +225,19 @@ export class KvsZoo extends HTMLElement {
 
     allowTranslation(this.shadowRoot);
     keepOwnKeys(this);
-    for (const type of ["kvs-zoo:solved", "kvs-zoo:refuted"]) {
-      this.#root.addEventListener(type, ({ detail }) => emit(this, type, detail));
+    for (const type of ["click", "focusin"]) this.addEventListener(type, () => (this.#isUsed = true), true);
+    KvsZoo.#forwardSceneEvents(this.#root, new WeakRef(this));
+  }
+
+  /** The reference to the element is weak, because the program refers to `root` and so to its listeners. */
+  static #forwardSceneEvents(root, reference) {
+    for (const type of SCENE_EVENTS) {
+      root.addEventListener(type, ({ detail }) => {
+        const element = reference.deref();
+        if (!element) return;
+        if (element.isConnected) emit(element, type, detail);
+        else element.#heldEvents.push({ type, detail });
+      });
     }
   }
 
@@ -252,11 +298,14 @@ export class KvsZoo extends HTMLElement {
     this.setAttribute("aria-busy", "true");
     try {
       const options = await this.#runOptions();
-      const [module] = await Promise.all([playground(), this.#stylesLoaded]);
+      const [module, stylesError] = await Promise.all([playground(), this.#stylesLoaded]);
+      if (stylesError) throw stylesError;
       const run = module.Run.forElement(options);
       run.subscribe(changeListener(this));
       this.#run = run;
-      if (this.isConnected) this.#mount();
+      unmountWhenFreed.register(this, run);
+      this.#setError(null);
+      if (this.isConnected) this.#showRun();
       emit(this, "kvs-zoo:load");
       return run;
     } finally {
@@ -266,38 +315,51 @@ export class KvsZoo extends HTMLElement {
 
   /** Checks the attributes and fetches the files that they refer to. Returns the argument for `new Run`. */
   async #runOptions() {
-    const { theme, controls } = this;
-    if (![null, "light", "dark"].includes(theme)) {
-      throw new Error(`\`theme\` must be \`light\` or \`dark\`, not \`${theme}\`.`);
-    }
-    if (![null, "none"].includes(controls)) {
-      throw new Error(`\`controls\` must be \`none\` or absent, not \`${controls}\`.`);
-    }
-    const { address, ...options } = await resolveAttributes(this);
+    const error = styleError(this);
+    if (error) throw error;
+    const { addresses, ...options } = await resolveAttributes(this);
 
     // The program also imports these scripts, and reports any failure. Importing them here lets bundlers find them.
     if (this.code) await import("./playground_code.js").catch(() => {});
     if (hasWorkbench(options.schedule ?? "")) import("./playground_editor.js").catch(() => {});
 
     if (matchMedia("(prefers-reduced-motion: reduce)").matches) delete options.autoplay;
-    const files = await fetchNamedFiles(this, { ...options, address });
+    await this.#checkNames();
+    const files = await fetchNamedFiles(this, { ...options, addresses });
     return { ...options, files };
+  }
+
+  async #checkNames() {
+    const { checkAttributeNames } = await playground();
+    try {
+      checkAttributeNames(this.namesInLink ?? this.getAttributeNames());
+    } catch (error) {
+      // Its picture shows the default in place of the mistyped setting.
+      this.#placeholder.remove();
+      throw error;
+    }
+  }
+
+  /** Shows the run in an element that is in the document. */
+  #showRun() {
+    if (this.#isMounted) this.#run.inDocument(true);
+    else this.#mount();
+
+    // The element is empty until its first render, so only the watcher's first report can tell whether it is in sight.
+    this.#run.inSight(false);
+    watchSight(this, (isVisible) => this.#run?.inSight(isVisible));
   }
 
   /** Replaces the placeholder with the live run. */
   #mount() {
     holdHeight(this, this.#stylesLoaded);
-    this.#setError(null);
     this.#run.mount(this.#root, PLAYGROUND_URL);
+    this.#isMounted = true;
     this.toggleAttribute("data-alone", !PLAYGROUND_URL);
     this.#placeholder.remove();
     this.toggleAttribute("data-live", true);
     // When the page is printed, the picture between the tags replaces the live run.
     this.toggleAttribute("data-still", this.#hasOwnPicture());
-
-    // The element is empty until its first render, so only the watcher's first report can tell whether it is in sight.
-    this.#run.inSight(false);
-    watchSight(this, (isVisible) => this.#run?.inSight(isVisible));
   }
 
   /** Tells the reader that the program or one of its workers has crashed. */

@@ -1,12 +1,13 @@
 // The script of embed.html, which shows one <kvs-zoo> inside an <iframe>. The attributes come from the URL:
 // `embed.html?store=replicated&seed=42`, or `embed.html#…` with a link to a run.
-import { ATTRIBUTES, warnOfMistakes } from "./kvs-zoo.js";
+import { ATTRIBUTES } from "./kvs-zoo.js";
 
 const element = document.createElement("kvs-zoo");
-element.isFromLink = true;
 
-const query = new URLSearchParams(location.search);
-warnOfMistakes(query.keys());
+// As in HTML, the case of a name doesn't matter.
+const parameters = [...new URLSearchParams(location.search)].map(([name, value]) => [name.toLowerCase(), value]);
+const query = new URLSearchParams(parameters);
+element.namesInLink = [...query.keys()];
 // Copy only known attributes. With others, such as `onclick`, a link to this page could run a script.
 for (const name of ATTRIBUTES) {
   if (query.has(name)) element.setAttribute(name, query.get(name));
@@ -14,7 +15,9 @@ for (const name of ATTRIBUTES) {
 const fragment = location.hash.slice(1);
 if (fragment && !fragment.startsWith("answer=")) element.setAttribute("run", fragment);
 
-document.body.style.margin = "0";
+// A frame can't see the page around it, which may have another theme. So it isn't transparent.
+Object.assign(document.documentElement.style, { colorScheme: element.theme ?? "", background: "Canvas" });
+document.body.style.margin = "0 8px";
 document.body.append(element);
 if (parent !== window) new ResizeObserver(sendHeight).observe(document.documentElement);
 

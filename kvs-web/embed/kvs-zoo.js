@@ -9,7 +9,7 @@ import { KvsZoo } from "./element.js";
 import { anchorLinkTargets } from "./scroll-anchor.js";
 import { installTriggers } from "./triggers.js";
 
-export { ATTRIBUTES, warnOfMistakes } from "./attributes.js";
+export { ATTRIBUTES } from "./attributes.js";
 export { playground } from "./program.js";
 export { KvsZoo };
 

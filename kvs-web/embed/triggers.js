@@ -10,6 +10,8 @@ const ACTION_ATTRIBUTES = ["data-kvs-options", "data-kvs-do", "data-kvs-seek", "
 const ACTION_SELECTOR = ACTION_ATTRIBUTES.map((name) => `[${name}]`).join();
 const HIGHLIGHT_ATTRIBUTE = "data-kvs-light";
 const HIGHLIGHT_SELECTOR = `[${HIGHLIGHT_ATTRIBUTE}]`;
+/** All attributes that a trigger may have. This module sets the last one itself. */
+const KNOWN_ATTRIBUTES = [...ACTION_ATTRIBUTES, HIGHLIGHT_ATTRIBUTE, "data-kvs-for", "data-kvs-trouble"];
 /** The elements that the browser already lets readers operate by keyboard. */
 const NATIVE_CONTROLS = "button, a[href], summary";
 /** When scrolling after an action, anything within this many pixels of the window's edge counts as out of sight. */
@@ -51,7 +53,7 @@ function endHighlight(event) {
 }
 
 function onClick(event) {
-  const trigger = findTrigger(event, ACTION_SELECTOR);
+  const trigger = findTrigger(event, ACTION_SELECTOR) ?? event.composedPath().find(mistypedAttribute);
   if (!trigger) return;
   // Following a link would lose the reader's position: even `href="#"` jumps to the top of the page.
   if (trigger.matches("a")) event.preventDefault();
@@ -70,13 +72,21 @@ function findTrigger({ target }, selector) {
   return target instanceof Element ? target.closest(selector) : null;
 }
 
+function mistypedAttribute(node) {
+  return node.getAttributeNames?.().find((name) => name.startsWith("data-kvs-") && !KNOWN_ATTRIBUTES.includes(name));
+}
+
+function controlledIds(trigger) {
+  const idList = trigger.closest("[data-kvs-for]")?.dataset.kvsFor ?? "";
+  return idList.split(/[\s,]+/).filter(Boolean);
+}
+
 /**
  * Returns the <kvs-zoo> elements whose IDs a trigger lists in `data-kvs-for`. The default is the last element before
  * the trigger, or else the first element on the page.
  */
 function controlledElements(trigger) {
-  const idList = trigger.closest("[data-kvs-for]")?.dataset.kvsFor ?? "";
-  const ids = idList.split(" ").filter(Boolean);
+  const ids = controlledIds(trigger);
   if (ids.length > 0) return ids.map((id) => document.querySelector(`kvs-zoo#${CSS.escape(id)}`)).filter(Boolean);
 
   const elements = [...document.querySelectorAll("kvs-zoo")];
@@ -98,8 +108,8 @@ function setHighlight(trigger, highlight) {
 async function performActions(trigger) {
   const elements = controlledElements(trigger);
   await reportErrors(trigger, async () => {
-    if (elements.length === 0) throw new Error("There is no <kvs-zoo> for this text.");
     const runs = await Promise.all(elements.map((element) => element.load()));
+    checkTrigger(trigger, elements);
 
     const { kvsOptions, kvsDo, kvsSeek, kvsPlay, kvsPause } = trigger.dataset;
     if (kvsOptions !== undefined) await toggleOptions(trigger, elements);
@@ -110,7 +120,20 @@ async function performActions(trigger) {
       if (kvsPause !== undefined) run.pause();
     }
   });
+
+  const { kvsTrouble } = trigger.dataset;
+  if (kvsTrouble) for (const { run } of elements) run?.showNotice(kvsTrouble);
   if (elements.length > 0) reveal(elements[0], trigger);
+}
+
+/** Throws if a trigger would do only a part of what its author has written. */
+function checkTrigger(trigger, elements) {
+  const name = mistypedAttribute(trigger);
+  if (name) throw new Error(`There is no attribute ${name}. The actions are ${ACTION_ATTRIBUTES.join(", ")}.`);
+
+  const missingId = controlledIds(trigger).find((id) => !elements.some((element) => element.id === id));
+  if (missingId) throw new Error(`There is no <kvs-zoo> with the ID "${missingId}".`);
+  if (elements.length === 0) throw new Error("There is no <kvs-zoo> for this text.");
 }
 
 /** Applies a trigger's store options, or restores the original options if the trigger is already pressed. */

@@ -32,15 +32,38 @@ fn chapter_with(html: &str, style: &str) -> Page {
     page
 }
 
+/// A scene of two steps.
+const TWO_STEPS: &str = r#"<kvs-zoo id="guest" schedule='say "One."
+put x=1
+say "Two."
+get x'></kvs-zoo>"#;
+
 #[test]
 fn scene_passes_unused_keys_to_its_page() {
-    let page = chapter_with(r#"<kvs-zoo id="guest" src="story.kvs"></kvs-zoo>"#, "");
+    let page = chapter_with(TWO_STEPS, "");
     let guest = page.live_element("guest");
+    page.script("document.addEventListener('keydown', ({ key }) => { window.key = key; })");
 
     guest.focus(".scene-verbs button:enabled");
-    page.press(key::RIGHT);
+    page.press(key::PAGE_DOWN);
 
-    page.wait_until("the page has received the arrow key", "return window.turned === 1");
+    page.wait_until("the page has received the key", "return window.key === 'PageDown'");
+}
+
+#[test]
+fn arrow_keys_step_through_a_scene_and_never_turn_its_page() {
+    let page = chapter_with(TWO_STEPS, "");
+    let guest = page.live_element("guest");
+    guest.wait_for("[data-phase=waiting]");
+
+    page.drag(&[guest.middle("[data-testid=scene-head]")]);
+    page.press(key::RIGHT);
+    guest.wait_for("[data-phase=end]");
+    page.press(key::RIGHT);
+    page.press(key::LEFT);
+
+    guest.wait_for_text("[data-testid=scene-head]", "One.");
+    assert_eq!(page.script("return window.turned"), 0);
 }
 
 #[test]

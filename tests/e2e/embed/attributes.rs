@@ -57,6 +57,28 @@ fn unknown_theme_is_an_error_until_it_is_corrected() {
 }
 
 #[test]
+fn mistyped_attribute_is_an_error_with_the_nearest_name() {
+    let page = browse(WIDE);
+    open_test_chapter(&page);
+
+    for (attribute, advice) in [
+        ("stroe=raft", "did you mean `store`?"),
+        ("scr=story.kvs", "did you mean `src`?"),
+        ("sede=2", "did you mean `seed`?"),
+        ("option=replicas=5", "did you mean `options`?"),
+        ("replicas=5", "write `options=\"replicas="),
+        ("vs=raft", "did you mean `versus`?"),
+    ] {
+        page.prepend_html(&format!("<kvs-zoo id=slip {attribute}></kvs-zoo>"));
+        let element = page.element("slip");
+        element.scroll_into_view();
+
+        element.wait_for_error(advice);
+        assert_eq!(element.eval("find('svg')"), json!(null), "{attribute} has a picture");
+    }
+}
+
+#[test]
 fn copied_tag_replays_its_run() {
     let page = browse(WIDE);
     page.open_empty("replicated?seed=5");

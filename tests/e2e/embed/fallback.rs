@@ -1,7 +1,8 @@
 //! Where a `<kvs-zoo>` element can't run, it shows its *fallback*: the content between its tags.
 
 use crate::harness::element::{Element, open_test_chapter};
-use crate::harness::{WIDE, browse};
+use crate::harness::release::Folder;
+use crate::harness::{Site, WIDE, browse};
 
 fn shows_fallback(element: &Element<'_>) -> bool {
     element.eval("element.querySelector('p').checkVisibility()") == true
@@ -29,6 +30,21 @@ fn unknown_store_shows_the_fallback_with_an_error_until_it_is_corrected() {
         true,
         "the error is still shown"
     );
+}
+
+#[test]
+fn missing_style_sheet_shows_the_fallback_with_an_error() {
+    let folder = Folder::new("unstyled");
+    folder.link_built_files("kvs", |name| !name.contains(".css"));
+    let html = "<script type=module src=kvs/kvs-zoo.js></script><kvs-zoo id=bare><p>Three replicas.</p></kvs-zoo>";
+    folder.write("index.html", html);
+    let page = browse(WIDE);
+
+    page.go(&Site::open(folder.path.clone()).address);
+
+    let element = page.element("bare");
+    element.wait_for_error("The styles could not be loaded");
+    assert!(shows_fallback(&element));
 }
 
 #[test]

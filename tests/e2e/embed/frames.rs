@@ -61,6 +61,20 @@ fn frame_can_be_stopped_on_its_way_to_a_distant_moment() {
 }
 
 #[test]
+fn parameters_of_a_frame_are_checked_like_attributes() {
+    let page = browse(WIDE);
+    let open = |query: &str| {
+        page.go(&format!("{}embed.html?{query}", site()));
+        page.wait_for("kvs-zoo");
+        page.assign_id("kvs-zoo", "framed")
+    };
+
+    open("stroe=raft").wait_for_error("did you mean `store`?");
+    open("seed=1&seed=2").wait_for_error("`seed` is given twice");
+    open("Store=raft").wait_for_store("raft");
+}
+
+#[test]
 fn address_of_a_frame_cannot_run_a_script() {
     let page = browse(WIDE);
 

@@ -10,11 +10,11 @@ use crate::webdriver::key;
 const SCENE: &str = "[data-testid=scene]";
 
 /// Does what a framework may do: sets properties before the element is defined, adds attributes of its own, and loads
-/// the definition from two addresses. One attribute is misspelled.
+/// the definition from two addresses.
 const MOUNT_LIKE_A_FRAMEWORK: &str = "
     const element = document.createElement('kvs-zoo');
     Object.assign(element, { id: 'late', run: 'replicated?v=1&seed=7', autoplay: false });
-    for (const name of ['draggable', 'itemprop', 'stroe']) element.setAttribute(name, 'x');
+    for (const name of ['draggable', 'itemprop', '_ngcontent-c1']) element.setAttribute(name, 'x');
     document.body.append(element);
     for (const src of ['kvs/kvs-zoo.js', 'kvs/kvs-zoo.js?again'])
         document.head.append(Object.assign(document.createElement('script'), { type: 'module', src }))";
@@ -40,6 +40,21 @@ fn scene_keeps_its_state_until_a_script_loads_another_run() {
 
     scene.eval("run.load({ store: 'replicated' })");
     scene.wait_until_gone(SCENE);
+}
+
+#[test]
+fn run_survives_the_same_value_and_a_change_of_style() {
+    let page = browse(WIDE);
+    let element = open_test_chapter(&page);
+    element.input("crash Berlin");
+
+    element.set("{ store: 'replicated', seed: 1, theme: 'dark', controls: 'none' }");
+    element.wait_until("the controls are hidden", "!find('.transport').checkVisibility()");
+    // Changes take effect in their order, so this error shows that the others are done.
+    element.set("{ theme: 'sepia' }");
+    element.wait_for_error("not `sepia`");
+
+    assert!(!element.is_up("Berlin"), "the run has started again");
 }
 
 #[test]
@@ -74,8 +89,7 @@ fn element_adopts_the_settings_from_before_its_definition() {
         false,
         "autoplay is on"
     );
-    let warning = r#"kvs-zoo: there is no attribute "stroe". Did you mean "store"?"#;
-    assert_eq!(page.script("return window.warnings"), json!([warning]));
+    assert_eq!(page.script("return window.warnings"), json!([]));
 }
 
 #[test]

@@ -58,11 +58,34 @@ fn trigger_controls_only_the_element_that_it_names() {
 #[test]
 fn trigger_with_an_invalid_command_gets_the_error() {
     let page = browse(WIDE);
-    open_test_chapter(&page);
+    let first = open_test_chapter(&page);
+    first.set("{ controls: 'none' }");
 
     page.click("#nonsense");
 
     page.wait_for("#nonsense[data-kvs-trouble^='Line 1, column 1']");
+    first.wait_for_text(".notice-place", "Line 1, column 1");
+    assert!(first.is_visible(".notice-place"));
+}
+
+#[test]
+fn trigger_with_a_mistyped_name_does_nothing_and_says_why() {
+    let page = browse(WIDE);
+    let first = open_test_chapter(&page);
+
+    for (attributes, error) in [
+        ("data-kvs-doo='crash Berlin'", "no attribute data-kvs-doo"),
+        (
+            "data-kvs-do='crash Berlin' data-kvs-for='first secnod'",
+            "the ID \"secnod\"",
+        ),
+    ] {
+        page.prepend_html(&format!("<button id=slip {attributes}>Crash</button>"));
+        page.click("#slip");
+
+        first.wait_for_text(".notice-place", error);
+        assert!(first.is_up("Berlin"), "{attributes}");
+    }
 }
 
 #[test]

@@ -53,6 +53,8 @@ pub enum Msg {
     Highlight(Highlight),
     /// The app has been scrolled into the viewport (`true`) or out of it (`false`).
     InSight(bool),
+    /// The embedding page has put the app into the document (`true`), or has taken it out (`false`).
+    InDocument(bool),
     /// Highlight operations in the timeline, by their positions in the history.
     ShowOperations(Vec<usize>),
     /// Highlight the operations and faults that a step of an explanation refers to.

@@ -150,7 +150,7 @@ pub struct App {
     next_focus: Option<&'static str>,
     solved: SolvedReporter,
     memory: MemoryMonitor,
-    _listeners: Vec<EventListener>,
+    listeners: Vec<EventListener>,
 }
 
 impl Component for App {
@@ -185,7 +185,7 @@ impl Component for App {
             next_focus: None,
             solved: SolvedReporter::default(),
             memory: MemoryMonitor::default(),
-            _listeners: listeners(ctx),
+            listeners: listeners(ctx),
         }
     }
 
@@ -332,6 +332,10 @@ impl App {
                 self.animation.is_out_of_sight = !is_in_sight;
                 self.update_animation(ctx);
                 return false;
+            }
+            Msg::InDocument(is_in_document) => {
+                self.listeners = if is_in_document { listeners(ctx) } else { Vec::new() };
+                return is_in_document;
             }
             Msg::Solved(solved_by) => {
                 self.solved.report_solved(ctx, solved_by);

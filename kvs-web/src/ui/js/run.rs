@@ -28,6 +28,7 @@ use crate::ui::shared_player::SharedPlayer;
 
 /// The latest instant that a script may seek to: one day.
 const SEEK_MAX_MS: f64 = 24.0 * 3_600_000.0;
+const TOO_LONG: &str = "the run is so long that its first operations are no longer kept";
 
 /// A run of a store.
 #[wasm_bindgen]
@@ -221,22 +222,23 @@ impl Run {
         to_js(&self.inner.read(view::state))
     }
 
-    /// The guarantees, whether the store claims them, and whether the run has violated them so far.
+    /// The guarantees, whether the store claims them, and whether the run has violated them so far. Throws if the run
+    /// is so long that its first operations are no longer kept.
     #[wasm_bindgen(unchecked_return_type = "Judgment[]")]
     pub fn verdicts(&self) -> Result<JsValue, JsError> {
-        to_js(&self.inner.read(view::verdicts))
+        to_js(&self.inner.read(view::verdicts).ok_or_else(|| js_error(TOO_LONG))?)
     }
 
-    /// The events up to the current time, in words.
+    /// The events up to the current time, in words. Of a very long run, only the latest ones are kept.
     #[wasm_bindgen(unchecked_return_type = "Entry[]")]
     pub fn trace(&self) -> Result<JsValue, JsError> {
         to_js(&self.inner.read(|player| view::entries(player, 0)))
     }
 
-    /// The client operations up to the current time, with their outcomes.
+    /// The client operations up to the current time, with their outcomes. Throws like `verdicts`.
     #[wasm_bindgen(unchecked_return_type = "Operation[]")]
     pub fn history(&self) -> Result<JsValue, JsError> {
-        to_js(&self.inner.read(view::operations))
+        to_js(&self.inner.read(view::operations).ok_or_else(|| js_error(TOO_LONG))?)
     }
 
     /// The current picture as a standalone SVG image. A figure may be taller than `height`. A puzzle is drawn with its
@@ -285,7 +287,7 @@ impl Run {
     // ---- the picture
 
     /// Shows the run in an element, with controls. `page` is the address of the playground's own page.
-    pub fn mount(&self, root: Element, page: String) {
+    pub fn mount(&self, root: Element, page: String) -> Result<(), JsValue> {
         self.unmount();
         // Weak, to avoid a reference cycle: the app keeps this callback, and `inner` keeps the app.
         let inner = Rc::downgrade(&self.inner);
@@ -300,8 +302,9 @@ impl Run {
             page: page.into(),
             root,
             on_change,
-        });
+        })?;
         self.inner.app.replace(Some(mounted));
+        Ok(())
     }
 
     /// Removes the run from its element.
@@ -309,6 +312,18 @@ impl Run {
         if let Some(mounted) = self.inner.app.take() {
             mounted.unmount();
         }
+    }
+
+    /// Tells the mounted run that its element has been put into the document, or taken out of it.
+    #[wasm_bindgen(js_name = inDocument, skip_typescript)]
+    pub fn in_document(&self, is_in_document: bool) {
+        self.inner.send(Msg::InDocument(is_in_document));
+    }
+
+    /// Shows a message in the mounted run, until the reader dismisses it.
+    #[wasm_bindgen(js_name = showNotice, skip_typescript)]
+    pub fn show_notice(&self, text: String) {
+        self.inner.send(Msg::Notice(Some(text.into())));
     }
 
     /// Tells the run whether its picture is in the viewport. Playback is suspended while the picture is out of view.

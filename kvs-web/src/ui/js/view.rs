@@ -145,13 +145,11 @@ impl From<&Judgment> for JsJudgment {
     }
 }
 
-/// Judges each guarantee. Returns nothing if the run is so long that its beginning is no longer kept.
-pub(super) fn verdicts(player: &Player) -> Vec<JsJudgment> {
-    let Some(run) = player.checked_run() else {
-        return Vec::new();
-    };
+/// Judges each guarantee. Returns `None` if the run is so long that its beginning is no longer kept.
+pub(super) fn verdicts(player: &Player) -> Option<Vec<JsJudgment>> {
+    let run = player.checked_run()?;
     let judgments = Judge::new(player.config()).judge(&run, Budget::LIVE);
-    judgments.iter().map(JsJudgment::from).collect()
+    Some(judgments.iter().map(JsJudgment::from).collect())
 }
 
 #[derive(Serialize)]
@@ -185,12 +183,14 @@ pub(super) struct JsOperation {
 }
 
 /// The client operations as of the current time. After a rewind, later calls and replies are left out.
-pub(super) fn operations(player: &Player) -> Vec<JsOperation> {
+/// Returns `None` if the run is so long that its beginning is no longer kept.
+pub(super) fn operations(player: &Player) -> Option<Vec<JsOperation>> {
     let now = player.now();
-    player
+    let operations = player
         .history()
-        .numbered()
-        .map(|(_, operation)| operation)
+        .whole()?
+        .operations()
+        .iter()
         .filter(|operation| operation.called <= now)
         .map(|operation| {
             let ended = operation.ended.as_ref().filter(|ended| ended.at <= now);
@@ -201,8 +201,8 @@ pub(super) fn operations(player: &Player) -> Vec<JsOperation> {
                 ended: ended.map(|ended| to_ms(ended.at)),
                 outcome: ended.map(|ended| ended.outcome.to_string()),
             }
-        })
-        .collect()
+        });
+    Some(operations.collect())
 }
 
 #[derive(Serialize)]
