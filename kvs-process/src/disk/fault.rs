@@ -25,4 +25,13 @@ pub enum StorageFault {
         /// What is wrong.
         what: String,
     },
+    /// A record has the right checksum, but not the expected type. Unlike damage, other replicas must not repair this,
+    /// because the program that wrote the record can still read it.
+    #[error("{file}: record {record} is intact, but this program can't decode it: use the version that wrote it")]
+    Undecodable {
+        /// The file.
+        file: String,
+        /// The number of the record in the file, from 1.
+        record: u64,
+    },
 }

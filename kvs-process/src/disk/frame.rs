@@ -28,9 +28,10 @@
 use alloc::vec::Vec;
 
 use serde::Serialize;
-use serde::de::Deserialize;
+use serde::de::{Deserialize, DeserializeOwned};
 use xxhash_rust::xxh64::xxh64;
 
+use super::StorageFault;
 use crate::data::to_bytes;
 
 /// The size of each length, offset and checksum: a little-endian `u64`.
@@ -90,6 +91,21 @@ pub fn skip_frame(bytes: &mut &[u8]) {
 /// damaged.
 pub fn take_frame<'a, T: Deserialize<'a>>(bytes: &mut &'a [u8]) -> Option<T> {
     postcard::from_bytes(take_body(bytes)?).ok()
+}
+
+/// Decodes the body of an intact frame. `file` and the record's `number`, from 1, are for the error.
+///
+/// # Errors
+///
+/// Fails unless the whole body is a `T`. Bytes that are left over could be a field that `T` lacks.
+pub fn decode_record<T: DeserializeOwned>(file: &str, number: u64, body: &[u8]) -> Result<T, StorageFault> {
+    match postcard::take_from_bytes(body) {
+        Ok((record, [])) => Ok(record),
+        _ => Err(StorageFault::Undecodable {
+            file: file.into(),
+            record: number,
+        }),
+    }
 }
 
 /// The trailer of a write in a log.

@@ -86,7 +86,9 @@ impl DirectServer {
                 Entries::Lattice(store) => {
                     store.advance_clock(saved.clock);
                     for (key, stored) in &saved.lattice_values {
-                        store.merge(key, stored);
+                        // `merge` would skip a value of another type, and the next checkpoint would erase it.
+                        let stored = store.decoded(stored).ok_or_else(|| foreign_value(key))?;
+                        store.merge(key, &stored);
                     }
                 }
             }
@@ -183,6 +185,13 @@ impl DirectServer {
         if self.journal.is_checkpoint_due(records_max, cx.disk()) {
             self.checkpoint(cx);
         }
+    }
+}
+
+fn foreign_value(key: &Key) -> StorageFault {
+    StorageFault::Io {
+        file: "journal-*".into(),
+        why: format!("the value of {key} has another type than this store's values: use the program that wrote it"),
     }
 }
 

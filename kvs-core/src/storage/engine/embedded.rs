@@ -16,7 +16,9 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
-use kvs_process::disk::frame::{HEADER_BYTES, LogEnd, SealedRecord, UNREADABLE, frame, read_log, sealed, take_frame};
+use kvs_process::disk::frame::{
+    HEADER_BYTES, LogEnd, SealedRecord, UNREADABLE, decode_record, frame, read_log, sealed, take_body,
+};
 use kvs_process::model::Key;
 use serde::{Deserialize, Serialize};
 
@@ -82,7 +84,9 @@ impl EmbeddedDbStorage {
     ) -> Result<Self, StorageFault> {
         let manifest = match files.read(MANIFEST)? {
             Some(bytes) => {
-                take_frame(&mut &bytes[..]).ok_or_else(|| damaged(MANIFEST, 0, "its checksum does not match"))?
+                let body = take_body(&mut &bytes[..]);
+                let body = body.ok_or_else(|| damaged(MANIFEST, 0, "its checksum does not match"))?;
+                decode_record(MANIFEST, 1, body)?
             }
             None => {
                 check_is_new(files, options)?;
@@ -144,9 +148,9 @@ impl EmbeddedDbStorage {
         }
 
         self.log_file_bytes = bytes.len();
-        for record in log.records {
+        for (number, record) in (1..).zip(log.records) {
             self.log_record_bytes += (HEADER_BYTES + record.len()) as u64;
-            let effect = postcard::from_bytes(record).map_err(|_| damaged(&name, 0, "this is not a log"))?;
+            let effect = decode_record(&name, number, record)?;
             self.apply_in_memory(effect);
         }
         Ok(log.end == LogEnd::Torn)

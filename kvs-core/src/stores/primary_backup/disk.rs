@@ -37,10 +37,17 @@ impl PrimaryBackup {
     pub(super) fn recover(&mut self, cx: &mut Cx<'_>) -> bool {
         // If the journal is damaged, start empty, just as a server without a journal does after a crash. The server
         // stays idle until a later view includes it, and then gets the state from the primary.
-        let recovered = self.journal.recover(cx.disk()).unwrap_or_else(|_| {
-            cx.mark(LOST_STATE, 0);
-            None
-        });
+        let recovered = match self.journal.recover(cx.disk()) {
+            Ok(recovered) => recovered,
+            Err(damaged) if damaged.is_undecodable() => {
+                cx.refuse_to_start(damaged.fault);
+                return false;
+            }
+            Err(_) => {
+                cx.mark(LOST_STATE, 0);
+                None
+            }
+        };
         let Some((checkpoint, records)) = recovered else {
             return true;
         };

@@ -6,7 +6,8 @@
 //! A crash can cut off unsynced records at the end, and recovery ignores those. Any other unreadable record makes
 //! recovery fail with [`DamagedJournal`], because skipping it would make the server forget what it has acknowledged.
 //! The [`frame`](super::frame) module explains how the two cases are distinguished. A missing or shortened file is
-//! detected by comparing it with its [`SyncedEnd`](super::SyncedEnd).
+//! detected by comparing it with its [`SyncedEnd`](super::SyncedEnd). An intact record of another type is
+//! [`StorageFault::Undecodable`], and nothing is salvaged from such a journal.
 
 #[cfg(test)]
 mod tests;
@@ -19,7 +20,7 @@ use core::marker::PhantomData;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::frame::{LogEnd, UNREADABLE, last_promise, read_log, sealed, skip_frame};
+use super::frame::{LogEnd, UNREADABLE, decode_record, last_promise, read_log, sealed, skip_frame};
 use crate::disk::{Disk, StorageFault};
 
 /// Below this size, writing a snapshot takes hardly longer than any other write.
@@ -79,6 +80,14 @@ pub struct DamagedJournal<S, R, const WORDS: usize = 0> {
     pub promise: Option<[u64; WORDS]>,
 }
 
+impl<S, R, const WORDS: usize> DamagedJournal<S, R, WORDS> {
+    /// Whether another program has written the journal. The server must then refuse to start, even if it could get the
+    /// data from other servers.
+    pub fn is_undecodable(&self) -> bool {
+        matches!(self.fault, StorageFault::Undecodable { .. })
+    }
+}
+
 impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WORDS: usize> Journal<S, R, WORDS> {
     /// Recovers the newest snapshot and the records after it.
     ///
@@ -86,7 +95,8 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
     ///
     /// # Errors
     ///
-    /// Fails if data that had reached the disk is damaged or missing. A checkpoint makes the journal usable again.
+    /// Fails if data that had reached the disk is damaged, missing or of another type. A checkpoint makes the journal
+    /// usable again, and gives up that data.
     pub fn recover(&mut self, disk: &Disk) -> Result<Recovered<S, R>, Box<DamagedJournal<S, R, WORDS>>> {
         let generations = generations(self.prefix, disk);
         *self = Self {
@@ -198,7 +208,11 @@ fn read_generation<S: DeserializeOwned, R: DeserializeOwned, const WORDS: usize>
     let content = disk.read(&file);
     let found_length = content.map(|content| content.len() as u64);
     let log = read_log::<WORDS>(content.unwrap_or_default());
-    let recovered = decode_records(&log.records);
+    let recovered = decode_records(&file, &log.records).map_err(|fault| DamagedJournal {
+        fault,
+        before: None,
+        promise: None,
+    })?;
 
     // If the readable records stop short of what was synced, data is lost even if the file only looks torn.
     let lost_end = disk
@@ -232,15 +246,20 @@ fn read_generation<S: DeserializeOwned, R: DeserializeOwned, const WORDS: usize>
     }))
 }
 
-/// Decodes the first body as a snapshot and the others as records. Stops at the first body that can't be decoded.
-fn decode_records<S: DeserializeOwned, R: DeserializeOwned>(bodies: &[&[u8]]) -> Recovered<S, R> {
-    let (snapshot, records) = bodies.split_first()?;
-    let snapshot = postcard::from_bytes(snapshot).ok()?;
-    let records = records
-        .iter()
-        .map_while(|record| postcard::from_bytes(record).ok())
-        .collect();
-    Some((snapshot, records))
+/// Decodes the first body as a snapshot and the others as records.
+fn decode_records<S: DeserializeOwned, R: DeserializeOwned>(
+    file: &str,
+    bodies: &[&[u8]],
+) -> Result<Recovered<S, R>, StorageFault> {
+    let Some((snapshot, bodies)) = bodies.split_first() else {
+        return Ok(None);
+    };
+    let snapshot = decode_record(file, 1, snapshot)?;
+    let mut records = Vec::new();
+    for (number, body) in (2..).zip(bodies) {
+        records.push(decode_record(file, number, body)?);
+    }
+    Ok(Some((snapshot, records)))
 }
 
 fn unreadable_record(file: String, position: usize) -> StorageFault {

@@ -32,10 +32,14 @@ impl Replica {
     pub(super) fn recover(&mut self, cx: &mut ReplicaContext<'_, Self>) {
         // A replica casts no votes, so it can safely start empty if its checkpoint is damaged. It can catch up from the
         // others, because acceptors delete only slots that `f + 1` replicas have in checkpoints.
-        let recovered = self.journal.recover(cx.disk()).unwrap_or_else(|_| {
-            cx.mark(LOST_SNAPSHOT, 0);
-            None
-        });
+        let recovered = match self.journal.recover(cx.disk()) {
+            Ok(recovered) => recovered,
+            Err(damaged) if damaged.is_undecodable() => return cx.refuse_to_start(damaged.fault),
+            Err(_) => {
+                cx.mark(LOST_SNAPSHOT, 0);
+                None
+            }
+        };
         let (checkpoint, _) = recovered.unwrap_or_default();
         let is_restored = cx.restore(&checkpoint.machine);
         if !is_restored {

@@ -2,6 +2,7 @@
 
 mod crashes;
 mod damage;
+mod other_types;
 
 use super::*;
 use crate::disk::{CrashFate, FileDamage, Honesty};
