@@ -8,10 +8,10 @@ use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::ClientNode;
+use kvs_process::client::{ClientNode, Connection};
 use kvs_process::message::{Call, Traffic};
 use kvs_process::model::transaction::TransactionOp;
-use kvs_process::model::{KVSOperation, Key, Outcome, Value, numbered_key};
+use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::process::Context;
 use serde::Serialize;
 
@@ -37,11 +37,15 @@ struct Transfer {
 }
 
 /// Returns a transfer, or a transaction that reads the accounts.
-pub(super) fn random_transaction(traffic: Traffic, cx: &mut Context<'_, ClientNode>) -> Vec<KVSOperation> {
+pub(super) fn random_transaction(
+    traffic: Traffic,
+    connection: &Connection,
+    cx: &mut Context<'_, ClientNode>,
+) -> Vec<KVSOperation> {
     let Traffic {
         keys, reads_percent, ..
     } = traffic;
-    let account = |number: u32| numbered_key(number % keys.max(1) + 1);
+    let account = |number: u32| connection.traffic_key(number % keys.max(1) + 1);
     let is_read_only = cx.random_below(100) < reads_percent || keys < 2;
     let first = cx.random_below(keys.max(1));
     if !is_read_only {

@@ -178,7 +178,7 @@ impl ClientLibrary for TransactionClient {
     fn random_operations(
         &mut self,
         traffic: Traffic,
-        _connection: &mut Connection,
+        connection: &mut Connection,
         cx: &mut Context<'_, ClientNode>,
     ) -> Vec<KVSOperation> {
         // Generate nothing while the user has a transaction open, because the random operations would become part of
@@ -186,7 +186,7 @@ impl ClientLibrary for TransactionClient {
         if self.coordinator.has_begun() {
             Vec::new()
         } else {
-            bank::random_transaction(traffic, cx)
+            bank::random_transaction(traffic, connection, cx)
         }
     }
 

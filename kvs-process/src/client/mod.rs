@@ -28,7 +28,7 @@ use self::open_requests::OpenRequests;
 pub use self::options::ClientOptions;
 pub(crate) use self::server_transactions::ServerTransactions;
 use crate::message::{Call, Fill, Label, Message, Timer, Traffic, sharding};
-use crate::model::{KVSOperation, Request, Value, Workload, numbered_key};
+use crate::model::{KVSOperation, Request, Value, Workload};
 use crate::process::{Context, DetachedNode, Event, Host, NodeId, Protocol};
 use crate::routing::ClientRouter;
 use crate::time::Span;
@@ -129,6 +129,13 @@ impl ClientNode {
     #[must_use]
     pub fn in_session(mut self, session: u32) -> Self {
         self.connection.session = session;
+        self
+    }
+
+    /// Puts a prefix before the keys of the client's random requests, so that they leave other keys alone.
+    #[must_use]
+    pub fn with_key_prefix(mut self, prefix: &'static str) -> Self {
+        self.connection.key_prefix = prefix;
         self
     }
 
@@ -303,7 +310,7 @@ impl ClientNode {
     fn on_fill(&mut self, Fill { keys, clients, index }: Fill, me: NodeId) {
         for number in (1..=keys).filter(|number| (number - 1) % clients.max(1) == index) {
             let value = Value::abridged(&format!("{}.{number}", me.0));
-            let op = KVSOperation::Put(numbered_key(number), value);
+            let op = KVSOperation::Put(self.connection.traffic_key(number), value);
             self.connection.waiting_calls.push_back(Arc::new(Call { op, to: None }));
         }
     }

@@ -58,6 +58,9 @@ pub struct Connection {
     /// The kind of data that random requests read and write.
     #[serde(skip)]
     pub(super) workload: Workload,
+    /// What the keys of random requests begin with.
+    #[serde(skip)]
+    pub(super) key_prefix: &'static str,
     /// A counter that gives each randomly generated write a unique value.
     generated_count: u32,
 }
@@ -74,8 +77,18 @@ impl Connection {
             contexts: SortedMap::new(),
             seen: Seen::default(),
             workload,
+            key_prefix: "",
             generated_count: 0,
         }
+    }
+
+    /// Returns the key that has this number in random requests, such as `k1`.
+    pub fn traffic_key(&self, number: u32) -> Key {
+        let key = numbered_key(number);
+        if self.key_prefix.is_empty() {
+            return key;
+        }
+        Key::abridged(&format!("{}{}", self.key_prefix, key.as_str()))
     }
 
     /// Returns the client's options.
@@ -236,7 +249,7 @@ impl Connection {
             return Some(op);
         }
 
-        let key = numbered_key(key);
+        let key = self.traffic_key(key);
         if is_read {
             return Some(KVSOperation::Get(key));
         }
