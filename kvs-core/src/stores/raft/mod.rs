@@ -201,6 +201,7 @@ mod message;
 mod options;
 mod reads;
 mod replication;
+mod rollback;
 mod show;
 mod store;
 #[cfg(test)]
@@ -224,6 +225,7 @@ use serde::Serialize;
 
 use self::disk::RaftJournal;
 use self::leadership::Leadership;
+use self::rollback::RollbackGuard;
 pub use self::store::store;
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 use crate::storage::MachineSnapshot;
@@ -322,6 +324,9 @@ pub struct Raft {
     role: RaftRole,
     #[serde(skip)]
     journal: RaftJournal,
+    /// None in the simulator.
+    #[serde(skip)]
+    rollback_guard: Option<RollbackGuard>,
 }
 
 impl Protocol for Raft {
@@ -401,6 +406,7 @@ impl Raft {
             requested: None,
             role: RaftRole::Follower,
             journal: RaftJournal::default(),
+            rollback_guard: None,
         }
     }
 
@@ -414,7 +420,7 @@ impl Raft {
             Message::AppendEntries {
                 term,
                 prev,
-                entries,
+                ref entries,
                 commit,
                 round,
             } => {
@@ -422,7 +428,9 @@ impl Raft {
                     self.reject_old_leader(from, term, round, cx);
                 } else {
                     self.follow(from, term, cx);
-                    self.on_append_entries(from, prev, &entries, commit, round, cx);
+                    if self.check_leader(from, &message, cx) {
+                        self.on_append_entries(from, prev, entries, commit, round, cx);
+                    }
                 }
             }
             Message::AppendReply { term, round, result } => {
@@ -431,15 +439,17 @@ impl Raft {
             Message::InstallSnapshot {
                 term,
                 last,
-                machine,
-                members,
+                ref machine,
+                ref members,
                 round,
             } => {
                 if term < self.term {
                     self.reject_old_leader(from, term, round, cx);
                 } else {
                     self.follow(from, term, cx);
-                    self.on_install_snapshot(from, last, &machine, members, round, cx);
+                    if self.check_leader(from, &message, cx) {
+                        self.on_install_snapshot(from, last, machine, members.clone(), round, cx);
+                    }
                 }
             }
         }
