@@ -19,6 +19,8 @@ use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
 use crate::network::{Deployment, FaultInjection, PeerInfo, TcpNetwork};
 use crate::{Result, error, network, random_u32};
 
+/// What the keys of all random requests begin with, so that they leave the keys of users alone.
+pub(crate) const LOAD_PREFIX: &str = "kvs-load/";
 /// The lowest node ID of a client. Servers are numbered from 0, so they stay well below it.
 const CLIENT_ID_MIN: u32 = 1 << 16;
 /// How long to wait for a reply from the servers that are listed first, before settling for one further down the
@@ -219,10 +221,11 @@ fn query_all(addresses: &[String], secret: Option<&Secret>) -> Vec<Option<io::Re
 /// Creates a client that sends its first request to the server with the index `server`. Its node ID and session number
 /// are random, so clients in different processes can be told apart without any coordination.
 pub(crate) fn new_client(config: &ClusterConfig, server: u32) -> (NodeId, Node) {
-    (
-        random_client_id(),
-        Node::Client(config.new_client(server).in_session(random_session())),
-    )
+    let client = config
+        .new_client(server)
+        .in_session(random_session())
+        .with_key_prefix(LOAD_PREFIX);
+    (random_client_id(), Node::Client(client))
 }
 
 /// Returns a random ID that is neither a server's nor [`NodeId::OUTSIDE`].

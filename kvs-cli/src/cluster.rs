@@ -19,7 +19,8 @@ use rustix::process::{Pid, Signal, kill_process};
 use crate::data_folder::{DataFolder, error_at};
 use crate::encryption::Secret;
 use crate::network::LinkFault;
-use crate::{Result, assign_servers, error, network, parse_store};
+use crate::store::parse_store_for;
+use crate::{Result, assign_servers, error, network};
 
 /// How long to wait for a newly started process to begin accepting connections.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
@@ -98,7 +99,7 @@ impl LocalCluster {
         settings.secret = settings.secret.as_deref().map(absolute).transpose()?;
 
         let secret = settings.secret.as_deref().map(Secret::read).transpose()?;
-        let config = parse_store(store, catalog)?;
+        let config = parse_store_for(data, store, catalog)?;
         let members = assign_ports(assign_servers(&config, processes), settings.first_port)?;
         let folder = DataFolder::new(data, &config)?;
         folder.bootstrap_locally()?;
@@ -412,13 +413,5 @@ fn without_connection_errors(log: &str) -> impl Iterator<Item = &str> {
 
 /// Quotes a word for a POSIX shell, if necessary.
 pub(crate) fn shell_quote(word: &OsStr) -> String {
-    let word = word.to_string_lossy();
-    let is_plain = word
-        .chars()
-        .all(|c| c.is_ascii_alphanumeric() || "-_./:,=%@+".contains(c));
-    if is_plain {
-        word.into_owned()
-    } else {
-        format!("'{}'", word.replace('\'', "'\\''"))
-    }
+    shell_words::quote(&word.to_string_lossy()).into_owned()
 }

@@ -34,20 +34,10 @@ impl FromStr for Secret {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        let digits = text.trim().as_bytes();
-        if digits.len() != 2 * SECRET_BYTES || !digits.iter().all(u8::is_ascii_hexdigit) {
-            return Err(error(
-                "a secret has 64 hexadecimal digits: create one with `openssl rand -hex 32 > secret`",
-            ));
-        }
-
         let mut secret = [0; SECRET_BYTES];
-        for (byte, pair) in secret.iter_mut().zip(digits.chunks(2)) {
-            *byte = str::from_utf8(pair)
-                .ok()
-                .and_then(|pair| u8::from_str_radix(pair, 16).ok())
-                .unwrap_or_default();
-        }
+        hex::decode_to_slice(text.trim(), &mut secret).map_err(|_| {
+            error("a secret has 64 hexadecimal digits: create one with `openssl rand -hex 32 > secret`")
+        })?;
         Ok(Self(secret))
     }
 }

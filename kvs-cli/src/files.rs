@@ -23,14 +23,14 @@ pub(crate) struct NodeFiles {
 /// Locks the directory of a node, reads all but the `ignored` files into a [`Disk`], and collects warnings about any
 /// damage. Fails if synced data is lost, unless the store can get it back from other nodes.
 ///
-/// Also syncs the files, because the previous process may have died between writing and syncing them.
+/// Leaves intact files as they are. Call [`begin_incarnation`] once the node has accepted them.
 pub(crate) fn open(
     path: &Path,
     header: &[u8],
     ignored: &[&str],
     config: &ClusterConfig,
 ) -> Result<NodeFiles, StorageFault> {
-    let mut directory = Directory::with_header(path, header)?;
+    let directory = Directory::with_header(path, header)?;
     // Don't leave this to the node: one that reads its own files would take a missing file for a first start.
     let can_recover = !config.protocol.vocabulary().damage_marks.is_empty();
     if !can_recover {
@@ -70,15 +70,23 @@ pub(crate) fn open(
             ));
         }
         disk.append(&file, &content);
-        directory.sync(&file)?;
     }
-    directory.sync_directory()?;
     disk.reach_medium(disk.last_write());
     Ok(NodeFiles {
         directory,
         disk,
         warnings,
     })
+}
+
+/// Counts a start of the node, and syncs the files that it has loaded into `disk`. The previous process may have died
+/// between writing and syncing them. The node must not send a message before this returns.
+pub(crate) fn begin_incarnation(disk: &Disk, directory: &mut Directory) -> Result<(), StorageFault> {
+    directory.count_incarnation()?;
+    for file in disk.files_on_medium() {
+        directory.sync(file)?;
+    }
+    directory.sync_directory()
 }
 
 /// Returns how many bytes at the end of a file aren't part of an intact record, or 0 if its format is unknown.
@@ -180,6 +188,7 @@ mod tests {
             mut disk,
             ..
         } = open(&folder, b"header", &[], &config)?;
+        begin_incarnation(&disk, &mut directory)?;
 
         disk.append("log", b"one");
         disk.append("temp", b"old");

@@ -17,6 +17,7 @@ use kvs_process::store::{ClusterConfig, Names, Node};
 use kvs_process::time::{Span, Time};
 use kvs_process::{process, time};
 
+use crate::data_folder::MemoFile;
 use crate::files::NodeFiles;
 use crate::{files, log, print, random_u64};
 
@@ -74,6 +75,8 @@ pub struct NodeHost {
     disk: Arc<Disk>,
     /// Where the disk is persisted. `None` for a node without files, such as a client.
     directory: Option<Directory>,
+    /// Where the disk's memo is persisted, if the node keeps one.
+    memo: Option<MemoFile>,
     timers: Vec<RunningTimer>,
     /// Messages that wait until the node's writes are durable.
     parked: Vec<(NodeId, Message)>,
@@ -83,8 +86,6 @@ pub struct NodeHost {
     write_back_deadline: Option<Instant>,
     /// A buffer that is reused for the effects of each step.
     effects: Vec<Effect>,
-    /// The problem with the node's files that makes [`boot`](Self::boot) fail, if any.
-    boot_fault: Option<StorageFault>,
     transport: Arc<dyn Transport>,
     has_booted: bool,
     /// Whether this node holds the only copy of its data, so that it can't recover that data from other nodes.
@@ -141,12 +142,12 @@ impl NodeHost {
             ),
             disk: Disk::new(Honesty::Honest).into(),
             directory: None,
+            memo: None,
             timers: Vec::new(),
             parked: Vec::new(),
             after_sync: Vec::new(),
             write_back_deadline: None,
             effects: Vec::new(),
-            boot_fault: None,
             transport,
             has_booted: false,
             is_only_replica: false,
@@ -163,16 +164,28 @@ impl NodeHost {
         Self { prints_events, ..self }
     }
 
-    /// Boots the node from its files, unless it has already booted. Fails if the files are too damaged for the node to
-    /// start, and logs warnings about lesser damage.
+    /// Lets the node keep a [memo](Disk::memo) in this file. Call this before the node boots.
+    #[must_use]
+    pub(crate) fn keeping_memo(mut self, memo: MemoFile) -> Self {
+        Arc::make_mut(&mut self.disk).set_memo(memo.content().to_vec());
+        self.warnings.extend(memo.warning());
+        self.memo = Some(memo);
+        self
+    }
+
+    /// Boots the node from its files, unless it has already booted. Fails, and leaves the files as they are, if the
+    /// node can't start from them. Logs warnings about lesser damage.
     pub fn boot(&mut self) -> Result<(), StorageFault> {
-        if !self.has_booted {
-            self.has_booted = true;
-            self.step(Event::Boot);
+        if self.has_booted {
+            return Ok(());
         }
-        if let Some(fault) = &self.boot_fault {
-            return Err(fault.clone());
+        self.call_node(Event::Boot)?;
+        self.check_damage()?;
+        if let Some(directory) = &mut self.directory {
+            files::begin_incarnation(&self.disk, directory)?;
         }
+        self.has_booted = true;
+        self.apply_effects();
 
         for warning in self.warnings.drain(..) {
             log(format_args!("warning: {}: {warning}", self.name));
@@ -180,7 +193,8 @@ impl NodeHost {
         Ok(())
     }
 
-    /// [Boots](Self::boot) the node and runs it, until all senders of the inbox are gone or the disk fails.
+    /// [Boots](Self::boot) the node and runs it, until all senders of the inbox are gone, the disk fails or the node
+    /// halts.
     pub fn run(self, inbox: &Receiver<InboxMessage>) -> Result<(), StorageFault> {
         self.run_until(inbox, || false).map(drop)
     }
@@ -210,13 +224,13 @@ impl NodeHost {
                 // chance to reset a timeout that has expired in the meantime.
                 Ok(first) => {
                     for InboxMessage { from, message } in iter::once(first).chain(inbox.try_iter()).take(BATCH_MAX) {
-                        self.step(Event::Receive { from, message });
+                        self.step(Event::Receive { from, message })?;
                     }
                 }
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) => break,
             }
-            self.fire_timers();
+            self.fire_timers()?;
         }
         Ok(self.node)
     }
@@ -233,20 +247,28 @@ impl NodeHost {
         self.timers.retain(|running| running.timer != *timer);
     }
 
-    fn fire_timers(&mut self) {
+    fn fire_timers(&mut self) -> Result<(), StorageFault> {
         let now = Instant::now();
         // Look for the earliest timer again each time, because a handler may restart or cancel other timers.
         while let Some((index, earliest)) = self.timers.iter().enumerate().min_by_key(|(_, running)| running.due)
             && earliest.due <= now
         {
             let timer = self.timers.swap_remove(index).timer;
-            self.step(Event::Timer(timer));
+            self.step(Event::Timer(timer))?;
         }
+        Ok(())
     }
 
     /// Passes an event to the node, and carries out the effects that it asks for.
-    fn step(&mut self, event: Event) {
-        let is_boot = matches!(event, Event::Boot);
+    fn step(&mut self, event: Event) -> Result<(), StorageFault> {
+        self.call_node(event)?;
+        self.apply_effects();
+        Ok(())
+    }
+
+    /// Passes an event to the node, which leaves its effects in `self.effects`. Fails if the node halts. As in a crash,
+    /// its messages and its unsynced writes must then be dropped.
+    fn call_node(&mut self, event: Event) -> Result<(), StorageFault> {
         let clocks = ClockReadings {
             now: time::Instant::START + Span::from(self.booted_at.elapsed()),
             wall: Time::ZERO + Span::from(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()),
@@ -261,6 +283,15 @@ impl NodeHost {
         };
         self.node.step(event, host);
 
+        for effect in &self.effects {
+            if let Effect::Halt(fault) = effect {
+                return Err(fault.clone());
+            }
+        }
+        Ok(())
+    }
+
+    fn apply_effects(&mut self) {
         let mut effects = mem::take(&mut self.effects);
         for effect in effects.drain(..) {
             match effect {
@@ -274,12 +305,8 @@ impl NodeHost {
                 }
                 Effect::Sync(timer) => self.after_sync.push(timer),
                 Effect::CancelTimer(timer) => self.cancel_timer(&timer),
-                Effect::Halt(fault) => self.boot_fault = Some(fault),
-                Effect::Changed(_) | Effect::RuleApplied(_) => {}
+                Effect::Changed(_) | Effect::RuleApplied(_) | Effect::Halt(_) => {}
                 Effect::Mark { mark, subject, .. } => {
-                    if is_boot && self.damage_marks.contains(&mark) {
-                        self.note_damage(mark);
-                    }
                     if self.prints_events {
                         self.print_event(mark, subject);
                     }
@@ -313,26 +340,40 @@ impl NodeHost {
     /// Handles a booting node's report that its files are damaged. This is normally just a warning, because the node
     /// can recover its data from other nodes. But if it holds the only copy, booting fails: the node would wait
     /// forever, and overwrite files that the operator could still repair.
-    fn note_damage(&mut self, mark: Mark) {
-        if self.is_only_replica {
-            let details: String = self.warnings.iter().map(|warning| format!("\n  {warning}")).collect();
-            let why = format!("a file is damaged, and no other node has a copy of its data: restore it{details}");
-            self.boot_fault = Some(StorageFault::Io {
-                file: "journal-*".into(),
-                why,
-            });
+    fn check_damage(&mut self) -> Result<(), StorageFault> {
+        for effect in &self.effects {
+            let Effect::Mark { mark, .. } = effect else { continue };
+            if !self.damage_marks.contains(mark) {
+                continue;
+            }
+            if self.is_only_replica {
+                let details: String = self.warnings.iter().map(|warning| format!("\n  {warning}")).collect();
+                return Err(StorageFault::Io {
+                    file: "journal-*".into(),
+                    why: format!("a file is damaged, and no other node has a copy of its data: restore it{details}"),
+                });
+            }
+            self.warnings.push(format!(
+                "{}. If too many nodes have lost the same data, the store stays unavailable",
+                mark.0
+            ));
         }
-        self.warnings.push(format!(
-            "{}. If too many nodes have lost the same data, the store stays unavailable",
-            mark.0
-        ));
+        Ok(())
+    }
+
+    /// Writes the memo to its file. It may refer to any earlier write, so all of those must be durable.
+    fn save_memo(&mut self) -> Result<(), StorageFault> {
+        match (&mut self.memo, self.disk.memo()) {
+            (Some(file), Some(content)) => file.write(content),
+            _ => Ok(()),
+        }
     }
 
     /// Makes the node's writes durable if something is waiting for them or the write-back deadline has passed, and then
     /// releases the waiting messages and timers.
     fn sync_if_due(&mut self) -> Result<(), StorageFault> {
         if self.disk.durable() == self.disk.last_write() {
-            return Ok(());
+            return self.save_memo();
         }
         if self.parked.is_empty() && self.after_sync.is_empty() {
             let now = Instant::now();
@@ -348,6 +389,7 @@ impl NodeHost {
             None => disk.reach_medium(disk.last_write()),
         }
         self.write_back_deadline = None;
+        self.save_memo()?;
 
         for timer in mem::take(&mut self.after_sync) {
             self.set_timer(timer, Duration::ZERO);

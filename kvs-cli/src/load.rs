@@ -26,7 +26,7 @@ use kvs_sim::check::{Proof, judge_isolation};
 use kvs_sim::world::Observer;
 use kvs_sim::{History, HistoryEvent, export};
 
-use crate::client::{BlockingClient, HistoryHook, TrafficGuard};
+use crate::client::{BlockingClient, HistoryHook, LOAD_PREFIX, TrafficGuard};
 use crate::{Result, error, random_u32, random_u64};
 
 /// How many keys are in use at a time.
@@ -82,9 +82,9 @@ impl Percentiles {
 
 /// A load test, with the history of all its clients.
 pub struct Load {
-    /// A random prefix for the keys, so that this test doesn't read values that an earlier test has left behind. The
+    /// A random part of each key, so that this test doesn't read values that an earlier test has left behind. The
     /// checker would find no write for them in the history.
-    key_prefix: u32,
+    run_id: u32,
     began: Instant,
     is_over: AtomicBool,
     replies: AtomicU64,
@@ -94,7 +94,7 @@ pub struct Load {
 impl Default for Load {
     fn default() -> Self {
         Self {
-            key_prefix: random_u32(),
+            run_id: random_u32(),
             began: Instant::now(),
             is_over: AtomicBool::new(false),
             replies: AtomicU64::new(0),
@@ -256,7 +256,7 @@ impl Load {
     }
 
     fn key(&self, generation: u64, index: u32) -> Key {
-        Key::abridged(&format!("{:08x}.{generation}.{index}", self.key_prefix))
+        Key::abridged(&format!("{LOAD_PREFIX}{:08x}.{generation}.{index}", self.run_id))
     }
 }
 

@@ -13,6 +13,7 @@ use std::sync::mpsc::{Sender, SyncSender, channel};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::thread;
 
+use kvs_process::data::to_bytes;
 use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, KVSResponse, KVStoreError, Key, KeyEntry, Outcome, Value as StoreValue};
 use kvs_process::process::NodeId;
@@ -20,7 +21,7 @@ use kvs_process::store::ClusterConfig;
 use serde_json::{Value, json};
 
 use crate::client::{BlockingClient, HistoryHook, new_client};
-use crate::data_folder::DataFolder;
+use crate::data_folder::{DataFolder, error_at};
 use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
 use crate::{Error, Result, assign_servers, error, log, text};
 
@@ -138,25 +139,23 @@ fn input_error(why: &io::Error) -> Error {
 /// Starts a thread for each server of this process. A storage fault in any of them ends the process.
 fn start_servers(config: &ClusterConfig, data: Option<&Path>, router: &Arc<MaelstromRouter>) -> Result<()> {
     let servers = &router.servers[router.me];
-    let mut files = Vec::new();
-    if let Some(data) = data {
-        // Maelstrom runs the same command for each process, on one machine, so they all share this folder.
-        let folder = DataFolder::new(data, config)?;
-        let members = folder.bootstrap_locally()?;
-        files = folder.open_nodes(servers, &members)?;
-    }
-
-    let nodes = config.build();
-    let mut files = files.into_iter();
+    // Create all inboxes first, because a booting node may send messages.
+    let mut inboxes = Vec::new();
     for &id in servers {
         let Inbox { sender, receiver } = Inbox::default();
         router.add(id, sender);
+        inboxes.push(receiver);
+    }
 
-        let node = nodes[id.index()].clone();
-        let host = match files.next() {
-            Some(files) => NodeHost::with_files(id, node, files, config, router.clone()),
-            None => NodeHost::new(id, node, router.clone()),
-        };
+    let hosts = match data {
+        Some(data) => boot_from_files(config, data, router)?,
+        None => {
+            let nodes = config.build();
+            let new_host = |id: &NodeId| NodeHost::new(*id, nodes[id.index()].clone(), router.clone());
+            servers.iter().map(new_host).collect()
+        }
+    };
+    for (host, receiver) in hosts.into_iter().zip(inboxes) {
         thread::spawn(move || {
             if let Err(why) = host.run(&receiver) {
                 log(why);
@@ -165,6 +164,25 @@ fn start_servers(config: &ClusterConfig, data: Option<&Path>, router: &Arc<Maels
         });
     }
     Ok(())
+}
+
+/// Boots the servers of this process from their files. They keep no memos: Maelstrom reorders messages, and a Raft
+/// server would take a late heartbeat for a leader that has lost entries.
+fn boot_from_files(config: &ClusterConfig, data: &Path, router: &Arc<MaelstromRouter>) -> Result<Vec<NodeHost>> {
+    let servers = &router.servers[router.me];
+    // Maelstrom runs the same command for each process, on one machine, so they all share this folder.
+    let folder = DataFolder::new(data, config)?;
+    let members = folder.bootstrap_locally()?;
+    let nodes = config.build();
+
+    let mut hosts = Vec::new();
+    for (&id, files) in servers.iter().zip(folder.open_nodes(servers, &members)?) {
+        let mut host = NodeHost::with_files(id, nodes[id.index()].clone(), files, config, router.clone());
+        host.boot().map_err(|why| error_at(&folder.node_path(id), why))?;
+        folder.record_boot(id, &members)?;
+        hosts.push(host);
+    }
+    Ok(hosts)
 }
 
 /// Starts a client node for a Maelstrom client. Requests sent to the returned channel are handled one at a time.
@@ -192,6 +210,10 @@ fn start_client(config: &ClusterConfig, workload: MaelstromWorkload, router: &Ar
 fn serve(workload: MaelstromWorkload, client: &BlockingClient, message: &Value) -> Result<Value, ErrorReply> {
     let body = &message["body"];
     let request = body["type"].as_str().unwrap_or_default();
+    let field = |name: &str| {
+        let missing = || ErrorReply::new(ErrorCode::Malformed, format!("{request} needs the field `{name}`"));
+        body.get(name).ok_or_else(missing)
+    };
     let write = |op| match call(client, op)?.refusal() {
         None => Ok(json!({ "type": format!("{request}_ok") })),
         Some(why) => Err(ErrorReply::from(why)),
@@ -199,33 +221,29 @@ fn serve(workload: MaelstromWorkload, client: &BlockingClient, message: &Value) 
 
     match (workload, request) {
         (MaelstromWorkload::LinKv, "read") => {
-            let value = read_register(client, &body["key"])?;
+            let value = read_register(client, field("key")?)?;
             Ok(json!({ "type": "read_ok", "value": value }))
         }
-        (MaelstromWorkload::LinKv, "write") => write(put(&body["key"], &body["value"])?),
+        (MaelstromWorkload::LinKv, "write") => write(put(field("key")?, field("value")?)?),
         (MaelstromWorkload::LinKv, "cas") => write(KVSOperation::Cas(
-            to_key(&body["key"])?,
-            to_value(&body["from"])?,
-            to_value(&body["to"])?,
+            to_key(field("key")?)?,
+            to_value(field("from")?)?,
+            to_value(field("to")?)?,
         )),
 
         // Each message or element is stored as a key, so adding it twice changes nothing.
-        (MaelstromWorkload::Broadcast, "broadcast") => write(put(&body["message"], &Value::Null)?),
+        (MaelstromWorkload::Broadcast, "broadcast") => write(put(field("message")?, &Value::Null)?),
         (MaelstromWorkload::Broadcast, "read") => Ok(json!({ "type": "read_ok", "messages": read_keys(client)? })),
         (MaelstromWorkload::Broadcast, "topology") => Ok(json!({ "type": "topology_ok" })),
-        (MaelstromWorkload::GSet, "add") => write(put(&body["element"], &Value::Null)?),
+        (MaelstromWorkload::GSet, "add") => write(put(field("element")?, &Value::Null)?),
         (MaelstromWorkload::GSet, "read") => Ok(json!({ "type": "read_ok", "value": read_keys(client)? })),
 
         // Each addition gets a unique key, and the counter is the sum of all values.
-        (MaelstromWorkload::PnCounter, "add") => write(put(&json!([message["src"], body["msg_id"]]), &body["delta"])?),
-        (MaelstromWorkload::PnCounter, "read") => {
-            let sum: i64 = read_all(client)?
-                .iter()
-                .flat_map(|entry| &entry.values)
-                .filter_map(|value| to_json(value.as_str()).as_i64())
-                .sum();
-            Ok(json!({ "type": "read_ok", "value": sum }))
+        (MaelstromWorkload::PnCounter, "add") => {
+            let delta = to_delta(field("delta")?)?;
+            write(put(&json!([message["src"], field("msg_id")?]), &json!(delta))?)
         }
+        (MaelstromWorkload::PnCounter, "read") => Ok(json!({ "type": "read_ok", "value": read_sum(client)? })),
 
         _ => Err(ErrorReply::new(
             ErrorCode::NotSupported,
@@ -240,7 +258,7 @@ fn read_register(client: &BlockingClient, key: &Value) -> Result<Value, ErrorRep
         return Err(why.into());
     }
     match response.values() {
-        Some([value]) => Ok(to_json(value.as_str())),
+        Some([value]) => to_json(value.as_str()),
         Some([]) => Err(ErrorReply::new(ErrorCode::NoSuchKey, "there is no such key")),
         _ => Err(ErrorReply::new(
             ErrorCode::NotSupported,
@@ -250,10 +268,20 @@ fn read_register(client: &BlockingClient, key: &Value) -> Result<Value, ErrorRep
 }
 
 fn read_keys(client: &BlockingClient) -> Result<Vec<Value>, ErrorReply> {
-    Ok(read_all(client)?
+    read_all(client)?
         .iter()
         .map(|entry| to_json(entry.key.as_str()))
-        .collect())
+        .collect()
+}
+
+fn read_sum(client: &BlockingClient) -> Result<i64, ErrorReply> {
+    let mut sum: i64 = 0;
+    for value in read_all(client)?.iter().flat_map(|entry| &entry.values) {
+        let delta = to_delta(&to_json(value.as_str())?)?;
+        let too_large = || ErrorReply::new(ErrorCode::NotSupported, "the counter doesn't fit in 64 bits");
+        sum = sum.checked_add(delta).ok_or_else(too_large)?;
+    }
+    Ok(sum)
 }
 
 fn read_all(client: &BlockingClient) -> Result<Arc<[KeyEntry]>, ErrorReply> {
@@ -289,9 +317,19 @@ fn to_value(json: &Value) -> Result<StoreValue, ErrorReply> {
     StoreValue::new(&json.to_string()).map_err(|why| ErrorReply::new(ErrorCode::Malformed, why.to_string()))
 }
 
-/// The inverse of [`to_key`] and [`to_value`].
-fn to_json(text: &str) -> Value {
-    serde_json::from_str(text).unwrap_or(Value::Null)
+fn to_delta(json: &Value) -> Result<i64, ErrorReply> {
+    let malformed = || ErrorReply::new(ErrorCode::Malformed, format!("a delta is a whole number, not {json}"));
+    json.as_i64().ok_or_else(malformed)
+}
+
+/// The inverse of [`to_key`] and [`to_value`]. Fails if another client has stored the text.
+fn to_json(text: &str) -> Result<Value, ErrorReply> {
+    serde_json::from_str(text).map_err(|_| {
+        ErrorReply::new(
+            ErrorCode::NotSupported,
+            format!("the store has {text:?}, which is not JSON"),
+        )
+    })
 }
 
 /// Delivers messages directly within this process, and over Maelstrom's network to other processes.
@@ -394,7 +432,8 @@ impl Transport for MaelstromRouter {
             Some(process) if process == self.me => self.deliver(from, to, message),
             Some(process) => {
                 let kind = message.kind();
-                let envelope = encode(&(from, to, message));
+                // Plain JSON won't do, because messages may contain maps whose keys aren't strings.
+                let envelope = hex::encode(to_bytes(&(from, to, message)));
                 self.print(
                     &json!(self.processes[process]),
                     &json!({ "type": kind, "kvs": envelope }),
@@ -405,15 +444,7 @@ impl Transport for MaelstromRouter {
     }
 }
 
-/// Encodes a sender, a receiver and a message as hexadecimal digits. Plain JSON won't do, because messages may contain
-/// maps whose keys aren't strings.
-fn encode(envelope: &(NodeId, NodeId, Message)) -> String {
-    let bytes = postcard::to_allocvec(envelope).unwrap_or_default();
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
+/// Decodes a sender, a receiver and a message from hexadecimal digits.
 fn decode(digits: &str) -> Option<(NodeId, NodeId, Message)> {
-    let pairs = digits.as_bytes().chunks(2);
-    let bytes = pairs.map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok());
-    postcard::from_bytes(&bytes.collect::<Option<Vec<u8>>>()?).ok()
+    postcard::from_bytes(&hex::decode(digits).ok()?).ok()
 }

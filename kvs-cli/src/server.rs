@@ -91,17 +91,19 @@ impl ProcessSettings {
             }
         };
         let files = folder.open_nodes(&nodes, &members)?;
-        network.join(PeerState::Running(members));
+        network.join(PeerState::Running(members.clone()));
 
         let (exit_sender, exits) = channel();
         for ((node, inbox), files) in nodes.into_iter().zip(inboxes).zip(files) {
             let fresh_node = fresh_nodes[node.index()].clone();
             let host = NodeHost::with_files(node, fresh_node, files, config, network.clone());
-            let mut host = host.printing_events(self.prints_events);
+            let memo = folder.open_memo(node, &members)?;
+            let mut host = host.keeping_memo(memo).printing_events(self.prints_events);
             let path = folder.node_path(node);
             let storage_error = move |why| error_at(&path, why);
             // Boot on this thread, so that damaged files are reported before the process accepts connections.
             host.boot().map_err(&storage_error)?;
+            folder.record_boot(node, &members)?;
 
             let exit_sender = exit_sender.clone();
             thread::spawn(move || {

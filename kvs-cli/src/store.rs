@@ -1,10 +1,48 @@
 //! Turns command-line words such as `raft replicas=5` into a cluster configuration, with hints for mistyped names.
 
+use std::path::Path;
+
 use kvs_lesson::author::is_rust_file;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, OptionError, Role, Sites, Store};
 
+use crate::data_folder::DataFolder;
 use crate::{Result, error};
+
+/// An option that decides whether a store keeps its data on disk.
+pub(crate) struct DiskOption {
+    pub name: &'static str,
+    /// The simulator's default.
+    in_memory: &'static str,
+    /// The default of real processes.
+    pub on_disk: &'static str,
+}
+
+pub(crate) const DISK_OPTIONS: [DiskOption; 2] = [
+    DiskOption {
+        name: "journal",
+        in_memory: "off",
+        on_disk: "on",
+    },
+    DiskOption {
+        name: "engine",
+        in_memory: "memory",
+        on_disk: "embedded",
+    },
+];
+
+impl DiskOption {
+    fn is_in_memory(&self, config: &ClusterConfig) -> bool {
+        let value = config.option(self.name);
+        value.is_some_and(|value| value.to_string() == self.in_memory)
+    }
+
+    /// Whether one of the user's words sets this option.
+    fn is_among(&self, words: &[String]) -> bool {
+        let mut names = words.iter().filter_map(|word| word.split_once('='));
+        names.any(|(name, _)| name.eq_ignore_ascii_case(self.name))
+    }
+}
 
 /// Looks up a store by name. The error suggests a similar name, or else lists all stores.
 pub(crate) fn find_store(name: &str, catalog: &Catalog) -> Result<Store> {
@@ -68,6 +106,35 @@ pub(crate) fn set_options(mut config: ClusterConfig, words: &[String]) -> Result
 
 /// Parses a store and its options, such as `raft replicas=5`, with the defaults for real processes.
 pub fn parse_store(words: &[String], catalog: &Catalog) -> Result<ClusterConfig> {
+    let (mut config, options) = split_store(words, catalog)?;
+    // Some of the user's options need a disk, and others choose a protocol that has a journal of its own.
+    default_to_disk(&mut config, options)?;
+    let mut config = set_options(config, options)?;
+    default_to_disk(&mut config, options)?;
+    Ok(config)
+}
+
+/// Like [`parse_store`], but the [`DISK_OPTIONS`] have the simulator's defaults.
+pub(crate) fn parse_store_in_memory(words: &[String], catalog: &Catalog) -> Result<ClusterConfig> {
+    let (config, options) = split_store(words, catalog)?;
+    set_options(config, options)
+}
+
+/// Like [`parse_store`], for the cluster in the folder `data`. If that was created in memory, it stays there by
+/// default, because a cluster can't change these options.
+pub(crate) fn parse_store_for(data: &Path, words: &[String], catalog: &Catalog) -> Result<ClusterConfig> {
+    let (config, _) = split_store(words, catalog)?;
+    let folder = DataFolder::new(data, &config)?;
+    let is_in_memory = |option: &DiskOption| folder.was_created_with(option.name, option.in_memory);
+    if DISK_OPTIONS.iter().any(is_in_memory) {
+        parse_store_in_memory(words, catalog)
+    } else {
+        parse_store(words, catalog)
+    }
+}
+
+/// Returns the store that the first word names, sized for real processes, and the words with its options.
+pub(crate) fn split_store<'a>(words: &'a [String], catalog: &Catalog) -> Result<(ClusterConfig, &'a [String])> {
     let (name, options) = words
         .split_first()
         .ok_or_else(|| error("the store is missing; see `kvs stores`"))?;
@@ -87,7 +154,19 @@ pub fn parse_store(words: &[String], catalog: &Catalog) -> Result<ClusterConfig>
         // to replace a failed replica.
         config.set("replicas", "2").map_err(|why| error(why.to_string()))?;
     }
-    set_options(config, options)
+    Ok((config, options))
+}
+
+/// Makes a store keep its data on disk, unless the user's `options` say where to keep it.
+fn default_to_disk(config: &mut ClusterConfig, options: &[String]) -> Result<()> {
+    for option in &DISK_OPTIONS {
+        if option.is_in_memory(config) && !option.is_among(options) {
+            config
+                .set(option.name, option.on_disk)
+                .map_err(|why| error(why.to_string()))?;
+        }
+    }
+    Ok(())
 }
 
 /// Distributes the servers of each role evenly over at most this many processes. Returns the servers of each process.

@@ -11,6 +11,7 @@ use kvs_process::time::Span;
 use kvs_sim::{Input, Recording, Runner};
 
 use crate::set_options;
+use crate::store::DISK_OPTIONS;
 
 /// The seed of every simulation. It is fixed, so that the same cluster always gets the same warnings.
 const SEED: u64 = 1;
@@ -22,8 +23,6 @@ const ATTEMPTS: usize = 2;
 const STEPS_MAX: u32 = 100_000;
 /// How many candidate keys are generated in order to find one that belongs to each shard.
 const KEYS_MAX: u32 = 1_000;
-/// The options with which some stores keep their data on disk.
-const DISK_OPTIONS: [&str; 2] = ["journal=on", "engine=embedded"];
 
 /// Returns a sentence for each process whose death stops the store, or some of its shards. `processes` has the nodes of
 /// each process.
@@ -62,9 +61,10 @@ pub(crate) fn memory_warning(config: &ClusterConfig) -> Option<String> {
 }
 
 /// Returns an option with which the store's data survives a restart.
-fn disk_option(config: &ClusterConfig) -> Option<&'static str> {
-    DISK_OPTIONS.into_iter().find(|&option| {
-        let changed = set_options(config.clone(), &[option.to_owned()]);
+fn disk_option(config: &ClusterConfig) -> Option<String> {
+    let settings = DISK_OPTIONS.map(|option| format!("{}={}", option.name, option.on_disk));
+    settings.into_iter().find(|setting| {
+        let changed = set_options(config.clone(), std::slice::from_ref(setting));
         changed.is_ok_and(|config| !CrashExperiment::new(&config).restart_loses_data())
     })
 }
@@ -299,7 +299,7 @@ mod tests {
             ("rabia", &["N1"], All),
             ("abd", &["R1"], All),
             ("gossip", &["R1"], All),
-            ("primary-backup journal=on", &[], All),
+            ("primary-backup journal=off", &[], Stopped),
             ("sharded routing=sticky journal=on", &["S2"], Partial),
             ("transactions", &["T1"], Stopped),
         ] {
@@ -314,8 +314,22 @@ mod tests {
         }
 
         for name in kvs_core::catalog::built_in().stores().iter().map(|store| store.name) {
-            let expected = if name == "primary-backup" { Stopped } else { All };
-            assert_eq!(availability_without(&parse(name)?, &[]), expected, "{name}");
+            assert_eq!(availability_without(&parse(name)?, &[]), All, "{name}");
+        }
+        Ok(())
+    }
+
+    #[test]
+    fn no_store_loses_its_data_in_a_restart_by_default() -> Result<()> {
+        let catalog = kvs_core::catalog::built_in();
+        let names = catalog.stores().iter().map(|store| store.name);
+        let variants = [
+            "gossip values=counter",
+            "sharded-raft ordering=primary-backup",
+            "transactions ordering=chain",
+        ];
+        for store in names.chain(variants) {
+            assert_eq!(memory_warning(&parse(store)?), None, "{store}");
         }
         Ok(())
     }
@@ -345,7 +359,7 @@ mod tests {
                 1,
                 "the store stops until it runs again, and its data is lost",
             ),
-            ("gossip replicas=1 values=counter", 3, 1, "its data is lost"),
+            ("gossip replicas=1 values=counter journal=off", 3, 1, "its data is lost"),
             ("raft", 2, 1, "S1,S3 dies, the store stops"),
             ("raft replicas=2", 3, 2, "the store stops"),
             ("transactions replicas=3 shards=2", 3, 1, "T1 dies, the store stops"),

@@ -25,15 +25,16 @@ fn a_cluster_refuses_another_store_or_incompatible_options() -> Result<()> {
         ("gossip", "gossip values=lww", "not values=lww"),
         ("rabia", "rabia max-entries=1", "not max-entries=1"),
         (
-            "versioned engine=embedded",
             "versioned",
+            "versioned engine=memory",
             "engine=embedded, not engine=memory",
         ),
         (
-            "primary-backup journal=on",
             "primary-backup",
+            "primary-backup journal=off",
             "journal=on, not journal=off",
         ),
+        ("local journal=off", "local journal=on", "journal=off, not journal=on"),
     ] {
         let data = used_folder(old_store)?;
         let before = read_tree(data.path())?;
@@ -60,6 +61,48 @@ fn a_cluster_keeps_its_data_when_compatible_options_change() -> Result<()> {
     )?;
 
     assert_eq!(ask_until_answered(&cluster.addresses().join(","), "get x"), "1\n");
+    Ok(())
+}
+
+#[test]
+fn a_cluster_keeps_its_data_by_default() -> Result<()> {
+    for store in ["local", "sharded", "versioned", "primary-backup", "gossip"] {
+        let data = tempdir()?;
+        let cluster = launch(store, data.path())?;
+        assert_contains(&ask_until_answered(&cluster.addresses()[0], "put x kept"), "ok");
+        drop(cluster);
+
+        let cluster = launch(store, data.path())?;
+
+        assert_contains(&ask_until_answered(&cluster.addresses()[0], "get x"), "kept");
+    }
+    Ok(())
+}
+
+#[test]
+fn an_option_that_rules_out_a_journal_does_not_turn_it_off_by_itself() -> Result<()> {
+    let data = tempdir()?;
+
+    let (cluster, _) = start_cluster("gossip delivery=causal", data.path())?;
+
+    assert_contains(&cluster.refusal()?, "delivery=causal needs journal=off");
+    Ok(())
+}
+
+#[test]
+fn a_cluster_that_was_created_in_memory_starts_without_that_option() -> Result<()> {
+    for (store, option) in [
+        ("local", "journal=off"),
+        ("gossip delivery=causal", "journal=off"),
+        ("versioned", "engine=memory"),
+    ] {
+        let data = used_folder(&format!("{store} {option}"))?;
+
+        let (cluster, address) = start_cluster(store, data.path())?;
+
+        assert_contains(&ask_until_answered(&address, "put x 1"), "ok");
+        assert_contains(&cluster.stop()?, "keeps its data only in memory");
+    }
     Ok(())
 }
 

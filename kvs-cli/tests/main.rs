@@ -30,6 +30,7 @@ mod run;
 mod security;
 mod serve;
 mod servers;
+mod stored;
 mod stress;
 mod stress_config;
 

@@ -94,10 +94,10 @@ fn a_cluster_says_why_a_process_has_exited() -> Result<()> {
 #[test]
 fn a_store_in_memory_names_the_option_that_makes_it_durable() -> Result<()> {
     for (store, expected) in [
-        ("local", "use journal=on"),
-        ("primary-backup", "use journal=on"),
-        ("versioned", "use engine=embedded"),
-        ("gossip", "use journal=on"),
+        ("local journal=off", "use journal=on"),
+        ("primary-backup journal=off", "use journal=on"),
+        ("versioned engine=memory", "use engine=embedded"),
+        ("gossip journal=off", "use journal=on"),
     ] {
         let data = tempdir()?;
 
@@ -112,8 +112,8 @@ fn a_store_in_memory_names_the_option_that_makes_it_durable() -> Result<()> {
 #[test]
 fn a_restarted_cluster_says_whether_it_still_has_its_data() -> Result<()> {
     for (store, expected) in [
-        ("local", "starts empty again"),
-        ("local journal=on", "continues with its files"),
+        ("local journal=off", "starts empty again"),
+        ("local", "continues with its files"),
     ] {
         let data = used_folder(store)?;
         let command = format!("'{KVS}' serve {store} --port 0 --data .");

@@ -10,6 +10,7 @@ use std::sync::mpsc::channel;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
+use flate2::read::GzDecoder;
 use kvs_cli::cluster::{ClusterSettings, LocalCluster};
 use tempfile::{TempDir, tempdir};
 
@@ -211,6 +212,25 @@ pub(crate) fn used_folder(store: &str) -> Result<TempDir> {
     let data = tempdir()?;
     drop(launch(store, data.path())?);
     Ok(data)
+}
+
+/// Unpacks an archive into a temporary folder. Its path is relative to the root of the repository.
+pub(crate) fn unpack(archive: &str) -> Result<TempDir> {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("..").join(archive);
+    let file = fs::File::open(path).map_err(|why| format!("{archive}: {why}"))?;
+    let folder = tempdir()?;
+    tar::Archive::new(GzDecoder::new(file)).unpack(&folder)?;
+    Ok(folder)
+}
+
+/// Replaces the content of a folder with files that [`read_tree`] has read from it.
+pub(crate) fn restore(folder: &Path, files: &BTreeMap<PathBuf, Vec<u8>>) -> Result<()> {
+    fs::remove_dir_all(folder)?;
+    fs::create_dir(folder)?;
+    for (path, content) in files {
+        fs::write(path, content)?;
+    }
+    Ok(())
 }
 
 /// Returns the content of all files below a folder.

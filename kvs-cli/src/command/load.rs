@@ -23,6 +23,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(30);
 const AFTER_HELP: &str = "\
 Twenty clients put and get. Kill processes while they run, and check whether the store kept its guarantees.
 In the store `transactions`, the clients move money between accounts, and the sum must stay the same.
+All their keys begin with kvs-load/.
 
 Examples:
   kvs load 10 | kvs check -

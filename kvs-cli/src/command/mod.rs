@@ -2,9 +2,10 @@
 //!
 //! Each subcommand has a module with its `Arguments` and their `execute` method, except that `put`, `get` and the other
 //! requests share `request`. The doc comments on the arguments are the help text. The modules `input`, `output`,
-//! `outcome`, `schedules` and `source` are helpers for the subcommands.
+//! `outcome`, `schedules`, `source` and `steps` are helpers for the subcommands.
 
 mod check;
+mod copy;
 mod draw;
 mod hunt;
 mod input;
@@ -19,6 +20,7 @@ mod scenes;
 mod schedules;
 mod serve;
 mod source;
+mod steps;
 mod stores;
 mod stress;
 
@@ -78,6 +80,7 @@ enum KvsCommand {
     Serve(serve::Arguments),
     #[command(flatten)]
     Request(request::RequestCommand),
+    Copy(copy::Arguments),
     Load(load::Arguments),
     /// Print the script that completes `kvs` in a shell
     #[command(after_help = "Example:\n  source <(kvs completions bash)")]
@@ -127,7 +130,10 @@ fn execute(arguments: Arguments, format: OutputFormat, library: &Library) -> Res
     let Arguments {
         command, connection, ..
     } = arguments;
-    let sends_requests = matches!(command, KvsCommand::Request(_) | KvsCommand::Load(_));
+    let sends_requests = matches!(
+        command,
+        KvsCommand::Request(_) | KvsCommand::Copy(_) | KvsCommand::Load(_)
+    );
     if connection.is_given() && !sends_requests {
         return Err(error(
             "--server and --secret before a command are for requests, such as put and get: leave them out",
@@ -136,6 +142,7 @@ fn execute(arguments: Arguments, format: OutputFormat, library: &Library) -> Res
 
     match command {
         KvsCommand::Request(command) => command.execute(connection, format, library),
+        KvsCommand::Copy(arguments) => arguments.execute(connection, format, library),
         KvsCommand::Load(arguments) => arguments.execute(connection, format, library),
         KvsCommand::Stores(arguments) => arguments.execute(format, library),
         KvsCommand::Run(arguments) => arguments.execute(format, library),

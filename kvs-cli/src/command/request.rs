@@ -6,15 +6,13 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use kvs_lesson::library::Library;
-use kvs_process::model::{KVSOperation, Key, Keyless, Outcome, Value, Version};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Keyless, Outcome, Value, Version};
 use kvs_process::options::parse_span;
-use kvs_process::store::ClusterConfig;
 use kvs_process::time::Span;
-use kvs_sim::schedule::{Schedule, Statement};
 use serde_json::json;
 
-use super::outcome;
-use super::output::{OutputFormat, Status, say};
+use super::output::{OutputFormat, Status, say, warn};
+use super::{outcome, steps};
 use crate::encryption::Secret;
 use crate::session::ClientSession;
 use crate::{Result, error};
@@ -107,7 +105,7 @@ pub(super) enum RequestCommand {
 
 #[derive(Args)]
 pub(super) struct Put {
-    /// The key, or KEY=VALUE
+    /// The key; or KEY=VALUE, if no value follows
     key: String,
     /// The value
     #[arg(allow_negative_numbers = true)]
@@ -136,8 +134,8 @@ pub(super) struct Keys {
 
 #[derive(Args)]
 pub(super) struct StepArgs {
-    /// Steps such as `get x`, `put x=1` and `delete x`, separated by commas
-    #[arg(required = true, value_name = "STEP")]
+    /// Steps such as `get x`, `put x=1` and `delete x`, separated by commas. Each key or value is one argument
+    #[arg(required = true, value_name = "STEP", allow_negative_numbers = true)]
     words: Vec<String>,
 }
 
@@ -158,8 +156,8 @@ pub(super) struct Addend {
 /// The work that a subcommand gives to its [`ClientSession`].
 enum SessionAction {
     Call(KVSOperation),
-    /// A statement in the schedule language. It can't be parsed until the cluster has told us which store it runs.
-    Line(String),
+    /// All operations of a transaction, from its begin to its commit.
+    Transaction(Vec<KVSOperation>),
     Subscribe(Key),
 }
 
@@ -176,10 +174,12 @@ impl RequestCommand {
 
         let outcomes = match action {
             SessionAction::Call(op) => vec![session.call(op)?],
-            SessionAction::Line(line) => {
-                let operations = parse_line(&line, session.config())?;
-                session.call_all(operations)?
+            SessionAction::Transaction(_) if !session.config().has_transactions() => {
+                return Err(error(
+                    "this store has no transactions: start one with `kvs serve transactions`",
+                ));
             }
+            SessionAction::Transaction(operations) => session.call_all(operations)?,
             SessionAction::Subscribe(prefix) => {
                 session.subscribe(prefix, move |notice| match format {
                     OutputFormat::Text => say!("{notice}"),
@@ -190,10 +190,7 @@ impl RequestCommand {
         };
 
         for outcome in &outcomes {
-            match format {
-                OutputFormat::Text => say!("{outcome}")?,
-                OutputFormat::Json => say!("{}", outcome::to_json(outcome))?,
-            }
+            print_outcome(outcome, format)?;
         }
         Ok(match &outcomes[..] {
             [only] if outcome::is_missing(only) => Status::KeyNotFound,
@@ -203,7 +200,7 @@ impl RequestCommand {
 
     fn into_action(self) -> Result<(SessionAction, ConnectionOptions)> {
         use KVSOperation as Op;
-        use SessionAction::{Call, Line, Subscribe};
+        use SessionAction::{Call, Subscribe, Transaction};
         Ok(match self {
             Self::Put(RequestArgs { arguments, connection }) => (Call(arguments.operation()?), connection),
             Self::Get(RequestArgs { arguments, connection }) => (Call(Op::Get(arguments.key)), connection),
@@ -226,18 +223,9 @@ impl RequestCommand {
                 (Call(Op::Keyless(Keyless::update("add", arguments.value))), connection)
             }
             Self::Txn(RequestArgs { arguments, connection }) => {
-                (Line(format!("txn {}", arguments.words.join(" "))), connection)
+                (Transaction(steps::transaction(&arguments.words)?), connection)
             }
-            Self::Batch(RequestArgs { arguments, connection }) => {
-                let steps = arguments.words.join(" ");
-                // The line is parsed as a schedule, which requires braces that the user may have left out.
-                let line = if steps.starts_with('{') {
-                    format!("batch {steps}")
-                } else {
-                    format!("batch {{ {steps} }}")
-                };
-                (Line(line), connection)
-            }
+            Self::Batch(RequestArgs { arguments, connection }) => (Call(steps::batch(&arguments.words)?), connection),
             Self::Subscribe(RequestArgs { arguments, connection }) => {
                 (Subscribe(arguments.prefix.unwrap_or_default()), connection)
             }
@@ -248,14 +236,22 @@ impl RequestCommand {
 impl Put {
     fn operation(&self) -> Result<KVSOperation> {
         let (key, value) = match (self.key.split_once('='), &self.value) {
-            (None, Some(value)) => (self.key.as_str(), value.as_str()),
             (Some(pair), None) => pair,
             (None, None) => return Err(error(format!("the value is missing: kvs put {} VALUE", self.key))),
-            (Some(_), Some(extra)) => {
+            (Some(_), Some(extra)) if extra.starts_with("ttl=") => {
                 return Err(error(format!(
-                    "`{}` already has a value: leave out `{extra}`; see kvs put --help",
+                    "`{}` already has a value: write `--{extra}` to let it expire",
                     self.key
                 )));
+            }
+            (pair, Some(value)) => {
+                if pair.is_some() && value.contains('=') {
+                    warn(format_args!(
+                        "this puts one key, `{}`, with the value `{value}`",
+                        self.key
+                    ));
+                }
+                (self.key.as_str(), value.as_str())
             }
         };
 
@@ -269,7 +265,7 @@ impl Put {
     }
 }
 
-fn parse_ttl(text: &str) -> Result<Span> {
+pub(super) fn parse_ttl(text: &str) -> Result<Span> {
     parse_span(text)
         .filter(|ttl| *ttl > Span::ZERO)
         .ok_or_else(|| error("expected a time, such as 200ms or 10s"))
@@ -280,28 +276,13 @@ fn parse_version(text: &str) -> Result<Version> {
         .ok_or_else(|| error("expected a version that `kvs get` has printed, such as v3"))
 }
 
-/// Parses one line of the schedule language into the operations to send. A transaction yields several.
-fn parse_line(line: &str, config: &ClusterConfig) -> Result<Vec<KVSOperation>> {
-    if line.starts_with("txn") && !config.has_transactions() {
-        return Err(error(
-            "this store has no transactions: start one with `kvs serve transactions`",
-        ));
-    }
-    let schedule = Schedule::parse_for(line, config).map_err(|why| error(format!("{line}: {}", why.problem)))?;
-
-    let mut operations = Vec::new();
-    for parsed in schedule.lines {
-        match parsed.statement {
-            // Accept only plain requests: no expectation, no explicit server, and no further lines.
-            Statement::Call { call, expect: None, .. } if parsed.number == 1 && call.to.is_none() => {
-                operations.push(call.op.clone());
-            }
-            _ => {
-                return Err(error(format!(
-                    "{line}: this works only in a schedule; see kvs run --help"
-                )));
-            }
+/// Prints the outcome of a request. A plain value is printed as it was put, without the quotes of a schedule.
+fn print_outcome(outcome: &Outcome, format: OutputFormat) -> Result<()> {
+    match (format, outcome) {
+        (OutputFormat::Json, _) => say!("{}", outcome::to_json(outcome)),
+        (OutputFormat::Text, Outcome::Ok(KVSResponse::GetResult { values, .. })) if values.len() == 1 => {
+            say!("{}", values[0].as_str())
         }
+        (OutputFormat::Text, _) => say!("{outcome}"),
     }
-    Ok(operations)
 }

@@ -21,8 +21,9 @@ use crate::encryption::Secret;
 use crate::maelstrom::{self, MaelstromWorkload};
 use crate::network::{Addresses, Deployment};
 use crate::server::{ProcessSettings, check_encoding};
+use crate::store::{parse_store_for, parse_store_in_memory, split_store};
 use crate::survival::Availability;
-use crate::{Result, assign_servers, error, log, parse_store, survival};
+use crate::{Result, assign_servers, error, log, survival};
 
 const DEFAULT_PORT: u16 = 7001;
 /// How often to check the child processes for new log lines and exits.
@@ -102,7 +103,17 @@ struct MemberArgs {
 impl Arguments {
     pub(super) fn execute(self, format: OutputFormat, library: &Library) -> Result<Status> {
         let words = [std::slice::from_ref(&self.store), &self.options].concat();
-        let config = parse_store(&words, library.catalog())?;
+        let (defaults, _) = split_store(&words, library.catalog())?;
+        let data = self
+            .data
+            .clone()
+            .unwrap_or_else(|| Path::new("kvs-data").join(defaults.info().common_name()));
+        // Each test of Maelstrom expects an empty store, so it gets no default folder.
+        let config = if self.maelstrom.is_some() && self.data.is_none() {
+            parse_store_in_memory(&words, library.catalog())?
+        } else {
+            parse_store_for(&data, &words, library.catalog())?
+        };
         check_encoding(&config)?;
 
         if let Some(workload) = self.maelstrom {
@@ -116,10 +127,6 @@ impl Arguments {
             });
         }
 
-        let data = self
-            .data
-            .clone()
-            .unwrap_or_else(|| Path::new("kvs-data").join(config.info().common_name()));
         if let Some(id) = &self.member.id
             && let Some(peers) = &self.member.peers
         {
@@ -278,7 +285,7 @@ fn print_processes(cluster: &LocalCluster, format: OutputFormat) -> Result<()> {
 
 /// Fails if the store has already run in this folder, but can't recover from a restart of all its servers.
 fn check_restart(config: &ClusterConfig, folder: &DataFolder) -> Result<()> {
-    // `members` compares the options first: a user who forgot `journal=on` must not be told to remove the folder.
+    // `members` compares the options first: a user who has mistyped one must not be told to remove the folder.
     let has_run = folder.members()?.is_some() && config.server_ids().all(|node| folder.has_run(node));
     let absent_servers = [];
     if has_run && survival::availability_without(config, &absent_servers) == Availability::Stopped {

@@ -27,9 +27,15 @@ const TUNABLE: [&str; 14] = [
     "window",
 ];
 
+/// The options of version 1 that no longer exist, and that determine where a key is stored or how. Each comes with the
+/// only value whose files this program can read.
+const REMOVED: [(&str, &str); 3] = [("client-hash", "bytes"), ("file-lines", "json"), ("placed-by", "name")];
+
 /// The settings that determine how a cluster's files are read.
-#[derive(PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(super) struct DataFormat {
+    /// The release that created the cluster.
     release: String,
     store: String,
     options: BTreeMap<String, String>,
@@ -49,13 +55,22 @@ impl DataFormat {
         }
     }
 
+    pub(super) fn has_option(&self, name: &str, value: &str) -> bool {
+        self.options.get(name).is_some_and(|found| found == value)
+    }
+
+    /// Returns a setting whose files this program would misread, as in "file-lines=commas".
+    pub(super) fn removed_setting(&self) -> Option<String> {
+        REMOVED.into_iter().find_map(|(name, readable)| {
+            let value = self.options.get(name)?;
+            (value != readable).then(|| format!("{name}={value}"))
+        })
+    }
+
     /// Says what this format has in place of `wanted`, as in "replicas=3, not replicas=5". `None` if they agree.
     ///
     /// An option that only one of them has doesn't count: it comes and goes with the value of another option.
     pub(super) fn difference(&self, wanted: &Self) -> Option<String> {
-        if self.release != wanted.release {
-            return Some(format!("kvs {}, not kvs {}", self.release, wanted.release));
-        }
         if self.store != wanted.store {
             return Some(format!("the store {}, not {}", self.store, wanted.store));
         }
@@ -72,6 +87,12 @@ impl DataFormat {
         }
         (!old.is_empty()).then(|| format!("{}, not {}", old.join(" "), new.join(" ")))
     }
+}
+
+/// Whether a release, such as `0.2`, is later than this program's.
+pub(super) fn is_later_release(release: &str) -> bool {
+    let numbers = |release: &str| -> Vec<u64> { release.split('.').map_while(|part| part.parse().ok()).collect() };
+    numbers(release) > numbers(RELEASE)
 }
 
 fn is_tunable(option: &OptionSpec) -> bool {

@@ -1,7 +1,7 @@
 //! The folder of `--data`, which knows its cluster and its nodes.
 //!
 //! ```text
-//! S1/node.json     the node's name and member ID, and its cluster: the store, its fixed options, and all member IDs
+//! S1/node.json     the folder's version, the node's name and ID, and its cluster: store, fixed options and member IDs
 //! has-cluster      empty; tells a folder that has lost all its nodes from a new one
 //! ```
 //!
@@ -10,6 +10,9 @@
 //! an empty voter. Each of its data files names its [`owner`], so it can't come back with another's votes either.
 
 mod format;
+mod memo;
+mod migration;
+mod node_record;
 mod owner;
 mod record;
 
@@ -25,17 +28,22 @@ use std::time::Duration;
 use kvs_process::disk::StorageFault;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
-use serde::{Deserialize, Serialize};
 
 use self::format::DataFormat;
+use self::memo::MEMO_FILE;
+pub(crate) use self::memo::MemoFile;
+use self::migration::HEADERLESS;
+use self::node_record::{ClusterRecord, NodeRecord, VERSION};
 use self::owner::Owner;
 use crate::files::{self, NodeFiles};
 use crate::{Error, Result, error, random_u64};
 
 const MARKER_FILE: &str = "has-cluster";
 const NODE_FILE: &str = "node.json";
-/// The files in a node's folder that say nothing about its data. `Directory` counts its starts in `incarnations`.
-const BOOKKEEPING_FILES: [&str; 3] = [NODE_FILE, record::TEMP_FILE, "incarnations"];
+/// The file in which `Directory` counts the starts of a node.
+const INCARNATIONS_FILE: &str = "incarnations";
+/// The files in a node's folder that hold none of its data.
+const BOOKKEEPING_FILES: [&str; 4] = [NODE_FILE, record::TEMP_FILE, INCARNATIONS_FILE, MEMO_FILE];
 /// How long the processes of a cluster that was just stopped get to release their locks.
 const EXIT_GRACE: Duration = Duration::from_millis(500);
 
@@ -46,25 +54,6 @@ pub(crate) const LOST_FILES_ADVICE: &str = "A member can't start empty, because 
 
 /// The member IDs of nodes, by name.
 pub(crate) type MemberIds = BTreeMap<String, u64>;
-
-/// The identity of a cluster. Every member stores it, and it never changes.
-#[derive(PartialEq, Eq, Serialize, Deserialize)]
-struct ClusterRecord {
-    format: DataFormat,
-    members: MemberIds,
-}
-
-/// The content of [`NODE_FILE`].
-#[derive(Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct NodeRecord {
-    name: String,
-    id: u64,
-    /// Tells a first start that was interrupted, and may continue, from a node whose other files are gone.
-    has_run: bool,
-    /// `None` until the IDs of all members are known.
-    cluster: Option<ClusterRecord>,
-}
 
 /// A data folder, and the store that is to run in it. Several processes can share it, if they run different nodes.
 pub(crate) struct DataFolder {
@@ -106,6 +95,13 @@ impl DataFolder {
             return Ok(None);
         };
 
+        if let Some(setting) = format.removed_setting() {
+            return Err(error(format!(
+                "the cluster in {} was created with {setting}, which this kvs no longer has. Its files stay as they \
+                 are: read them with the kvs that created it",
+                self.path.display()
+            )));
+        }
         let difference = format.difference(&DataFormat::new(&self.config));
         if let Some(difference) = difference.or_else(|| self.difference_in_nodes(&members)) {
             return Err(error(format!(
@@ -117,6 +113,12 @@ impl DataFolder {
         Ok(Some(members))
     }
 
+    /// Whether the folder has a cluster that was created with this value of an option. False if the folder can't be
+    /// read, which [`members`](Self::members) then reports.
+    pub(crate) fn was_created_with(&self, option: &str, value: &str) -> bool {
+        matches!(self.read_cluster(), Ok(Some(cluster)) if cluster.format.has_option(option, value))
+    }
+
     /// Returns the cluster that the nodes in this folder have joined. Fails if they disagree, or if all are lost.
     fn read_cluster(&self) -> Result<Option<ClusterRecord>> {
         // Look at the marker first, because a process that is creating the cluster writes it last.
@@ -126,7 +128,7 @@ impl DataFolder {
         let mut damage = None;
         for folder in self.node_folders()? {
             let path = folder.join(NODE_FILE);
-            match record::read::<NodeRecord>(&path) {
+            match NodeRecord::read(&path) {
                 Ok(record) => {
                     let cluster = record.and_then(|record| record.cluster);
                     clusters.extend(cluster.map(|cluster| (folder, cluster)));
@@ -143,7 +145,7 @@ impl DataFolder {
                 None => Ok(None),
             };
         };
-        if let Some((other_folder, _)) = clusters.iter().find(|(_, other)| *other != cluster) {
+        if let Some((other_folder, _)) = clusters.iter().find(|(_, other)| !other.is_same_cluster(&cluster)) {
             return Err(error(format!(
                 "{} and {} are from different clusters: move the one that doesn't belong here out of --data",
                 other_folder.display(),
@@ -258,8 +260,10 @@ impl DataFolder {
         matches!(self.read_node(node), Ok(Some(NodeRecord { has_run: true, .. })))
     }
 
-    /// Locks and loads the files of `nodes`, in that order. Changes nothing unless each of them has the folder with
-    /// which it became one of `members`.
+    /// Locks and loads the files of `nodes`, in that order, and migrates them if necessary. Changes nothing unless each
+    /// node has the folder with which it became one of `members`.
+    ///
+    /// Call [`record_boot`](Self::record_boot) for each node that boots from its files, before it runs.
     pub(crate) fn open_nodes(&self, nodes: &[NodeId], members: &MemberIds) -> Result<Vec<NodeFiles>> {
         let records = nodes
             .iter()
@@ -267,20 +271,36 @@ impl DataFolder {
             .collect::<Result<Vec<_>>>()?;
 
         let mut opened = Vec::new();
-        for (&node, mut record) in nodes.iter().zip(records) {
+        for (&node, record) in nodes.iter().zip(records) {
             let path = self.node_path(node);
             let header = Owner::new(&record.name, members).header();
-            let files =
-                files::open(&path, &header, &BOOKKEEPING_FILES, &self.config).map_err(|why| fault_at(&path, why))?;
-            if !record.has_run {
-                record.has_run = true;
-                // So far, only another node in this folder may have recorded the cluster.
-                record.cluster = Some(self.cluster_record(members));
-                self.write_node(node, &record)?;
+            if record.version == Some(HEADERLESS) {
+                migration::add_headers(&path, record, &header).map_err(|why| error_at(&path, why))?;
             }
-            opened.push(files);
+            let files = files::open(&path, &header, &BOOKKEEPING_FILES, &self.config);
+            opened.push(files.map_err(|why| fault_at(&path, why))?);
         }
         Ok(opened)
+    }
+
+    /// Reads the memo of a node whose files are open.
+    pub(crate) fn open_memo(&self, node: NodeId, members: &MemberIds) -> Result<MemoFile> {
+        let path = self.node_path(node);
+        let header = Owner::new(self.names.name(node), members).header();
+        MemoFile::read(&path, header).map_err(|why| error_at(&path.join(MEMO_FILE), why))
+    }
+
+    /// Records that a node has accepted its files, and is going to write them in the current version.
+    pub(crate) fn record_boot(&self, node: NodeId, members: &MemberIds) -> Result<()> {
+        let mut record = self.read_member(node, members)?;
+        if record.has_run && record.version == Some(VERSION) {
+            return Ok(());
+        }
+        record.has_run = true;
+        record.version = Some(VERSION);
+        // So far, only another node in this folder may have recorded the cluster.
+        record.cluster.get_or_insert_with(|| self.cluster_record(members));
+        self.write_node(node, &record)
     }
 
     /// Reads the record of a node that must be one of `members`, and must still have its files and no others.
@@ -289,13 +309,20 @@ impl DataFolder {
         let name = self.names.name(node);
         let lost_files = || error_at(&path, format!("the files of {name} are missing. {LOST_FILES_ADVICE}"));
 
-        let record = self.read_node(node)?.ok_or_else(lost_files)?;
+        let mut record = self.read_node(node)?.ok_or_else(lost_files)?;
         if members.get(name) != Some(&record.id) {
             let why = format!("these files are from another cluster: put this cluster's {name} back");
             return Err(error_at(&path, why));
         }
         let own_files = count_own_files(&path, &Owner::new(name, members))?;
-        let has_data = own_files > 0 && has_data_files(&path).map_err(|why| error_at(&path, why))?;
+        if record.version.is_none()
+            && own_files == 0
+            && migration::lacks_headers(&path).map_err(|why| error_at(&path, why))?
+        {
+            record.version = Some(HEADERLESS);
+        }
+        let owns_files = own_files > 0 || record.version == Some(HEADERLESS);
+        let has_data = owns_files && has_data_files(&path).map_err(|why| error_at(&path, why))?;
         if record.has_run && !has_data {
             return Err(lost_files());
         }
@@ -309,7 +336,7 @@ impl DataFolder {
         let path = folder.join(NODE_FILE);
         let name = self.names.name(node);
 
-        match record::read(&path).map_err(|why| error_at(&path, why))? {
+        match NodeRecord::read(&path).map_err(|why| error_at(&path, why))? {
             Some(NodeRecord { name: owner, .. }) if owner != name => Err(error_at(
                 &folder,
                 format!("these are the files of {owner}, not of {name}: give each node its own folder back"),
@@ -330,6 +357,7 @@ impl DataFolder {
                 continue;
             }
             let record = NodeRecord {
+                version: Some(VERSION),
                 name: name.to_owned(),
                 id: random_u64(),
                 has_run: false,

@@ -1,4 +1,4 @@
-//! Small JSON files that a crash leaves either as they were or completely written.
+//! Files, most of them JSON, that a crash leaves either as they were or completely written.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
@@ -21,14 +21,20 @@ pub(super) fn read<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
         .map_err(|why| io::Error::other(format!("this file is damaged ({why}): restore it")))
 }
 
-/// Writes a record durably, and creates its folder if necessary. The caller must keep other writers out of that folder.
+/// Writes a record as JSON, with the guarantees of [`replace`].
 pub(super) fn write(path: &Path, record: &impl Serialize) -> io::Result<()> {
+    let text = serde_json::to_string_pretty(record)? + "\n";
+    replace(path, text.as_bytes())
+}
+
+/// Writes a file durably, and creates its folder if necessary. The caller must keep other writers out of that folder.
+pub(super) fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
     let folder = path.parent().ok_or(ErrorKind::InvalidInput)?;
     create_folder(folder)?;
 
     let temp_path = folder.join(TEMP_FILE);
     let mut file = File::create(&temp_path)?;
-    writeln!(file, "{}", serde_json::to_string_pretty(record)?)?;
+    file.write_all(content)?;
     file.sync_all()?;
 
     fs::rename(temp_path, path)?;

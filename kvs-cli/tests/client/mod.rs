@@ -1,8 +1,11 @@
 //! Requests such as `kvs put` and `kvs get`, against clusters of real processes.
 
+mod copy;
 mod failover;
+mod load;
 mod rabia;
 mod requests;
+mod text;
 mod transactions;
 mod unsupported;
 
@@ -65,7 +68,12 @@ impl Cluster {
     }
 
     fn request(&self, words: &str) -> Reply {
-        let output = self.command(words).output().unwrap();
+        self.request_with(&words.split_whitespace().collect::<Vec<_>>())
+    }
+
+    /// Sends a request whose arguments may contain spaces.
+    fn request_with(&self, arguments: &[&str]) -> Reply {
+        let output = self.command("").args(arguments).output().unwrap();
         Reply {
             code: output.status.code().expect("no signal ends the client"),
             text: Printed::from(output).text().trim_end().into(),

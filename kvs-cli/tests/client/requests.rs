@@ -13,7 +13,7 @@ fn a_write_replaces_what_earlier_calls_have_written() {
     for store in [
         "gossip",
         "gossip values=lww",
-        "gossip delivery=causal",
+        "gossip delivery=causal journal=off",
         "sharded-causal",
     ] {
         let cluster = Cluster::start(store);

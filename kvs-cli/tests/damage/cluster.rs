@@ -188,5 +188,9 @@ fn transactions_cannot_restart_without_the_journal_of_a_server() -> Result<()> {
 
 #[test]
 fn primary_backup_cannot_restart_if_it_keeps_no_journals() -> Result<()> {
-    assert_cannot_restart("primary-backup", &[], "stops for good once all its processes exit")
+    assert_cannot_restart(
+        "primary-backup journal=off",
+        &[],
+        "stops for good once all its processes exit",
+    )
 }

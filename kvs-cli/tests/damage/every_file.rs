@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::{Damage, Machine, REMOVE, damage_file, zero_last_block};
-use crate::servers::{Result, read_tree};
+use crate::servers::{Result, read_tree, restore};
 
 const DAMAGES: [(&str, Damage); 5] = [
     ("last block zeroed", zero_last_block),
@@ -77,15 +77,6 @@ fn write_twelve_keys(machine: &Machine) -> Result<()> {
     for key in 0..12 {
         let reply = machine.ask(&format!("put k{key} {}", long_value()))?;
         assert!(reply.starts_with("ok"), "{}: {reply}", machine.store);
-    }
-    Ok(())
-}
-
-fn restore(folder: &Path, files: &BTreeMap<PathBuf, Vec<u8>>) -> Result<()> {
-    fs::remove_dir_all(folder)?;
-    fs::create_dir(folder)?;
-    for (path, content) in files {
-        fs::write(path, content)?;
     }
     Ok(())
 }

@@ -2,8 +2,10 @@
 
 mod cluster;
 mod every_file;
+mod old_copy;
 mod owners;
 mod single_server;
+mod unknown_records;
 
 use std::fs;
 use std::path::{Path, PathBuf};

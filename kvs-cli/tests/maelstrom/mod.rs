@@ -4,6 +4,7 @@
 
 mod convergence;
 mod lin_kv;
+mod malformed;
 
 use std::collections::BTreeMap;
 use std::error::Error;

@@ -62,11 +62,16 @@ impl Directory {
     /// Opens a directory, and creates it if necessary. Fails while another process, or another `Directory` in this one,
     /// has it open.
     pub fn open(path: impl AsRef<Path>) -> Result<Self, StorageFault> {
-        Self::with_header(path, &[])
+        let mut directory = Self::with_header(path, &[])?;
+        directory.count_incarnation()?;
+        Ok(directory)
     }
 
     /// Like [`Self::open`], for a directory in which each file that isn't empty starts with `header`, even the ledger.
     /// Reads, lengths and positions skip that many bytes, without checking them.
+    ///
+    /// Call [`count_incarnation`](Self::count_incarnation) before the first write. Until then, intact files stay as
+    /// they are, so the caller can still refuse them.
     pub fn with_header(path: impl AsRef<Path>, header: &[u8]) -> Result<Self, StorageFault> {
         let lock = DirectoryLock::acquire(path.as_ref())
             .map_err(|error| io_fault(&path.as_ref().to_string_lossy(), &error))?;
@@ -82,7 +87,7 @@ impl Directory {
             has_lost_ledger: false,
         };
         directory.find_losses()?;
-        directory.count_incarnation()?;
+        directory.incarnation = u32::try_from(directory.earlier_incarnations()?).unwrap_or(u32::MAX);
         Ok(directory)
     }
 
@@ -119,13 +124,17 @@ impl Directory {
         Ok(())
     }
 
-    /// Determines how often the directory was opened before, and adds one to the count on disk. The count is stored as
-    /// the length of the `INCARNATIONS` file. The ledger records that length, too, so the count survives if one of the
-    /// two files is lost.
-    fn count_incarnation(&mut self) -> Result<(), StorageFault> {
+    /// Reads how often the directory was opened before. The count is stored as the length of the `INCARNATIONS` file.
+    /// The ledger records that length, too, so the count survives if one of the two files is lost.
+    fn earlier_incarnations(&self) -> Result<u64, StorageFault> {
         let found = self.length(INCARNATIONS)?.unwrap_or(0);
-        let count = found.max(self.synced_length(INCARNATIONS));
-        self.incarnation = u32::try_from(count).unwrap_or(u32::MAX);
+        Ok(found.max(self.synced_length(INCARNATIONS)))
+    }
+
+    /// Records durably that the directory was opened, so that the next [incarnation](Self::incarnation) is greater.
+    pub fn count_incarnation(&mut self) -> Result<(), StorageFault> {
+        let found = self.length(INCARNATIONS)?.unwrap_or(0);
+        let count = self.earlier_incarnations()?;
 
         // Write the ledger first. If the process were killed with only the counter file written, the next start would
         // conclude that the ledger was lost.
