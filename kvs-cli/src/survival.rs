@@ -325,8 +325,8 @@ mod tests {
         let names = catalog.stores().iter().map(|store| store.name);
         let variants = [
             "gossip values=counter",
-            "sharded-raft ordering=primary-backup",
-            "transactions ordering=chain",
+            "sharded-raft replicas=2 ordering=primary-backup",
+            "transactions replicas=2 ordering=chain",
         ];
         for store in names.chain(variants) {
             assert_eq!(memory_warning(&parse(store)?), None, "{store}");

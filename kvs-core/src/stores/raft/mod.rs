@@ -342,7 +342,7 @@ impl Agreement for Raft {
             Event::Timer(Timer::Heartbeat) => self.on_heartbeat(cx),
             Event::Receive { from, message } => {
                 if self.servers.contains(&from) {
-                    self.on_message(from, message, cx);
+                    self.on_message(from, &message, cx);
                 }
             }
         }
@@ -410,9 +410,9 @@ impl Raft {
         }
     }
 
-    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) {
-        self.observe_term(from, &message, cx);
-        match message {
+    fn on_message(&mut self, from: NodeId, message: &Message, cx: &mut Cx<'_>) {
+        self.observe_term(from, message, cx);
+        match *message {
             Message::PreVote { term, last } => self.on_pre_vote(from, term, last, cx),
             Message::PreVoteReply { term, granted } => self.on_pre_vote_reply(from, term, granted, cx),
             Message::RequestVote { term, last } => self.on_request_vote(from, term, last, cx),
@@ -428,7 +428,7 @@ impl Raft {
                     self.reject_old_leader(from, term, round, cx);
                 } else {
                     self.follow(from, term, cx);
-                    if self.check_leader(from, &message, cx) {
+                    if self.check_leader(from, message, cx) {
                         self.on_append_entries(from, prev, entries, commit, round, cx);
                     }
                 }
@@ -447,7 +447,7 @@ impl Raft {
                     self.reject_old_leader(from, term, round, cx);
                 } else {
                     self.follow(from, term, cx);
-                    if self.check_leader(from, &message, cx) {
+                    if self.check_leader(from, message, cx) {
                         self.on_install_snapshot(from, last, machine, members.clone(), round, cx);
                     }
                 }

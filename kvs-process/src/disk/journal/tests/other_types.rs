@@ -2,10 +2,10 @@
 
 use super::*;
 
-/// Writes a snapshot and records as raw bytes, and returns the fault of recovering them as numbers.
-fn fault_of_recovery<const N: usize>(snapshot: [u8; N], records: &[[u8; N]]) -> StorageFault {
+/// Writes a snapshot and records of another type, and returns the fault of recovering them as numbers.
+fn fault_of_recovery<T: Serialize + DeserializeOwned>(snapshot: T, records: &[T]) -> StorageFault {
     let mut disk = Disk::new(Honesty::Honest);
-    let mut writer = Journal::<[u8; N], [u8; N], 1>::default();
+    let mut writer = Journal::<T, T, 1>::default();
     writer.checkpoint(&mut disk, &snapshot);
     for record in records {
         writer.append(&mut disk, record);
@@ -38,5 +38,5 @@ fn a_snapshot_of_another_type_is_an_error() {
 
 #[test]
 fn a_snapshot_with_a_further_field_is_an_error() {
-    assert_eq!(fault_of_recovery([1, 2], &[]), undecodable(1));
+    assert_eq!(fault_of_recovery((1_u32, 2_u32), &[]), undecodable(1));
 }
