@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Cluster, success};
-use crate::program::{CommandExt, ERROR, SUCCESS, assert_contains};
+use crate::program::{CommandExt, ERROR, SUCCESS, assert_contains, kvs};
 
 fn values(cluster: &Cluster, key: &str) -> Value {
     let reply = cluster.request_with(&["--json", "get", key]);
@@ -74,7 +74,7 @@ fn steps_that_could_mean_two_things_are_refused() {
         (&["batch", "put", "a=1", "clear"], "a comma and a space between steps"),
         (&["batch", "{", "get", "a"], "must end with `}`"),
     ] {
-        let mut command = crate::program::kvs("--server 127.0.0.1:1");
+        let mut command = kvs("--server 127.0.0.1:1");
 
         assert_contains(&command.args(arguments).exits_with(ERROR).stderr, expected);
     }
