@@ -48,6 +48,9 @@
 //! copy of the three values is damaged, the server refuses to start. This follows Alagappan et al., *Protocol-Aware
 //! Recovery for Consensus-Based Storage*, FAST 2018, sections 3.3 and 3.4.
 //!
+//! A disk that was replaced by an older copy looks intact. In real processes, the other servers detect the entries that
+//! the cluster loses this way: see `rollback.rs`.
+//!
 //! # Messages
 //!
 //! `PreVote` and `RequestVote` carry the last position of the sender's log. `AppendEntries` carries the position before
