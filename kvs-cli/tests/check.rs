@@ -50,10 +50,13 @@ fn check(words: &str, code: i32) -> Printed {
 }
 
 #[test]
-fn linearizable_history_gets_one_line() {
+fn pass_says_what_it_covers() {
     let printed = check("fresh_read.edn", SUCCESS);
 
-    assert_eq!(printed.stdout, "fresh_read.edn: linearizable\n");
+    assert_eq!(
+        printed.stdout,
+        "fresh_read.edn: linearizable\n  Model: cas-register. Operations: 2, of which 2 succeeded. Results checked: 1.\n"
+    );
     assert_eq!(printed.stderr, "");
 }
 
@@ -73,7 +76,7 @@ fn violation_comes_with_its_proof() {
 fn file_after_a_violation_is_still_judged() {
     let report = check("stale_read.edn fresh_read.edn", FAILURE).stdout;
 
-    assert!(report.ends_with("fresh_read.edn: linearizable\n"), "{report}");
+    assert_contains(&report, "\nfresh_read.edn: linearizable\n");
 }
 
 #[test]

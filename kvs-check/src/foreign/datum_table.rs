@@ -21,7 +21,7 @@ pub(super) struct InternedDatum<'a> {
 }
 
 /// A set of values, numbered in the order in which they were added.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct DatumTable {
     values: Vec<Datum>,
     /// Indices into `values`, each stored under the hash of the value that it points to.

@@ -22,6 +22,8 @@ pub(super) struct RawEvent {
     /// The reads and writes of a transaction.
     pub(super) requests: Option<Vec<MicroOp>>,
     pub(super) error: Option<Datum>,
+    /// The field `time`, in any unit, if it is a number.
+    pub(super) time: Option<f64>,
 }
 
 /// The field `type` of an event.
@@ -103,6 +105,14 @@ impl Function {
         !matches!(
             self,
             Self::Size | Self::List | Self::Clear | Self::GetMany | Self::GetAll | Self::Batch | Self::Txn
+        )
+    }
+
+    /// Whether the operation stores the value that it is called with.
+    pub(super) fn writes_argument(self) -> bool {
+        matches!(
+            self,
+            Self::Write | Self::Cas | Self::Put | Self::Append | Self::Set | Self::Add | Self::PutFor
         )
     }
 

@@ -13,6 +13,7 @@ use super::event::{EventType, Function, RawEvent};
 use super::history::ForeignHistory;
 use super::requests;
 use super::syntax::{ScanError, Scanner, Syntax, keyword_name};
+use super::unread_fields::list_fields;
 use crate::Datum;
 use crate::transactions::MicroOp;
 
@@ -29,14 +30,17 @@ pub(super) struct OperationFields<'a> {
     /// The parsed `value`, if it has the form of a transaction.
     pub(super) requests: Option<Vec<MicroOp>>,
     pub(super) error: Option<&'a str>,
+    pub(super) time: Option<&'a str>,
+    /// The names of all other fields.
+    pub(super) unknown: Vec<&'a str>,
     /// The name of the first field that was given twice.
     pub(super) duplicate: Option<&'a str>,
 }
 
-impl OperationFields<'_> {
+impl<'a> OperationFields<'a> {
     /// Interprets the fields. Returns None for an operation of the nemesis, the process that injects Jepsen's faults.
     pub(super) fn into_event(
-        self,
+        mut self,
         syntax: Syntax,
         history: &mut ForeignHistory,
     ) -> Result<Option<RawEvent>, FieldError> {
@@ -47,7 +51,7 @@ impl OperationFields<'_> {
             return Err(FieldError::Duplicate(name.into()));
         }
 
-        let kind = required_word(syntax, "type", self.kind)?;
+        let kind = self.required_word(syntax, "type", self.kind)?;
         let kind = kind.parse().map_err(|_| FieldError::UnknownType(excerpt(kind)))?;
         let function = self.parse_function(syntax, kind, history)?;
         let error = self.parse_error_field(syntax);
@@ -55,13 +59,13 @@ impl OperationFields<'_> {
         let mut value = Datum::Nil;
         let mut requests = None;
         if function != Function::Txn {
-            value = self.parse_value(syntax, kind)?;
+            value = self.parse_value(syntax, kind, function)?;
         } else if self.requests.is_some() || kind.is_fail_or_info() {
-            requests = self.requests;
+            requests = self.requests.take();
         } else {
             // The event is a transaction, but its value wasn't recognized as a list of requests. Parse it again: an
             // empty list is valid, and anything else gives an error that says what is wrong.
-            let text = self.value.ok_or(FieldError::Missing("value"))?;
+            let text = self.value.ok_or_else(|| self.missing("value"))?;
             requests = Some(requests::parse(&mut Scanner::new(syntax, text), history)?);
         }
 
@@ -70,6 +74,14 @@ impl OperationFields<'_> {
             .map(|key| syntax.parse_first(key))
             .transpose()?
             .filter(|key| *key != Datum::Nil);
+
+        let time = self.time.and_then(|time| syntax.first_word(time)?.parse().ok());
+        if self.time.is_some() && time.is_none() {
+            self.unknown.push("time");
+        }
+        for name in &self.unknown {
+            history.unread_fields.add(name);
+        }
         Ok(Some(RawEvent {
             process,
             kind,
@@ -78,6 +90,7 @@ impl OperationFields<'_> {
             value,
             requests,
             error,
+            time,
         }))
     }
 
@@ -94,7 +107,7 @@ impl OperationFields<'_> {
             Datum::Int(_) => return Ok(Some(process)),
             Datum::Text(name) => keyword_name(name),
             Datum::Other(name) if !is_fraction(name) => keyword_name(name),
-            Datum::Nil => return Err(FieldError::Missing("process")),
+            Datum::Nil => return Err(self.missing("process")),
             other => return Err(FieldError::InvalidProcess(datum_excerpt(other))),
         };
         if name.eq_ignore_ascii_case("nemesis") {
@@ -112,7 +125,7 @@ impl OperationFields<'_> {
         if self.is_transaction_by_value(syntax, kind, history) {
             return Ok(Function::Txn);
         }
-        let name = required_word(syntax, "f", self.function)?;
+        let name = self.required_word(syntax, "f", self.function)?;
         name.parse().map_err(|_| FieldError::UnknownFunction(excerpt(name)))
     }
 
@@ -135,14 +148,29 @@ impl OperationFields<'_> {
             .is_some_and(|value| syntax.parse_first(value) == Ok(Datum::List(Vec::new())))
     }
 
-    fn parse_value(&self, syntax: Syntax, kind: EventType) -> Result<Datum, ScanError> {
-        let Some(text) = self.value else { return Ok(Datum::Nil) };
+    fn parse_value(&self, syntax: Syntax, kind: EventType, function: Function) -> Result<Datum, FieldError> {
+        let Some(text) = self.value else {
+            if self.needs_value(kind, function) {
+                return Err(self.missing("value"));
+            }
+            return Ok(Datum::Nil);
+        };
         let value = syntax.parse_first(text);
         // An operation that didn't succeed may have a free-form explanation in place of its value.
         if value.is_err() && kind.is_fail_or_info() {
             return Ok(Datum::Nil);
         }
-        value
+        Ok(value?)
+    }
+
+    /// Whether the event would be misread if a missing `value` counted as nil.
+    fn needs_value(&self, kind: EventType, function: Function) -> bool {
+        match kind {
+            EventType::Invoke => function.writes_argument(),
+            // Many encoders leave out a field that is null. But if the map has an unknown field, that may be the result.
+            EventType::Ok => function.is_query() && function != Function::Delete && !self.unknown.is_empty(),
+            EventType::Fail | EventType::Info => false,
+        }
     }
 
     /// Parses the field `error`. It may hold any text, so whatever can't be parsed is kept as it is.
@@ -154,14 +182,23 @@ impl OperationFields<'_> {
             None => Some(Datum::Other(text.into())),
         }
     }
-}
 
-fn required_word<'a>(syntax: Syntax, field: &'static str, text: Option<&'a str>) -> Result<&'a str, FieldError> {
-    let text = text.ok_or(FieldError::Missing(field))?;
-    syntax.first_word(text).ok_or_else(|| FieldError::NotAWord {
-        field,
-        found: excerpt(text.trim()),
-    })
+    fn required_word(&self, syntax: Syntax, field: &'static str, text: Option<&'a str>) -> Result<&'a str, FieldError> {
+        let text = text.ok_or_else(|| self.missing(field))?;
+        syntax.first_word(text).ok_or_else(|| FieldError::NotAWord {
+            field,
+            found: excerpt(text.trim()),
+        })
+    }
+
+    /// Creates the error for a missing field. It names the unknown fields, since one of them may be meant.
+    fn missing(&self, field: &'static str) -> FieldError {
+        if self.unknown.is_empty() {
+            return FieldError::Missing(field);
+        }
+        let unknown = list_fields(&self.unknown);
+        FieldError::Misnamed { field, unknown }
+    }
 }
 
 fn is_fraction(word: &str) -> bool {
@@ -175,6 +212,8 @@ pub(super) enum FieldError {
     Syntax(#[from] ScanError),
     #[error("`{0}` is missing")]
     Missing(&'static str),
+    #[error("`{field}` is missing, and the checker doesn't read {unknown}: rename the field, or add `{field}`")]
+    Misnamed { field: &'static str, unknown: String },
     #[error("the line ends before the value")]
     TruncatedLine,
     #[error("`{0}` is given twice")]

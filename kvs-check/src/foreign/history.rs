@@ -12,7 +12,9 @@ use super::datum_table::{DatumId, DatumTable};
 use super::error::{Error, contradicts_call, datum_excerpt};
 use super::event::{EventType, Function, RawEvent};
 use super::model::ModelName;
+use super::timeline::Timeline;
 use super::transactions::{Transactions, describe_request};
+use super::unread_fields::UnreadFields;
 use crate::Datum;
 use crate::transactions::to_u32;
 
@@ -30,6 +32,8 @@ pub struct ForeignHistory {
     /// The model to check the history against, if a comment in the file declares one.
     pub(super) declared_model: Option<ModelName>,
     pub(super) transactions: Transactions,
+    pub(super) timeline: Timeline,
+    pub(super) unread_fields: UnreadFields,
 }
 
 impl ForeignHistory {
@@ -147,10 +151,12 @@ impl ForeignHistory {
             value: Datum::Nil,
             requests: returned.requests.clone(),
             error: None,
+            time: None,
         };
         self.add_call(process, call, line)?;
 
         // The transaction may have begun at any time, so assume the earliest.
+        self.timeline.backdate_last();
         if let Some(transaction) = self.transactions.all.last_mut() {
             transaction.began = 0;
         }
@@ -196,6 +202,7 @@ impl ForeignHistory {
             operation: index,
             is_call: true,
         });
+        self.timeline.push(event.time, line);
         Ok(())
     }
 
@@ -246,6 +253,7 @@ impl ForeignHistory {
             operation: index,
             is_call: false,
         });
+        self.timeline.push(event.time, line);
         Ok(())
     }
 
@@ -260,6 +268,36 @@ impl ForeignHistory {
         let argument = self.argument(call);
         let is_contradiction = returned.kind.is_fail_or_info() && is_other_argument(argument, &returned.value);
         is_contradiction.then(|| [argument, &returned.value].map(datum_excerpt))
+    }
+
+    /// Returns a copy with the events in another order, given by their indices. Each call must stay before its return.
+    pub(super) fn reordered(&self, order: &[usize]) -> Self {
+        let mut copy = Self {
+            datums: self.datums.clone(),
+            ..Self::default()
+        };
+        let mut new_indices = vec![0; self.operations.len()];
+        for event in order.iter().map(|index| self.events[*index]) {
+            let now = copy.now();
+            let new_index = &mut new_indices[event.operation as usize];
+            if event.is_call {
+                let mut operation = self.operations[event.operation as usize];
+                if let CallArgument::Transaction(index) = &mut operation.argument {
+                    *index = copy
+                        .transactions
+                        .begin_copy(&self.transactions.all[*index as usize], now);
+                }
+                *new_index = to_u32(copy.operations.len());
+                copy.operations.push(operation);
+            } else if let CallArgument::Transaction(index) = copy.operations[*new_index as usize].argument {
+                copy.transactions.move_end(index, now);
+            }
+            copy.events.push(ForeignEvent {
+                operation: *new_index,
+                ..event
+            });
+        }
+        copy
     }
 
     /// Returns the logical time of the next event, which is its position in the history.

@@ -76,7 +76,10 @@ impl ForeignHistory {
                 "a history of the model {model} is judged by its isolation level"
             )));
         }
-        Ok((model, self.search(model, options, budget, &mut |_| {})?))
+        let search = |history: &Self| history.search(model, options, budget, &mut |_| {});
+        let verdict = search(self)?;
+        self.confirm_by_time(&verdict, search)?;
+        Ok((model, verdict))
     }
 
     /// Searches for a linearization. Fails if an operation doesn't fit the model.
@@ -97,6 +100,10 @@ impl ForeignHistory {
         let keys = self
             .key_source(model, options)
             .map_err(|error| KeySource::add_suggestion(error, validate))?;
+        let has_one_key = keys == KeySource::Apart && self.operations().iter().all(|operation| operation.key.is_none());
+        if has_one_key && options.keys.is_none() {
+            self.check_unread_keys()?;
+        }
         self.search_with_keys(model, options, keys, budget, watch)
     }
 

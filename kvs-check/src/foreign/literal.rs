@@ -1,12 +1,12 @@
 //! Converts the text of a single number, word or string in EDN or JSON into its value.
 //!
-//! The [`Scanner`](super::syntax::Scanner) finds where such a token ends. Different spellings of a number, such as
-//! `1` and `1.0`, become the same [`Datum`], so that a history gets the same verdict in both notations.
+//! The [`Scanner`](super::syntax::Scanner) finds where such a token ends.
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::error::excerpt;
+use super::number::parse_number;
 use super::syntax::{ScanError, Syntax, keyword_name};
 use crate::Datum;
 
@@ -15,70 +15,34 @@ const UNICODE_ESCAPE_DIGITS: usize = 4;
 
 /// Parses a number or a word. The keyword `:x` and the symbol `x` become the same value.
 pub(super) fn parse_atom(syntax: Syntax, word: &str) -> Result<Datum, ScanError> {
-    let word = trim_trailing_zeros(word);
-    if let Some(number) = parse_integer(syntax, word) {
+    if let Some(number) = parse_number(syntax, word) {
         return Ok(number);
     }
+    check_quotes(word)?;
     match (word, syntax) {
         ("nil", Syntax::Edn) | ("null", Syntax::Json) => Ok(Datum::Nil),
         ("true", _) => Ok(Datum::Bool(true)),
         ("false", _) => Ok(Datum::Bool(false)),
         (_, Syntax::Edn) => Ok(Datum::Other(keyword_name(word).into())),
-        (_, Syntax::Json) => {
-            let is_number = word.starts_with(|c: char| c == '-' || c.is_ascii_digit());
-            // NaN and Infinity are not valid JSON, but Python writes them anyway.
-            if is_number || matches!(word, "NaN" | "Infinity") {
-                return Ok(Datum::Other(word.into()));
-            }
-            Err(ScanError::InvalidJson(excerpt(word)))
-        }
+        // These are not valid JSON, but Python writes them anyway.
+        ("NaN" | "Infinity" | "-Infinity", Syntax::Json) => Ok(Datum::Other(word.into())),
+        (_, Syntax::Json) => Err(ScanError::InvalidJson(excerpt(word))),
     }
 }
 
-/// Shortens `1.50` to `1.5`, and `1.0` to `1`. Returns words other than decimal fractions unchanged.
-///
-/// JSON has only one type of number, so 1.0 equals 1. We treat EDN the same way.
-fn trim_trailing_zeros(word: &str) -> &str {
-    match without_sign(word).split_once('.') {
-        Some((whole, decimals)) if is_digits(whole) && is_digits(decimals) => {
-            word.trim_end_matches('0').trim_end_matches('.')
-        }
-        _ => word,
+/// Fails if a word begins with a quotation mark that neither notation has. Python prints single quotes, and word
+/// processors type curly ones.
+pub(super) fn check_quotes(word: &str) -> Result<(), ScanError> {
+    if word.starts_with(['\'', '‘', '’', '“', '”', '„']) {
+        return Err(ScanError::WrongQuotes(excerpt(word.trim_end_matches(':'))));
     }
+    Ok(())
 }
 
-fn without_sign(word: &str) -> &str {
-    word.strip_prefix(['+', '-']).unwrap_or(word)
-}
-
-fn is_digits(text: &str) -> bool {
-    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
-}
-
-/// Parses an integer of any length into a canonical form, so that `1`, `+1` and `1N` are all equal.
-fn parse_integer(syntax: Syntax, word: &str) -> Option<Datum> {
-    let word = if syntax == Syntax::Edn {
-        word.strip_suffix('N').unwrap_or(word)
-    } else {
-        word
-    };
-    let digits = without_sign(word);
-    if !is_digits(digits) {
-        return None;
-    }
-
-    if let Ok(number) = word.parse() {
-        return Some(Datum::Int(number));
-    }
-    // The number doesn't fit into 64 bits, so keep its digits.
-    let sign = if word.starts_with('-') { "-" } else { "" };
-    Some(Datum::Other(format!("{sign}{}", digits.trim_start_matches('0'))))
-}
-
-/// Resolves the escape sequences in the content of a string.
-pub(super) fn unescape(raw: &str) -> Result<String, ScanError> {
+/// Parses the content of a string, and resolves its escape sequences.
+pub(super) fn parse_string(raw: &str) -> Result<Datum, ScanError> {
     if !raw.contains('\\') {
-        return Ok(raw.into());
+        return Ok(Datum::Text(raw.into()));
     }
 
     // A `\u` escape is a UTF-16 code unit, which may be only half of a character. So decode only at the end.
@@ -91,7 +55,10 @@ pub(super) fn unescape(raw: &str) -> Result<String, ScanError> {
         rest = after;
     }
     units.extend(rest.encode_utf16());
-    Ok(String::from_utf16_lossy(&units))
+
+    // Python writes binary data as unpaired surrogates. No `String` can hold those, and replacing them would make
+    // different values equal.
+    Ok(String::from_utf16(&units).map_or_else(|_| Datum::Other(format!("\"{raw}\"")), Datum::Text))
 }
 
 /// Parses what follows a backslash. Returns the UTF-16 code unit that it stands for, and the remaining text.

@@ -33,6 +33,8 @@ pub(super) enum LineParser {
     Undecided {
         /// The first line that was not an operation. It is an error if the file turns out to be a `history.txt`.
         first_stray_line: Option<u64>,
+        /// The first line with an operation map, which only a file that begins with a map can have.
+        first_map_line: Option<u64>,
     },
     /// A log, in which all lines other than the operations of the [`LOGGERS`] are ignored.
     Log,
@@ -45,11 +47,33 @@ pub(super) enum LineParser {
 
 impl LineParser {
     pub(super) fn new() -> Self {
-        Self::Undecided { first_stray_line: None }
+        Self::Undecided {
+            first_stray_line: None,
+            first_map_line: None,
+        }
+    }
+
+    /// Fails if the file has operation maps, which went unread because it begins with other text.
+    pub(super) fn check_no_maps(self) -> Result<(), Error> {
+        let Self::Undecided {
+            first_stray_line: Some(stray_line),
+            first_map_line: Some(map_line),
+        } = self
+        else {
+            return Ok(());
+        };
+        let cause = format!("this text comes before the operation in line {map_line}: keep only the operations");
+        Err(Error::new(stray_line, cause))
     }
 
     /// Parses the line with the given number. If it is a client's call or return, adds it to `history`.
     pub(super) fn read(&mut self, line: &str, number: u64, history: &mut ForeignHistory) -> Result<(), Error> {
+        // Some programs end their lines with a carriage return alone.
+        line.split('\r')
+            .try_for_each(|part| self.read_part(part, number, history))
+    }
+
+    fn read_part(&mut self, line: &str, number: u64, history: &mut ForeignHistory) -> Result<(), Error> {
         let line = without_colors(line);
         let mut text = &*line;
         if !matches!(self, Self::Operations { .. })
@@ -62,7 +86,7 @@ impl LineParser {
         }
 
         let parsed = parse_line(text, history).map_err(|error| Error::new(number, error))?;
-        *self = self.next_state(&parsed, number)?;
+        *self = self.next_state(text, &parsed, number)?;
         if let Some(event) = parsed.into_event() {
             history.add(event, number)?;
         }
@@ -71,18 +95,32 @@ impl LineParser {
 
     /// Returns what is known about the file after `line`. Fails if a `history.txt` has a line that is neither an
     /// operation nor the continuation of one.
-    fn next_state(self, line: &ParsedLine, number: u64) -> Result<Self, Error> {
+    fn next_state(self, text: &str, line: &ParsedLine, number: u64) -> Result<Self, Error> {
         match (self, line) {
+            (Self::Log | Self::Operations { .. }, ParsedLine::Other) if lacks_colon(text) => {
+                Err(Error::new(number, EXPECTED_OPERATION))
+            }
             (Self::Log, _) | (Self::Operations { may_continue: true }, ParsedLine::Other) => Ok(self),
             (Self::Operations { may_continue: false }, ParsedLine::Other) => {
                 Err(Error::new(number, EXPECTED_OPERATION))
             }
-            (Self::Undecided { first_stray_line }, ParsedLine::Other) => Ok(Self::Undecided {
-                first_stray_line: first_stray_line.or(Some(number)),
-            }),
+            (
+                Self::Undecided {
+                    first_stray_line,
+                    first_map_line,
+                },
+                ParsedLine::Other,
+            ) => {
+                let has_map = text.contains('{') && text.contains("type");
+                Ok(Self::Undecided {
+                    first_stray_line: first_stray_line.or(Some(number)),
+                    first_map_line: first_map_line.or(has_map.then_some(number)),
+                })
+            }
             (
                 Self::Undecided {
                     first_stray_line: Some(stray),
+                    ..
                 },
                 _,
             ) => Err(Error::new(stray, EXPECTED_OPERATION)),
@@ -156,6 +194,13 @@ pub(super) fn parse_line(text: &str, history: &mut ForeignHistory) -> Result<Par
 fn looks_like_operation(process: &str, kind: &str) -> bool {
     kind.strip_prefix(':')
         .is_some_and(|kind| kind.parse::<EventType>().is_ok() || process.parse::<i64>().is_ok())
+}
+
+/// Whether a line is an operation, except that its type has no colon: `0 ok :read 3`.
+fn lacks_colon(text: &str) -> bool {
+    let (process, rest) = split_word(text.trim_start());
+    let (kind, _) = split_word(rest);
+    process.parse::<i64>().is_ok() && kind.parse::<EventType>().is_ok()
 }
 
 /// Returns the message of a log line, if one of the [`LOGGERS`] wrote it.

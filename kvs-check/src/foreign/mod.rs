@@ -22,8 +22,9 @@
 //! Input that can't be parsed is an error with a line number. Only the following is ignored:
 //!
 //! - The **nemesis**, which injects faults: every operation whose process is called `nemesis`, in upper or lower case.
-//! - Fields of a map other than `process`, `type`, `f`, `key`, `value` and `error` (`time`, `index`, …). The order of
-//!   lines is the order in time. Tags such as `#jepsen.history.Op` are skipped.
+//! - Fields of a map other than `process`, `type`, `f`, `key`, `value`, `error` and `time`. The [`Coverage`] lists them,
+//!   except for `index`. They are an error if they may stand for a `value` or a `key` that is missing.
+//! - Tags such as `#jepsen.history.Op`.
 //! - In a log: color codes, and all lines other than the operations that `jepsen.util` or `jepsen.print` logged. Any
 //!   text after the value of an operation is taken as its `error`.
 //! - The return value of a write, provided that it is missing, `true`, `ok` or the argument of the call. Any other
@@ -32,6 +33,9 @@
 //! # Semantics
 //!
 //! - The format of a file never changes a verdict.
+//! - The order of the lines is the order in time. If a numeric `time` goes back, the history is also judged in the order
+//!   of its times, and it is an error if the two verdicts differ.
+//! - The call of a write must have a `value`.
 //! - A **process** is a number or a name, and runs one operation at a time.
 //! - A call has the `type` `invoke`, and a return has the `type` `ok`, `fail` or `info`. An operation that ends with
 //!   `info`, or never returns, is *open*: it may take effect at any later time, or never.
@@ -40,7 +44,7 @@
 //! - A **`fail`** means that the operation did not happen. An `info` with the `error` `maybe-closed` means that the
 //!   operation either took effect before its return or never will. Transactions don't support `maybe-closed`.
 //! - **Values** are equal if they are written alike: the number 1 differs from the string `"1"`. The keyword `:x`
-//!   equals the symbol `x`. Numbers may have any length, and 1.0 is 1.
+//!   equals the symbol `x`. Numbers may have any length, and both 1.0 and 1e0 are 1.
 //!
 //! # Models
 //!
@@ -101,6 +105,7 @@ mod fields;
 mod literal;
 mod log;
 mod maps;
+mod number;
 mod operation_map;
 mod reader;
 mod requests;
@@ -112,7 +117,9 @@ mod error;
 mod event;
 mod history;
 mod model;
+mod timeline;
 mod transactions;
+mod unread_fields;
 
 // Judging a history by a model.
 mod by_key;
@@ -132,6 +139,6 @@ pub use keys::KeySource;
 pub use maps::MODEL_COMMENT;
 pub use model::ModelName;
 pub use reader::Reader;
-pub use report::{HistoryReport, Paragraph};
+pub use report::{Coverage, HistoryReport, Paragraph};
 
 pub use crate::Datum;

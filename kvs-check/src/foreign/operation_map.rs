@@ -9,7 +9,7 @@ use super::history::ForeignHistory;
 use super::syntax::{Bracket, DataToken, ScanError, Scanner, Syntax};
 use super::{log, requests};
 
-/// A map that has been cut into its fields. Unknown fields are dropped.
+/// A map that has been cut into its fields.
 #[derive(Default)]
 pub(super) struct OperationMap<'a> {
     fields: OperationFields<'a>,
@@ -48,9 +48,12 @@ impl<'a> OperationMap<'a> {
             "key" => &mut self.fields.key,
             "value" => &mut self.fields.value,
             "error" => &mut self.fields.error,
+            "time" => &mut self.fields.time,
             "logger_name" => &mut self.logger,
             "message" => &mut self.message,
-            _ => return,
+            // Jepsen numbers its lines, which adds nothing to their order.
+            "index" => return,
+            _ => return self.fields.unknown.push(name),
         };
         // Remember a duplicate field, but don't fail yet. The map is ignored anyway if it turns out not to be a
         // client's operation.
@@ -62,7 +65,7 @@ impl<'a> OperationMap<'a> {
 
     /// Interprets the map. Returns None if it is not a client's operation.
     pub(super) fn into_event(
-        self,
+        mut self,
         syntax: Syntax,
         history: &mut ForeignHistory,
     ) -> Result<Option<RawEvent>, FieldError> {
@@ -78,6 +81,11 @@ impl<'a> OperationMap<'a> {
                 Some(line) if logs_operations => Ok(log::parse_line(line, history)?.into_event()),
                 _ => Ok(None),
             };
+        }
+
+        // Outside of a log record, `message` is a field like any other.
+        if self.message.is_some() {
+            self.fields.unknown.push("message");
         }
         self.fields.into_event(syntax, history)
     }

@@ -52,9 +52,13 @@ impl Reader {
 
         // The history may be empty if the text is an empty list, or an export of a run in which no client did anything.
         let mut may_be_empty = self.history.declared_model.is_some();
-        if let Some(FormatParser::Maps(parser)) = &self.parser {
-            parser.check_closed(self.current_line())?;
-            may_be_empty |= parser.has_list();
+        match self.parser {
+            Some(FormatParser::Maps(parser)) => {
+                parser.check_closed(self.current_line())?;
+                may_be_empty |= parser.has_list();
+            }
+            Some(FormatParser::Lines(parser)) => parser.check_no_maps()?,
+            None => {}
         }
         if self.history.operations().is_empty() && !may_be_empty {
             return Err(Error::new(
@@ -79,7 +83,7 @@ impl Reader {
                     self.parse(valid, TextEnd::MayContinue)?;
                     return Err(Error::new(
                         self.current_line() + count_newlines(valid),
-                        "this is not valid UTF-8",
+                        "this is not valid UTF-8: save the file as UTF-8",
                     ));
                 }
                 valid

@@ -7,8 +7,8 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::error::datum_excerpt;
-use super::literal::{parse_atom, unescape};
+use super::error::{datum_excerpt, excerpt};
+use super::literal::{check_quotes, parse_atom, parse_string};
 use crate::Datum;
 
 /// The maximum nesting depth of a parsed value, which bounds the recursion. Skipped values may be nested deeper.
@@ -137,6 +137,10 @@ pub(super) enum ScanError {
     MissingTag,
     #[error("`{0}` is not valid JSON")]
     InvalidJson(String),
+    #[error("a string needs straight double quotes (\"), not those of {0}")]
+    WrongQuotes(String),
+    #[error("expected the name of a field, not `{0}`: write a number without separators, and a text in quotes")]
+    NumberAsField(String),
     #[error("`\\u` needs four hex digits, as in `\\u00e9`")]
     InvalidUnicodeEscape,
     #[error("unknown escape `\\{0}`")]
@@ -229,6 +233,13 @@ impl<'a> Scanner<'a> {
         let Some(token) = self.begin_value(Some(Bracket::Map))? else {
             return Ok(None);
         };
+        if let DataToken::Atom(word) = token {
+            check_quotes(word)?;
+            // A comma is a blank, so `1,000,000` would otherwise be the value 1, followed by a field `000`.
+            if word.starts_with(|first: char| first.is_ascii_digit()) {
+                return Err(ScanError::NumberAsField(excerpt(word)));
+            }
+        }
         if let Some(name) = token.word() {
             return Ok(Some(name));
         }
@@ -267,7 +278,7 @@ impl<'a> Scanner<'a> {
     #[inline]
     fn finish_nested(&mut self, token: DataToken<'_>, depth_left: u32) -> Result<Datum, ScanError> {
         match token {
-            DataToken::Text(raw) => unescape(raw).map(Datum::Text),
+            DataToken::Text(raw) => parse_string(raw),
             DataToken::Atom(word) => word.parse().map(Datum::Int).or_else(|_| parse_atom(self.syntax, word)),
             DataToken::Open(bracket) => self.finish_collection(bracket, depth_left),
             DataToken::Close(_) | DataToken::Tag | DataToken::Discard => Err(ScanError::Incomplete),

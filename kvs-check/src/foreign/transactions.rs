@@ -82,6 +82,28 @@ impl Transactions {
         }
     }
 
+    /// Appends a copy of a transaction that begins at `now`, and returns its index. If the transaction has committed,
+    /// [`move_end`](Self::move_end) must follow.
+    pub(super) fn begin_copy(&mut self, transaction: &Transaction, now: u32) -> u32 {
+        self.all.push(Transaction {
+            began: now,
+            ..transaction.clone()
+        });
+        to_u32(self.all.len() - 1)
+    }
+
+    /// Changes when a transaction has committed, if it has.
+    pub(super) fn move_end(&mut self, index: u32, now: u32) {
+        if let CommitStatus::Committed { ended } = &mut self.all[index as usize].outcome {
+            *ended = now;
+        }
+    }
+
+    /// Whether the transaction with this index has the result of a read.
+    pub(super) fn has_read(&self, index: u32) -> bool {
+        !self.requests_of(index).iter().all(is_write)
+    }
+
     /// Guesses the model from the first write, or from the reads if nothing was written.
     pub(super) fn guess_model(&self) -> ModelName {
         if let Some(model) = self.implied_model {

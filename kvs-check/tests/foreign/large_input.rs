@@ -86,7 +86,7 @@ fn deeply_nested_value_is_refused() {
 fn deep_nesting_in_place_of_an_operation_is_refused() {
     for (collection, cause) in [
         (Collection::Vector, "expected a map"),
-        (Collection::Map, "`process` is missing"),
+        (Collection::Map, "expected the name of a field"),
         (Collection::Set, "expected a map"),
     ] {
         for depth in DEPTHS {

@@ -137,7 +137,10 @@ fn invalid_utf8_is_refused() {
 
     let error = read(bytes).map(drop).unwrap_err();
 
-    assert_eq!(error.to_string(), "line 2: this is not valid UTF-8");
+    assert_eq!(
+        error.to_string(),
+        "line 2: this is not valid UTF-8: save the file as UTF-8"
+    );
 }
 
 #[test]

@@ -2,6 +2,9 @@
 
 mod advice;
 mod anomalies;
+mod coverage;
+mod slips;
+mod times;
 mod transaction_formats;
 mod unsupported;
 mod untested;

@@ -107,3 +107,26 @@ fn report_counts_the_unchecked_reads_of_nil() {
         );
     }
 }
+
+#[test]
+fn history_without_a_successful_read_is_undecided() {
+    for text in [
+        in_sequence(&["write 1", "write 2"]),
+        in_sequence(&["txn [[:append 1 1]]"]),
+    ] {
+        assert_eq!(
+            report(&text),
+            undecided("Only writes succeeded, so there is no result to check.")
+        );
+    }
+}
+
+#[test]
+fn counter_whose_reads_all_return_nil_is_undecided() {
+    let text = in_sequence(&["add 1", "read nil → nil"]);
+
+    assert_eq!(
+        report(&text),
+        undecided("The results of the reads that succeeded can't be checked.")
+    );
+}

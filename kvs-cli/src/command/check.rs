@@ -1,8 +1,11 @@
 //! `kvs check`: judges histories that other tools have recorded. `kvs_check::foreign` describes the formats.
 
 use std::error::Error;
+use std::io::Read;
 
-use kvs_check::foreign::{CheckOptions, Datum, ForeignHistory, HistoryReport, KeySource, ModelName, Paragraph, Reader};
+use kvs_check::foreign::{
+    CheckOptions, Coverage, Datum, ForeignHistory, HistoryReport, KeySource, ModelName, Paragraph, Reader,
+};
 use kvs_check::transactions::IsolationLevel;
 use kvs_check::{Budget, Verdict};
 use serde_json::json;
@@ -57,7 +60,7 @@ impl Arguments {
         let mut worst = Status::Success;
         for file in &self.files {
             let status = match self.judge(file) {
-                Ok(report) => print_report(&report, file, format)?,
+                Ok((report, coverage)) => print_report(&report, &coverage, file, format)?,
                 Err(why) => format.fail(Some(file), format_args!("{file}: {why}")),
             };
             worst = worst.max(status);
@@ -65,7 +68,7 @@ impl Arguments {
         Ok(worst)
     }
 
-    fn judge(&self, file: &str) -> Result<HistoryReport, Box<dyn Error>> {
+    fn judge(&self, file: &str) -> Result<(HistoryReport, Coverage), Box<dyn Error>> {
         let history = read_history(file)?;
         let spinner = progress(0, "{spinner} checking, {elapsed}{msg}");
         let Self { model, level, keys, .. } = *self;
@@ -79,14 +82,15 @@ impl Arguments {
             steps: self.budget,
             ..Budget::PATIENT
         };
-        Ok(history.report(&options, budget, &mut |progress| {
+        let report = history.report(&options, budget, &mut |progress| {
             spinner.set_message(format!(": {progress}"));
-        })?)
+        })?;
+        Ok((report, history.coverage(&options)))
     }
 }
 
 /// Prints the report about one file, and returns the exit status for its verdict.
-fn print_report(report: &HistoryReport, file: &str, format: OutputFormat) -> Result<Status> {
+fn print_report(report: &HistoryReport, coverage: &Coverage, file: &str, format: OutputFormat) -> Result<Status> {
     let (status, verdict, style) = match report.verdict {
         Verdict::Holds => (Status::Success, "holds", GOOD),
         Verdict::Broken(_) => (Status::Failure, "broken", BAD),
@@ -105,6 +109,7 @@ fn print_report(report: &HistoryReport, file: &str, format: OutputFormat) -> Res
             "verdict": verdict,
             "headline": report.headline,
             "results": results,
+            "coverage": coverage.to_string(),
         });
         say!("{object}")?;
     } else {
@@ -112,7 +117,7 @@ fn print_report(report: &HistoryReport, file: &str, format: OutputFormat) -> Res
             headline: paint(style, &report.headline),
             ..report.clone()
         };
-        say!("{file}: {painted}")?;
+        say!("{file}: {painted}\n  {coverage}")?;
     }
     Ok(status)
 }

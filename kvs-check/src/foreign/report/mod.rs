@@ -7,6 +7,7 @@
 //! This file adds [`report`](ForeignHistory::report) to [`ForeignHistory`]. The text about each kind of check comes
 //! from [`linearizability`] and [`isolation`].
 
+mod coverage;
 mod isolation;
 mod linearizability;
 
@@ -14,9 +15,9 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::fmt;
 
+pub use self::coverage::Coverage;
 use super::error::Error;
-use super::event::Function;
-use super::history::{ForeignHistory, ForeignOperation, OperationEnd};
+use super::history::{ForeignHistory, ForeignOperation};
 use super::judge::CheckOptions;
 use super::keys::KeySource;
 use super::model::ModelName;
@@ -73,12 +74,12 @@ impl ForeignHistory {
     /// Checks the isolation level if the history consists of transactions, and linearizability otherwise. A long search
     /// reports its progress to `watch`.
     ///
-    /// A history in which nothing has succeeded is [undecided](Undecided::NothingTested).
+    /// A history without a result to check is [undecided](Undecided::NothingTested).
     ///
     /// # Errors
     ///
-    /// Fails if the history comes from a kind of test that the checker doesn't support, or if the options or the model
-    /// don't fit its operations.
+    /// Fails if the history comes from a kind of test that the checker doesn't support, if the options or the model
+    /// don't fit its operations, or if its times contradict the order of its lines in a way that changes the verdict.
     pub fn report(
         &self,
         options: &CheckOptions,
@@ -86,17 +87,13 @@ impl ForeignHistory {
         watch: &mut dyn FnMut(CheckProgress),
     ) -> Result<HistoryReport, Error> {
         let model = self.checked_model(options)?;
-        let mut report = if model.has_transactions() {
-            let level = options.level.unwrap_or_default();
-            let initial = options.initial.as_ref();
-            let findings = analyze(&self.checked_transactions(model, initial)?, level, budget, watch);
-            self.isolation_report(model, level, initial, &findings)
-        } else {
-            self.linearizability_report(model, options, budget, watch)?
-        };
+        let mut report = self.report_by_lines(model, options, budget, watch)?;
+        self.confirm_by_time(&report.verdict, |by_time| {
+            Ok(by_time.report_by_lines(model, options, budget, watch)?.verdict)
+        })?;
 
         if report.verdict == Verdict::Holds {
-            if let Some(why) = self.why_untested(model, options) {
+            if let Some(why) = self.coverage(options).why_untested() {
                 report.verdict = Verdict::Undecided(Undecided::NothingTested);
                 report.headline = undecided(Undecided::NothingTested);
                 report.paragraphs = vec![Paragraph::note(why)];
@@ -108,29 +105,21 @@ impl ForeignHistory {
         Ok(report)
     }
 
-    /// If the history passes only because it has no results to check, returns the explanation.
-    fn why_untested(&self, model: ModelName, options: &CheckOptions) -> Option<&'static str> {
-        if self.operations().is_empty() {
-            return Some("The history has no operations.");
+    /// Judges the events in the order in which they are listed.
+    fn report_by_lines(
+        &self,
+        model: ModelName,
+        options: &CheckOptions,
+        budget: Budget,
+        watch: &mut dyn FnMut(CheckProgress),
+    ) -> Result<HistoryReport, Error> {
+        if !model.has_transactions() {
+            return self.linearizability_report(model, options, budget, watch);
         }
-        let mut succeeded = self
-            .operations()
-            .iter()
-            .filter(|operation| operation.end == OperationEnd::Done)
-            .peekable();
-        if succeeded.peek().is_none() {
-            return Some("No operation succeeded.");
-        }
-
-        // Two kinds of results aren't checked. A read of nil means "unknown" if there is an initial value, and a
-        // `getall` may be stale if the store isn't atomic.
-        let ignores_nil_reads = options.has_initial_value();
-        let has_keys = ignores_nil_reads && self.has_keys_in_values(model, options);
-        let are_all_ignored = succeeded.all(|operation| match operation.function {
-            Function::GetAll => !model.is_atomic(),
-            _ => ignores_nil_reads && self.value_read(operation, has_keys) == Some(&Datum::Nil),
-        });
-        are_all_ignored.then_some("Only reads succeeded, and their results can't be checked.")
+        let level = options.level.unwrap_or_default();
+        let initial = options.initial.as_ref();
+        let findings = analyze(&self.checked_transactions(model, initial)?, level, budget, watch);
+        Ok(self.isolation_report(model, level, initial, &findings))
     }
 
     /// Returns a warning if the check has ignored a part of the history.
