@@ -27,6 +27,7 @@ pub mod playthrough;
 pub mod poster;
 pub mod puzzle;
 pub mod scene;
+pub mod sentences;
 pub mod share;
 pub mod solution;
 pub mod words;

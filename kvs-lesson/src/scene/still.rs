@@ -13,6 +13,7 @@ use kvs_process::store::Figure;
 use kvs_process::time::Time;
 
 use super::{FIRST_PASSAGE, FreezeFrame, Passage, PassageText, Scene, ScenePart};
+use crate::emphasis::without_markup;
 
 /// The minimum width of a panel, in pixels, when several moments are laid out like a comic strip. A row holds as many
 /// panels as fit.
@@ -240,7 +241,7 @@ impl StillPanel {
     fn with_caption(text: &PassageText, width: f64) -> Self {
         let mut panel = Self::new(width);
         if let Some(caption) = text.as_str() {
-            panel.add_caption(&caption.replace("**", "").replace('`', ""));
+            panel.add_caption(&without_markup(caption));
         }
         panel
     }

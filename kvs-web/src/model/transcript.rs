@@ -3,6 +3,7 @@
 //! The log panel and the text export show all entries that pass a [`Filter`]. The [`Announcer`] gives screen readers
 //! only the latest key events, at a pace that can be spoken.
 
+pub use kvs_lesson::emphasis::without_markup;
 use kvs_lesson::words::sentence;
 use kvs_player::Player;
 use kvs_process::store::{ClusterConfig, Names};
@@ -98,11 +99,6 @@ pub fn newest_first(player: &Player, filter: Filter) -> impl Iterator<Item = Log
 
 fn plain_sentence(entry: &TraceEntry, names: &Names) -> Option<String> {
     Some(sentence(&without_markup(&describe(entry, names)?)))
-}
-
-/// Turns the narrator's Markdown into plain text.
-pub fn without_markup(text: &str) -> String {
-    text.replace("**", "").replace('`', "")
 }
 
 fn kind(entry: &TraceEntry) -> LineKind {

@@ -4,6 +4,7 @@
 
 use std::mem;
 
+use kvs_lesson::sentences::sentences;
 use kvs_player::{Command, Ending, InsightWeight, Player};
 use kvs_process::message::Caption;
 use kvs_process::process::NodeId;
@@ -310,8 +311,4 @@ fn headline(round: &Round, player: &Player) -> String {
         Some(leader) => format!("{leader} takes over."),
         None => headline.clone(),
     }
-}
-
-fn sentences(text: &str) -> impl Iterator<Item = &str> {
-    text.split_inclusive(". ").map(str::trim)
 }

@@ -5,9 +5,9 @@
 
 use std::rc::Rc;
 
-use kvs_lesson::emphasis::split_headline;
 use kvs_lesson::playthrough::{Feedback, Success, TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};
 use kvs_lesson::scene::{Question, Scene};
+use kvs_lesson::sentences::split_first_sentence;
 use kvs_sim::schedule::QuizAnswer;
 use yew::prelude::*;
 
@@ -21,7 +21,7 @@ pub fn text_above(above: TextAbove<'_>, clients: &[String]) -> Html {
         if above.is_second_part {
             <p class="scene-part">{ if above.is_other_ending { "Another ending" } else { "With the fix" } }</p>
         }
-        if let Some((headline, rest)) = above.caption.map(split_headline) {
+        if let Some((headline, rest)) = above.caption.map(split_first_sentence) {
             <p class="scene-caption"><span class="scene-headline">{ text(headline) }</span>{ text(rest) }</p>
         }
         if let Some(question) = above.question { <p class="scene-question">{ text(question) }</p> }

@@ -1,5 +1,6 @@
 //! The controls with which the reader picks a named store.
 
+use kvs_lesson::sentences::split_first_sentence;
 use kvs_process::store::{ClusterConfig, Store};
 use yew::prelude::*;
 
@@ -108,7 +109,7 @@ fn built_in_stores() -> impl Iterator<Item = &'static Store> {
 
 /// Renders a store's title, and the first sentence of its summary.
 fn label(store: &Store) -> Html {
-    let gist = store.summary.split_inclusive(". ").next().unwrap_or_default();
+    let (gist, _) = split_first_sentence(store.summary);
     html! { <><b>{ store.title }</b><small>{ gist }</small></> }
 }
 
