@@ -47,8 +47,7 @@ impl Secret {
     pub fn read(path: &Path) -> Result<Self> {
         let fail = |why: String| error(format!("--secret {}: {why}", path.display()));
         let text = File::open(path)
-            .and_then(text::decode)
-            .and_then(io::read_to_string)
+            .and_then(text::read)
             .map_err(|why| fail(why.to_string()))?;
         #[cfg(unix)]
         warn_if_exposed(path);

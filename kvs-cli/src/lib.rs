@@ -44,7 +44,7 @@ mod text;
 
 pub use command::main;
 pub use store::{assign_servers, parse_store};
-use store::{find_store, set_options, suggestion};
+use store::{find_store, set_options};
 
 /// An error that ends a command. Its message is written for the user.
 #[derive(Debug, thiserror::Error)]

@@ -98,7 +98,7 @@ impl From<KVStoreError> for ErrorReply {
 /// Runs the servers that are assigned to this process, until standard input ends. They keep their files in the folder
 /// `data`. If that is `None`, they lose everything in a crash.
 pub(crate) fn run(config: &ClusterConfig, workload: MaelstromWorkload, data: Option<&Path>) -> Result<()> {
-    let input = text::decode(stdin()).map_err(|why| input_error(&why))?;
+    let input = text::decode(stdin());
     let mut lines = BufReader::new(input).lines();
 
     let first_line = lines

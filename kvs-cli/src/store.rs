@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use kvs_lesson::author::is_rust_file;
+use kvs_process::data::spelling::did_you_mean;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, OptionError, Role, Sites, Store};
 
@@ -44,34 +45,11 @@ impl DiskOption {
     }
 }
 
-/// Looks up a store by name. The error suggests a similar name, or else lists all stores.
+/// Looks up a store by name. The error suggests a similar name.
 pub(crate) fn find_store(name: &str, catalog: &Catalog) -> Result<Store> {
-    catalog.find(name).ok_or_else(|| {
-        let hint = suggestion(name, store_names(catalog));
-        let names: Vec<_> = catalog.stores().iter().map(|store| store.name).collect();
-        let hint = hint.unwrap_or_else(|| format!("choose one of {}", names.join(", ")));
-        error(format!("there is no store `{name}`; {hint}"))
-    })
-}
-
-/// Returns the names and aliases of all stores.
-pub(crate) fn store_names(catalog: &Catalog) -> impl Iterator<Item = &'static str> {
     catalog
-        .stores()
-        .iter()
-        .flat_map(|store| store.other_names.iter().copied().chain([store.name]))
-}
-
-/// Returns a "did you mean" hint with the known name that is closest to `typed`. Only names whose edit distance is at
-/// most a third of their length are considered.
-pub(crate) fn suggestion<'a>(typed: &str, known: impl IntoIterator<Item = &'a str>) -> Option<String> {
-    let typed = typed.to_lowercase();
-    let (_, name) = known
-        .into_iter()
-        .map(|name| (strsim::osa_distance(&typed, name), name))
-        .filter(|(distance, name)| *distance <= name.len() / 3)
-        .min()?;
-    Some(format!("did you mean `{name}`?"))
+        .look_up(name)
+        .map_err(|why| error(format!("{why} (see `kvs stores`)")))
 }
 
 /// Sets options that are written as `NAME=VALUE`, and checks that they fit together.
@@ -90,8 +68,8 @@ pub(crate) fn set_options(mut config: ClusterConfig, words: &[String]) -> Result
             .and_then(|()| config.set(option, value))
             .map_err(|why| match why {
                 OptionError::Unknown { .. } => {
-                    let did_you_mean = suggestion(option, config.options().map(|(option, _)| option.name));
-                    error(format!("{why}; {}", did_you_mean.as_ref().unwrap_or(&hint)))
+                    let suggestion = did_you_mean(option, config.options().map(|(option, _)| option.name));
+                    error(format!("{why}; {}", suggestion.as_ref().unwrap_or(&hint)))
                 }
                 _ => error(why.to_string()),
             })?;

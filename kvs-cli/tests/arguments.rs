@@ -84,7 +84,7 @@ fn misspelled_name_gets_a_suggestion() {
 
 #[test]
 fn unknown_name_gets_a_pointer_to_the_valid_ones() {
-    assert_refused("serve zab", "choose one of local, replicated");
+    assert_refused("serve zab", "more (see `kvs stores`)");
     assert_refused("run zookeeper", "each store in `kvs stores` has a built-in one");
     assert_refused(
         "hunt paxos rumors=off",

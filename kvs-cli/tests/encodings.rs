@@ -12,16 +12,16 @@ put k="é🦀" expect ok
 get k expect "é🦀"
 "#;
 
-/// Returns a text in UTF-8 and both kinds of UTF-16, with both line endings, and with and without a byte order mark.
+/// Returns a text in UTF-8, and with a byte order mark in UTF-8 and both kinds of UTF-16, each with both line endings.
 fn encodings(text: &str) -> Vec<Vec<u8>> {
     let mut encodings = Vec::new();
     for line_ending in ["\n", "\r\n"] {
-        for byte_order_mark in ["", "\u{feff}"] {
-            let text = format!("{byte_order_mark}{text}").replace('\n', line_ending);
-            encodings.push(text.encode_utf16().flat_map(u16::to_le_bytes).collect());
-            encodings.push(text.encode_utf16().flat_map(u16::to_be_bytes).collect());
-            encodings.push(text.into_bytes());
-        }
+        let text = text.replace('\n', line_ending);
+        let marked = format!("\u{feff}{text}");
+        encodings.push(marked.encode_utf16().flat_map(u16::to_le_bytes).collect());
+        encodings.push(marked.encode_utf16().flat_map(u16::to_be_bytes).collect());
+        encodings.push(marked.into_bytes());
+        encodings.push(text.into_bytes());
     }
     encodings
 }
@@ -117,19 +117,26 @@ fn maelstrom_message_is_read_in_every_encoding() {
 }
 
 #[test]
-fn invalid_encoding_is_refused_with_the_names_of_the_valid_ones() {
+fn invalid_encoding_is_refused_with_the_fix() {
     let utf32 = b"\xff\xfe\0\0z\0\0\0";
-    let half_a_code_unit = b"\xff\xfez\0o";
-    let half_a_surrogate_pair = b"\xff\xfez\0\x3e\xd8";
+    let utf16_without_a_mark = b"z\0o\0o\0";
+    let latin1 = b"say \"Z\xfcrich\"";
 
-    for input in [&utf32[..], half_a_code_unit, half_a_surrogate_pair] {
+    for input in [&utf32[..], utf16_without_a_mark, latin1] {
         for words in ["run input", "check input", "stress input", "get x --secret input"] {
             let output = output_for(words, input, ERROR);
 
-            assert!(
-                output.contains("input: this is not text in UTF-8 or UTF-16"),
-                "{words} with {input:?}: {output}"
-            );
+            assert!(output.contains(" as UTF-8"), "{words} with {input:?}: {output}");
         }
     }
+}
+
+#[test]
+fn broken_utf16_does_not_become_part_of_a_value() {
+    let mut half_a_surrogate_pair: Vec<u8> = "\u{feff}put x=a".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    half_a_surrogate_pair.extend(b"\x3e\xd8b\0\n\0");
+
+    let output = output_for("run input", &half_a_surrogate_pair, ERROR);
+
+    assert_contains(&output, "save the file as UTF-8");
 }

@@ -8,6 +8,7 @@ mod fuzzing;
 mod helpers;
 mod random_inputs;
 mod scenes;
+mod slips;
 mod statements;
 mod syntax;
 mod verdicts;

@@ -8,13 +8,13 @@ use std::path::{Path, PathBuf};
 use kvs_lesson::author::is_rust_file;
 use kvs_lesson::library::Library;
 use kvs_process::data::quotes::in_quotes;
+use kvs_process::data::spelling::did_you_mean;
 use kvs_process::store::{ClusterConfig, Names, Store};
 use kvs_sim::schedule::{ParseError, Schedule};
 
 use super::input;
 use super::source::{self, ScheduleSource};
-use crate::store::store_names;
-use crate::{Result, error, set_options, suggestion};
+use crate::{Result, error, set_options};
 
 /// The steps for a store without a built-in schedule. They have no `expect`, because the store may guarantee nothing.
 const PUT_AND_GET: &str = "C1: put x=1\nrun 2s\nC2: get x\nrun 2s\n";
@@ -91,7 +91,7 @@ pub(super) fn read(name: &str, library: &Library) -> Result<String> {
         Some(store) if store.opening.is_empty() => Ok(format!("zoo {}\n{PUT_AND_GET}", store.name)),
         Some(store) => Ok(for_terminal(store.opening)),
         None => {
-            let hint = suggestion(name, store_names(library.catalog()))
+            let hint = did_you_mean(name, library.catalog().names())
                 .unwrap_or_else(|| "each store in `kvs stores` has a built-in one".into());
             Err(error(format!("there is no file or schedule `{name}`; {hint}")))
         }

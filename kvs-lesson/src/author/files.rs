@@ -11,6 +11,7 @@
 
 use std::error::Error;
 
+use kvs_process::data::quotes::split_other_quotes;
 use kvs_process::store::Store;
 use kvs_sim::schedule::Schedule;
 
@@ -162,9 +163,12 @@ struct FileReference<'a> {
 impl<'a> FileReference<'a> {
     fn all(keyword: &'a str, scene: &'a str) -> impl Iterator<Item = Self> {
         keyword_lines(keyword, scene).filter_map(|line| {
-            let path = match line.rest.strip_prefix('"') {
-                Some(quoted) => quoted.split_once('"')?.0,
-                None => line.rest.split_whitespace().next()?,
+            let path = if let Some(quoted) = line.rest.strip_prefix('"') {
+                quoted.split_once('"')?.0
+            } else if let Some((path, _)) = split_other_quotes(line.rest) {
+                path
+            } else {
+                line.rest.split_whitespace().next()?
             };
             Some(Self {
                 line: line.number,

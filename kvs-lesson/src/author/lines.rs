@@ -23,7 +23,8 @@ pub(super) fn keyword_lines<'a>(keyword: &'a str, text: &'a str) -> impl Iterato
             .trim_start_matches(BYTE_ORDER_MARK)
             .trim_start()
             .strip_prefix(keyword)?;
-        let is_whole_word = keyword == CODE_PREFIX || rest.starts_with([' ', '\t', '"']);
+        let is_whole_word =
+            keyword == CODE_PREFIX || rest.starts_with(|next: char| next.is_whitespace() || next == '"');
         is_whole_word.then_some(KeywordLine {
             number,
             rest: rest.trim_start(),
@@ -39,4 +40,10 @@ pub(super) fn has_keyword(keyword: &str, text: &str) -> bool {
 /// Returns the number of the first line that begins with `keyword`, or 1 if there is no such line.
 pub(super) fn line_number(keyword: &str, text: &str) -> u32 {
     keyword_lines(keyword, text).next().map_or(1, |line| line.number)
+}
+
+/// Whether `text` has only comments and blank lines.
+pub(super) fn is_blank(text: &str) -> bool {
+    let mut lines = text.trim_start_matches(BYTE_ORDER_MARK).lines().map(str::trim);
+    lines.all(|line| line.is_empty() || line.starts_with('#'))
 }

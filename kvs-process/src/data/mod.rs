@@ -4,7 +4,7 @@
 //!   in the same order in every run.
 //! - [`Erased`], [`Encoded`], [`Boxed`] and [`CustomPart`] hide a user's types, so that the simulator doesn't have to
 //!   be generic over them.
-//! - [`quotes`] formats keys and values so that they can be parsed again.
+//! - [`quotes`] formats keys and values so that they can be parsed again, and [`spelling`] corrects names.
 
 mod boxed;
 mod chunked;
@@ -14,6 +14,7 @@ mod erased;
 pub mod quotes;
 mod shared;
 mod sorted;
+pub mod spelling;
 
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -9,6 +9,9 @@ use alloc::string::String;
 /// The punctuation tokens of a schedule, which can't be part of an unquoted word.
 pub const PUNCTUATION: [&str; 8] = ["->", "|", "=", "{", "}", ",", ":", "*"];
 
+/// The characters that end a mistyped `->`. The last one is the arrow that Microsoft Word makes of `-->`.
+pub const ARROWHEADS: [char; 5] = ['>', '→', '⟶', '➔', '\u{f0e0}'];
+
 /// Keywords that a schedule allows in place of a value. A value with the same spelling needs quotes.
 const RESERVED: [&str; 9] = [
     "none",
@@ -48,6 +51,52 @@ pub fn in_quotes(text: &str) -> String {
     out
 }
 
+/// Returns the marks that can close a text that begins with `opening`, if that is a quotation mark other than `"`.
+fn closing_marks(opening: char) -> Option<&'static [char]> {
+    Some(match opening {
+        '“' | '”' => &['”'],
+        '„' => &['“', '”'],
+        '«' => &['»'],
+        '‘' | '’' => &['’'],
+        '\'' => &['\''],
+        _ => return None,
+    })
+}
+
+/// If `text` begins with a text in single or typographic quotes, returns what is between them, and what follows.
+///
+/// Such quotes may nest, and only a mark at the end of a word closes them, so that `'it's'` has an apostrophe.
+pub fn split_other_quotes(text: &str) -> Option<(&str, &str)> {
+    let opening = text.chars().next()?;
+    let closing = closing_marks(opening)?;
+    let inside = &text[opening.len_utf8()..];
+
+    let mut depth = 0_usize;
+    for (index, character) in inside.char_indices() {
+        if !closing.contains(&character) {
+            depth += usize::from(character == opening);
+            continue;
+        }
+        let after = &inside[index + character.len_utf8()..];
+        let ends_word = word_length(&inside[index..], true) == character.len_utf8() || after.starts_with(';');
+        if depth > 0 {
+            depth -= 1;
+        } else if ends_word {
+            return Some((&inside[..index], after));
+        }
+    }
+    None
+}
+
+/// Shortens a user's text for an error message.
+pub fn shortened(text: &str) -> Cow<'_, str> {
+    const CHARS_MAX: usize = 40;
+    match text.char_indices().nth(CHARS_MAX) {
+        Some((index, _)) => format!("{}…", &text[..index]).into(),
+        None => text.into(),
+    }
+}
+
 /// Applies `change` to the parts of a text that aren't between double quotes. An unclosed quote ends with its line.
 pub fn outside_of_quotes(text: &str, change: impl Fn(&str) -> String) -> String {
     let mut changed = String::new();
@@ -75,11 +124,14 @@ pub fn outside_of_quotes(text: &str, change: impl Fn(&str) -> String) -> String 
 
 /// Whether a text can be a key or value without quotes.
 fn is_bare(text: &str) -> bool {
-    let begins_a_word = |first: char| !first.is_whitespace() && !matches!(first, '#' | '"');
+    let begins_a_word =
+        |first: char| !first.is_whitespace() && !matches!(first, '#' | '"') && closing_marks(first).is_none();
     text.starts_with(begins_a_word)
         && !PUNCTUATION.iter().any(|token| text.starts_with(token))
         && word_length(text, false) == text.len()
         && !text.contains(is_invisible)
+        && !text.contains(ARROWHEADS)
+        && !text.ends_with(';')
         && !RESERVED.contains(&text)
 }
 
@@ -102,9 +154,9 @@ pub fn word_length(text: &str, ends_at_hash: bool) -> usize {
     text.len()
 }
 
-/// Whether a character is invisible or changes the direction of the text. The zero-width joiner doesn't count, because
-/// it is part of many emoji.
-fn is_invisible(character: char) -> bool {
+/// Whether a character is invisible, changes the direction of the text, or stands for one that couldn't be decoded. The
+/// zero-width joiner doesn't count, because it is part of many emoji.
+pub fn is_invisible(character: char) -> bool {
     character.is_control()
         || matches!(
             character,
@@ -113,6 +165,7 @@ fn is_invisible(character: char) -> bool {
             | '\u{2028}'..='\u{202e}' // Line and paragraph separators, directional embeddings and overrides
             | '\u{2060}'..='\u{2069}' // Word joiner, invisible operators, directional isolates
             | '\u{feff}' // Byte order mark
+            | char::REPLACEMENT_CHARACTER
         )
 }
 
@@ -133,6 +186,9 @@ mod tests {
             ("\"a\"", "\"\\\"a\\\"\""),
             ("a->b", "\"a->b\""),
             ("#a", "\"#a\""),
+            ("“a”", "\"“a”\""),
+            ("a→R1", "\"a→R1\""),
+            ("a;", "\"a;\""),
             ("a\u{200b}", "\"a\\u{200b}\""),
             ("a\n", "\"a\\n\""),
         ];

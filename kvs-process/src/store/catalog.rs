@@ -1,10 +1,12 @@
 //! The list of stores that URLs, schedules, the playground and the `kvs` command can refer to by name.
 
-use alloc::string::ToString;
+use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::{ClusterConfig, Store};
+use crate::data::quotes::shortened;
+use crate::data::spelling::did_you_mean;
 use crate::options::{OptionKind, OptionSpec};
 
 /// A list of stores with unique names.
@@ -30,6 +32,16 @@ pub enum CatalogError {
     /// Two stores have this name.
     #[error("the list has two stores with the name `{0}`: rename one, or leave it out")]
     SameName(&'static str),
+}
+
+/// A [`Catalog`] has no store with a given name.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("there is no store `{name}`; {hint}")]
+pub struct UnknownStore {
+    /// The given name, shortened if it is long.
+    pub name: String,
+    /// The name that was probably meant, or else a few names of stores.
+    pub hint: String,
 }
 
 impl Catalog {
@@ -125,7 +137,34 @@ impl Catalog {
             .cloned()
     }
 
-    /// Looks up a store by a hard-coded name. For user input, use [`find`](Self::find).
+    /// Looks up a store by a name that a user has typed.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there is no such store. The error suggests a name.
+    pub fn look_up(&self, name: &str) -> Result<Store, UnknownStore> {
+        self.find(name).ok_or_else(|| UnknownStore {
+            name: shortened(name).into(),
+            hint: did_you_mean(name, self.names()).unwrap_or_else(|| self.describe_first_stores()),
+        })
+    }
+
+    /// Returns the names and aliases of the listed stores.
+    pub fn names(&self) -> impl Iterator<Item = &'static str> {
+        let stores = self.listed.iter();
+        stores.flat_map(|store| store.other_names.iter().copied().chain([store.name]))
+    }
+
+    fn describe_first_stores(&self) -> String {
+        const NAMED_MAX: usize = 3;
+        let first: Vec<&str> = self.listed.iter().take(NAMED_MAX).map(|store| store.name).collect();
+        match self.listed.len() - first.len() {
+            0 => format!("there are {}", first.join(", ")),
+            others => format!("there are {} and {others} more", first.join(", ")),
+        }
+    }
+
+    /// Looks up a store by a hard-coded name. For user input, use [`look_up`](Self::look_up).
     ///
     /// # Panics
     ///

@@ -34,24 +34,35 @@ impl GivenNames {
     /// Fails unless the name has 2 to 12 letters and digits, begins with a letter, and doesn't look like a standard
     /// name. Also fails if the node or the name is already in the list.
     pub fn give(&mut self, node: &str, name: &str) -> Result<(), OptionError> {
-        let is_valid_name = NAME_LENGTH.contains(&name.chars().count())
-            && name.starts_with(char::is_alphabetic)
-            && name.chars().all(char::is_alphanumeric)
-            && !looks_standard(name);
-        let is_valid_node = !node.is_empty() && node.chars().all(|character| character.is_ascii_alphanumeric());
-        let is_duplicate = self.is_taken(name) || self.iter().any(|(known, _)| known.eq_ignore_ascii_case(node));
-        if !is_valid_name || !is_valid_node || is_duplicate {
-            let expected =
-                "a different name for each node, with 2 to 12 letters or digits, and not of the form C1 or S1".into();
+        if let Some(rule) = self.broken_rule(node, name) {
             return Err(OptionError::BadValue {
                 name: Self::OPTION,
-                expected,
+                expected: rule.into(),
                 got: name.into(),
             });
         }
 
         self.0.push((node.into(), name.into()));
         Ok(())
+    }
+
+    /// Describes the first rule that a pair breaks, if any.
+    fn broken_rule(&self, node: &str, name: &str) -> Option<&'static str> {
+        let is_node = !node.is_empty() && node.chars().all(|character| character.is_ascii_alphanumeric());
+        let is_named = self.iter().any(|(known, _)| known.eq_ignore_ascii_case(node));
+        if !is_node {
+            Some("pairs of a node and its name, such as C1:Alice")
+        } else if !name.starts_with(char::is_alphabetic) || !name.chars().all(is_part_of_name) {
+            Some("words of letters and digits that begin with a letter")
+        } else if !NAME_LENGTH.contains(&name.chars().count()) {
+            Some("words of 2 to 12 characters")
+        } else if looks_standard(name) {
+            Some("words that can't be mistaken for an ID such as C1 or VS")
+        } else if is_named || self.is_taken(name) {
+            Some("a different name for each node, and only one")
+        } else {
+            None
+        }
     }
 
     /// Iterates over the standard names, each with its given name.
@@ -68,6 +79,11 @@ impl GivenNames {
     pub(super) fn is_taken(&self, name: &str) -> bool {
         self.iter().any(|(_, given)| given.eq_ignore_ascii_case(name))
     }
+}
+
+/// Whether a character is a letter, a digit, or a mark that combines with a letter.
+fn is_part_of_name(character: char) -> bool {
+    character.is_alphanumeric() || (character != '_' && unicode_ident::is_xid_continue(character))
 }
 
 /// Whether `name` looks like a built-in node name of some store, such as `C1` or `VS`.

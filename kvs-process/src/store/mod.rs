@@ -47,7 +47,7 @@ mod topology;
 mod validate;
 mod values;
 
-pub use catalog::{Catalog, CatalogError};
+pub use catalog::{Catalog, CatalogError, UnknownStore};
 pub use claims::{Claim, Guarantee};
 pub use config::ClusterConfig;
 pub use custom::{CaughtPanic, CustomParts, DrawRequest, FileNotes, Guard, SkippedTest, Specification};

@@ -3,7 +3,9 @@
 use alloc::string::String;
 
 use kvs_process::model::TooLong;
-use kvs_process::store::OptionError;
+use kvs_process::store::{OptionError, UnknownStore};
+
+use super::LANGUAGE_VERSION;
 
 /// Why a text is not a valid schedule.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -42,6 +44,15 @@ pub enum ParseProblem {
     /// A key or value is too long.
     #[error(transparent)]
     TooLong(#[from] TooLong),
+    /// The `version` line names a later version of the language.
+    #[error(
+        "this schedule is in version {0} of the language, and this release reads only up to version \
+         {LANGUAGE_VERSION}: use a later release"
+    )]
+    LaterVersion(u32),
+    /// The `zoo` line names an unknown store.
+    #[error(transparent)]
+    UnknownStore(#[from] UnknownStore),
     /// The store has no option with this name.
     #[error("the store `{store}` has no option `{name}`; {hint}")]
     UnknownOption {
@@ -58,6 +69,27 @@ pub enum ParseProblem {
     /// The line ended before the closing quotation mark of a text.
     #[error("this text has no closing quotation mark")]
     OpenQuote,
+    /// A text begins with a straight quotation mark and ends with a curly one, or the other way around.
+    #[error("this text has a straight quotation mark at one end, and a curly one at the other: use \" for both")]
+    MixedQuotes,
+    /// A keyword or a unit has capital letters. The field is the word in lowercase.
+    #[error("keywords are lowercase: write `{0}`")]
+    UpperCase(String),
+    /// Something like `–>` stands in place of `->`, and would become part of a key or value.
+    #[error("write an arrow as `->`, with one plain hyphen; if it is part of a key or value, put that in quotes")]
+    NotAnArrow,
+    /// An unquoted key or value ends with a semicolon.
+    #[error("a statement ends without `;`; if it is part of a key or value, put that in quotes")]
+    Semicolon,
+    /// An unquoted word has an invisible character.
+    #[error("there is an invisible character here (U+{:04X}): delete it", u32::from(*.0))]
+    Invisible(char),
+    /// The text has been decoded with the wrong encoding.
+    #[error("this is not text in UTF-8: save the file as UTF-8")]
+    NotUtf8,
+    /// A line has a line break other than LF or CRLF, which would hide the statement after it.
+    #[error("this is not an ordinary line break (U+{:04X}): end each line with LF or CRLF", u32::from(*.0))]
+    LineBreak(char),
     /// A backslash in a quoted text was not followed by a valid escape sequence.
     #[error("`\\` may be followed by \", \\, n, t or u{{…}} only")]
     BadEscape,

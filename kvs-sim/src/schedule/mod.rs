@@ -57,6 +57,11 @@ pub use self::vocabulary::{message_kinds, timer_names};
 use crate::Recording;
 use crate::world::Observer;
 
+/// The latest version of the language. A schedule without a `version` line is in version 1.
+///
+/// Raise it, and have the printer write that line, if a text changes its meaning or the printer writes something new.
+pub const LANGUAGE_VERSION: u32 = 1;
+
 /// A parsed schedule: a store, and what happens in its simulation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Schedule {

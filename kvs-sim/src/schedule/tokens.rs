@@ -3,14 +3,17 @@
 //! The rules for signs and word boundaries are in [`kvs_process::data::quotes`], because the code that prints keys and
 //! values needs them, too, to decide when to quote.
 
-use alloc::borrow::{Cow, ToOwned};
+use alloc::borrow::ToOwned;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::data::quotes::{PUNCTUATION, in_quotes, word_length};
+use kvs_process::data::quotes::{PUNCTUATION, in_quotes, is_invisible, shortened, split_other_quotes, word_length};
 
 use super::{ParseError, ParseProblem};
 use crate::Fate;
+
+/// The marks that always begin a quoted text. A single quote may also be an apostrophe, as in `'90s`.
+const DOUBLE_QUOTES: [char; 4] = ['"', '“', '”', '„'];
 
 /// The keywords of the statements that decide what happens to a message.
 const FATE_KEYWORDS: [(&str, Fate); 5] = [
@@ -49,14 +52,17 @@ pub(super) struct LocatedToken {
     pub(super) column: u32,
 }
 
-/// Splits a line into tokens, up to the start of a comment. Fails if a quoted text is malformed.
+/// Splits a line into tokens, up to the start of a comment. Fails if a word or a quoted text is malformed.
 pub(super) fn tokenize(line: &str, line_number: u32) -> Result<Vec<LocatedToken>, ParseError> {
     let mut tokens = Vec::new();
     let mut rest = line;
     let mut column: u32 = 1;
 
     while let Some(first) = rest.chars().next() {
-        if first == '#' && !starts_message_number(rest, &tokens) {
+        let is_number_sign = first == '#' && starts_message_number(rest, &tokens);
+        // Where a value must follow, a `#` without a space before it is part of that value, as in `color=#ff0000`.
+        let begins_value = line[..line.len() - rest.len()].ends_with(['=', '{']);
+        if first == '#' && !is_number_sign && !begins_value {
             break;
         }
         if first.is_whitespace() {
@@ -65,9 +71,14 @@ pub(super) fn tokenize(line: &str, line_number: u32) -> Result<Vec<LocatedToken>
             continue;
         }
 
-        let (token, length) = read_token(rest, &tokens).map_err(|error| ParseError {
+        let token = if is_number_sign {
+            Ok((Token::Sign("#"), 1))
+        } else {
+            read_token(rest, &tokens)
+        };
+        let (token, length) = token.map_err(|error| ParseError {
             line: line_number,
-            column: column.saturating_add(error.offset),
+            column: column.saturating_add(char_count(&rest[..error.offset])),
             problem: error.problem,
         })?;
         tokens.push(LocatedToken { token, column });
@@ -77,7 +88,7 @@ pub(super) fn tokenize(line: &str, line_number: u32) -> Result<Vec<LocatedToken>
     Ok(tokens)
 }
 
-/// Whether the `#` at the start of `rest` selects a message, as in `drop Rumor #2`. Any other `#` starts a comment.
+/// Whether the `#` at the start of `rest` selects a message, as in `drop Rumor #2`.
 fn starts_message_number(rest: &str, previous: &[LocatedToken]) -> bool {
     is_message_statement(previous)
         && rest[1..].starts_with(|next: char| next.is_ascii_digit())
@@ -91,53 +102,74 @@ fn is_message_statement(tokens: &[LocatedToken]) -> bool {
     }
 }
 
+/// A mistake in a token.
+struct TokenError {
+    /// The distance from the start of the token, in bytes.
+    offset: usize,
+    problem: ParseProblem,
+}
+
+fn fail_at<T>(offset: usize, problem: ParseProblem) -> Result<T, TokenError> {
+    Err(TokenError { offset, problem })
+}
+
 /// Reads the token at the start of `rest`, and returns it with its length in bytes.
-fn read_token(rest: &str, previous: &[LocatedToken]) -> Result<(Token, usize), QuoteError> {
-    if rest.starts_with('#') {
-        return Ok((Token::Sign("#"), 1));
+fn read_token(rest: &str, previous: &[LocatedToken]) -> Result<(Token, usize), TokenError> {
+    if let Some((content, after)) = split_straight_quotes(rest).or_else(|| split_other_quotes(rest)) {
+        let opening_length = rest.chars().next().map_or(0, char::len_utf8);
+        let text = resolve_escapes(content).or_else(|error| fail_at(opening_length + error.offset, error.problem))?;
+        return Ok((Token::Quoted(text), rest.len() - after.len()));
     }
-    if rest.starts_with('"') {
-        return read_quoted(rest);
+    if rest.starts_with(DOUBLE_QUOTES) {
+        let is_mixed = rest.contains('"') && rest.ends_with(['"', '”']) && rest.contains(['“', '”', '„']);
+        let problem = if is_mixed {
+            ParseProblem::MixedQuotes
+        } else {
+            ParseProblem::OpenQuote
+        };
+        return fail_at(0, problem);
     }
     if let Some(sign) = PUNCTUATION.iter().find(|sign| rest.starts_with(**sign)) {
         return Ok((Token::Sign(sign), sign.len()));
     }
 
-    let length = word_length(rest, is_message_statement(previous));
-    Ok((Token::Word(rest[..length].to_owned()), length))
+    let (word, after) = rest.split_at(word_length(rest, is_message_statement(previous)));
+    match word.char_indices().find(|(_, character)| is_invisible(*character)) {
+        Some((offset, '\0' | char::REPLACEMENT_CHARACTER)) => fail_at(offset, ParseProblem::NotUtf8),
+        Some((offset, character)) => fail_at(offset, ParseProblem::Invisible(character)),
+        None if word.ends_with('-') && after.starts_with("->") => fail_at(word.len() - 1, ParseProblem::NotAnArrow),
+        None => Ok((Token::Word(word.to_owned()), word.len())),
+    }
 }
 
-/// A mistake in a quoted text.
-struct QuoteError {
-    /// The distance from the opening quotation mark, in characters.
-    offset: u32,
-    problem: ParseProblem,
+/// If `text` begins with a text in straight double quotes, returns what is between them, and what follows.
+fn split_straight_quotes(text: &str) -> Option<(&str, &str)> {
+    let inside = text.strip_prefix('"')?;
+    let mut is_escaped = false;
+    for (index, character) in inside.char_indices() {
+        if character == '"' && !is_escaped {
+            return Some((&inside[..index], &inside[index + 1..]));
+        }
+        is_escaped = character == '\\' && !is_escaped;
+    }
+    None
 }
 
-/// Reads the quoted text at the start of `text`, and returns it with its length in bytes, including the quotes.
-fn read_quoted(text: &str) -> Result<(Token, usize), QuoteError> {
+/// Returns the text that stands between two quotation marks, with characters in place of its escape sequences.
+fn resolve_escapes(raw: &str) -> Result<String, TokenError> {
     let mut content = String::new();
-    let mut rest = text.char_indices().skip(1);
-    while let Some((index, character)) = rest.next() {
+    let mut rest = raw.char_indices();
+    while let Some((offset, character)) = rest.next() {
         match character {
-            '"' => return Ok((Token::Quoted(content), index + 1)),
-            '\\' => {
-                let Some((_, escaped)) = rest.next() else { break };
-                let Some(unescaped) = unescape(escaped, &mut rest) else {
-                    return Err(QuoteError {
-                        offset: char_count(&text[..index]),
-                        problem: ParseProblem::BadEscape,
-                    });
-                };
-                content.push(unescaped);
-            }
+            char::REPLACEMENT_CHARACTER => return fail_at(offset, ParseProblem::NotUtf8),
+            '\\' => match rest.next().and_then(|(_, escaped)| unescape(escaped, &mut rest)) {
+                Some(unescaped) => content.push(unescaped),
+                None => return fail_at(offset, ParseProblem::BadEscape),
+            },
             _ => content.push(character),
         }
     }
-    Err(QuoteError {
-        offset: 0,
-        problem: ParseProblem::OpenQuote,
-    })
+    Ok(content)
 }
 
 /// Resolves an escape sequence, given the character after the backslash. Returns `None` if the sequence is invalid.
@@ -188,13 +220,4 @@ pub(super) fn fate_keyword(fate: Fate) -> &'static str {
 
 pub(super) fn char_count(text: &str) -> u32 {
     u32::try_from(text.chars().count()).unwrap_or(u32::MAX)
-}
-
-/// Shortens a text for use in an error message.
-fn shortened(text: &str) -> Cow<'_, str> {
-    const CHARS_MAX: usize = 40;
-    match text.char_indices().nth(CHARS_MAX) {
-        Some((index, _)) => format!("{}…", &text[..index]).into(),
-        None => text.into(),
-    }
 }

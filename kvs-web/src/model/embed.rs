@@ -12,7 +12,7 @@ use kvs_lesson::scene::Scene;
 use kvs_lesson::share::{self, ShareError};
 use kvs_player::Speed;
 use kvs_process::options::parse_span;
-use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, Figure, OptionError, Store};
+use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, Figure, OptionError, UnknownStore};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{LineError, ParseError, Schedule};
@@ -31,13 +31,8 @@ pub enum EmbedError {
     #[error("there is no attribute `{0}`; there are {known}", known = RUN_ATTRIBUTES.join(", "))]
     Unknown(String),
     /// The store is unknown.
-    #[error("there is no store `{name}`; there are {known}")]
-    Store {
-        /// The given name.
-        name: String,
-        /// The names of all stores, separated by commas.
-        known: String,
-    },
+    #[error(transparent)]
+    Store(#[from] UnknownStore),
     /// The figure is unknown.
     #[error("there is no figure `{0}`; there are network, {known}", known = Figure::ALL.map(Figure::name).join(", "))]
     Figure(String),
@@ -253,7 +248,7 @@ fn open_preset(attributes: &AttributeValues<'_>, catalog: &Catalog) -> Result<St
     let store = match attributes.get("preset") {
         // JSX writes an attribute without a value as "true".
         None | Some("" | "true") => catalog.default_store(),
-        Some(name) => find_store(name, catalog)?,
+        Some(name) => catalog.look_up(name)?,
     };
     Ok(preset_start(&store, catalog))
 }
@@ -265,7 +260,7 @@ fn open_store(attributes: &AttributeValues<'_>, read: ReadFile<'_>, library: &Li
             let text = read(path).map_err(|error| EmbedError::File(error.to_string()))?;
             author::load_store(path, &text, library)?
         }
-        Some(name) => find_store(name, library.catalog())?,
+        Some(name) => library.catalog().look_up(name)?,
         None => library.catalog().default_store(),
     };
     let config = attributes.apply_options(store.config())?;
@@ -303,7 +298,7 @@ fn check_same_store(name: &str, config: &ClusterConfig, library: &Library) -> Re
     if name == in_schedule {
         return Ok(());
     }
-    if !author::is_rust_file(name) && find_store(name, library.catalog())?.name == in_schedule {
+    if !author::is_rust_file(name) && library.catalog().look_up(name)?.name == in_schedule {
         return Ok(());
     }
     Err(EmbedError::OtherStore {
@@ -349,17 +344,7 @@ pub(super) fn second_store(text: &str, first: &ClusterConfig, catalog: &Catalog)
     if name.contains('=') {
         return with_options(first.clone(), text);
     }
-    with_options(find_store(name, catalog)?.config(), options)
-}
-
-fn find_store(name: &str, catalog: &Catalog) -> Result<Store, EmbedError> {
-    catalog.find(name).ok_or_else(|| {
-        let known: Vec<_> = catalog.stores().iter().map(|store| store.name).collect();
-        EmbedError::Store {
-            name: shorten(name),
-            known: known.join(", "),
-        }
-    })
+    with_options(catalog.look_up(name)?.config(), options)
 }
 
 fn parse_instant(text: &str, end: Time) -> Result<Time, EmbedError> {

@@ -3,12 +3,11 @@
 
 use alloc::borrow::ToOwned;
 use alloc::string::String;
-use alloc::vec::Vec;
 
+use kvs_process::data::spelling::did_you_mean;
 use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, GivenNames, OptionError};
 
 use super::cursor::{Cursor, Parsed};
-use crate::schedule::tokens::Token;
 use crate::schedule::{ParseError, ParseProblem};
 
 /// The maximum length of an option's name or value, in bytes. Longer words are rejected early, because the error
@@ -26,20 +25,9 @@ pub(super) enum UnknownNodes {
 impl Cursor<'_> {
     /// Parses the rest of a line such as `zoo raft replicas=5`.
     pub(super) fn store_config(&mut self, catalog: &Catalog) -> Parsed<ClusterConfig> {
-        let store = match self.peek() {
-            Some(Token::Word(name) | Token::Quoted(name)) => catalog.find(name),
-            _ => None,
-        };
-        let Some(store) = store else {
-            let known = catalog
-                .stores()
-                .iter()
-                .map(|store| store.name)
-                .collect::<Vec<_>>()
-                .join(", ");
-            return self.expected(format!("a store ({known})"));
-        };
-        self.advance();
+        let column = self.column();
+        let name = self.text("a store, such as raft")?;
+        let store = catalog.look_up(&name).map_err(|error| self.error_at(column, error))?;
 
         let mut config = store.config();
         self.apply_options(&mut config)?;
@@ -123,13 +111,10 @@ impl Cursor<'_> {
     }
 }
 
-/// Names the store as a schedule does, and suggests an option whose name begins alike.
+/// Names the store as a schedule does, and suggests a similar option.
 fn unknown_option(name: String, config: &ClusterConfig) -> ParseProblem {
-    let mut known = config.options().map(|(option, _)| option.name);
-    let hint = match known.find(|known| known.starts_with(&name) || name.starts_with(known)) {
-        Some(similar) => format!("did you mean `{similar}`?"),
-        None => "see the list of all options".into(),
-    };
+    let known = config.options().map(|(option, _)| option.name);
+    let hint = did_you_mean(&name, known).unwrap_or_else(|| "see the list of all options".into());
     ParseProblem::UnknownOption {
         store: config.name(),
         name,

@@ -14,6 +14,7 @@ use kvs_process::options::parse_span;
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::Span;
 
+use super::slips;
 use crate::schedule::tokens::{LocatedToken, Token, char_count, tokenize};
 use crate::schedule::{ParseError, ParseProblem, Schedule};
 
@@ -153,12 +154,24 @@ impl<'a> Cursor<'a> {
 
     /// Fails with an error that says what was expected in place of the next token.
     pub(super) fn expected<T>(&self, expected: impl Into<String>) -> Parsed<T> {
-        let found = self
+        let mut found = self
             .peek()
             .map_or_else(|| "the end of the line".to_owned(), Token::describe);
+        if let Some(hint) = self.hint_at_lookalike() {
+            found = format!("{found}; {hint}");
+        }
         self.fail(ParseProblem::Expected {
             expected: expected.into(),
             found,
+        })
+    }
+
+    /// Looks for a mistyped sign in the next word, and in the one before, which may have swallowed it.
+    fn hint_at_lookalike(&self) -> Option<String> {
+        let mut around = self.tokens.iter().take(self.position + 1).rev().take(2);
+        around.find_map(|located| match &located.token {
+            Token::Word(word) => slips::hint_at_lookalike(word),
+            _ => None,
         })
     }
 
@@ -237,15 +250,30 @@ impl<'a> Cursor<'a> {
         Ok(text.clone())
     }
 
+    /// Parses the text of a key or a value.
+    fn data(&mut self, expected: &str) -> Parsed<String> {
+        if let Some(word) = self.peek_word()
+            && let Some(problem) = slips::swallowed_punctuation(word, self.names)
+        {
+            return self.fail(problem);
+        }
+        if self.is_at_end() && self.line.text.contains('#') {
+            return self.expected(format!(
+                "{expected} (in quotes if it begins with `#`, which starts a comment)"
+            ));
+        }
+        self.text(expected)
+    }
+
     pub(super) fn key(&mut self) -> Parsed<Key> {
         let column = self.column();
-        let text = self.text("a key")?;
+        let text = self.data("a key")?;
         Key::new(&text).map_err(|error| self.error_at(column, error))
     }
 
     pub(super) fn value(&mut self) -> Parsed<Value> {
         let column = self.column();
-        let text = self.text("a value")?;
+        let text = self.data("a value")?;
         Value::new(&text).map_err(|error| self.error_at(column, error))
     }
 }

@@ -73,11 +73,7 @@ impl Cursor<'_> {
         if self.take_word("nothing") {
             return Ok(Vec::new());
         }
-        self.one_or_more(|cursor| {
-            // A `nothing` between two notifications is ignored.
-            cursor.take_word("nothing");
-            cursor.prose("a notification or `nothing`")
-        })
+        self.one_or_more(|cursor| cursor.prose("a notification"))
     }
 
     /// Parses what is expected of a server: `up`, `down`, or a stored value such as `k = x`.

@@ -14,7 +14,8 @@ use crate::schedule::{AllowedMove, CodeChoice, OrderTask, ParseProblem, SceneHea
 use crate::{AutoDelivery, Sim};
 
 /// The keywords of all lines that must come before the first statement.
-pub(super) const HEADER_KEYWORDS: [&str; 29] = [
+pub(super) const HEADER_KEYWORDS: [&str; 30] = [
+    "version",
     "zoo",
     "seed",
     "names",
@@ -47,8 +48,8 @@ pub(super) const HEADER_KEYWORDS: [&str; 29] = [
 ];
 
 impl Cursor<'_> {
-    /// Parses a line that starts with `keyword` into `header`. The caller handles `zoo`, `seed` and `names`, which
-    /// describe the run rather than the scene.
+    /// Parses a line that starts with `keyword` into `header`. The caller handles `version`, `zoo`, `seed` and
+    /// `names`, which aren't about the scene.
     pub(super) fn scene_header_line(&mut self, keyword: &str, header: &mut SceneHeader) -> Parsed<()> {
         if is_duplicate(keyword, header) {
             return self.fail(ParseProblem::Duplicate(keyword.into()));

@@ -19,9 +19,12 @@ mod messages;
 mod narration;
 mod nodes;
 mod operations;
+mod slips;
 mod statements;
 mod traffic;
 mod validate;
+
+use core::num::NonZeroU32;
 
 use kvs_process::store::{Catalog, ClusterConfig, Names};
 
@@ -29,7 +32,7 @@ use self::config::UnknownNodes;
 use self::cursor::{Cursor, Parsed, TokenizedLine};
 use self::header::HEADER_KEYWORDS;
 pub use self::narration::PROSE_CHARS_MAX;
-use super::{Line, ParseError, ParseProblem, SceneHeader, Schedule};
+use super::{LANGUAGE_VERSION, Line, ParseError, ParseProblem, SceneHeader, Schedule};
 
 /// The seed of a schedule without a `seed` line.
 const DEFAULT_SEED: u64 = 1;
@@ -47,14 +50,20 @@ pub(super) fn parse(text: &str, source: StoreSource<'_>) -> Result<Schedule, Par
     // Some editors begin every file with a byte order mark.
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
 
-    let mut parser = ScheduleParser::new(source);
-    for (number, line) in (1..).zip(text.lines()) {
-        parser.parse_line(line, number)?;
-    }
-
-    let schedule = parser.finish();
+    let schedule = parse_lines(text, source).map_err(|error| {
+        slips::explain_upper_case(text, &error, |changed| parse_lines(changed, source).err()).unwrap_or(error)
+    })?;
     validate::check_schedule(&schedule)?;
     Ok(schedule)
+}
+
+fn parse_lines(text: &str, source: StoreSource<'_>) -> Parsed<Schedule> {
+    let mut parser = ScheduleParser::new(source);
+    for (number, line) in (1..).zip(text.lines()) {
+        slips::check_line_breaks(line, number)?;
+        parser.parse_line(line, number)?;
+    }
+    Ok(parser.finish())
 }
 
 struct ScheduleParser<'a> {
@@ -67,6 +76,7 @@ struct ScheduleParser<'a> {
     first_part: Option<Schedule>,
     /// The node names of `part`. They must be rebuilt whenever its configuration changes.
     names: Names,
+    has_version_line: bool,
     has_zoo_line: bool,
     has_seed_line: bool,
     has_names_line: bool,
@@ -84,6 +94,7 @@ impl<'a> ScheduleParser<'a> {
             names: Names::new(&config),
             part: Schedule::new(config, DEFAULT_SEED),
             first_part: None,
+            has_version_line: false,
             has_zoo_line: false,
             has_seed_line: false,
             has_names_line: false,
@@ -115,6 +126,7 @@ impl<'a> ScheduleParser<'a> {
         }
 
         match cursor.peek_word() {
+            Some("version") if is_in_header => self.parse_version(&line),
             Some("zoo") if is_in_header => self.parse_zoo(&line),
             Some("names") if is_in_header => self.parse_names(&line),
             Some("seed") if is_in_header => self.parse_seed(&line),
@@ -131,6 +143,18 @@ impl<'a> ScheduleParser<'a> {
                 Ok(())
             }
         }
+    }
+
+    fn parse_version(&mut self, line: &TokenizedLine<'_>) -> Parsed<()> {
+        let mut cursor = Cursor::new(line, &self.names, &self.part);
+        take_keyword_once(&mut cursor, &mut self.has_version_line)?;
+
+        let column = cursor.column();
+        let version: NonZeroU32 = cursor.number("the version of the language, such as 1")?;
+        if version.get() > LANGUAGE_VERSION {
+            return Err(cursor.error_at(column, ParseProblem::LaterVersion(version.get())));
+        }
+        cursor.expect_end()
     }
 
     fn parse_zoo(&mut self, line: &TokenizedLine<'_>) -> Parsed<()> {
