@@ -247,3 +247,15 @@ fn advice_names_a_lying_disk_if_the_safety_rules_are_not_enough() {
     assert_contains(&report, "vote-once=on");
     assert_contains(&report, "disk=honest");
 }
+
+#[test]
+fn search_of_a_schedule_says_that_it_leaves_out_the_statements() {
+    let printed = kvs("hunt - --runs 5")
+        .input("zoo local\nget x expect 1")
+        .exits_with(SUCCESS);
+
+    assert_contains(
+        &printed.stderr,
+        "the search takes only the store (local) and its options",
+    );
+}

@@ -14,11 +14,7 @@ fn built_in_schedule_of_each_store_meets_its_expectations() {
 
     let report = kvs("run").args(&stores).exits_with(SUCCESS).stdout;
 
-    assert_eq!(
-        report.matches("all expectations hold").count(),
-        stores.len(),
-        "{report}"
-    );
+    assert_eq!(report.matches("; ended at ").count(), stores.len(), "{report}");
 }
 
 #[test]
@@ -134,4 +130,40 @@ fn stalled_request_is_explained_with_the_node_names_of_the_schedule() {
     );
     assert_contains(&printed, "The network heals");
     assert_contains(&printed, "Alice gets `ok`.");
+}
+
+#[test]
+fn pass_counts_the_requests_and_expectations() {
+    let report = kvs("run -q -")
+        .input("put x=1\nget y expect none")
+        .exits_with(SUCCESS)
+        .stdout;
+
+    assert_contains(&report, "after 2 requests and 1 expectation\n");
+}
+
+#[test]
+fn schedule_without_expectations_does_not_claim_that_they_hold() {
+    let report = kvs("run -q -").input("put x=1\nrun 1s").exits_with(SUCCESS).stdout;
+
+    assert_contains(&report, "the schedule has no `expect` to check");
+    assert_lacks(&report, "hold");
+}
+
+#[test]
+fn schedule_without_statements_is_refused() {
+    for schedule in ["", "# put x=1 expect ok", "zoo raft"] {
+        let errors = kvs("run -").input(schedule).exits_with(ERROR).stderr;
+
+        assert_contains(&errors, "there is nothing to run");
+    }
+}
+
+#[test]
+fn export_says_that_it_leaves_out_a_second_part() {
+    let schedule = "put x=1 expect ok\nfix replicas=4\nput x=2 expect ok";
+
+    let errors = kvs("run - --export jepsen").input(schedule).exits_with(SUCCESS).stderr;
+
+    assert_contains(&errors, "it ends at `fix`");
 }

@@ -57,11 +57,17 @@ impl Arguments {
             scenes.extend(found);
         }
 
-        let mistakes = self.checks.mistakes(&scenes, library);
+        let SceneFindings { mistakes, unchecked } = self.checks.findings(&scenes, library);
         match format {
-            OutputFormat::Json => say!("{}", json!({ "scenes": scenes.len(), "mistakes": mistakes }))?,
+            OutputFormat::Json => {
+                let object = json!({ "scenes": scenes.len(), "mistakes": mistakes, "unchecked": unchecked });
+                say!("{object}")?;
+            }
             OutputFormat::Text if mistakes.is_empty() => {
                 say!("{}; scenes checked: {}", paint(GOOD, "no mistake"), scenes.len())?;
+                for part in &unchecked {
+                    say!("  {part}")?;
+                }
             }
             OutputFormat::Text => mistakes.iter().for_each(print_error),
         }
@@ -80,9 +86,21 @@ fn scenes_at(path: &Path) -> Result<Vec<ScheduleSource>> {
 
     let mut scenes = Vec::new();
     for entry in entries {
+        if entry.is_dir() && entry.is_symlink() {
+            // Following a link could lead in a circle.
+            warn(format_args!(
+                "{} is a link: name it to check its scenes",
+                entry.display()
+            ));
+            continue;
+        }
         // A folder with `kvs-zoo.js` is a copy of the playground or its package, so its scenes aren't the author's.
-        let is_own_folder = entry.is_dir() && !entry.is_symlink() && !entry.join("kvs-zoo.js").exists();
-        if is_own_folder || entry.extension().is_some_and(|extension| extension == "kvs") {
+        let is_own_folder = entry.is_dir() && !entry.join("kvs-zoo.js").exists();
+        if is_own_folder
+            || entry
+                .extension()
+                .is_some_and(|extension| extension.eq_ignore_ascii_case("kvs"))
+        {
             scenes.extend(scenes_at(&entry)?);
         }
     }
@@ -108,39 +126,70 @@ fn attacks_of_book() -> Vec<String> {
         .collect()
 }
 
+#[derive(Default)]
+struct SceneFindings {
+    mistakes: Vec<LocatedMistake>,
+    /// The parts of the scenes that weren't checked, each with the reason.
+    unchecked: Vec<LocatedMistake>,
+}
+
 impl SceneChecks {
-    /// Checks all scenes, and returns the mistakes found in them. Warnings are printed directly.
+    /// Checks all scenes, and returns the mistakes found in them. Prints a warning for each part that wasn't checked.
     pub(super) fn mistakes(&self, scenes: &[ScheduleSource], library: &Library) -> Vec<LocatedMistake> {
+        let findings = self.findings(scenes, library);
+        findings.unchecked.iter().for_each(warn);
+        findings.mistakes
+    }
+
+    fn findings(&self, scenes: &[ScheduleSource], library: &Library) -> SceneFindings {
         let attacks = attacks_of_book();
         let bar = progress(scenes.len() as u64, "{wide_bar} {pos} of {len} scenes");
-        let mut mistakes = Vec::new();
+        let mut findings = SceneFindings::default();
         for scene in bar.wrap_iter(scenes.iter()) {
-            for mistake in self.check(scene, &attacks, library).unwrap_or_else(|first| vec![first]) {
+            let mistakes = match play(scene, library) {
+                Ok(review) => {
+                    findings
+                        .unchecked
+                        .extend(self.unchecked_part(&review).map(|part| scene.locate(part)));
+                    self.try_suggestions(&review, &attacks)
+                }
+                Err(first) => vec![first],
+            };
+            for mistake in mistakes {
                 // A mistake in a store turns up in every scene that uses the store, but should be reported only once.
                 let mistake = scene.locate(mistake);
-                if !mistakes.contains(&mistake) {
-                    mistakes.push(mistake);
+                if !findings.mistakes.contains(&mistake) {
+                    findings.mistakes.push(mistake);
                 }
             }
         }
-        mistakes
+        findings
     }
 
-    /// Plays a scene, and checks that the solutions that it suggests to the reader pass or fail as marked. Returns the
-    /// mistakes in those suggestions, or `Err` if the scene itself has a mistake.
-    fn check(&self, scene: &ScheduleSource, attacks: &[String], library: &Library) -> Result<Vec<Mistake>, Mistake> {
-        let review = Review::new(&scene.link(library)?, library)?;
-        if let Some(warning) = review.unchecked_listing() {
-            warn(scene.locate(warning));
-        }
-        review.play()?;
+    fn unchecked_part(&self, review: &Review) -> Option<Mistake> {
+        let untested_suggestions = if self.quick {
+            review.untested_suggestions()
+        } else {
+            None
+        };
+        review.unchecked_listing().or(untested_suggestions)
+    }
 
+    /// Checks that the solutions that a scene suggests to the reader pass or fail as marked.
+    fn try_suggestions(&self, review: &Review, attacks: &[String]) -> Vec<Mistake> {
         if self.quick {
-            return Ok(Vec::new());
+            return Vec::new();
         }
-        Ok(review.try_suggestions(SearchEffort {
+        review.try_suggestions(SearchEffort {
             runs: self.runs,
             scenes: attacks,
-        }))
+        })
     }
+}
+
+/// Opens a scene, and plays it to its end.
+fn play(scene: &ScheduleSource, library: &Library) -> Result<Review, Mistake> {
+    let review = Review::new(&scene.link(library)?, library)?;
+    review.play()?;
+    Ok(review)
 }

@@ -6,6 +6,7 @@ mod mdbook;
 mod scene_mistakes;
 mod store_file;
 mod suggestions;
+mod verdicts;
 
 use std::fs;
 use std::process::Command;

@@ -13,6 +13,7 @@ use kvs_sim::explore::verify;
 use kvs_sim::schedule::{Line, Statement, Task};
 
 use super::error::PlayError;
+use super::lines::is_blank;
 use super::reader::{MAX_WAIT_MS, SimulatedReader};
 use super::solution::follow_solution;
 use super::{Mistake, Review};
@@ -27,6 +28,12 @@ impl Review {
     ///
     /// Returns the first mistake.
     pub fn play(&self) -> Result<(), Mistake> {
+        if is_blank(&self.text) {
+            return Err(Mistake::new(
+                1,
+                "this scene is empty: it has nothing but comments and blank lines",
+            ));
+        }
         self.check_hole()?;
         self.check_figure()?;
         for (index, part) in self.schedule.parts().enumerate() {

@@ -54,6 +54,12 @@ impl Review {
         mistakes
     }
 
+    /// Returns a note on what goes unchecked without [`try_suggestions`](Self::try_suggestions), if anything does.
+    pub fn untested_suggestions(&self) -> Option<Mistake> {
+        let message = "the suggestions for this hole compile, but weren't tested";
+        self.scene.header.hole().map(|_| self.mistake_at("hole", message))
+    }
+
     /// Checks that the starting code behaves like the store that the scene shows.
     fn compare_starting_code(&self, exercise: &Exercise) -> Result<(), Mistake> {
         if self.scene.header.lattice.is_some() {

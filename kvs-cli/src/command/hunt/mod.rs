@@ -63,6 +63,8 @@ struct HuntTarget {
     config: ClusterConfig,
     /// The requests of each client, if the store was given as a schedule. Only the exhaustive search uses them.
     calls: Vec<(NodeId, Call)>,
+    /// The options that a schedule has set.
+    options: Vec<&'static str>,
 }
 
 struct HuntResult {
@@ -80,19 +82,20 @@ impl Arguments {
         if self.exhaustive.is_requested() {
             self.hunt_exhaustively(&target, format)
         } else {
-            self.hunt_randomly(target.config, format, library)
+            self.hunt_randomly(target, format, library)
         }
     }
 
-    fn hunt_randomly(&self, config: ClusterConfig, format: OutputFormat, library: &Library) -> Result<Status> {
+    fn hunt_randomly(&self, target: HuntTarget, format: OutputFormat, library: &Library) -> Result<Status> {
         let fixed_options: Vec<&str> = self
             .options
             .iter()
             .filter_map(|option| option.split('=').next())
+            .chain(target.options)
             .collect();
         let search = Search {
             shrinking: self.shrinking(),
-            ..self.random.build_search(config, &fixed_options, library)
+            ..self.random.build_search(target.config, &fixed_options, library)
         };
         log_dropped_guarantees(&search);
         let result = self.random.run(&search)?;
@@ -190,6 +193,7 @@ impl Arguments {
             return Ok(HuntTarget {
                 config,
                 calls: Vec::new(),
+                options: Vec::new(),
             });
         }
 
@@ -204,8 +208,21 @@ impl Arguments {
                 "{store} runs the starting code of its hole: use `kvs scenes`, or run `kvs hunt` on its FILE.rs"
             )));
         }
+
+        let name = schedule.config.info().common_name();
+        if self.exhaustive.is_requested() {
+            log(format_args!(
+                "{store}: the search takes only the store ({name}), its options and the requests, and not the faults \
+                 or expectations."
+            ));
+        } else {
+            log(format_args!(
+                "{store}: the search takes only the store ({name}) and its options. `kvs run` plays the statements."
+            ));
+        }
         Ok(HuntTarget {
             calls: calls(&schedule),
+            options: schedule.config.changes().map(|(option, _)| option.name).collect(),
             config: schedule.config,
         })
     }

@@ -93,6 +93,10 @@ impl RunFinding {
         }
     }
 
+    pub(super) fn is_undecided(&self) -> bool {
+        matches!(self.kind, FindingKind::Undecided)
+    }
+
     pub(super) fn print(&self, name: &str) -> Result<()> {
         let (kind, style) = match self.kind {
             FindingKind::Violation => ("violation", BAD),

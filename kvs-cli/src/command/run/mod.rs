@@ -15,11 +15,13 @@ use kvs_process::time::Time;
 use kvs_sim::check::play;
 use kvs_sim::explore::verify;
 use kvs_sim::schedule::{Narration, Schedule, ScheduleOutcome};
+use kvs_sim::words::counted;
 use kvs_sim::{export, story};
 use serde::Serialize;
 use serde_json::json;
 
-use super::output::{BAD, BOLD, DIM, GOOD, OutputFormat, Status, paint, print_error, progress, say};
+use self::findings::RunFinding;
+use super::output::{BAD, BOLD, DIM, GOOD, OutputFormat, Status, paint, print_error, progress, say, warn};
 use super::schedules;
 use crate::{Result, error, print};
 
@@ -37,7 +39,8 @@ Examples:
   kvs run raft --source > mine.kvs       copy it, to change its steps
   kvs run mine.kvs --export jepsen | kvs check -
 
-Exits with 1 if an expectation doesn't hold, or at a violation that no line expects.";
+Exits with 1 if an expectation doesn't hold, or at a violation that no line expects, and with 2 if a check is \
+undecided.";
 
 /// Simulate a schedule step by step, and explain the first anomaly
 #[derive(clap::Args)]
@@ -92,7 +95,7 @@ impl Arguments {
 
         let mut worst = Status::Success;
         for name in &schedules {
-            match schedules::load(name, &options, library) {
+            match load(name, &options, library) {
                 Ok(schedule) => {
                     // A `fix` or `instead` line starts a second part of the schedule, which is a run of its own.
                     for part in schedule.parts() {
@@ -112,21 +115,35 @@ impl Arguments {
         kvs_process::store::guard::protect(&mut schedule.config);
 
         let (outcome, steps) = self.simulate(schedule);
+        let findings = findings::collect(&outcome, library);
+        let expectations = schedule
+            .lines
+            .iter()
+            .filter(|line| line.statement.has_expectation())
+            .count();
+        let requests = outcome.history.operations().len();
+        let status = if outcome.failure.is_some() {
+            Status::Failure
+        } else if findings.iter().any(RunFinding::is_undecided) {
+            Status::Error
+        } else {
+            Status::Success
+        };
 
         let store = describe_store(&schedule.config, library);
         if format == OutputFormat::Json {
-            let findings = findings::collect(&outcome, library);
-            let failure = outcome.failure.as_ref().map(ToString::to_string);
             let object = json!({
                 "schedule": name,
                 "store": store,
                 "steps": steps,
                 "findings": findings,
-                "failure": failure,
+                "failure": outcome.failure.as_ref().map(ToString::to_string),
+                "expectations": expectations,
+                "requests": requests,
                 "end_us": outcome.end.as_us(),
             });
             say!("{object}")?;
-            return Ok(Status::success_if(failure.is_none()));
+            return Ok(status);
         }
 
         if !self.quiet {
@@ -135,18 +152,20 @@ impl Arguments {
         for step in &steps {
             step.print()?;
         }
-        for finding in findings::collect(&outcome, library) {
+        for finding in &findings {
             finding.print(name)?;
         }
+        let ending = format!("ended at {}, after {}", outcome.end, counted(requests, "request"));
         match &outcome.failure {
-            None => say!(
-                "{name}: {}; ended at {}",
-                paint(GOOD, "all expectations hold"),
-                outcome.end
-            )?,
             Some(failure) => say!("{name}: {}", paint(BAD, failure))?,
+            None if expectations == 0 => say!("{name}: the schedule has no `expect` to check; {ending}")?,
+            None => say!(
+                "{name}: {}; {ending} and {}",
+                paint(GOOD, "all expectations hold"),
+                counted(expectations, "expectation")
+            )?,
         }
-        Ok(Status::success_if(outcome.failure.is_none()))
+        Ok(status)
     }
 
     /// Runs a schedule. Returns its outcome and the steps to print, of which there are none with `--quiet`.
@@ -199,6 +218,17 @@ impl PrintedStep {
     }
 }
 
+/// Loads a schedule. Fails if it has no statements, because running it would pass without testing anything.
+fn load(name: &str, options: &[String], library: &Library) -> Result<Schedule> {
+    let schedule = schedules::load(name, options, library)?;
+    if schedule.lines.is_empty() {
+        return Err(error(format!(
+            "{name}: this schedule has no statements, such as `put x=1`, so there is nothing to run"
+        )));
+    }
+    Ok(schedule)
+}
+
 /// Formats the name of a store and the options that differ from its defaults, as in `raft reads=local`.
 fn describe_store(config: &ClusterConfig, library: &Library) -> String {
     let options = config
@@ -209,7 +239,12 @@ fn describe_store(config: &ClusterConfig, library: &Library) -> String {
 }
 
 fn print_export(name: &str, options: &[String], export: Export, library: &Library) -> Result<Status> {
-    let schedule = schedules::load(name, options, library)?;
+    let schedule = load(name, options, library)?;
+    if schedule.second_part.is_some() {
+        warn(format_args!(
+            "{name}: a history has one run, so it ends at `fix` or `instead`"
+        ));
+    }
     let ScheduleOutcome {
         recording,
         history,
