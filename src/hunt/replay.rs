@@ -24,7 +24,7 @@ const EXTRA_TIME_MIN: Span = Span::from_secs(1);
 /// Applies the checks of `search` to the run that is saved in `text`.
 pub(super) fn check(text: &str, search: &Search, store: &ErasedStore) -> Result<Summary, Error> {
     let saved =
-        SavedRun::parse(text, search.settings.config.clone()).map_err(|error| invalid_run(&error.to_string()))?;
+        SavedRun::parse(text, search.settings.config.clone()).map_err(|error| Error::Invalid(error.to_string()))?;
     let Recording { config, seed, .. } = &saved.recording;
 
     // The search that found the run may have varied some options, so the checks must use the saved values.
@@ -107,9 +107,5 @@ impl Replays<'_> {
 
 /// Plays a script. One that was saved for another store can make the user's code panic.
 fn guarded<T>(play: impl FnOnce() -> T) -> Result<T, Error> {
-    catch(play).map_err(|panic| invalid_run(&panic.to_string()))
-}
-
-fn invalid_run(reason: &str) -> Error {
-    Error::Invalid(format!("this is no saved run of this store: {reason}"))
+    catch(play).map_err(|panic| Error::Invalid(format!("this is no saved run of this store: {panic}")))
 }

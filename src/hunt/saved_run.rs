@@ -3,17 +3,47 @@
 //! Each line is a JSON value. The first is a [`Head`], and the last is a [`Tail`]. Each line in between has one input,
 //! such as a request, a fault or a delivery, and the moment at which it happens.
 
-use kvs_process::store::ClusterConfig;
+use std::iter::zip;
+
+use kvs_process::store::{ClusterConfig, OptionError};
 use kvs_process::time::Time;
 use kvs_sim::edit::PacedScript;
 use kvs_sim::moves::{Attack, ReportedRun};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner, TraceHash};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+
+/// The version of the format. Raise it whenever the encoding of a line changes, and keep reading the earlier versions.
+const VERSION: u32 = 1;
+
+/// Why a text can't be replayed.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SavedRunError {
+    #[error(
+        "this run is saved in version {0} of the format, and this release reads only up to version {VERSION}: use a \
+         later release of kvs-zoo"
+    )]
+    LaterVersion(u32),
+    #[error("this is no saved run: it needs at least a first line with its seed, and a last line with its script")]
+    TooShort,
+    #[error("this is no saved run: line {line}: {cause}")]
+    Line { line: usize, cause: String },
+    #[error("this is no saved run of this store: {0}")]
+    Option(#[from] OptionError),
+}
+
+/// The part of the first line that all versions have in common.
+#[derive(Deserialize)]
+struct VersionField {
+    /// The first files had no such field.
+    version: Option<u32>,
+}
 
 /// The first line of a `.run` file, which sets up the run.
 #[derive(Serialize, Deserialize)]
 struct Head {
+    version: Option<u32>,
     seed: u64,
     until: Time,
     /// The names and values of the options that the search has changed.
@@ -51,17 +81,25 @@ pub(super) struct SavedRun {
 
 impl SavedRun {
     /// Parses a saved run. Its options are applied on top of `config`.
-    pub(super) fn parse(text: &str, mut config: ClusterConfig) -> Result<Self, Box<dyn std::error::Error>> {
-        let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-        let head: Head = serde_json::from_str(lines.next().unwrap_or_default())?;
-        let tail: Tail = serde_json::from_str(lines.next_back().unwrap_or_default())?;
+    pub(super) fn parse(text: &str, mut config: ClusterConfig) -> Result<Self, SavedRunError> {
+        // Some editors begin every file with a byte order mark.
+        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        let lines: Vec<(usize, &str)> = zip(1.., text.lines())
+            .filter(|(_, line)| !line.trim().is_empty())
+            .collect();
+        check_version(text)?;
+        let [first, middle @ .., last] = &lines[..] else {
+            return Err(SavedRunError::TooShort);
+        };
+        let head: Head = parse_line(*first)?;
+        let tail: Tail = parse_line(*last)?;
 
         for (name, value) in &head.options {
             config.set(name, value)?;
         }
         config.validate()?;
 
-        let inputs: Vec<(Moment, Input)> = lines.map(serde_json::from_str).collect::<Result<_, _>>()?;
+        let inputs: Vec<(Moment, Input)> = middle.iter().copied().map(parse_line).collect::<Result<_, _>>()?;
         let mut recording = Recording::new(config, head.seed);
         recording.swap_tail(0, inputs);
         Ok(Self {
@@ -78,6 +116,34 @@ impl SavedRun {
     }
 }
 
+/// Fails if `text` begins with the first line of a later version. Any other fault is left to the parsing of the lines.
+fn check_version(text: &str) -> Result<(), SavedRunError> {
+    match VersionField::deserialize(&mut serde_json::Deserializer::from_str(text)) {
+        Ok(VersionField { version: Some(version) }) if version > VERSION => Err(SavedRunError::LaterVersion(version)),
+        _ => Ok(()),
+    }
+}
+
+/// Parses a line, given with its number. An unknown field is an error, since the run may depend on it.
+fn parse_line<T: DeserializeOwned>((line, text): (usize, &str)) -> Result<T, SavedRunError> {
+    let invalid = |cause| SavedRunError::Line { line, cause };
+    let json: serde_json::Value = serde_json::from_str(text).map_err(|error| {
+        let cause = if error.is_eof() {
+            "it is cut off"
+        } else {
+            "it is not JSON"
+        };
+        invalid(format!("{cause} at column {}", error.column()))
+    })?;
+
+    let mut unknown_field = None;
+    let parsed = serde_ignored::deserialize(json, |path| unknown_field = Some(path.to_string()));
+    match unknown_field {
+        Some(path) => Err(invalid(format!("unknown field `{path}`"))),
+        None => parsed.map_err(|error| invalid(error.to_string())),
+    }
+}
+
 /// Serializes a failing run. Only the options that differ from `config` are included.
 pub(super) fn to_text(run: &ReportedRun, config: &ClusterConfig) -> serde_json::Result<String> {
     let recording = &run.counterexample.recording;
@@ -88,6 +154,7 @@ pub(super) fn to_text(run: &ReportedRun, config: &ClusterConfig) -> serde_json::
         .map(|(option, value)| (option.name.into(), value.to_string()))
         .collect();
     let head = Head {
+        version: Some(VERSION),
         seed: recording.seed,
         until,
         options,

@@ -46,6 +46,7 @@ mod shards;
 mod shared_disk;
 mod shrinking;
 mod smr;
+mod stored;
 mod tombstones;
 mod unanswered_requests;
 mod unsynced_reads;
