@@ -18,6 +18,9 @@ use crate::erased_store::{ErasedStore, Testable, short_name};
 use crate::routing::{Routing, Sticky};
 use crate::{Claim, Data, Error, Process, StateMachine, Survives, machine};
 
+const UNUSED_CAS: &str = "transactions have only gets and puts, so a search would never try compare-and-set: test \
+                          `with_transactions` and `with_compare_and_set` apart";
+
 /// A store whose servers all run your [`Process`] `P`, together with its settings and the properties to check.
 ///
 /// It is only a description. [`hunt`](crate::hunt()) runs it with random faults, and a [`Cluster`](crate::Cluster) step
@@ -335,9 +338,12 @@ impl<P: Process<M, Options: ProcessOptions>, M: StateMachine> Testable for Serve
 
         let mut options = self.options.clone();
         ClusterConfig::add_replicas_option(&mut options, self.replicas);
+        let supports = |kind| store.config.supports(kind);
+        let has_unused_cas = supports(OperationKind::CompareAndSet) && supports(OperationKind::Transaction);
         ErasedStore {
             name: short_name::<P>(),
             options,
+            conflict: store.conflict.or(has_unused_cas.then_some(UNUSED_CAS)),
             ..store
         }
     }

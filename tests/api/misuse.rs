@@ -3,6 +3,7 @@
 use kvs_zoo::backend::{Local, Raft};
 use kvs_zoo::prelude::*;
 
+use crate::fixtures::forwarder::{Original, SERVERS};
 use crate::{assert_contains, assert_starts_with, why_invalid};
 
 fn local() -> KVSServer<KeyValue, Local, Sticky> {
@@ -102,4 +103,13 @@ fn ninth_client_is_refused() {
     let why = why_invalid(cluster.client("Zoe").get("x"));
 
     assert_eq!(why, "Zoe is one client too many: a cluster has 8");
+}
+
+#[test]
+fn search_refuses_compare_and_set_that_transactions_would_never_send() {
+    let store = Original::new(SERVERS).with_transactions().with_compare_and_set();
+
+    let why = why_invalid(hunt(&store).check_all());
+
+    assert_contains(&why, "a search would never try compare-and-set");
 }
